@@ -328,10 +328,7 @@ export class TreeService {
     this.#jobs = [];
     this.#unstored = 0;
     this.#isAwaited = false;
-    this.#commit = this.#write(jobs, ticket).then(() => {
-      this.#commit = null;
-      this.#commitSoon();
-    });
+    this.#commit = this.#write(jobs, ticket);
   }
 
   /** Tells the engine when this node and enough others have stored all that was written before this ring (GroupEngine.treeInSync). */
@@ -347,6 +344,7 @@ export class TreeService {
     this.#watchDisk();
     try {
       const { aside } = await this.#options.store.run(jobs);
+      this.#commit = null;
       if (this.#diskFault !== null) return this.#options.events.fault('the disk answers again');
       for (const file of aside) {
         const reason = "what this node had written alone gives way to the cluster's";
@@ -354,6 +352,7 @@ export class TreeService {
       }
       if (!this.#closed) this.#step({ kind: 'stored', ticket });
     } catch (error) {
+      this.#commit = null;
       const reason = messageOf(error);
       this.#withoutDisk(reason, error instanceof DiskRefuses && error.full);
     }

@@ -6,7 +6,7 @@ import type { StoreRecord } from '../../replica/types.ts';
 import type { TreeNode } from '../../tree/types.ts';
 
 export type OperationRecord = Extract<StoreRecord, { kind: 'operation' }>;
-type Value = number | string | Uint8Array;
+export type Value = number | string | Uint8Array;
 
 export interface ChangedRows {
   readonly kind: 'rows';
@@ -14,13 +14,13 @@ export interface ChangedRows {
   readonly place: readonly [number, number, number];
   /** Inodes. */
   readonly removed: readonly number[];
-  /** Of each changed entry the columns, in the order of the table. The name is text. */
+  /** Of each changed entry the columns, in the order of the table. The name is text, or its bytes. */
   readonly entries: readonly Value[];
-  /** Of each changed session the columns, in the order of the table. */
-  readonly sessions: readonly Value[];
+  /** Of each changed session its node, its number, its floor, and the list `done` after the length of that. */
+  readonly sessions: readonly number[];
 }
 
-export const [ENTRY_COLUMNS, SESSION_COLUMNS] = [9, 4];
+export const ENTRY_COLUMNS = 9;
 
 /** `run` has at least one operation. */
 export function changedRows(run: readonly OperationRecord[]): ChangedRows {
@@ -28,25 +28,36 @@ export function changedRows(run: readonly OperationRecord[]): ChangedRows {
   if (last === undefined) throw new Error('a run of no operations changes nothing');
   const { nextInode, version } = last;
   const place = [version.epoch, version.index, nextInode] as const;
-  const latest = run.length === 1 ? null : latestOf(run);
-  const { put, removed } = latest ?? { put: last.change.put.map(({ node }) => node), removed: last.change.removed };
-  const sessions = latest?.sessions ?? [last.session];
-  return {
-    ...{ kind: 'rows', place, removed },
-    entries: put.flatMap(entryColumns),
-    sessions: sessions.flatMap(({ done, floor, node, session }) => [node, session, floor, JSON.stringify(done)]),
-  };
+  const entries: Value[] = [];
+  const sessions: number[] = [];
+  if (run.length === 1) {
+    for (const { node } of last.change.put) addEntry(entries, node);
+    addSession(sessions, last.session);
+    return { kind: 'rows', place, removed: last.change.removed, entries, sessions };
+  }
+  const latest = latestOf(run);
+  for (const node of latest.put) addEntry(entries, node);
+  for (const session of latest.sessions) addSession(sessions, session);
+  return { kind: 'rows', place, removed: latest.removed, entries, sessions };
 }
 
-export const entryColumns = (node: TreeNode): Value[] => [
-  ...[node.inode, node.parent, node.name, node.kind === 'directory' ? 1 : 0, node.mtimeS],
-  ...[node.version.epoch, node.version.index, node.writer, node.data],
-];
+export function entryColumns(node: TreeNode): Value[] {
+  const columns: Value[] = [];
+  addEntry(columns, node);
+  return columns;
+}
+function addEntry(columns: Value[], { data, inode, kind, mtimeS, name, parent, version, writer }: TreeNode): void {
+  columns.push(inode, parent, name, kind === 'directory' ? 1 : 0, mtimeS, version.epoch, version.index, writer, data);
+}
+function addSession(sessions: number[], { done, floor, node, session }: OperationRecord['session']): void {
+  sessions.push(node, session, floor, done.length);
+  for (const counter of done) sessions.push(counter);
+}
 
 function latestOf(run: readonly OperationRecord[]): {
   readonly put: readonly TreeNode[];
   readonly removed: readonly number[];
-  readonly sessions: readonly OperationRecord['session'][];
+  readonly sessions: Iterable<OperationRecord['session']>;
 } {
   const entries = new Map<number, TreeNode | null>();
   const sessions = new Map<number, OperationRecord['session']>();
@@ -60,5 +71,5 @@ function latestOf(run: readonly OperationRecord[]): {
     if (node === null) removed.push(inode);
     else put.push(node);
   }
-  return { put, removed, sessions: [...sessions.values()] };
+  return { put, removed, sessions: sessions.values() };
 }

@@ -10,6 +10,7 @@ import { unmountAtStandstill, type SharedCount } from '../standstill.ts';
 import { makeBackup, removeOldestAside } from './backups.ts';
 import { messageOf } from '../../result.ts';
 import { changedRows, type ChangedRows, type OperationRecord } from './changed-rows.ts';
+import { SharedRows, type GivenRows } from './shared-rows.ts';
 import { DiskRefuses, Store, StoreDamaged, StoreHeld } from './store.ts';
 
 /** Jobs are done in order. Consecutive records share one transaction. */
@@ -40,10 +41,8 @@ type Reply =
   | ({ readonly kind: 'done' } & StoreDone)
   | { readonly kind: 'backup'; readonly backup: StoreBackup }
   | { readonly kind: 'failed'; readonly failure: Failure };
-interface ReplyMessage {
-  readonly id: number;
-  readonly reply: Reply;
-}
+/** A number alone says that the jobs with this id are done. */
+type ReplyMessage = number | { readonly id: number; readonly reply: Reply };
 interface Failure {
   readonly kind: 'damaged' | 'held' | 'full' | 'disk' | 'other';
   readonly reason: string;
@@ -56,9 +55,18 @@ declare const RINGMASTER_STORE_THREAD: string | undefined;
 const SPACE_BYTES = 4 * 1024 * 1024;
 const CLOSE_MS = 10_000;
 const YOUNG_MB = 8;
+/** The thread lets its event loop run at least so often. Milliseconds. */
+const LOOP_EVERY_MS = 100;
+
+/** What the thread needs to know at its start. */
+export interface StoreThreadData {
+  readonly directory: string;
+  readonly sharedRows: SharedArrayBuffer;
+}
 
 export class StoreThread {
   readonly #worker: Worker;
+  readonly #sharedRows = new SharedRows();
   readonly #waiting = new Map<number, { resolve(reply: Reply): void; reject(error: Error): void }>();
   #last = 0;
   #ended = false;
@@ -79,12 +87,14 @@ export class StoreThread {
   private constructor(directory: string) {
     // The thread's objects live for one commit: a young generation of the usual size would waste memory.
     const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_MB };
-    const options = { workerData: directory, resourceLimits, name: 'store' };
+    const workerData: StoreThreadData = { directory, sharedRows: this.#sharedRows.memory };
+    const options = { workerData, resourceLimits, name: 'store' };
     this.#worker =
       typeof RINGMASTER_STORE_THREAD === 'undefined'
         ? new Worker(new URL('thread-program.ts', import.meta.url), options)
         : new Worker(RINGMASTER_STORE_THREAD, { ...options, eval: true });
-    this.#worker.on('message', ({ id, reply }: ReplyMessage) => {
+    this.#worker.on('message', (message: ReplyMessage) => {
+      const { id, reply } = typeof message === 'number' ? { id: message, reply: DONE } : message;
       const waiting = this.#waiting.get(id);
       this.#waiting.delete(id);
       if (reply.kind === 'failed') waiting?.reject(errorOf(reply.failure));
@@ -99,8 +109,16 @@ export class StoreThread {
     // The whole tree was replaced. Copying 100 000 entries for the thread takes 0.2 s, before which the ring has its turn.
     if (jobs.some((job) => job.kind === 'record' && job.record.kind === 'adopt'))
       await new Promise((resolve) => setImmediate(resolve));
-    const reply = await this.#ask({ kind: 'jobs', jobs: forThread(jobs) });
-    return { aside: reply.kind === 'done' ? reply.aside : [] };
+    const reply = await this.#runThere(forThread(jobs));
+    return reply.kind === 'done' ? reply : DONE;
+  }
+  #runThere(jobs: readonly ThreadJob[]): Promise<Reply> {
+    const [rows] = jobs;
+    if (jobs.length !== 1 || rows?.kind !== 'rows' || this.#ended) return this.#ask({ kind: 'jobs', jobs });
+    const id = this.#last + 1;
+    if (!this.#sharedRows.give({ id, rows })) return this.#ask({ kind: 'jobs', jobs });
+    this.#last = id;
+    return this.#answer(id);
   }
 
   /** Commits go on meanwhile. */
@@ -136,7 +154,7 @@ export class StoreThread {
     if (this.#ended) return Promise.reject(new Error('the thread of the store ended'));
     this.#last += 1;
     const request: Request = { id: this.#last, ask };
-    this.#worker.postMessage(request);
+    this.#sharedRows.send(() => this.#worker.postMessage(request));
     return this.#answer(this.#last);
   }
   #answer(id: number): Promise<Reply> {
@@ -148,6 +166,8 @@ export class StoreThread {
     this.#waiting.clear();
   }
 }
+
+const DONE = { kind: 'done', aside: [] } as const;
 
 function failureOf(error: unknown): Failure {
   const reason = messageOf(error);
@@ -164,10 +184,11 @@ function errorOf({ kind, reason }: Failure): Error {
 }
 
 /** Runs in the thread: opens the store, and does what the main thread asks for. */
-export function serveStore(directory: string): void {
+export function serveStore({ directory, sharedRows }: StoreThreadData): void {
   const port = parentPort;
   if (port === null) throw new Error('this runs in a worker thread only');
-  const send = (id: number, reply: Reply): void => port.postMessage({ id, reply } satisfies ReplyMessage);
+  const send = (id: number, reply: Reply): void =>
+    port.postMessage((reply === DONE ? id : { id, reply }) satisfies ReplyMessage);
   const guarded = (id: number, act: () => Reply): void => {
     try {
       send(id, act());
@@ -183,17 +204,37 @@ export function serveStore(directory: string): void {
     setImmediate(() => opened.layOutLog());
     return { kind: 'opened', image: opened.load() };
   });
+  const shared = new SharedRows(sharedRows);
+  let backups = 0;
+  const commit = (jobs: readonly ThreadJob[]): Reply => {
+    if (store === null) throw new Error('the store is not open');
+    const aside = runJobs(store, jobs);
+    return aside.length === 0 ? DONE : { kind: 'done', aside };
+  };
   port.on('message', ({ id, ask }: Request) => {
-    if (ask.kind === 'backup' && store !== null)
-      return void backUp(store, directory).then((backup) => send(id, { kind: 'backup', backup }));
+    shared.received();
+    if (ask.kind === 'backup' && store !== null) {
+      backups += 1;
+      return void backUp(store, directory).then((backup) => {
+        backups -= 1;
+        send(id, { kind: 'backup', backup });
+      });
+    }
     guarded(id, () => {
-      if (store === null) throw new Error('the store is not open');
-      if (ask.kind === 'jobs') return { kind: 'done', aside: runJobs(store, ask.jobs) };
+      if (ask.kind === 'jobs') return commit(ask.jobs);
       if (ask.kind === 'watch') unmountAtStandstill(ask.count, ask.mountPoint);
       else if (ask.kind === 'space') testSpace(directory);
-      else store.close();
-      return { kind: 'done', aside: [] };
+      else store?.close();
+      return DONE;
     });
+    if (ask.kind !== 'jobs') return;
+    // More rows come soon while programs write.
+    const end = performance.now() + LOOP_EVERY_MS;
+    const next = (): GivenRows | null => (backups === 0 && performance.now() < end ? shared.take() : null);
+    for (let given = next(); given !== null; given = next()) {
+      const { id: its, rows } = given;
+      guarded(its, () => commit([rows]));
+    }
   });
 }
 

@@ -3,6 +3,6 @@
  * agent would take 10 MB more.
  */
 import { workerData } from 'node:worker_threads';
-import { serveStore } from './store-thread.ts';
+import { serveStore, type StoreThreadData } from './store-thread.ts';
 
-serveStore(workerData as string); // set by StoreThread only
+serveStore(workerData as StoreThreadData); // set by StoreThread only
