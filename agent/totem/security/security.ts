@@ -119,7 +119,7 @@ export class Security {
     return datagram;
   }
 
-  /** Checks and decrypts one piece of splitDatagrams. Never throws. `now`: milliseconds of a monotonic clock. */
+  /** Checks and decrypts one piece of splitDatagrams. Keeps no part of it. Never throws. `now`: milliseconds of a monotonic clock. */
   open(datagram: Uint8Array, now: number): Opened {
     const kind = kindOf(datagram);
     if (kind < 0) return this.refuse(null, 'malformed');
@@ -130,7 +130,7 @@ export class Security {
     if (peer === undefined) return this.refuse(null, 'stranger');
     if (kind === PLAIN) {
       if (this.keys.length > 0) return this.refuse(peer, 'plain');
-      return { kind: 'payload', sender: peer.node, payload: datagram.subarray(PLAIN_HEAD) };
+      return { kind: 'payload', sender: peer.node, payload: new Uint8Array(datagram.subarray(PLAIN_HEAD)) };
     }
     if (this.keys.length === 0) return this.refuse(peer, 'sealed');
     if (kind === PAYLOAD) return this.openPayload(peer, datagram, now);

@@ -5,7 +5,8 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { NodeId } from '../../../totem/ids.ts';
 import type { EngineNode, IpVersion } from '../../settings.ts';
-import { destination, type Destination, openUdpSocket, type UdpSocket } from './udp-socket.ts';
+import { openUdpSocket } from './open-socket.ts';
+import { destination, type Destination, type UdpSocket } from './udp-socket.ts';
 import { canonical } from './socket-calls.ts';
 
 export interface LinkPlan {
@@ -87,6 +88,9 @@ export class Datagrams {
 
   /** Sends in order. Several nodes get one multicast where the link has it; small packets for one node are joined. */
   send(departures: readonly Departure[]): void {
+    const [first] = departures;
+    // The usual case: there is nothing to join.
+    if (departures.length === 1 && first !== undefined && first.packets.length === 1) return this.#sendOne(first);
     const unicast = new Map<Destination, { readonly socket: UdpSocket; readonly packets: Uint8Array[] }>();
     for (const { link, to, packets } of departures) {
       const open = this.#links.get(link);
@@ -104,6 +108,16 @@ export class Datagrams {
       }
     }
     for (const [peer, { socket, packets }] of unicast) socket.send(joinSmall(packets), peer);
+  }
+
+  #sendOne({ link, to, packets }: Departure): void {
+    const open = this.#links.get(link);
+    if (open === undefined) return;
+    if (open.multicast !== null && to.length > 1) return open.multicast.out.send(packets, open.multicast.to);
+    for (const node of to) {
+      const peer = open.peers.get(node);
+      if (peer !== undefined) open.unicast.send(packets, peer);
+    }
   }
 
   /** Sends a packet that must not be fragmented. False when the kernel knows that it does not fit the path. */

@@ -1,10 +1,12 @@
 /**
  * Socket calls that Node's dgram does not offer, through koffi: don't-fragment, segmentation offload
  * (UDP_SEGMENT, UDP_GRO in udp(7)), multicast on a chosen interface, receive buffers past the system's limit.
- * One sendmsg carries up to 64 packets: measured here 0.5 us a packet against 10 us by dgram's send.
+ * One sendmsg carries up to 64 packets: measured here 0.5 us a packet against 10 us by dgram's send. For each packet that it receives,
+ * dgram asks for 64 KiB twice, and frees them again.
  */
 import { isIP, SocketAddress } from 'node:net';
 import type koffiModule from 'koffi';
+import { watchDescriptor, type DescriptorWatch } from '../../../node/watch-descriptor.ts';
 
 type Koffi = typeof koffiModule;
 
@@ -19,6 +21,9 @@ export interface SystemCalls {
   send(fd: number, packet: Uint8Array, address: Uint8Array): number;
   /** `bytes` as packets of `segment` bytes each, the last one shorter or equal. 0, or the error number. */
   sendSegments(fd: number, bytes: Uint8Array, length: number, segment: number, address: Uint8Array): number;
+  /** Receives one packet, and writes its sender's address to `from`. Returns the number of bytes, or the negative error number. */
+  receive(fd: number, into: Uint8Array, from: Uint8Array): number;
+  watch(fd: number, ready: () => void): DescriptorWatch;
 }
 
 const SOCK_DGRAM = 2;
@@ -47,6 +52,7 @@ function callsOf(koffi: Koffi): SystemCalls {
   const close = libc.func('int close(int)');
   const setsockopt = libc.func('int setsockopt(int, int, int, const void *, uint32_t)');
   const sendto = libc.func('long sendto(int, const void *, size_t, int, const void *, uint32_t)');
+  const recvfrom = libc.func('long recvfrom(int, void *, size_t, int, void *, void *)');
   koffi.struct('ring_iovec', { base: 'void *', length: 'size_t' });
   const message = koffi.struct('ring_msghdr', {
     ...{ name: 'void *', nameLength: 'uint32_t', iov: 'ring_iovec *', iovLength: 'size_t' },
@@ -59,6 +65,7 @@ function callsOf(koffi: Koffi): SystemCalls {
   control.writeBigUInt64LE(18n, 0);
   control.writeInt32LE(SOL_UDP.level, 8);
   control.writeInt32LE(SOL_UDP.SEGMENT, 12);
+  const fromLength = new Uint32Array(1);
   return {
     socket: (family) => {
       const fd = Number(socket(family === 6 ? 10 : 2, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
@@ -75,6 +82,12 @@ function callsOf(koffi: Koffi): SystemCalls {
       const header = { name: address, nameLength: address.length, iov, iovLength: 1 };
       return outcome(Number(sendmsg(fd, { ...header, control, controlLength: 24, flags: 0 }, MSG_DONTWAIT)));
     },
+    receive: (fd, into, from) => {
+      fromLength[0] = from.length;
+      const length = Number(recvfrom(fd, into, into.length, MSG_DONTWAIT, from, fromLength));
+      return length < 0 ? -koffi.errno() : length;
+    },
+    watch: (fd, ready) => watchDescriptor(koffi, fd, ready),
   };
 }
 
@@ -138,4 +151,24 @@ export function ipBytes(ip: string): Uint8Array {
   const [before, after] = [groups(head), groups(tail ?? '')];
   const zeros = Array<number>(tail === undefined ? 0 : 8 - before.length - after.length).fill(0);
   return Uint8Array.from([...before, ...zeros, ...after].flatMap((group) => [group >> 8, group & 0xff]));
+}
+
+/** Bytes of a sockaddr_in6. */
+export const LONGEST_ADDRESS = 28;
+
+/** The texts of addresses that packets came from, by their bytes. */
+const texts = new Map<string, string>();
+const MOST_TEXTS = 1000;
+
+/** The IP address in a sockaddr_in or sockaddr_in6, in the spelling of `canonical`. */
+export function addressText(address: Buffer): string {
+  const v6 = address.readUInt16LE(0) === AF_INET6;
+  const key = v6 ? address.toString('latin1', 8, 24) : address.toString('latin1', 4, 8);
+  const known = texts.get(key);
+  if (known !== undefined) return known;
+  const groups = Array.from({ length: 8 }, (_, group) => address.readUInt16BE(8 + group * 2).toString(16));
+  const text = v6 ? canonical(groups.join(':')) : address.subarray(4, 8).join('.');
+  if (texts.size >= MOST_TEXTS) texts.clear();
+  texts.set(key, text);
+  return text;
 }
