@@ -188,6 +188,8 @@ export interface Engine {
 /** The engine for pmxcfs, which replicates the tree through its groups. */
 export interface GroupEngine extends Engine {
   group(name: string): Promise<Group>;
+  /** Runs `work`, and sends the messages that it multicasts in as few packets as possible. Corosync sends each one at once. */
+  together?(work: () => void): void;
   /**
    * Compares the running configuration with this text, because Corosync reports "done" also for changes that it ignores
    * (measured). Returns a sentence for each difference.

@@ -56,6 +56,10 @@ export class SwitchableEngine implements GroupEngine {
     return group;
   }
 
+  together(work: () => void): void {
+    if (this.#engine.together === undefined) work();
+    else this.#engine.together(work);
+  }
   setExpectedVotes(votes: number): Promise<void> {
     return this.#engine.setExpectedVotes(votes);
   }

@@ -308,6 +308,11 @@ export class PmxcfsProcess {
       tree: () => this.#service.tree,
       virtual: (name) => this.#virtual.contents(name, this.#service.tree),
       submit: (operation, done, caller) => this.#submit(operation, done, caller),
+      together: (work) => {
+        const { engine } = this.#options;
+        if (engine?.together === undefined) work();
+        else engine.together(work);
+      },
       debug: (on) => {
         this.#debug = on;
         this.#virtual.take({ kind: 'debug', on });

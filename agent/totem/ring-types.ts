@@ -44,7 +44,8 @@ export type RingInput =
   | { readonly kind: 'start' }
   | { readonly kind: 'packet'; readonly bytes: Uint8Array }
   | { readonly kind: 'timer' }
-  | ({ readonly kind: 'multicast' } & Multicast)
+  /** `isFollowed`: another one comes at once, and the ring sends them together. */
+  | ({ readonly kind: 'multicast'; readonly isFollowed?: boolean } & Multicast)
   /** Called when packets begin to reach `node`, and when they cease to. */
   | { readonly kind: 'reachable' | 'unreachable'; readonly node: NodeId }
   /** Changes the size of the largest packet, in bytes, and the number of messages in one rotation of the token. */

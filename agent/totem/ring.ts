@@ -98,7 +98,7 @@ export class Ring {
         break;
       case 'multicast':
         this.delivery.outbox.push(input.payload, input.safe);
-        if (context.phase === 'operational') this.token.hurry();
+        if (context.phase === 'operational' && input.isFollowed !== true) this.token.hurry();
         break;
       case 'reachable':
         this.unreachable.delete(input.node);
@@ -173,7 +173,7 @@ export class Ring {
       case 'retransmit':
         return this.token.passAgain();
       case 'hold':
-        return this.token.release();
+        return this.token.release(true);
       case 'join':
         this.joins.send();
         return this.tryCommit();

@@ -46,6 +46,8 @@ export class TokenHolder {
   private isLate = false;
   /** Messages in the rotation before the last visit: with few of them the token may be resting. */
   private lastFlow = 0;
+  /** This node has kept the token until its time was over, and nobody has had anything to send. */
+  private isIdle = false;
   /** Nodes to which this one has sent a wake packet since the token was here. */
   private readonly woken = new Set<NodeId>();
   private rotation = new Rotation();
@@ -76,6 +78,7 @@ export class TokenHolder {
     this.successor = next === undefined || next === self ? null : next;
     this.predecessor = predecessorOf(self, members);
     this.held = null;
+    this.isIdle = false;
     this.lastHop = 0;
     this.lastFlow = 0;
     this.woken.clear();
@@ -143,6 +146,7 @@ export class TokenHolder {
   visit(token: TokenPacket, rested = false): void {
     const { next, stable } = this.rotation.visit(token, this.course.log, this.visitor(), rested);
     this.lastFlow = next.flow;
+    if (next.flow > 0) this.isIdle = false;
     if (this.resend === null) {
       this.delivery.settled(stable);
       const { hasSent, rest } = this.rotation;
@@ -164,16 +168,20 @@ export class TokenHolder {
     this.passed = { to, packet: bytes, seq: packet.kind === 'token' ? packet.seq : 0 };
     this.context.effects.push({ kind: 'send', to: [to], packet: bytes, again: false });
     this.context.after('retransmit', this.context.timeouts.retransmit + this.expectedRest());
+    this.isIdle = false;
   }
 
   /**
    * In an idle ring the representative keeps the token for a while. So a node that hears nothing must wait longer than usual before it
    * takes the token for lost and sends it again. This returns how much longer. It is twice the time for which the token is kept, because
    * Node wakes up even for a timer that was cleared, and a shorter one would wake up each node in each rotation.
+   *
+   * The representative gets the token back at once, and keeps it again. An earlier timer than the end of that time would wake it up too.
    */
   private expectedRest(): number {
     const { hold, token } = this.context.timeouts;
-    return this.rotation.rest === 'long' && !this.isRepresentative() ? Math.min(2 * hold, token / 2) : 0;
+    if (this.isRepresentative()) return this.isIdle ? Math.min(hold, token / 2) : 0;
+    return this.rotation.rest === 'long' ? Math.min(2 * hold, token / 2) : 0;
   }
 
   passAgain(): void {
@@ -199,9 +207,10 @@ export class TokenHolder {
 
   // --- a token that rests ---
 
-  /** Passes on the held token: its time is over, or another node has something to send. */
-  release(): void {
+  /** Passes on the held token. `isIdle`: its time is over, and no other node has something to send. */
+  release(isIdle: boolean): void {
     if (this.held === null) return;
+    this.isIdle = isIdle && this.held.flow === 0;
     this.rotation.stir();
     this.visitHeld(this.held);
   }
@@ -219,7 +228,7 @@ export class TokenHolder {
   wake(ring: RingId): void {
     if (!sameRing(ring, this.course.ring)) return;
     this.rotation.stir();
-    this.release();
+    this.release(false);
   }
 
   /**

@@ -1,6 +1,6 @@
 /** The entries in memory, found by inode, by parent and name, or by path. apply.ts has the rules for changes. */
 import { err, ok, type Result } from '../result.ts';
-import { joinPath, nameFault, splitPath } from './names.ts';
+import { nameFault, splitPath } from './names.ts';
 import { CHOSEN_INODES, LIMITS, NEVER, ROOT_INODE, type Errno, type Target, type TreeNode } from './types.ts';
 
 const EMPTY = new Uint8Array();
@@ -131,13 +131,17 @@ export class Tree {
     return names.ok ? this.walk(names.value) : names;
   }
 
+  /** The components of the entry's path; null for an unknown inode. */
+  namesOf(inode: number): string[] | null {
+    const node = this.nodes.get(inode);
+    if (node === undefined || inode === ROOT_INODE) return node === undefined ? null : [];
+    const names = this.namesOf(node.parent);
+    names?.push(node.name);
+    return names;
+  }
   /** '' for the root; null for an unknown inode. */
   pathOf(inode: number): string | null {
-    const node = this.nodes.get(inode);
-    if (node === undefined) return null;
-    if (inode === ROOT_INODE) return '';
-    const parent = this.pathOf(node.parent);
-    return parent === null ? null : joinPath(parent, node.name);
+    return this.namesOf(inode)?.join('/') ?? null;
   }
 
   guest(vmid: number): Guest | undefined {

@@ -35,6 +35,7 @@ class Mount {
         done(typeof change === 'string' ? change : null);
         return () => undefined;
       },
+      together: (work) => work(),
       debug: () => undefined,
       warn: assert.fail,
       lost: assert.fail,

@@ -161,6 +161,11 @@ export class OwnEngine implements GroupEngine {
     return Promise.resolve(group);
   }
 
+  together(work: () => void): void {
+    if (this.#running === null) work();
+    else this.#running.core.together(work);
+  }
+
   #enter(core: EngineCore, group: JoinedGroup): void {
     core.join(group.name, group);
     group.connection(true);

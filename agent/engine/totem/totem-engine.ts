@@ -60,6 +60,8 @@ export interface EngineCore extends ServedEngine {
   /** A group message in the form of group-messages.ts. */
   multicast(message: Uint8Array): void;
   direct(to: NodeId, message: Uint8Array): void;
+  /** See GroupEngine. */
+  together(work: () => void): void;
   /** Bytes that wait for the ring. */
   waiting(): number;
   treeInSync(ring: RingId): void;
@@ -203,6 +205,7 @@ export class TotemEngine {
       },
       multicast: (message) => this.#turn(() => this.#groups.multicast(message)),
       direct: (to, message) => this.#turn(() => this.#wire.send([to], directPacket(message), false)),
+      together: (work) => (this.#isReleased ? work() : this.#turn(work)),
       waiting: () => this.#groups.waiting,
       setExpectedVotes: (votes) => this.#setExpectedVotes(votes),
       reload: () => this.#reload(),
@@ -327,10 +330,11 @@ export class TotemEngine {
 
   #feedWaiting(): void {
     if (this.#phase !== 'operational') return;
-    while (this.#ring.backlog < RING_BACKLOG) {
-      const payload = this.#groups.next();
-      if (payload === null) return;
-      this.#step({ kind: 'multicast', payload, safe: false });
+    let payload = this.#ring.backlog < RING_BACKLOG ? this.#groups.next() : null;
+    while (payload !== null) {
+      const next = this.#ring.backlog + payload.length < RING_BACKLOG ? this.#groups.next() : null;
+      this.#step({ kind: 'multicast', payload, safe: false, isFollowed: next !== null });
+      payload = next;
     }
   }
 

@@ -30,39 +30,48 @@ const PF_EXITING = 4;
 
 /** Is the thread's process ending right now because it crashed or was killed? */
 export function isCrashing(pid: number): boolean {
-  const line = statOf(pid);
+  // A process gives back its memory before the kernel closes its files (do_exit in Linux). It takes a third of the time to look for that.
+  if (hasMemory(pid)) return false;
+  const line = read(`/proc/${pid}/stat`);
   const fields = line.slice(line.lastIndexOf(')') + 2).split(' ');
   // Checks the flag too: data of a process that lives on must never be dropped.
   return (Number(fields[FLAGS]) & PF_EXITING) !== 0 && CRASH_SIGNALS.has(Number(fields[EXIT_CODE]) & 0x7f);
 }
 
-/** The open files /proc/PID/stat of the threads that wrote last, the oldest first: to open one takes longer than to read it. */
-const openStats = new Map<number, number>();
-const MOST_OPEN_STATS = 32;
-const line = Buffer.allocUnsafe(2048);
+/** The open files /proc/PID/statm of the threads that wrote last, the oldest first: to open one takes longer than to read it. */
+const openSizes = new Map<number, number>();
+const MOST_OPEN_SIZES = 32;
+const firstByte = Buffer.alloc(1);
+const ZERO = '0'.charCodeAt(0);
 
-/** Returns '' where the thread is gone. */
-function statOf(pid: number): string {
-  const known = openStats.get(pid);
+/** Returns false where the thread is gone. */
+function hasMemory(pid: number): boolean {
+  const known = openSizes.get(pid);
   try {
-    if (known !== undefined) return line.toString('latin1', 0, readSync(known, line, 0, line.length, 0));
+    if (known !== undefined) return isSomething(known);
   } catch {
     // That thread has ended, and another one may have got its number.
-    openStats.delete(pid);
+    openSizes.delete(pid);
     closeSync(known ?? -1);
   }
   try {
-    const fd = openSync(`/proc/${pid}/stat`, 'r');
-    openStats.set(pid, fd);
-    const [[oldest, oldestFd] = [pid, fd]] = openStats;
-    if (openStats.size > MOST_OPEN_STATS) {
-      openStats.delete(oldest);
+    const fd = openSync(`/proc/${pid}/statm`, 'r');
+    openSizes.set(pid, fd);
+    const [[oldest, oldestFd] = [pid, fd]] = openSizes;
+    if (openSizes.size > MOST_OPEN_SIZES) {
+      openSizes.delete(oldest);
       closeSync(oldestFd);
     }
-    return line.toString('latin1', 0, readSync(fd, line, 0, line.length, 0));
+    return isSomething(fd);
   } catch {
-    return '';
+    return false;
   }
+}
+
+/** Returns true when the first number of the file, the size of the program, is not 0. */
+function isSomething(fd: number): boolean {
+  readSync(fd, firstByte, 0, 1, 0);
+  return firstByte[0] !== ZERO;
 }
 
 /** Has the thread's process a descriptor open whose path ends with `end`, even if that name was deleted since? */

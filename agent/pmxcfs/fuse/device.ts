@@ -6,14 +6,15 @@
  */
 import { createRequire } from 'node:module';
 import type koffiModule from 'koffi';
+import { watchDescriptor, type DescriptorWatch } from '../../node/watch-descriptor.ts';
 import { READ_BUFFER } from './init.ts';
 import { ERRNO } from './protocol.ts';
 
-/** Each returns what the system call returns, or the negative error number. */
+/** `read` and `write` return what the system call returns, or the negative error number. */
 interface SystemCalls {
   read(fd: number, into: Uint8Array): number;
   write(fd: number, bytes: Uint8Array): number;
-  fcntl(fd: number, command: number, argument: number): number;
+  watch(fd: number, readable: () => void): DescriptorWatch;
 }
 
 let loaded: SystemCalls | null = null;
@@ -28,12 +29,11 @@ function load(koffi: typeof koffiModule): SystemCalls {
   const libc = koffi.load('libc.so.6');
   const read = libc.func('long read(int, void *, size_t)');
   const write = libc.func('long write(int, const void *, size_t)');
-  const fcntl = libc.func('int fcntl(int, int, long)');
   const outcome = (result: number | bigint): number => (Number(result) < 0 ? -koffi.errno() : Number(result));
   return {
     read: (fd, into) => outcome(read(fd, into, into.length) as number),
     write: (fd, bytes) => outcome(write(fd, bytes, bytes.length) as number),
-    fcntl: (fd, command, argument) => outcome(fcntl(fd, command, argument) as number),
+    watch: (fd, readable) => watchDescriptor(koffi, fd, readable),
   };
 }
 
@@ -68,9 +68,6 @@ export class DeviceWriter {
 // --- requests ---
 
 const [EINTR, EAGAIN, ENOENT, ENODEV, ECONNABORTED] = [4, 11, 2, 19, 103];
-/** fcntl(2). */
-const [F_SETFL, F_SETOWN] = [4, 8];
-const [O_RDWR, O_NONBLOCK, O_ASYNC] = [2, 0o4000, 0o20000];
 
 /** `fd`: of /dev/fuse, non-blocking. Reads a request if there is one, so that nobody can serve the mount afterwards. */
 export const wasUnmounted = (fd: number): boolean =>
@@ -84,36 +81,24 @@ export type NextRequest =
 
 const NONE: NextRequest = { kind: 'none' };
 
-/**
- * Reads what programs request from the mount. Node's event loop cannot wait for /dev/fuse. So the kernel is told to send this process
- * the signal SIGIO when there is a new request (O_ASYNC in fcntl(2)).
- */
+/** Reads what programs request from the mount. */
 export class RequestReader {
   readonly #fd: number;
-  #hasSignals = false;
-
-  /** `fd`: of /dev/fuse, non-blocking and mounted. `arrived` is called when there may be new requests. */
-  constructor(fd: number, arrived: () => void) {
-    this.#fd = fd;
-    // The listener is never removed: SIGIO ends a process that does not listen for it.
-    process.on('SIGIO', arrived);
-    this.#control(F_SETOWN, process.pid);
-  }
+  readonly #watch: DescriptorWatch;
 
   /**
-   * Switches the signals on or off, and returns false when they were so already. They are off while one request follows another: a
-   * signal for each costs more than to look for the next one. After they were switched on, look once more, because a request may
-   * have come just before.
+   * `fd`: of /dev/fuse, non-blocking and mounted. `arrived` is called again and again while there are requests, under the conditions of
+   * `watchDescriptor`.
    */
-  signal(on: boolean): boolean {
-    if (on === this.#hasSignals) return false;
-    this.#hasSignals = on;
-    this.#control(F_SETFL, O_RDWR | O_NONBLOCK | (on ? O_ASYNC : 0));
-    return true;
+  constructor(fd: number, arrived: () => void) {
+    this.#fd = fd;
+    this.#watch = systemCalls().watch(fd, arrived);
+    this.#watch.unref();
   }
-  #control(command: number, argument: number): void {
-    const result = systemCalls().fcntl(this.#fd, command, argument);
-    if (result < 0) throw new Error(`the kernel sends no signals for its requests: error ${-result}`);
+
+  /** From now on `arrived` is not called. */
+  stop(): void {
+    this.#watch.close();
   }
 
   next(into: Buffer): NextRequest {

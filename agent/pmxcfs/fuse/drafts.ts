@@ -21,7 +21,7 @@ import { splitPath } from '../../tree/names.ts';
 import { guestOf, type Tree } from '../../tree/tree.ts';
 import { CHOSEN_INODES, LIMITS } from '../../tree/types.ts';
 import { CONF } from '../checked-tree.ts';
-import { nameIn, OPCODE, type Request } from './protocol.ts';
+import { nameIn, OPCODE, u64, type Request } from './protocol.ts';
 
 /** Processes that create files in one directory within this time count as competing for it. Milliseconds. */
 const COMPETING_MS = 50;
@@ -194,6 +194,6 @@ function namesIn({ opcode, node, body }: Request): { readonly parent: number; re
   const to = body.indexOf(0, from) + 1;
   return [
     { parent: node, name: nameIn(body, from) },
-    { parent: Number(body.readBigUInt64LE(0)), name: nameIn(body, to) },
+    { parent: u64(body, 0), name: nameIn(body, to) },
   ];
 }

@@ -202,8 +202,8 @@ export class FileServing {
 
   read(request: Request): void {
     const { body, node } = request;
-    const handle = this.#handles.get(Number(body.readBigUInt64LE(0)));
-    const offset = Number(body.readBigUInt64LE(8));
+    const handle = this.#handles.get(fuse.u64(body, 0));
+    const offset = fuse.u64(body, 8);
     const buffered = handle?.dirty === true ? handle.buffer : null;
     const end = offset + body.readUInt32LE(16);
     const data = buffered ?? this.#versionFor(handle, node, offset, end);
@@ -223,7 +223,7 @@ export class FileServing {
 
   write(request: Request): void {
     const { body, node } = request;
-    const handle = this.#handles.get(Number(body.readBigUInt64LE(0)));
+    const handle = this.#handles.get(fuse.u64(body, 0));
     if (handle === undefined) return this.#replies.fail(request, 'EBADF');
     const at = body.readBigUInt64LE(8);
     const data = body.subarray(40, 40 + body.readUInt32LE(16));
@@ -324,7 +324,7 @@ export class FileServing {
 
   fallocate(request: Request): void {
     const { body, node } = request;
-    const handle = this.#handles.get(Number(body.readBigUInt64LE(0)));
+    const handle = this.#handles.get(fuse.u64(body, 0));
     const [offset, length] = [body.readBigUInt64LE(8), body.readBigUInt64LE(16)];
     const mode = body.readUInt32LE(24);
     if (handle === undefined) return this.#replies.fail(request, 'EBADF');
@@ -354,7 +354,7 @@ export class FileServing {
    * reading fsync(2) is a barrier (sync).
    */
   fsync(request: Request): void {
-    const handle = this.#handles.get(Number(request.body.readBigUInt64LE(0)));
+    const handle = this.#handles.get(fuse.u64(request.body, 0));
     if (handle?.writes === false) this.sync(request);
     else this.#commit(request, handle);
   }
@@ -370,12 +370,12 @@ export class FileServing {
    * closes the descriptors of a process that crashed: half a file must not replace the whole one in the tree.
    */
   flush(request: Request): void {
-    const id = Number(request.body.readBigUInt64LE(0));
+    const id = fuse.u64(request.body, 0);
     const handle = this.#handles.get(id);
     const draft = this.#drafts.unsent(id);
     if (handle === undefined || (!handle.dirty && draft === undefined)) return this.#commit(request, handle);
-    const path = draft?.path ?? this.#inodes.tree.pathOf(handle.inode);
-    if (!isLastFlush(request, handle, path)) return this.#replies.ok(request);
+    if (!isLastFlush(request, handle, () => draft?.path ?? this.#inodes.tree.pathOf(handle.inode)))
+      return this.#replies.ok(request);
     if (isCrashing(request.pid)) {
       handle.isCrashed = true;
       this.#replies.ok(request);
@@ -384,7 +384,7 @@ export class FileServing {
   }
 
   #commit(request: Request, handle: Handle | undefined): void {
-    const id = Number(request.body.readBigUInt64LE(0));
+    const id = fuse.u64(request.body, 0);
     const fault = this.#fault(handle);
     if (fault !== null) return this.#replies.fail(request, fault);
     if (handle === undefined || !handle.dirty || handle.buffer === null) return this.#replies.ok(request);
@@ -420,7 +420,7 @@ export class FileServing {
 
   /** The last descriptor was closed. close(2) has committed already, unless no flush counted as the last one. */
   release(request: Request): void {
-    const id = Number(request.body.readBigUInt64LE(0));
+    const id = fuse.u64(request.body, 0);
     const handle = this.#handles.get(id);
     const draft = this.#drafts.unsent(id);
     if (handle !== undefined && draft !== undefined) {
@@ -443,7 +443,9 @@ export class FileServing {
  * written; a child process closes at its exit the descriptors that it only inherited. Neither may publish an empty
  * file.
  */
-function isLastFlush(request: Request, { pid, writers }: Handle, path: string | null): boolean {
+function isLastFlush(request: Request, { pid, writers }: Handle, pathOf: () => string | null): boolean {
   if (writers.size > 0) return writers.has(request.body.readBigUInt64LE(16));
-  return isSameProcess(request.pid, pid) && (path === null || !hasOpen(request.pid, `/${path}`));
+  if (!isSameProcess(request.pid, pid)) return false;
+  const path = pathOf();
+  return path === null || !hasOpen(request.pid, `/${path}`);
 }

@@ -38,6 +38,8 @@ export interface MountPort {
   virtual(name: VirtualFile): Uint8Array | null;
   /** `done` gets null when the operation is done, else the reason why not. `caller`: the process that waits for it. */
   submit(operation: AnyOperation, done: (errno: Errno | 'EPERM' | null) => void, caller: number | null): Withdraw;
+  /** Runs `work`, and sends the operations that it submits together. */
+  together(work: () => void): void;
   /** A process wrote to `.debug`. */
   debug(on: boolean): void;
   warn(text: string): void;
@@ -57,7 +59,7 @@ const OVERDUE_MS = 1_000;
  */
 const ASK_AGAIN_MS = 0.05;
 /** While programs send one request after the other, the ring gets its turn after this time. Milliseconds. */
-const TURN_MS = 0.2;
+const TURN_MS = 1;
 /**
  * A majority of the nodes has just confirmed a write, so that it will probably confirm the next one too, if that comes within this
  * time. Programs that write many files are as fast. Milliseconds.
@@ -165,9 +167,7 @@ export class FuseMount {
       this.#invalidation.everything([], inodes.tree);
     }
     this.#endChecks = regularly(OVERDUE_MS, () => this.#failOverdue());
-    this.#reader = new RequestReader(device.fd, () => this.#serveRequests());
-    // The kernel has sent its first request when the device was mounted, before there were signals.
-    setImmediate(() => this.#serveRequests());
+    this.#reader = new RequestReader(device.fd, () => this.#serveSoon());
   }
 
   /** The whole tree was replaced. */
@@ -204,8 +204,7 @@ export class FuseMount {
    */
   async pause(): Promise<void> {
     this.#isPaused = true;
-    // The kernel signals each request. Node handles no signals while it ends, so that one would kill the process.
-    this.#reader.signal(false);
+    this.#reader.stop();
     this.#parts.serving.createOpenDrafts(0);
     this.#submitAll();
     for (const end = now() + PAUSE_MS; now() < end && !(this.#pending.isEmpty && this.#drafts.isEmpty);)
@@ -235,6 +234,7 @@ export class FuseMount {
     await this.#pending.answered(CLOSE_MS);
     const isLost = this.#closing;
     this.#closing = true;
+    this.#reader.stop();
     this.#endChecks();
     clearTimeout(this.#draftTimer ?? undefined);
     try {
@@ -248,7 +248,10 @@ export class FuseMount {
 
   #serveRequests(): void {
     this.#willServe = false;
-    if (this.#isPaused) return;
+    if (!this.#isPaused) this.#port.together(() => this.#serveWaiting());
+  }
+
+  #serveWaiting(): void {
     const begun = now();
     let askUntil = this.#isAnswered ? begun + ASK_AGAIN_MS : 0;
     for (;;) {
@@ -257,13 +260,11 @@ export class FuseMount {
       if (next.kind === 'none') {
         if (now() < askUntil) continue;
         this.#isAnswered = false;
-        if (this.#reader.signal(true)) continue;
         return;
       }
-      this.#reader.signal(false);
       this.#isAnswered = false;
       this.#parts.renames.requested();
-      const goesOn = this.#parts.serving.serve(decodeRequest(this.#buffer.subarray(0, next.length)));
+      const goesOn = this.#parts.serving.serve(decodeRequest(this.#buffer));
       this.#submitAll();
       if (!goesOn) return this.#end(null);
       this.#watchDrafts();
@@ -273,6 +274,7 @@ export class FuseMount {
     }
   }
 
+  /** Not process.nextTick: programs whose operations fail at once, again and again, would never let the ring have its turn. */
   #serveSoon(): void {
     if (this.#willServe) return;
     this.#willServe = true;
@@ -347,9 +349,10 @@ export class FuseMount {
     if (operation.kind === 'rename') return [operation.from, operation.to];
     if ('path' in operation) return [operation.path];
     if (operation.kind === 'sync') return [];
-    const { tree } = this.#parts.inodes;
-    const path = typeof operation.target === 'number' ? tree.pathOf(operation.target) : operation.target;
-    return path === null || !splitPath(path).ok ? [] : [path];
+    const { target } = operation;
+    if (typeof target === 'string') return splitPath(target).ok ? [target] : [];
+    const path = this.#parts.inodes.tree.pathOf(target);
+    return path === null ? [] : [path];
   }
 
   #finish({ unique, reply }: Submission, errno: Errno | 'EPERM' | null): void {
@@ -364,8 +367,6 @@ export class FuseMount {
     const { features } = this.#invalidation;
     const send = (): void => {
       if (!this.#pending.remove(unique)) return;
-      // The program may send its next request at once, and this thread looks for it: no signal is needed.
-      if (!this.#closing) this.#reader.signal(false);
       this.#writer.reply(
         errno === null ? successReply(unique, reply, this.#parts.inodes, features) : failure(unique, errno),
       );

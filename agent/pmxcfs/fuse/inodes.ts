@@ -20,10 +20,7 @@ const S_DIRECTORY = 0o040000;
 const S_FILE = 0o100000;
 const S_LINK = 0o120000;
 
-const pathNames = (tree: Tree, inode: number): readonly string[] => {
-  const names = splitPath(tree.pathOf(inode) ?? '');
-  return names.ok ? names.value : [];
-};
+const namesOf = (tree: Tree, inode: number): readonly string[] => tree.namesOf(inode) ?? [];
 
 export interface InodeSources {
   readonly hostname: string;
@@ -74,7 +71,7 @@ export class Inodes {
   modes(inode: number): number[] {
     const shown = (this.attributes(inode)?.mode ?? 0) & 0o7777;
     const node = this.tree.get(inode);
-    return node === undefined ? [shown] : [shown, modeOf(pathNames(this.tree, inode), node.kind, true)];
+    return node === undefined ? [shown] : [shown, modeOf(namesOf(this.tree, inode), node.kind, true)];
   }
 
   /** A removed file that this node keeps, and that may be written to. */
@@ -171,7 +168,7 @@ export class Inodes {
 
   #storedAttributes(node: TreeNode): Attributes {
     const type = node.kind === 'directory' ? S_DIRECTORY : S_FILE;
-    const mode = type | modeOf(pathNames(this.tree, node.inode), node.kind, this.writable);
+    const mode = type | modeOf(namesOf(this.tree, node.inode), node.kind, this.writable);
     const links = node.kind === 'directory' ? 2 : 1;
     return { ino: node.inode, size: node.data.length, mtimeS: node.mtimeS, mode, links, gid: GROUP, uncached: false };
   }

@@ -9,6 +9,7 @@ import type { Change, TreeNode } from '../../tree/types.ts';
 import type { Tree } from '../../tree/tree.ts';
 import type { DeviceWriter } from './device.ts';
 import { namesValidS, type KernelFeatures } from './init.ts';
+import { Message, put64 } from './protocol.ts';
 
 const ROOT = 1;
 /** How many inodes are invalidated without a pause. */
@@ -65,7 +66,7 @@ export class Invalidation {
 
   /** Has each name looked up again. Returns false where the kernel cannot be told: there cached names expire soon. */
   names(): boolean {
-    return this.#features.epochs && this.#writer.notify(newEpoch());
+    return this.#features.epochs && this.#writer.notify(newEpoch);
   }
 
   /** `lists`: also forget the cached lists of directories. */
@@ -91,26 +92,25 @@ export class Invalidation {
 
 const CODE = { invalInode: 2, incEpoch: 8 } as const;
 
-function notification(code: number, body: Uint8Array): Buffer {
-  const out = Buffer.alloc(16 + body.length);
-  out.writeUInt32LE(out.length, 0);
-  out.writeInt32LE(code, 4);
-  out.set(body, 16);
-  return out;
+function notification(code: number, bytes: number): Message {
+  const message = new Message(16 + bytes);
+  message.view.setUint32(0, 16 + bytes, true);
+  message.view.setInt32(4, code, true);
+  return message;
 }
 
+const oneInode = notification(CODE.invalInode, 24);
 /**
- * Invalidates the attributes of the inode, and with `list` the cached list of a directory.
+ * Invalidates the attributes of the inode, and with `list` the cached list of a directory. Valid until the next call.
  *
  * `list` must be false for a file. The kernel would wait for pages that a program is reading through mmap(2), and these wait for
  * our reply (invalidate_inode_pages2_range, Linux). It drops them by itself when it learns of the new attributes (FUSE_AUTO_INVAL_DATA).
  */
 export function invalidInode(inode: number, list: boolean): Buffer {
-  const body = Buffer.alloc(24);
-  body.writeBigUInt64LE(BigInt(inode), 0);
-  body.writeBigInt64LE(list ? 0n : -1n, 8);
-  return notification(CODE.invalInode, body);
+  put64(oneInode.view, 16, inode);
+  put64(oneInode.view, 24, list ? 0 : -1);
+  return oneInode.bytes;
 }
 
 /** Invalidates all names. Takes no lock. */
-const newEpoch = (): Buffer => notification(CODE.incEpoch, new Uint8Array());
+const newEpoch = notification(CODE.incEpoch, 0).bytes;

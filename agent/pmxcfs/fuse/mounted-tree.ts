@@ -3,7 +3,6 @@
  * can see what was there before: open files and names in the kernel's cache depend on it. Both trees have the same entries, so that the
  * copy takes 13 MiB for 200 000 of them, and a microsecond for a change (measured).
  */
-import { splitPath } from '../../tree/names.ts';
 import { modeOf } from '../../tree/presentation.ts';
 import type { Tree } from '../../tree/tree.ts';
 import { canBeReused, sameVersion, type Change, type TreeNode } from '../../tree/types.ts';
@@ -78,7 +77,4 @@ function keepOpenFile(node: TreeNode, isReplaced: boolean, parts: Pick<MountedPa
 
 const isSamePlace = (one: TreeNode, other: TreeNode): boolean => one.parent === other.parent && one.name === other.name;
 
-function modeAt(tree: Tree, node: TreeNode): number {
-  const names = splitPath(tree.pathOf(node.inode) ?? '');
-  return modeOf(names.ok ? names.value : [], node.kind, true);
-}
+const modeAt = (tree: Tree, node: TreeNode): number => modeOf(tree.namesOf(node.inode) ?? [], node.kind, true);

@@ -102,12 +102,23 @@ export interface Request {
   readonly body: Buffer;
 }
 
-/** `body` is a view of `bytes`, not a copy. */
+const HIGH = 0x1_0000_0000;
+
+/** Reads an unsigned number of 64 bits. Above 2^53 the result is rounded. */
+export const u64 = (data: Buffer, at: number): number => data.readUInt32LE(at + 4) * HIGH + data.readUInt32LE(at);
+
+/** Writes an integer as 64 bits; a negative one as its two's complement. */
+export function put64(out: DataView, at: number, value: number): void {
+  out.setUint32(at, value % HIGH, true);
+  out.setUint32(at + 4, Math.floor(value / HIGH), true);
+}
+
+/** The request that `bytes` begins with. `body` is a view of `bytes`, not a copy. */
 export function decodeRequest(bytes: Buffer): Request {
   return {
     opcode: bytes.readUInt32LE(4),
     unique: bytes.readBigUInt64LE(8),
-    node: Number(bytes.readBigUInt64LE(16)),
+    node: u64(bytes, 16),
     uid: bytes.readUInt32LE(24),
     gid: bytes.readUInt32LE(28),
     pid: bytes.readUInt32LE(32),
@@ -121,20 +132,50 @@ export function nameIn(body: Buffer, start: number): string {
   return decodeName(body.subarray(start, end < 0 ? body.length : end));
 }
 
-export function answer(unique: bigint, ...parts: readonly Uint8Array[]): Buffer {
-  const length = parts.reduce((sum, part) => sum + part.length, 16);
-  const head = Buffer.alloc(16);
-  head.writeUInt32LE(length, 0);
-  head.writeBigUInt64LE(unique, 8);
-  return Buffer.concat([head, ...parts]);
+// --- replies ---
+
+/**
+ * Bytes for the kernel, or a part of them, that are made in the same memory each time: they are valid until the next ones of their kind
+ * are made. The kernel gets them at once, and a write to a file needs many.
+ */
+export class Message {
+  readonly bytes: Buffer;
+  readonly view: DataView;
+
+  constructor(size: number) {
+    // Not from Node's pool, which other buffers share.
+    this.bytes = Buffer.from(new ArrayBuffer(size));
+    this.view = new DataView(this.bytes.buffer);
+  }
 }
 
+const HEAD = 16;
+const SMALL = 512;
+const small = new Message(SMALL);
+/** Views of the first bytes of `small`, by their number. */
+const smallReplies: Buffer[] = [];
+
+/** Valid until the next reply is made. */
+export function answer(unique: bigint, ...parts: readonly Uint8Array[]): Buffer {
+  let length = HEAD;
+  for (const part of parts) length += part.length;
+  const { bytes, view } = length <= SMALL ? small : new Message(length);
+  view.setUint32(0, length, true);
+  view.setInt32(4, 0, true);
+  view.setBigUint64(8, unique, true);
+  let at = HEAD;
+  for (const part of parts) {
+    bytes.set(part, at);
+    at += part.length;
+  }
+  return length <= SMALL ? (smallReplies[length] ??= bytes.subarray(0, length)) : bytes;
+}
+
+/** Valid until the next reply is made. */
 export function failure(unique: bigint, errno: ErrnoName): Buffer {
-  const head = Buffer.alloc(16);
-  head.writeUInt32LE(16, 0);
-  head.writeInt32LE(-ERRNO[errno], 4);
-  head.writeBigUInt64LE(unique, 8);
-  return head;
+  const reply = answer(unique);
+  small.view.setInt32(4, -ERRNO[errno], true);
+  return reply;
 }
 
 export interface Attributes {
@@ -153,17 +194,19 @@ export const BLOCK = 4096;
 /** The bits of `mode` that are not the type. */
 export const PERMISSIONS = 0o7777;
 
-function writeAttributes(out: Buffer, at: number, attributes: Attributes): void {
-  out.writeBigUInt64LE(BigInt(attributes.ino), at);
-  out.writeBigUInt64LE(BigInt(attributes.size), at + 8);
+function writeAttributes(out: DataView, at: number, attributes: Attributes): void {
+  put64(out, at, attributes.ino);
+  put64(out, at + 8, attributes.size);
   // Measured on pmxcfs: blocks = ceil(size / 4096).
-  out.writeBigUInt64LE(BigInt(Math.ceil(attributes.size / BLOCK)), at + 16);
-  for (const offset of [24, 32, 40]) out.writeBigUInt64LE(BigInt(attributes.mtimeS), at + offset);
-  out.writeUInt32LE(attributes.mode, at + 60);
-  out.writeUInt32LE(attributes.links, at + 64);
-  out.writeUInt32LE(0, at + 68);
-  out.writeUInt32LE(attributes.gid, at + 72);
-  out.writeUInt32LE(BLOCK, at + 80);
+  put64(out, at + 16, Math.ceil(attributes.size / BLOCK));
+  put64(out, at + 24, attributes.mtimeS);
+  put64(out, at + 32, attributes.mtimeS);
+  put64(out, at + 40, attributes.mtimeS);
+  out.setUint32(at + 60, attributes.mode, true);
+  out.setUint32(at + 64, attributes.links, true);
+  out.setUint32(at + 68, 0, true);
+  out.setUint32(at + 72, attributes.gid, true);
+  out.setUint32(at + 80, BLOCK, true);
 }
 
 /**
@@ -172,51 +215,52 @@ function writeAttributes(out: Buffer, at: number, attributes: Attributes): void 
  */
 export const ATTRIBUTES_VALID_S = 10;
 
+const entry = new Message(128);
 /** fuse_entry_out. `nameS`: how long the kernel may cache the name, in seconds (init.ts). */
 export function entryOut(attributes: Attributes, nameS: number): Buffer {
-  const out = Buffer.alloc(128);
-  out.writeBigUInt64LE(BigInt(attributes.ino), 0);
-  out.writeBigUInt64LE(attributes.uncached ? 0n : BigInt(nameS), 16);
-  out.writeBigUInt64LE(attributes.uncached ? 0n : BigInt(ATTRIBUTES_VALID_S), 24);
-  writeAttributes(out, 40, attributes);
-  return out;
+  const { bytes, view } = entry;
+  put64(view, 0, attributes.ino);
+  put64(view, 16, attributes.uncached ? 0 : nameS);
+  put64(view, 24, attributes.uncached ? 0 : ATTRIBUTES_VALID_S);
+  writeAttributes(view, 40, attributes);
+  return bytes;
 }
 
 /** fuse_entry_out for a name that does not exist, which the kernel may cache. */
 export function noEntryOut(nameS: number): Buffer {
-  const out = Buffer.alloc(128);
-  out.writeBigUInt64LE(BigInt(nameS), 16);
-  return out;
+  const out = new Message(128);
+  put64(out.view, 16, nameS);
+  return out.bytes;
 }
 
-/** fuse_attr_out. */
-export function attributesOut(attributes: Attributes): Buffer {
-  const out = Buffer.alloc(104);
-  out.writeBigUInt64LE(attributes.uncached ? 0n : BigInt(ATTRIBUTES_VALID_S), 0);
-  writeAttributes(out, 16, attributes);
-  return out;
+const attributesReply = new Message(104);
+/** fuse_attr_out. `validS`: how long the kernel may cache them, in seconds. */
+export function attributesOut(attributes: Attributes, validS = attributes.uncached ? 0 : ATTRIBUTES_VALID_S): Buffer {
+  const { bytes, view } = attributesReply;
+  put64(view, 0, validS);
+  writeAttributes(view, 16, attributes);
+  return bytes;
 }
 
 /**
  * The same, as the reply to SETATTR. The kernel must not keep these attributes. It would do so even if the file was changed
  * after the reply was sent, and a program that asks for the size would read only a part of the new contents.
  */
-export const changedAttributesOut = (attributes: Attributes): Buffer =>
-  attributesOut({ ...attributes, uncached: true });
+export const changedAttributesOut = (attributes: Attributes): Buffer => attributesOut(attributes, 0);
 
+const open = new Message(16);
 /** fuse_open_out. */
 export function openOut(handle: number, flags: number): Buffer {
-  const out = Buffer.alloc(16);
-  out.writeBigUInt64LE(BigInt(handle), 0);
-  out.writeUInt32LE(flags, 8);
-  return out;
+  put64(open.view, 0, handle);
+  open.view.setUint32(8, flags, true);
+  return open.bytes;
 }
 
+const written = new Message(8);
 /** fuse_write_out. */
 export function writeOut(size: number): Buffer {
-  const out = Buffer.alloc(8);
-  out.writeUInt32LE(size, 0);
-  return out;
+  written.view.setUint32(0, size, true);
+  return written.bytes;
 }
 
 /** fuse_statfs_out. Sizes in bytes. */

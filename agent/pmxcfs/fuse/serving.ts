@@ -220,7 +220,7 @@ export class Serving {
         this.#readDirectory(request);
         return true;
       case fuse.OPCODE.releasedir:
-        this.#directories.close(Number(request.body.readBigUInt64LE(0)));
+        this.#directories.close(fuse.u64(request.body, 0));
         this.#ok(request);
         return true;
       case fuse.OPCODE.fsyncdir:
@@ -263,7 +263,7 @@ export class Serving {
       return this.#fail(request, 'EPERM');
     if (has(fuse.SETATTR.gid) && ![attributes.gid, SAME].includes(body.readUInt32LE(80)))
       return this.#fail(request, 'EPERM');
-    if (has(fuse.SETATTR.size)) return this.#truncate(request, valid, body.readBigUInt64LE(16));
+    if (has(fuse.SETATTR.size)) return this.#truncate(request, attributes, valid, body.readBigUInt64LE(16));
     if (has(fuse.SETATTR.mtime) || has(fuse.SETATTR.mtimeNow)) {
       const refused = node === ROOT ? 'EACCES' : this.#inodes.whyReadOnly(node);
       if (refused !== null) return this.#fail(request, refused);
@@ -279,10 +279,8 @@ export class Serving {
     this.#ok(request, fuse.changedAttributesOut(attributes));
   }
 
-  #truncate(request: Request, valid: number, wanted: bigint): void {
+  #truncate(request: Request, attributes: fuse.Attributes, valid: number, wanted: bigint): void {
     const { node } = request;
-    const attributes = this.#inodes.attributes(node);
-    if (attributes === null) return this.#fail(request, 'ENOENT');
     if (this.#inodes.isVirtualFile(node)) {
       const isDebug = this.#inodes.virtualName(node) === '.debug';
       return isDebug ? this.#ok(request, fuse.changedAttributesOut(attributes)) : this.#fail(request, 'EIO');
@@ -293,7 +291,7 @@ export class Serving {
     const byHandle = (valid & fuse.SETATTR.fh) !== 0;
     if (wanted === 0n && !byHandle && this.#files.truncateAtOpen(request))
       return this.#ok(request, fuse.changedAttributesOut(attributes));
-    const handle = byHandle ? Number(request.body.readBigUInt64LE(8)) : null;
+    const handle = byHandle ? fuse.u64(request.body, 8) : null;
     this.#files.truncate(request, handle, Number(wanted));
   }
 
@@ -344,7 +342,7 @@ export class Serving {
     if (flags !== 0 && flags !== NO_REPLACE) return this.#fail(request, 'EINVAL');
     const second = body.indexOf(0, start) + 1;
     const from = this.#path(node, nameIn(body, start));
-    const newParent = treeInode(Number(body.readBigUInt64LE(0)));
+    const newParent = treeInode(fuse.u64(body, 0));
     const to = this.#path(newParent, nameIn(body, second));
     if (from === null || to === null) return this.#fail(request, 'ENOENT');
     for (const inode of [
@@ -372,8 +370,8 @@ export class Serving {
 
   #readDirectory(request: Request): void {
     const { body } = request;
-    const handle = Number(body.readBigUInt64LE(0));
-    const page = this.#directories.read(handle, Number(body.readBigUInt64LE(8)), body.readUInt32LE(16));
+    const handle = fuse.u64(body, 0);
+    const page = this.#directories.read(handle, fuse.u64(body, 8), body.readUInt32LE(16));
     if (page === null) this.#fail(request, 'EBADF');
     else this.#ok(request, page);
   }
