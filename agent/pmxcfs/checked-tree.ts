@@ -212,8 +212,8 @@ export class CheckedTree {
   }
 
   #confNode(): TreeNode | null {
-    const found = this.#port.tree().find(CONF);
-    return found.ok && found.value.kind === 'file' ? found.value : null;
+    const node = this.#port.tree().child(ROOT_INODE, CONF);
+    return node?.kind === 'file' ? node : null;
   }
   #conf(): string | null {
     const node = this.#confNode();

@@ -55,17 +55,20 @@ export class MemberAcks {
 
   /** The index that a majority has on stable storage; -1 if there is none. */
   majorityIndex(members: readonly NodeId[], quorum: Quorum): number {
-    const votes = (node: NodeId): number => quorum.votes.get(node) ?? 0;
-    const total = members.reduce((sum, node) => sum + votes(node), 0);
-    const stored = members
-      .map((node) => ({ votes: votes(node), index: this.stored.get(node) ?? -1 }))
-      .sort((left, right) => right.index - left.index);
-    let sum = 0;
-    for (const each of stored) {
-      sum += each.votes;
-      if (isMajority(sum, total, quorum)) return each.index;
+    const total = this.votesFrom(-1, members, quorum);
+    let highest = -1;
+    for (const node of members) {
+      const index = this.stored.get(node) ?? -1;
+      if (index > highest && isMajority(this.votesFrom(index, members, quorum), total, quorum)) highest = index;
     }
-    return -1;
+    return highest;
+  }
+
+  /** Adds up the votes of the members that have stored everything up to this index. */
+  private votesFrom(index: number, members: readonly NodeId[], { votes }: Quorum): number {
+    let sum = 0;
+    for (const node of members) if ((this.stored.get(node) ?? -1) >= index) sum += votes.get(node) ?? 0;
+    return sum;
   }
 }
 
@@ -156,6 +159,8 @@ export class OwnAcks {
   }
 }
 
+const NOBODY: readonly NodeId[] = [];
+
 /** Members that wait until this node has stored an operation of theirs. */
 export class WaitingSenders {
   /** In ascending order of `index`. */
@@ -168,6 +173,7 @@ export class WaitingSenders {
 
   /** Removes and returns the members that wait for something up to this index. */
   stored(index: number): readonly NodeId[] {
+    if ((this.waiting[0]?.index ?? Infinity) > index) return NOBODY;
     const first = this.waiting.findIndex((each) => each.index > index);
     const due = this.waiting.splice(0, first === -1 ? this.waiting.length : first);
     return due.length === 1 ? due.map(({ sender }) => sender) : [...new Set(due.map(({ sender }) => sender))];
@@ -234,12 +240,17 @@ export class HistoryMarks {
 
   /** An operation became the next one of the epoch; `session` and `counter` are its sender's. */
   applied(index: number, node: NodeId, session: number, counter: number): void {
-    for (const word of [node, session, Math.floor(session / LOW_VALUES), counter, Math.floor(counter / LOW_VALUES)]) {
-      this.low = mix(this.low, word);
-      this.high = mix(this.high ^ this.low, word + 1);
-    }
+    this.take(node);
+    this.take(session);
+    this.take(Math.floor(session / LOW_VALUES));
+    this.take(counter);
+    this.take(Math.floor(counter / LOW_VALUES));
     this.index = index;
     this.marks.set(index, this.mark);
+  }
+  private take(word: number): void {
+    this.low = mix(this.low, word);
+    this.high = mix(this.high ^ this.low, word + 1);
   }
 
   /** The mark at an index that is not acknowledged yet. A non-negative safe integer. */

@@ -10,6 +10,7 @@ import {
   joined,
   oneOf,
   record,
+  sameBytes,
   text,
   u32,
   type ByteReader,
@@ -148,10 +149,20 @@ function fromHex(hex: string): Uint8Array {
   return bytes;
 }
 
+/** The tag that was converted last. Every message has the tag of the present view, so that it is mostly the same. */
+let last: { readonly tag: string; readonly bytes: Uint8Array } = { tag: '', bytes: new Uint8Array() };
+
 const roundId = {
   tag: {
-    write: (out: ByteWriter, tag: string) => out.raw(fromHex(tag)),
-    read: (input: ByteReader) => toHex(input.raw(TAG_BYTES)),
+    write: (out: ByteWriter, tag: string) => {
+      if (tag !== last.tag) last = { tag, bytes: fromHex(tag) };
+      out.raw(last.bytes);
+    },
+    read: (input: ByteReader) => {
+      const bytes = input.raw(TAG_BYTES);
+      if (!sameBytes(bytes, last.bytes)) last = { tag: toHex(bytes), bytes: bytes.slice() };
+      return last.tag;
+    },
   },
   round: u32,
 };
@@ -190,11 +201,14 @@ const anyMessage = oneOf<ReplicaMessage>({
   inventory: record(piece),
 });
 
+/** Messages are encoded here and then copied: that is faster than a new writer for each. */
+const out = new ByteWriter(1024);
+
 export function encodeMessage(message: ReplicaMessage): Uint8Array {
-  const out = new ByteWriter('bytes' in message ? message.bytes.length + 128 : 256);
+  out.clear();
   out.u8(FORMAT);
   anyMessage.write(out, message);
-  return out.done();
+  return out.done().slice();
 }
 
 /** The decoded message, or null. The bytes of parts and pieces are views into `payload`. */
@@ -208,7 +222,8 @@ type Part = Pick<OperationMessage, 'part' | 'parts' | 'bytes'>;
 
 /** Splits an encoded operation for its messages; one empty part if there are no bytes. */
 export function splitIntoParts(operation: Uint8Array): Part[] {
-  const parts = Math.max(1, Math.ceil(operation.length / PART_BYTES));
+  if (operation.length <= PART_BYTES) return [{ part: 0, parts: 1, bytes: operation }];
+  const parts = Math.ceil(operation.length / PART_BYTES);
   const partAt = (part: number): Part => ({
     part,
     parts,

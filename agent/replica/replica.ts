@@ -143,6 +143,11 @@ export class Replica {
   }
 
   private reportStatus(): void {
+    const { view, lastStatus } = this;
+    const isWritable = view !== null && view.synced && view.accepting;
+    // Mostly nothing has changed: then no new status is made only to compare it.
+    if (isWritable && lastStatus.writability.kind === 'writable' && view.kept === lastStatus.kept)
+      if (this.version.epoch === lastStatus.version.epoch) return;
     const status = this.status();
     if (isSameStatus(status, this.lastStatus)) return;
     this.lastStatus = status;

@@ -157,9 +157,10 @@ export class Submissions {
       submission.progress = { kind: 'sent' };
       submission.deadline = Infinity;
       const { counter, mtimeS } = submission;
-      const common = { tag, round, session, counter, floor, mtimeS };
-      for (const part of splitIntoParts(submission.bytes))
-        this.effect({ kind: 'multicast', payload: encodeMessage({ kind: 'operation', ...common, ...part }) });
+      for (const { part, parts, bytes } of splitIntoParts(submission.bytes)) {
+        const message = { kind: 'operation', tag, round, session, counter, floor, mtimeS, part, parts, bytes } as const;
+        this.effect({ kind: 'multicast', payload: encodeMessage(message) });
+      }
     }
   }
 

@@ -57,6 +57,10 @@ export class ViewReplication {
   private readonly view: Agreement;
   private readonly port: ReplicationPort;
   private quorum: Quorum;
+  /** The members have enough votes. */
+  private hasVotes: boolean;
+  /** By sender, what `mustAckPromptly` said in this epoch. */
+  private readonly prompt = new Map<NodeId, boolean>();
   /** Set if this node leads and other members are behind. */
   private stateSender: StateSender | null = null;
   /** Set while this node is behind. */
@@ -77,6 +81,7 @@ export class ViewReplication {
   constructor({ ring, members, quorum, hasDirect }: ViewInput, port: ReplicationPort) {
     this.view = new Agreement(ring, members);
     this.quorum = quorum;
+    this.hasVotes = this.countVotes();
     this.port = port;
     this.hasDirect = hasDirect;
   }
@@ -91,19 +96,25 @@ export class ViewReplication {
    * knows every write that was answered.
    */
   get quorate(): boolean {
-    const { needed, predecessors = [], quorate, votes } = this.quorum;
+    if (!this.hasVotes) return false;
+    if (this.view.epochBegun) return true;
     const { members } = this.view;
-    const sum = (nodes: readonly NodeId[]): number => nodes.reduce((total, node) => total + (votes.get(node) ?? 0), 0);
-    if (!quorate || sum(members) < needed || sum(members) === 0) return false;
-    return (
-      this.view.epochBegun ||
-      predecessors.every((one) => sum(one.nodes.filter((node) => members.includes(node))) >= one.votes)
-    );
+    const { predecessors = [] } = this.quorum;
+    return predecessors.every((one) => this.votesOf(one.nodes.filter((node) => members.includes(node))) >= one.votes);
+  }
+  private countVotes(): boolean {
+    const votes = this.votesOf(this.view.members);
+    return this.quorum.quorate && votes >= this.quorum.needed && votes > 0;
+  }
+  private votesOf(nodes: readonly NodeId[]): number {
+    return nodes.reduce((sum, node) => sum + (this.quorum.votes.get(node) ?? 0), 0);
   }
 
-  /** The members have quorum and can agree on a state. */
+  /** The members have quorum and can agree on a state, or have done so. */
   get accepting(): boolean {
-    return this.quorate && !this.view.awaitsMoreMembers(this.quorum) && this.view.incompatibleMembers().length === 0;
+    if (!this.quorate) return false;
+    if (this.view.epochBegun) return true;
+    return !this.view.awaitsMoreMembers(this.quorum) && this.view.incompatibleMembers().length === 0;
   }
 
   /** This node has the view's state and applies operations. */
@@ -125,6 +136,8 @@ export class ViewReplication {
   setQuorum(quorum: Quorum): void {
     const before = this.quorate;
     this.quorum = quorum;
+    this.hasVotes = this.countVotes();
+    this.prompt.clear();
     const { tag, round, announced } = this.view;
     if (this.quorate) {
       this.announce();
@@ -263,6 +276,7 @@ export class ViewReplication {
     const { tag, round } = this.view;
     const { replicated } = nodeState;
     this.acks = new MemberAcks();
+    this.prompt.clear();
     this.keptEpoch = false;
     this.ownAcks = new OwnAcks(this.hasDirect ? LONG_BATCH_MS : undefined);
     this.waitingSenders = new WaitingSenders();
@@ -381,9 +395,13 @@ export class ViewReplication {
   }
 
   private mustAckPromptly(sender: NodeId): boolean {
+    const known = this.prompt.get(sender);
+    if (known !== undefined) return known;
     const { members, plan } = this.view;
     const behind = plan?.behind ?? new Set<NodeId>();
-    return mustAckPromptly(this.port.config.self, sender, { members, behind, quorum: this.quorum });
+    const must = mustAckPromptly(this.port.config.self, sender, { members, behind, quorum: this.quorum });
+    this.prompt.set(sender, must);
+    return must;
   }
 
   /** When `timer` is due, in the unit of `now`; Infinity for never. */

@@ -212,29 +212,35 @@ export const list = <T>(item: Codec<T>, smallest: number): Codec<readonly T[]> =
   read: (input) => Array.from({ length: input.items(smallest) }, () => item.read(input)),
 });
 
+interface RecordCodec<T> extends Codec<T> {
+  /** Reads the fields, and adds them to `value`. */
+  fill(input: ByteReader, value: object): T;
+}
+
 /** An object; its fields are encoded in the order in which they are given here. */
-export function record<T extends object>(fields: { readonly [Name in keyof T]: Codec<T[Name]> }): Codec<T> {
+export function record<T extends object>(fields: { readonly [Name in keyof T]: Codec<T[Name]> }): RecordCodec<T> {
   const names = Object.keys(fields) as (keyof T)[];
+  const fill = (input: ByteReader, value: Partial<T>): T => {
+    for (const name of names) value[name] = fields[name].read(input);
+    return value as T; // all names are set
+  };
   return {
     write: (out, value) => {
       for (const name of names) fields[name].write(out, value[name]);
     },
-    read: (input) => {
-      const value: Partial<T> = {};
-      for (const name of names) value[name] = fields[name].read(input);
-      return value as T; // all names are set
-    },
+    read: (input) => fill(input, {}),
+    fill,
   };
 }
 
 /** For each kind of a union, the fields besides `kind`. */
 export type Kinds<Union extends { readonly kind: string }> = {
-  readonly [Kind in Union['kind']]: Codec<Omit<Extract<Union, { kind: Kind }>, 'kind'>>;
+  readonly [Kind in Union['kind']]: RecordCodec<Omit<Extract<Union, { kind: Kind }>, 'kind'>>;
 };
 
 /** One of several kinds of object. The kind is encoded as its position in `kinds`, so new ones must come last. */
 export function oneOf<Union extends { readonly kind: string }>(kinds: Kinds<Union>): Codec<Union> {
-  const codecs = Object.entries<Codec<object>>(kinds);
+  const codecs = Object.entries<RecordCodec<object>>(kinds);
   const positions = new Map(codecs.map(([kind], position) => [kind, position]));
   return {
     write: (out, value) => {
@@ -244,7 +250,8 @@ export function oneOf<Union extends { readonly kind: string }>(kinds: Kinds<Unio
     read: (input) => {
       const [kind, codec] = codecs[input.u8()] ?? [];
       if (codec === undefined) throw new Malformed('its kind is unknown');
-      return { kind, ...codec.read(input) } as unknown as Union;
+      // TypeScript cannot follow that this kind and these fields come from one entry of `kinds`.
+      return codec.fill(input, { kind }) as unknown as Union;
     },
   };
 }
@@ -273,8 +280,11 @@ export function joined(pieces: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-export const sameBytes = (left: Uint8Array, right: Uint8Array): boolean =>
-  left.length === right.length && left.every((byte, at) => byte === right[at]);
+export function sameBytes(left: Uint8Array, right: Uint8Array): boolean {
+  if (left.length !== right.length) return false;
+  for (let at = 0; at < left.length; at += 1) if (left[at] !== right[at]) return false;
+  return true;
+}
 
 // --- text ---
 

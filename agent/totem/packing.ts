@@ -109,6 +109,10 @@ export class Inbox {
       const bytes = body.subarray(at + CHUNK_OVERHEAD, at + CHUNK_OVERHEAD + size);
       at += CHUNK_OVERHEAD + size;
       if (bytes.length !== size) break;
+      if (flags === (FIRST | LAST) && !this.partial.has(sender)) {
+        whole.push(bytes);
+        continue;
+      }
       if ((flags & FIRST) !== 0) this.partial.set(sender, []);
       const pieces = this.partial.get(sender);
       if (pieces === undefined) continue;

@@ -78,10 +78,13 @@ const anyOperation: Codec<AnyOperation> = oneOf<AnyOperation>({
   }),
 });
 
+/** Operations are encoded here and then copied: that is faster than a new writer for each. */
+const encoded = new ByteWriter(1024);
+
 export function encodeOperation(operation: AnyOperation): Uint8Array {
-  const out = new ByteWriter();
-  anyOperation.write(out, operation);
-  return out.done();
+  encoded.clear();
+  anyOperation.write(encoded, operation);
+  return encoded.done().slice();
 }
 
 /** Fails with the reason if the bytes are not exactly one operation. */

@@ -44,7 +44,10 @@ interface Replaced {
   readonly atMs: number;
 }
 
-type Ended = Pick<FormerVersion, 'end' | 'endedMs' | 'endedBy' | 'renamedTo'>;
+interface Ended extends Pick<FormerVersion, 'end' | 'endedMs' | 'renamedTo'> {
+  /** The id of the node that changed the file. Null when the whole tree was replaced, because then nobody knows. */
+  readonly by: number | null;
+}
 interface Waiting {
   readonly path: string;
   readonly node: TreeNode;
@@ -109,7 +112,7 @@ export class HistoryRecorder {
     }
     const former = this.#present;
     this.#present = present;
-    const ended: Ended = { end: 'replaced', endedMs: atMs, endedBy: null, renamedTo: null };
+    const ended: Ended = { end: 'replaced', endedMs: atMs, by: null, renamedTo: null };
     let compared = 0;
     for (const [path, node] of former) {
       this.#keep(path, node, present.get(path) ?? null, ended);
@@ -138,7 +141,7 @@ export class HistoryRecorder {
         if (former === undefined) continue;
         const end = now !== null ? 'changed' : file === null ? 'removed' : 'renamed';
         const renamedTo = end === 'renamed' ? last : null;
-        this.#keep(path, former, now, { end, endedMs: atMs, endedBy: this.#port.nameOf(writer), renamedTo });
+        this.#keep(path, former, now, { end, endedMs: atMs, by: writer, renamedTo });
       }
     }
     return null;
@@ -191,12 +194,13 @@ export class HistoryRecorder {
     }
   }
 
-  #versionOf({ path, node, ended, leftOut }: Waiting): KeptVersion {
+  #versionOf({ path, node, ended: { by, ...ended }, leftOut }: Waiting): KeptVersion {
     const { data, mtimeS, version, writer } = node;
+    const endedBy = by === null ? null : this.#port.nameOf(by);
     const id = createHash('sha256').update(`${path}\0${version.epoch}.${version.index}\0`).update(data).digest('hex');
     return {
       ...{ id: id.slice(0, 10), path, bytes: data.length, writtenMs: mtimeS * 1000 },
-      ...{ writer: this.#port.nameOf(writer), ...ended, leftOut },
+      ...{ writer: this.#port.nameOf(writer), ...ended, endedBy, leftOut },
       contents: Buffer.from(data.buffer, data.byteOffset, data.length).toString('base64'),
     };
   }
