@@ -10,6 +10,8 @@ import { regularly } from './regularly.ts';
 const LOOK_MS = 10_000;
 /** A busy process returns memory each time that it has grown by this much. Bytes. */
 const MUCH = 8 * 1024 * 1024;
+/** A major collection is due when the buffers have grown by this much since the last one. Bytes. */
+const MUCH_IN_BUFFERS = 48 * 1024 * 1024;
 /** A process is busy when it uses more than this share of a core. */
 const BUSY = 0.05;
 
@@ -21,8 +23,10 @@ export async function returnSpareMemory(): Promise<() => void> {
   const trim = await mallocTrim();
   if (trim === null) return () => undefined;
   setFlagsFromString('--expose-gc');
-  // V8 frees the buffers of new objects only when it needs room for more. This collection takes a millisecond or two.
-  const collect = runInNewContext('gc') as (options: { readonly type: 'minor' }) => void;
+  // V8 frees unused buffers only when it needs room. A minor collection looks at new objects only, and takes a millisecond or two. A major
+  // one looks at all objects, and takes some 20 ms, or more with a large tree.
+  const collect = runInNewContext('gc') as (options: { readonly type: 'minor' | 'major' }) => void;
+  let buffers = process.memoryUsage().arrayBuffers;
   let before = process.memoryUsage.rss();
   let used = processorMs();
   let wasBusy = false;
@@ -34,6 +38,10 @@ export async function returnSpareMemory(): Promise<() => void> {
     wasBusy = isBusy;
     if (!isDue) return;
     collect({ type: 'minor' });
+    if (!isBusy && process.memoryUsage().arrayBuffers > buffers + MUCH_IN_BUFFERS) {
+      collect({ type: 'major' });
+      buffers = process.memoryUsage().arrayBuffers;
+    }
     trim(0);
     before = process.memoryUsage.rss();
   });
