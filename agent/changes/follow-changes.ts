@@ -1,10 +1,13 @@
 /** Opens the follower of rollouts on a real node, with everything else that watches the node's corosync.conf. */
 import { createHash } from 'node:crypto';
 import { rmSync } from 'node:fs';
-import type { ReloadReport } from '../engine/engine.ts';
+import { networkInterfaces } from 'node:os';
+import { dirname } from 'node:path';
+import type { EngineStatus, ReloadReport } from '../engine/engine.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import type { SwitchableEngine } from '../engine/switchable-engine.ts';
 import { witnessKeyFile } from '../engine/witness/wire.ts';
+import { Calm } from '../node/calm.ts';
 import { readFileOrNull, replaceFile } from '../node/durable-file.ts';
 import { preferEngine, preferredEngine, type EngineKind } from '../node/engine-preference.ts';
 import { hostNameOf } from '../node/host-name.ts';
@@ -13,7 +16,6 @@ import { localConf } from '../node/local-conf.ts';
 import { networkAddresses } from '../node/network-addresses.ts';
 import { agentVersion } from '../node/program.ts';
 import { openServices } from '../node/services.ts';
-import { regularly } from '../node/regularly.ts';
 import { hasGivenUp, isConfirmed, prove, triesAgain, whyNotAgain } from '../rollout/last-good/choose-conf.ts';
 import { keptRecord } from '../this-node/conf-record.ts';
 import { keepLastGood } from '../rollout/last-good/keep-last-good.ts';
@@ -151,7 +153,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     rank: () =>
       engine.status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
   });
-  const status = (): ReturnType<SwitchableEngine['status']> => engine.status();
+  const status = (): EngineStatus => engine.status();
   const own = (): OwnFiles | null => {
     const [text, base64] = [files.readConf(), files.readAuthkey()];
     const clusterKey = base64 === null ? null : Buffer.from(base64, 'base64');
@@ -186,9 +188,16 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
   });
   const votes = new FirstVotes({ self, tree, clock: nodeClock, status });
-  const firewall = openFirewall(layout, { self, tree, status, log });
+  const calm: Calm = new Calm({
+    folders: [layout.home, dirname(layout.corosyncConf)],
+    addresses: () => JSON.stringify(networkInterfaces()),
+    isSettled: () => status().state.kind === 'operational' && status().quorum.quorate && !isUnsettled(),
+    woken: () => follower.look(),
+  });
+  const { regularly } = calm;
+  const firewall = openFirewall(layout, { self, tree, status, log, calm });
   const follower = new Follower({
-    ...{ self, tree, clock: nodeClock, monotonic, status, log },
+    ...{ self, tree, clock: nodeClock, monotonic, status, log, calm },
     parts: { conf, key, firewall: firewall.part, dissolution: new Dissolution() },
     agent: agentVersion(),
     beforeFacts: () => noteTold(joining),
@@ -199,7 +208,18 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     tidy: async (look) => (await votes.give(look)) || traces.tidy(look),
     interfaces: () => networkAddresses().map(({ address, prefix }) => `${address}/${prefix}`),
   });
-  const off = engine.onStatus(() => follower.look());
+  const look = (): void => {
+    calm.stir();
+    follower.look();
+  };
+  let standing = '';
+  const off = engine.onStatus(({ configVersion, quorum, ringId, state }) => {
+    // Most new statuses only have another latency of a link.
+    const now = JSON.stringify([state, ringId, configVersion, quorum.quorate, quorum.expectedVotes, quorum.totalVotes]);
+    if (now !== standing) calm.stir();
+    standing = now;
+    follower.look();
+  });
   const endLeaving = regularly(ASK_MS, () => void departure.look());
   let isLooking = false;
   const endJoining = regularly(ASK_MS, () => {
@@ -220,7 +240,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       .finally(() => (isLooking = false));
   });
   const lastGood = keepLastGood({
-    ...{ status, engine: kind, record, onTrial: isUnsettled, monotonic, now: () => Date.now(), log },
+    ...{ status, engine: kind, record, onTrial: isUnsettled, monotonic, now: () => Date.now(), log, regularly },
     conf: () => restoreMissingConf(layout, log),
     restartEngine: () => services.restart('engine'),
     isAwaited: async (text) => {
@@ -254,9 +274,10 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   };
   const news = watchNews({
     ...{ hostname: layout.hostname, status, engine: kind, own, tree, isUnsettled, fruitless, monotonic, log },
+    regularly,
     newerFile: (heard) => {
       conf.hear(heard);
-      follower.look();
+      look();
     },
     removed: (heard) => {
       takeNotice(layout, heard, log);
@@ -264,17 +285,18 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
   });
   return {
-    confChanged: () => follower.look(),
+    confChanged: look,
     confWritten: (attempt) => {
       if (attempt.refusal !== null) return;
       conf.wroteHere(attempt.text, writerOf(attempt, layout.hostname));
-      follower.look();
+      look();
     },
     treeChanged: (path) => {
-      if (path === '' || path.startsWith(FOLDER) || path.endsWith('.fw')) follower.look();
+      if (path === '' || path.startsWith(FOLDER) || path.endsWith('.fw')) look();
     },
     close: async () => {
       off();
+      calm.close();
       lastGood.close();
       endVersion();
       news.close();

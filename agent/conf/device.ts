@@ -5,10 +5,11 @@
  */
 import { insertAtEnd, mustBeValue, removeKey, setValue } from './edits.ts';
 import { model, type QuorumDevice } from './model.ts';
+import { remembered } from './remembered.ts';
 import { parse, sectionsAt, type ConfDocument, type Line, type Section } from './syntax.ts';
 
 /** The witness that votes; null when there is none, or it rests. */
-export const deviceOf = (text: string): QuorumDevice | null => model(parse(text)).quorum.device;
+export const deviceOf = remembered((text): QuorumDevice | null => model(parse(text)).quorum.device);
 
 /** Can the nodes divide into halves? Only then a witness makes the cluster safer. */
 export function hasHalves(text: string): boolean {

@@ -4,6 +4,7 @@
  * be rolled back.
  */
 import type { EngineStatus } from '../engine/engine.ts';
+import { CALM_LOOK_MS, type Calm } from '../node/calm.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
 import type { Clock, TreeAccess } from '../this-node/node.ts';
 import { sentence } from '../procedure.ts';
@@ -72,6 +73,7 @@ export interface FollowerPorts {
   interfaces(): readonly string[];
   readonly tree: TreeAccess;
   readonly clock: Clock;
+  readonly calm: Pick<Calm, 'isCalm' | 'stir'>;
   /** Milliseconds of a clock that never goes back. */
   monotonic(): number;
   status(): EngineStatus;
@@ -127,8 +129,11 @@ export class Follower {
         // The tree became read-only since this look began.
         if (errnoOf(error) !== 'EACCES') this.#say(sentence(error));
       }
+      const { calm, clock } = this.#ports;
+      if (isBusy) calm.stir();
+      const restMs = calm.isCalm ? CALM_LOOK_MS : REST_MS;
       this.#waking = new AbortController();
-      if (!this.#again) await this.#ports.clock.sleep(isBusy ? BUSY_MS : REST_MS, this.#waking.signal);
+      if (!this.#again) await clock.sleep(isBusy ? BUSY_MS : restMs, this.#waking.signal);
     }
   }
 

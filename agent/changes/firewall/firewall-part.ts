@@ -69,7 +69,7 @@ export class FirewallPart implements Part {
     return this.#alone(() => this.#ports.rules.start());
   }
 
-  /** To be called every second. */
+  /** To be called regularly, and every second while rules are on trial. */
   async tick(): Promise<void> {
     if (this.#isTicking) return;
     this.#isTicking = true;

@@ -8,7 +8,7 @@ import { bootId } from '../../node/boot-id.ts';
 import type { NodeLayout } from '../../node/layout.ts';
 import { localConf } from '../../node/local-conf.ts';
 import { networkAddresses } from '../../node/network-addresses.ts';
-import { regularly } from '../../node/regularly.ts';
+import type { Calm } from '../../node/calm.ts';
 import { requestUndo } from '../../rollout/run-rollout.ts';
 import { TREE_CONF } from '../../this-node/conf-write.ts';
 import { localNetwork } from '../../this-node/network.ts';
@@ -59,10 +59,11 @@ export interface OpenFirewall {
 
 interface FirewallOptions extends Pick<FirewallPartPorts, 'self' | 'log'> {
   readonly tree: TreeAccess;
+  readonly calm: Pick<Calm, 'regularly' | 'stir'>;
   status(): EngineStatus;
 }
 
-export function openFirewall(layout: NodeLayout, { log, self, status, tree }: FirewallOptions): OpenFirewall {
+export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree }: FirewallOptions): OpenFirewall {
   let changing: readonly string[] = [];
   const surroundings = surroundingsFinder(layout, tree, () => changing);
   const rules = new NodeRules(
@@ -90,7 +91,12 @@ export function openFirewall(layout: NodeLayout, { log, self, status, tree }: Fi
     requestUndo: (id, reason) => requestUndo({ tree }, id, { by: self.name, reason }),
   });
   part.start().catch((error: unknown) => log('error', `the firewall cannot be loaded: ${sentence(error)}`));
-  return { part, close: regularly(TICK_MS, () => void part.tick()) };
+  const tick = async (): Promise<void> => {
+    await part.tick();
+    // Rules on trial are taken back by this clock, so that it must not slow down.
+    if (rules.trial !== null) calm.stir();
+  };
+  return { part, close: calm.regularly(TICK_MS, () => void tick()) };
 }
 
 /** Debian's package loads no rules by itself. */

@@ -11,7 +11,7 @@ import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.t
 import type { KeptRecord } from '../../this-node/conf-record.ts';
 import { fruitlessConf, whyReturn, type Fruitless } from './fruitless.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
-import { regularly } from '../../node/regularly.ts';
+import type { Calm } from '../../node/calm.ts';
 
 const LOOK_MS = 1_000;
 /** A file counts as proven after this time with quorum: at a reload the old ring may still have quorum for a moment. */
@@ -119,11 +119,13 @@ export class LastGood {
   }
 }
 
-/** Checks once a second until it is closed. */
-export function keepLastGood(ports: LastGoodPorts): Pick<LastGood, 'fruitless'> & { close(): void } {
+/** Checks again and again until it is closed. */
+export function keepLastGood(
+  ports: LastGoodPorts & Pick<Calm, 'regularly'>,
+): Pick<LastGood, 'fruitless'> & { close(): void } {
   const lastGood = new LastGood(ports);
   let looking = false;
-  const end = regularly(LOOK_MS, () => {
+  const end = ports.regularly(LOOK_MS, () => {
     if (looking) return;
     looking = true;
     void lastGood

@@ -2,7 +2,7 @@
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
-import { regularly } from '../../node/regularly.ts';
+import type { Calm } from '../../node/calm.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { mayReturn, readRemoved, removalAmong } from './removed-nodes.ts';
 import { endedRollouts, formerNames, lastRollout } from '../store.ts';
@@ -60,7 +60,7 @@ export async function askMembers(
   return { answers, removal: removalIn(answers, conf) };
 }
 
-export interface NewsPorts {
+export interface NewsPorts extends Pick<Calm, 'regularly'> {
   readonly hostname: string;
   status(): EngineStatus;
   engine(): EngineKind;
@@ -132,7 +132,7 @@ export function watchNews(ports: NewsPorts): { close(): void } {
     else if (newer !== null) ports.newerFile(newer);
   };
 
-  const end = regularly(LOOK_MS, () => {
+  const end = ports.regularly(LOOK_MS, () => {
     if (isBusy) return;
     isBusy = true;
     void look()

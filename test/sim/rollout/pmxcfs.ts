@@ -107,6 +107,7 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
     rank: () => status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
   });
   machine.follower = new Follower({
+    calm: { isCalm: false, stir: () => undefined },
     ...{ self, agent: '1', interfaces: () => [], tree, clock, monotonic: clock.now, status, log },
     // No test here changes the firewall (test/unit/firewall-part.test.ts does).
     parts: { conf, key, firewall: new Dissolution(), dissolution: new Dissolution() },

@@ -1,0 +1,103 @@
+/**
+ * Lets a node on which nothing happens look at its files less often. Each look wakes up code whose memory is no longer in the processor's
+ * caches: they made up a third of the processor time of an idle node (measured).
+ *
+ * No look comes later for that: whatever they look for stirs the node first. The rare looks of a calm node are for what only time brings.
+ */
+import { watch, type FSWatcher } from 'node:fs';
+import { regularly } from './regularly.ts';
+
+/** A node is calm when nothing has stirred it for so many seconds. */
+export const CALM_AFTER_S = 20;
+/** How often a calm node looks. Milliseconds. */
+export const CALM_LOOK_MS = 10_000;
+const SECOND_MS = 1_000;
+/** The kernel tells Node nothing of addresses, so that they are compared this often. Seconds. */
+const ADDRESSES_EVERY_S = 2;
+
+export interface CalmPorts {
+  /** The folders whose files the looks read. */
+  readonly folders: readonly string[];
+  /** This machine's addresses, in any form that changes with them. */
+  addresses(): string;
+  /** The node has quorum, and nothing is under way. Asked when it is about to become calm. */
+  isSettled(): boolean;
+  /** A calm node was stirred. */
+  woken(): void;
+}
+
+export class Calm {
+  readonly #ports: CalmPorts;
+  readonly #endTicks: () => void;
+  /** Seconds since the node was stirred. */
+  #seconds = 0;
+  /** Set while the node is calm. */
+  #watched: { readonly folders: readonly FSWatcher[]; readonly addresses: string } | null = null;
+
+  constructor(ports: CalmPorts) {
+    this.#ports = ports;
+    this.#endTicks = regularly(SECOND_MS, () => this.#tick());
+  }
+
+  /** False for some more seconds after the watch has begun: a file may have changed just before, and each look must see it in time. */
+  get isCalm(): boolean {
+    return this.#watched !== null && this.#seconds > CALM_AFTER_S + ADDRESSES_EVERY_S;
+  }
+
+  stir(): void {
+    const wasCalm = this.isCalm;
+    this.#seconds = 0;
+    this.#unwatch();
+    if (wasCalm) this.#ports.woken();
+  }
+
+  /** Like `regularly`, but only every CALM_LOOK_MS while the node is calm. */
+  readonly regularly: typeof regularly = (everyMs, run) => {
+    let sinceMs = 0;
+    return regularly(everyMs, () => {
+      sinceMs += everyMs;
+      if (this.isCalm && sinceMs < CALM_LOOK_MS) return;
+      sinceMs = 0;
+      run();
+    });
+  };
+
+  close(): void {
+    this.#endTicks();
+    this.#unwatch();
+  }
+
+  #tick(): void {
+    this.#seconds += 1;
+    if (this.#seconds === CALM_AFTER_S) return this.#watch();
+    if (this.#watched === null || this.#seconds % ADDRESSES_EVERY_S !== 0) return;
+    if (this.#addresses() !== this.#watched.addresses) this.stir();
+  }
+
+  #watch(): void {
+    const folders: FSWatcher[] = [];
+    this.#watched = { folders, addresses: this.#addresses() };
+    try {
+      if (!this.#ports.isSettled()) return this.stir();
+      const stir = (): void => this.stir();
+      for (const folder of this.#ports.folders) folders.push(watch(folder, stir).on('error', stir));
+    } catch {
+      // A folder is missing, or the system has no watch left (inotify(7)): the node goes on looking often.
+      this.stir();
+    }
+  }
+
+  #unwatch(): void {
+    for (const folder of this.#watched?.folders ?? []) folder.close();
+    this.#watched = null;
+  }
+
+  #addresses(): string {
+    try {
+      return this.#ports.addresses();
+    } catch {
+      // The process has no descriptor left. The looks that need the addresses report that.
+      return '';
+    }
+  }
+}
