@@ -3,6 +3,10 @@ import { err, ok, type Result } from '../result.ts';
 
 const HIGH = 0x1_0000_0000;
 
+/** A byte after the end reads as 0. */
+export const u16At = (data: Uint8Array, at: number): number => ((data[at] ?? 0) << 8) | (data[at + 1] ?? 0);
+export const u32At = (data: Uint8Array, at: number): number => u16At(data, at) * 0x1_0000 + u16At(data, at + 2);
+
 /** A buffer that grows as it is written to. */
 export class ByteWriter {
   private view: DataView;
@@ -63,7 +67,10 @@ export class ByteWriter {
     this.raw(bytes);
   }
   text(text: string): void {
-    this.bytes(encodeText(text));
+    if (!isShortAscii(text)) return this.bytes(encodeText(text));
+    this.u32(text.length);
+    const at = this.room(text.length);
+    for (let index = 0; index < text.length; index += 1) this.data[at + index] = text.charCodeAt(index);
   }
   /** The written bytes. This is a view: writing after `clear` overwrites it. */
   done(): Uint8Array {
@@ -89,16 +96,18 @@ const LONG_FIELD = new Malformed('a field is too long');
 const LONG_LIST = new Malformed('a list is too long');
 const TRAILING = new Malformed('something follows the end');
 
+/** Turns eight bytes into a number. A view of its own for each reader would cost more than all that a packet has to read. */
+const double = new DataView(new ArrayBuffer(8));
+
 export class ByteReader {
   private readonly data: Uint8Array;
-  private readonly view: DataView;
   private at = 0;
 
   constructor(data: Uint8Array) {
     // slice() of Node's Buffer is a view, not a copy: a file of 200 bytes would keep alive the 64 KiB that a socket gave
     // at once, and each message to a thread would carry them (measured: an append then cost twice the processor).
-    this.data = new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
-    this.view = new DataView(data.buffer, data.byteOffset, data.byteLength);
+    const isPlain = data.constructor === Uint8Array;
+    this.data = isPlain ? data : new Uint8Array(data.buffer, data.byteOffset, data.byteLength);
   }
   private take(bytes: number): number {
     const from = this.at;
@@ -107,7 +116,7 @@ export class ByteReader {
     return from;
   }
   u8(): number {
-    return this.view.getUint8(this.take(1));
+    return this.data[this.take(1)] ?? 0;
   }
   flag(): boolean {
     const value = this.u8();
@@ -115,10 +124,10 @@ export class ByteReader {
     return value === 1;
   }
   u16(): number {
-    return this.view.getUint16(this.take(2));
+    return u16At(this.data, this.take(2));
   }
   u32(): number {
-    return this.view.getUint32(this.take(4));
+    return u32At(this.data, this.take(4));
   }
   u48(): number {
     return this.u16() * HIGH + this.u32();
@@ -129,7 +138,9 @@ export class ByteReader {
     return value;
   }
   integer(): number {
-    const value = this.view.getFloat64(this.take(8));
+    double.setUint32(0, this.u32());
+    double.setUint32(4, this.u32());
+    const value = double.getFloat64(0);
     if (!Number.isSafeInteger(value) || Object.is(value, -0)) throw NO_INTEGER;
     return value;
   }
@@ -209,7 +220,11 @@ export const list = <T>(item: Codec<T>, smallest: number): Codec<readonly T[]> =
     out.u32(values.length);
     for (const value of values) item.write(out, value);
   },
-  read: (input) => Array.from({ length: input.items(smallest) }, () => item.read(input)),
+  read: (input) => {
+    const values: T[] = [];
+    for (let left = input.items(smallest); left > 0; left -= 1) values.push(item.read(input));
+    return values;
+  },
 });
 
 interface RecordCodec<T> extends Codec<T> {
@@ -219,14 +234,14 @@ interface RecordCodec<T> extends Codec<T> {
 
 /** An object; its fields are encoded in the order in which they are given here. */
 export function record<T extends object>(fields: { readonly [Name in keyof T]: Codec<T[Name]> }): RecordCodec<T> {
-  const names = Object.keys(fields) as (keyof T)[];
+  const named = (Object.keys(fields) as (keyof T)[]).map((name) => ({ name, codec: fields[name] }));
   const fill = (input: ByteReader, value: Partial<T>): T => {
-    for (const name of names) value[name] = fields[name].read(input);
+    for (const { name, codec } of named) value[name] = codec.read(input);
     return value as T; // all names are set
   };
   return {
     write: (out, value) => {
-      for (const name of names) fields[name].write(out, value[name]);
+      for (const { name, codec } of named) codec.write(out, value[name]);
     },
     read: (input) => fill(input, {}),
     fill,
@@ -292,6 +307,27 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const ESCAPE = 0xdc00;
 
+/** Up to this length, a loop over ASCII is faster than a call of TextEncoder or TextDecoder. Nearly all names and paths are such texts. */
+const SHORT = 128;
+
+function isShortAscii(text: string): boolean {
+  if (text.length > SHORT) return false;
+  for (let at = 0; at < text.length; at += 1) if (text.charCodeAt(at) >= 0x80) return false;
+  return true;
+}
+
+/** Null for bytes that are many, or not ASCII. */
+function shortAscii(bytes: Uint8Array): string | null {
+  if (bytes.length > SHORT) return null;
+  const codes: number[] = [];
+  for (let at = 0; at < bytes.length; at += 1) {
+    const code = bytes[at] ?? 0;
+    if (code >= 0x80) return null;
+    codes.push(code);
+  }
+  return String.fromCharCode(...codes);
+}
+
 const isEscape = (unit: number): boolean => unit >= ESCAPE + 0x80 && unit <= ESCAPE + 0xff;
 
 /**
@@ -300,6 +336,11 @@ const isEscape = (unit: number): boolean => unit >= ESCAPE + 0x80 && unit <= ESC
  * stands for no byte becomes U+FFFD, as TextEncoder does.
  */
 export function encodeText(text: string): Uint8Array {
+  if (isShortAscii(text)) {
+    const ascii = new Uint8Array(text.length);
+    for (let at = 0; at < text.length; at += 1) ascii[at] = text.charCodeAt(at);
+    return ascii;
+  }
   if (text.isWellFormed()) return encoder.encode(text);
   const bytes: number[] = [];
   // By code points: a lone surrogate comes out alone.
@@ -313,6 +354,8 @@ export function encodeText(text: string): Uint8Array {
 
 /** The text of these bytes; `encodeText` of it gives the same bytes back. */
 export function decodeText(bytes: Uint8Array): string {
+  const ascii = shortAscii(bytes);
+  if (ascii !== null) return ascii;
   const parts: string[] = [];
   let from = 0;
   let at = 0;

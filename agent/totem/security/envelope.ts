@@ -11,6 +11,7 @@
  * Everything is authenticated. `length` is that of the whole datagram, because a socket with receive offload returns several
  * datagrams in one piece.
  */
+import { u16At, u32At } from '../bytes.ts';
 import { TAG_BYTES } from './cluster-key.ts';
 
 export const PLAIN = 0;
@@ -40,10 +41,6 @@ const LEAST = [PLAIN_HEAD, SEALED_HEAD + TAG_BYTES, CHALLENGE_HEAD + NONCE_BYTES
 
 // A byte after the end reads as 0: `kindOf` checks the length before any field is used.
 const byte = (data: Uint8Array, at: number): number => data[at] ?? 0;
-
-const u16At = (data: Uint8Array, at: number): number => (byte(data, at) << 8) | byte(data, at + 1);
-export const u32At = (data: Uint8Array, at: number): number =>
-  ((byte(data, at) << 24) | (byte(data, at + 1) << 16) | (byte(data, at + 2) << 8) | byte(data, at + 3)) >>> 0;
 
 export function putU32(data: Uint8Array, at: number, value: number): void {
   data[at] = value >>> 24;

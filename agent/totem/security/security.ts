@@ -15,6 +15,7 @@
  * The proof is for the session, not for the key: after a change of keys the session goes on without a lost packet. A node
  * with the cluster's key can impersonate any other; members are trusted, as in Corosync.
  */
+import { u32At } from '../bytes.ts';
 import { nodeId, type NodeId } from '../ids.ts';
 import { TAG_BYTES, type ClusterKey, type SessionKey } from './cluster-key.ts';
 import {
@@ -42,7 +43,6 @@ import {
   SESSION_BYTES,
   sessionHighOf,
   sessionLowOf,
-  u32At,
   voucherOf,
 } from './envelope.ts';
 import { Peer } from './peer.ts';

@@ -157,13 +157,13 @@ export function ipBytes(ip: string): Uint8Array {
 export const LONGEST_ADDRESS = 28;
 
 /** The texts of addresses that packets came from, by their bytes. */
-const texts = new Map<string, string>();
+const texts = new Map<string | number, string>();
 const MOST_TEXTS = 1000;
 
 /** The IP address in a sockaddr_in or sockaddr_in6, in the spelling of `canonical`. */
 export function addressText(address: Buffer): string {
   const v6 = address.readUInt16LE(0) === AF_INET6;
-  const key = v6 ? address.toString('latin1', 8, 24) : address.toString('latin1', 4, 8);
+  const key = v6 ? address.toString('latin1', 8, 24) : address.readInt32LE(4);
   const known = texts.get(key);
   if (known !== undefined) return known;
   const groups = Array.from({ length: 8 }, (_, group) => address.readUInt16BE(8 + group * 2).toString(16));
