@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { ERRNO, O, OPCODE } from '../../agent/pmxcfs/fuse/protocol.ts';
+import { CHOSEN_INODES } from '../../agent/tree/types.ts';
 import { PID, ServedMount } from './served-mount.ts';
 
 const ROOT = 1;
@@ -49,6 +50,16 @@ describe('processes that create files in one directory', () => {
     const mount = new Competing();
     mount.settle();
     assert.equal(mount.tree.get(mount.inode)?.name, 'new');
+  });
+
+  test('get inodes that lie together, so that a commit writes few pages of the database', () => {
+    const mount = new Competing();
+    const inodes = Array.from({ length: 200 }, (_, count) =>
+      Number(mount.create(`file${count}`, O.writeOnly, OTHER + 1 + count)?.readBigUInt64LE(0)),
+    );
+    assert.equal(new Set([mount.inode, ...inodes]).size, 201);
+    assert.ok(inodes.every((inode) => inode >= CHOSEN_INODES.first && inode < CHOSEN_INODES.end));
+    assert.equal(inodes.filter((inode, at) => inode !== (inodes[at - 1] ?? mount.inode) + 1).length, 3);
   });
 
   test('wait with the first write for the tree, and learn there that it refuses the file', () => {

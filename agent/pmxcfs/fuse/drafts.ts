@@ -27,6 +27,11 @@ import { nameIn, OPCODE, u64, type Request } from './protocol.ts';
 const COMPETING_MS = 50;
 /** When a program keeps a new file open for longer, the empty file is created on all nodes, so that they see it. Milliseconds. */
 const OPEN_LONG_MS = 100;
+/**
+ * So many drafts in a row get consecutive inodes, from a random place on. The database is ordered by inode: a commit of files with
+ * scattered ones writes a page for each.
+ */
+const RUN = 64;
 
 /** A draft is a new file that a program of this node has created, and that is not in the tree yet. */
 export interface Draft {
@@ -75,6 +80,7 @@ export class Drafts {
   readonly #replaced = new Map<number, number>();
   /** The last create: its directory, thread and time. */
   #last = { parent: 0, pid: 0, at: -Infinity };
+  #nextInode = 0;
 
   /** `now`: milliseconds of a monotonic clock. */
   constructor(now: () => number) {
@@ -93,13 +99,19 @@ export class Drafts {
   }
 
   add(parent: number, path: string, isExclusive: boolean, open: (inode: number) => number): Draft {
-    const inode = CHOSEN_INODES.first + randomInt(CHOSEN_INODES.end - CHOSEN_INODES.first);
+    const inode = this.#chooseInode();
     const name = path.slice(path.lastIndexOf('/') + 1);
     const since = this.#now();
     const handle = open(inode);
     const draft: Draft = { inode, parent, name, path, handle, isExclusive, waiting: [], isSent: false, since };
     this.#byInode.set(inode, draft);
     return draft;
+  }
+
+  #chooseInode(): number {
+    const runs = (CHOSEN_INODES.end - CHOSEN_INODES.first) / RUN;
+    if (this.#nextInode % RUN === 0) this.#nextInode = CHOSEN_INODES.first + randomInt(runs) * RUN;
+    return this.#nextInode++;
   }
 
   /** Returns the draft that was created with this descriptor, if `isSent` is still false. */
