@@ -61,6 +61,11 @@ const ASK_AGAIN_MS = 0.05;
 /** While programs send one request after the other, the ring gets its turn after this time. Milliseconds. */
 const TURN_MS = 1;
 /**
+ * While many programs write, a turn goes on until it has so many operations, but no longer than `ms`. They leave the node together, and
+ * each such batch costs every node a wakeup and a sync of its disk, however small it is.
+ */
+const BATCH = { operations: 16, ms: 5 };
+/**
  * A majority of the nodes has just confirmed a write, so that it will probably confirm the next one too, if that comes within this
  * time. Programs that write many files are as fast. Milliseconds.
  */
@@ -94,6 +99,8 @@ export class FuseMount {
    */
   #submissions: Submission[] = [];
   #isSubmitting = false;
+  /** How many operations this mount has submitted. */
+  #submitted = 0;
   /** Paths of pending operations of this mount, and how many operations each has. */
   readonly #ownPaths = new Map<string, number>();
   #confirmedAt = -Infinity;
@@ -253,6 +260,7 @@ export class FuseMount {
 
   #serveWaiting(): void {
     const begun = now();
+    const before = this.#submitted;
     let askUntil = this.#isAnswered ? begun + ASK_AGAIN_MS : 0;
     for (;;) {
       const next = this.#reader.next(this.#buffer);
@@ -269,7 +277,9 @@ export class FuseMount {
       if (!goesOn) return this.#end(null);
       this.#watchDrafts();
       const at = now();
-      if (at > begun + TURN_MS) return this.#serveSoon();
+      const operations = this.#submitted - before;
+      const isBatch = operations > 0 && operations < BATCH.operations;
+      if (at > begun + (isBatch ? Math.min(BATCH.ms, TURN_MS * operations) : TURN_MS)) return this.#serveSoon();
       askUntil = this.#isAnswered ? at + ASK_AGAIN_MS : 0;
     }
   }
@@ -316,6 +326,7 @@ export class FuseMount {
 
   #submit(submission: Submission): void {
     const { caller, operation, unique } = submission;
+    this.#submitted += 1;
     const paths = this.#pathsOf(operation);
     let isOwn = true;
     for (const path of paths) this.#ownPaths.set(path, (this.#ownPaths.get(path) ?? 0) + 1);
