@@ -190,6 +190,8 @@ export interface GroupEngine extends Engine {
   group(name: string): Promise<Group>;
   /** Runs `work`, and sends the messages that it multicasts in as few packets as possible. Corosync sends each one at once. */
   together?(work: () => void): void;
+  /** The writes of this node wait for these members. In a long row of messages, the others may get theirs some milliseconds later. */
+  awaits?(members: readonly NodeId[]): void;
   /**
    * Compares the running configuration with this text, because Corosync reports "done" also for changes that it ignores
    * (measured). Returns a sentence for each difference.

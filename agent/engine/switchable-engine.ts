@@ -60,6 +60,9 @@ export class SwitchableEngine implements GroupEngine {
     if (this.#engine.together === undefined) work();
     else this.#engine.together(work);
   }
+  awaits(members: readonly NodeId[]): void {
+    this.#engine.awaits?.(members);
+  }
   setExpectedVotes(votes: number): Promise<void> {
     return this.#engine.setExpectedVotes(votes);
   }

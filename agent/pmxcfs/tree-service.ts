@@ -226,6 +226,12 @@ export class TreeService {
     if (text === this.#quorumText) return;
     this.#quorumText = text;
     this.#step({ kind: 'quorum', quorum });
+    this.#tellAwaited();
+  }
+
+  #tellAwaited(): void {
+    const members = this.#replica.awaitedMembers();
+    if (members !== null) this.#options.engine?.awaits?.(members);
   }
 
   #step(input: ReplicaInput): void {
@@ -286,6 +292,7 @@ export class TreeService {
         return events.replaced(this.#replica.tree);
       case 'status':
         this.#tellSync();
+        this.#tellAwaited();
         return events.status(this.status());
       case 'fault':
         return events.fault(effect.reason);
@@ -293,6 +300,7 @@ export class TreeService {
   }
 
   #answered(id: number): void {
+    if (this.#waiting.length === 0) return;
     for (const waiting of this.#waiting) waiting.ids.delete(id);
     const due = this.#waiting.filter(({ ids }) => ids.size === 0);
     this.#waiting = this.#waiting.filter(({ ids }) => ids.size > 0);

@@ -18,6 +18,7 @@
  * that it has stored an operation counts its own history as certain too.
  */
 import { err, ok, type Result } from '../result.ts';
+import type { NodeId } from '../totem/ids.ts';
 import { decodeOperation, encodeOperation } from '../tree/codec.ts';
 import type { Tree } from '../tree/tree.ts';
 import { canBeReused, LIMITS, type AnyOperation, type Errno, type Version } from '../tree/types.ts';
@@ -86,6 +87,11 @@ export class Replica {
   /** Equal on all members that are in sync. */
   digest(): Uint8Array {
     return this.nodeState.replicated.digest(this.config.hash);
+  }
+
+  /** The members whose disks a write of this node waits for; null while this node is not in sync. */
+  awaitedMembers(): readonly NodeId[] | null {
+    return this.view?.synced === true ? this.view.awaitedMembers() : null;
   }
 
   /** When `step({kind: 'timer'})` is due, in the unit of `now`; Infinity for never. */

@@ -397,11 +397,19 @@ export class ViewReplication {
   private mustAckPromptly(sender: NodeId): boolean {
     const known = this.prompt.get(sender);
     if (known !== undefined) return known;
-    const { members, plan } = this.view;
-    const behind = plan?.behind ?? new Set<NodeId>();
-    const must = mustAckPromptly(this.port.config.self, sender, { members, behind, quorum: this.quorum });
+    const must = this.isAwaited(this.port.config.self, sender);
     this.prompt.set(sender, must);
     return must;
+  }
+
+  /** The members that acknowledge this node's operations at once. */
+  awaitedMembers(): NodeId[] {
+    return this.view.members.filter((member) => this.isAwaited(member, this.port.config.self));
+  }
+
+  private isAwaited(member: NodeId, sender: NodeId): boolean {
+    const { members, plan } = this.view;
+    return mustAckPromptly(member, sender, { members, behind: plan?.behind ?? new Set(), quorum: this.quorum });
   }
 
   /** When `timer` is due, in the unit of `now`; Infinity for never. */

@@ -46,6 +46,8 @@ export type RingInput =
   | { readonly kind: 'timer' }
   /** `isFollowed`: another one comes at once, and the ring sends them together. */
   | ({ readonly kind: 'multicast'; readonly isFollowed?: boolean } & Multicast)
+  /** Until the next ring, the answers of only these members are waited for. The others may get messages in bundles (bundles.ts). */
+  | { readonly kind: 'awaits'; readonly members: readonly NodeId[] }
   /** Called when packets begin to reach `node`, and when they cease to. */
   | { readonly kind: 'reachable' | 'unreachable'; readonly node: NodeId }
   /** Changes the size of the largest packet, in bytes, and the number of messages in one rotation of the token. */

@@ -100,6 +100,9 @@ export class Ring {
         this.delivery.outbox.push(input.payload, input.safe);
         if (context.phase === 'operational' && input.isFollowed !== true) this.token.hurry();
         break;
+      case 'awaits':
+        this.token.awaits(input.members);
+        break;
       case 'reachable':
         this.unreachable.delete(input.node);
         this.reachable(input.node);

@@ -69,6 +69,10 @@ export class Rotation {
   get hasSent(): boolean {
     return this.sentLastVisit > 0;
   }
+  /** The representative may keep the token for long now. It comes to that verdict one rotation before the other nodes. */
+  get mayRestLong(): boolean {
+    return this.idleVisits > 0;
+  }
   /** Another node has something to send: keeps the token moving. */
   stir(): void {
     this.idleVisits = 0;

@@ -2,6 +2,7 @@
  * Handles the token of the present ring, or of the one being formed: its visits, passing it on and repeating that, and
  * holding it while the ring is idle (Totem, sections 3 and 4).
  */
+import { Bundles } from './bundles.ts';
 import type { Delivery } from './delivery.ts';
 import { sameRing, type NodeId, type RingId } from './ids.ts';
 import { MOST_LOGGED, type MessageLog } from './message-log.ts';
@@ -51,6 +52,9 @@ export class TokenHolder {
   /** Nodes to which this one has sent a wake packet since the token was here. */
   private readonly woken = new Set<NodeId>();
   private rotation = new Rotation();
+  private readonly bundles: Bundles;
+  /** The present visit uses the token that rests here. */
+  private isRested = false;
   private readonly deeds: Pick<Visitor, 'waiting' | 'resend' | 'nextBody' | 'originate'> = {
     waiting: () => this.waiting(),
     resend: (packet) => this.spread(packet, true),
@@ -61,6 +65,7 @@ export class TokenHolder {
   constructor(context: RingContext, delivery: Delivery, ring: RingId) {
     this.context = context;
     this.delivery = delivery;
+    this.bundles = new Bundles(context);
     this.course = { ring, members: [], log: delivery.log };
   }
 
@@ -77,6 +82,7 @@ export class TokenHolder {
     const next = members[(position + 1) % members.length];
     this.successor = next === undefined || next === self ? null : next;
     this.predecessor = predecessorOf(self, members);
+    this.awaits(members);
     this.held = null;
     this.isIdle = false;
     this.lastHop = 0;
@@ -84,6 +90,11 @@ export class TokenHolder {
     this.woken.clear();
     this.rotation = new Rotation();
     this.resend = null;
+  }
+
+  /** Until the next ring, the messages of this node wait for the answers of these members only. */
+  awaits(members: readonly NodeId[]): void {
+    this.bundles.divide(this.others, members);
   }
 
   /** Starts recovery, in which this node resends these packets of the old ring. */
@@ -101,6 +112,7 @@ export class TokenHolder {
 
   /** The ring is broken. */
   stop(): void {
+    this.bundles.send();
     this.held = null;
     this.passed = null;
     for (const name of ['token', 'retransmit', 'hold'] as const) this.context.timers.stop(name);
@@ -144,6 +156,7 @@ export class TokenHolder {
   }
 
   visit(token: TokenPacket, rested = false): void {
+    this.isRested = rested;
     const { next, stable } = this.rotation.visit(token, this.course.log, this.visitor(), rested);
     this.lastFlow = next.flow;
     if (next.flow > 0) this.isIdle = false;
@@ -164,6 +177,7 @@ export class TokenHolder {
   pass(packet: TokenPacket | CommitPacket): void {
     const to = this.successor;
     if (to === null) return;
+    this.bundles.send();
     const bytes = encode(packet, this.context.tag);
     this.passed = { to, packet: bytes, seq: packet.kind === 'token' ? packet.seq : 0 };
     this.context.effects.push({ kind: 'send', to: [to], packet: bytes, again: false });
@@ -181,7 +195,7 @@ export class TokenHolder {
   private expectedRest(): number {
     const { hold, token } = this.context.timeouts;
     if (this.isRepresentative()) return this.isIdle ? Math.min(hold, token / 2) : 0;
-    return this.rotation.rest === 'long' ? Math.min(2 * hold, token / 2) : 0;
+    return this.rotation.mayRestLong ? Math.min(2 * hold, token / 2) : 0;
   }
 
   passAgain(): void {
@@ -210,6 +224,7 @@ export class TokenHolder {
   /** Passes on the held token. `isIdle`: its time is over, and no other node has something to send. */
   release(isIdle: boolean): void {
     if (this.held === null) return;
+    if (isIdle) this.bundles.endRow();
     this.isIdle = isIdle && this.held.flow === 0;
     this.rotation.stir();
     this.visitHeld(this.held);
@@ -264,7 +279,9 @@ export class TokenHolder {
     const { window, datagram, patient } = this.context.config;
     const { self } = this.context;
     const members = this.course.members.length;
-    return { self, members, window, datagram, patient, recovering: this.resend !== null, ...this.deeds };
+    const { waiting, resend, nextBody, originate } = this.deeds;
+    const recovering = this.resend !== null;
+    return { self, members, window, datagram, patient, recovering, waiting, resend, nextBody, originate };
   }
 
   /** Largest body: a message must still fit into a packet of the next ring when it is resent in recovery. */
@@ -296,10 +313,12 @@ export class TokenHolder {
     const { buffer: packet, encapsulated, safe } = next;
     headMessage(packet, { sender: self, ring, seq, encapsulated, safe }, tag);
     log.put({ seq, sender: self, encapsulated, safe, body: packet.subarray(MESSAGE_OVERHEAD), packet });
-    this.spread(packet, false);
+    // The first message after the token has come goes to all: it tells them where the token rests (`restingPlaces`).
+    if (!this.isRested || !this.bundles.take(packet)) this.spread(packet, false);
   }
 
   private spread(packet: Uint8Array, again: boolean): void {
+    this.bundles.send();
     if (this.others.length > 0) this.context.effects.push({ kind: 'send', to: this.others, packet, again });
   }
 

@@ -27,6 +27,12 @@ describe('where the engine has messages to one member', () => {
     assert.equal(group.node(2).outgoing.length, 1);
   });
 
+  test('a writer names the members that it waits for, so that the engine sends to them first', () => {
+    const awaited = (group: Group): unknown[] => group.alive().map(({ replica }) => replica?.awaitedMembers());
+    assert.deepEqual(awaited(formed(3, true)), [[2], [3], [1]]);
+    assert.deepEqual(awaited(formed(5, true))[3], [1, 5]);
+  });
+
   test('when that message is lost, the member tells the writer again after 25 ms', () => {
     const { group } = storedByTwo();
     group.carry(0, false);

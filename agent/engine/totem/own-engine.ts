@@ -5,7 +5,7 @@
 import type { EventSeverity } from '../../node/event-log.ts';
 import type { NodeLayout } from '../../node/layout.ts';
 import { messageOf } from '../../result.ts';
-import type { RingId } from '../../totem/ids.ts';
+import type { NodeId, RingId } from '../../totem/ids.ts';
 import {
   EngineDown,
   LARGEST_PAYLOAD,
@@ -164,6 +164,10 @@ export class OwnEngine implements GroupEngine {
   together(work: () => void): void {
     if (this.#running === null) work();
     else this.#running.core.together(work);
+  }
+
+  awaits(members: readonly NodeId[]): void {
+    this.#running?.core.awaits(members);
   }
 
   #enter(core: EngineCore, group: JoinedGroup): void {

@@ -62,6 +62,7 @@ export interface EngineCore extends ServedEngine {
   direct(to: NodeId, message: Uint8Array): void;
   /** See GroupEngine. */
   together(work: () => void): void;
+  awaits(members: readonly NodeId[]): void;
   /** Bytes that wait for the ring. */
   waiting(): number;
   treeInSync(ring: RingId): void;
@@ -206,6 +207,7 @@ export class TotemEngine {
       multicast: (message) => this.#turn(() => this.#groups.multicast(message)),
       direct: (to, message) => this.#turn(() => this.#wire.send([to], directPacket(message), false)),
       together: (work) => (this.#isReleased ? work() : this.#turn(work)),
+      awaits: (members) => this.#turn(() => this.#step({ kind: 'awaits', members })),
       waiting: () => this.#groups.waiting,
       setExpectedVotes: (votes) => this.#setExpectedVotes(votes),
       reload: () => this.#reload(),
