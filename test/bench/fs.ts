@@ -16,6 +16,7 @@ import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import { whyNoLab } from '../node/lab-nodes.ts';
 import { BenchLab } from './bench-lab.ts';
 import { EtcdPeer, findEtcd } from './etcd.ts';
+import type { EtcdWork } from './etcd-work.ts';
 import type { Steady } from './fs-work.ts';
 import type { Rates } from './rates.ts';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
@@ -115,6 +116,7 @@ class FileBench {
     await this.#beside('create exclusively, 200 B', { ...overwrite, kind: 'create' }, ON_DISK);
     await this.#beside('overwrite 200 B', overwrite, ON_DISK);
     await this.#processorTime(overwrite);
+    await this.#longestWait(overwrite);
     await this.#beside('append 200 B', { ...overwrite, kind: 'append' }, ON_DISK);
     await this.#beside('take and release a lock', { ...overwrite, kind: 'lock' }, ON_DISK);
   }
@@ -129,6 +131,15 @@ class FileBench {
     const whole = { ...work, warmMs: 0, forMs: this.#plan.forMs, sync: false };
     const { count } = await this.#lab.work<Rates>(this.#lab.names[0] ?? '', IN_TREE, whole);
     this.#row('processor time of one, all nodes', '', `${((used() - before) / count / 1000).toFixed(2)} ms`);
+  }
+
+  /** The disk of this machine may pause too, so that etcd's longest wait stands beside ours. */
+  async #longestWait(work: Pick<EtcdWork, 'kind' | 'size' | 'writers'>): Promise<void> {
+    const whole = { ...work, warmMs: 0, forMs: this.#plan.quick ? this.#plan.forMs : 10_000 };
+    const ours = await this.#lab.work<Rates>(this.#lab.names[0] ?? '', IN_TREE, { ...whole, sync: false });
+    const theirs = await this.#etcd?.work({ ...whole, warmMs: 500 });
+    const say = ({ longest }: Rates): string => `${longest.toFixed(0)} ms`;
+    this.#row(`longest wait in ${whole.forMs / 1000} s`, '', '', say(ours), theirs === undefined ? '' : say(theirs));
   }
 
   #daemons(): number[] {
@@ -157,15 +168,20 @@ class FileBench {
   }
 
   async #propagation(): Promise<void> {
-    const [from, to] = this.#lab.names;
-    if (from === undefined || to === undefined) return;
+    const [from = '', ...others] = this.#lab.names;
+    // A write waits for the disk of the next node, but not for that of the last one.
+    for (const to of new Set([others[0], others.at(-1)])) if (to !== undefined) await this.#visible(from, to);
+  }
+
+  async #visible(from: string, to: string): Promise<void> {
+    const folder = `${IN_TREE}-for-${to}`;
     const times = this.#plan.quick ? 200 : 600;
-    const watching = this.#lab.work<number[]>(to, IN_TREE, { kind: 'watch', times });
-    const begun = await this.#lab.work<number[]>(from, IN_TREE, { kind: 'tell', times });
+    const watching = this.#lab.work<number[]>(to, folder, { kind: 'watch', times });
+    const begun = await this.#lab.work<number[]>(from, folder, { kind: 'tell', times });
     const seen = await watching;
     const took = begun.map((at, number) => (seen[number] ?? Infinity) - at).sort((left, right) => left - right);
     const [p50, p99] = [took[times >> 1] ?? 0, took[Math.floor(times * 0.99)] ?? 0];
-    this.#row('visible on another', '', p50.toFixed(2), p99.toFixed(2));
+    this.#row(`visible on ${to}`, '', p50.toFixed(2), p99.toFixed(2));
   }
 
   /** A node without a database joins: first on a quiet cluster, then while another node writes. */
