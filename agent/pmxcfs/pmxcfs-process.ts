@@ -25,7 +25,7 @@ import { countUp, reasonOfEnd } from './standstill.ts';
 import { StatusGroup } from './status-group.ts';
 import { StoreThread } from './store/store-thread.ts';
 import { TreeService, type Withdraw } from './tree-service.ts';
-import { warmUp } from './warm-up.ts';
+import { WarmUp } from './warm-up.ts';
 import { quorateWithTree } from './quorate.ts';
 import { membersFile } from './virtual/formats.ts';
 import { VirtualFiles, type VirtualPart } from './virtual/virtual-files.ts';
@@ -34,9 +34,6 @@ import { VirtualFiles, type VirtualPart } from './virtual/virtual-files.ts';
 export class MountRefused extends Error {
   override readonly name = 'MountRefused';
 }
-
-/** The warm-up waits until programs have changed nothing for this time. Milliseconds. */
-const IN_USE_MS = 100;
 
 type Log = (severity: 'info' | 'notice' | 'warning' | 'error', message: string) => void;
 
@@ -69,6 +66,7 @@ export class PmxcfsProcess {
   readonly #statusGroup: StatusGroup;
   readonly #history: HistoryRecorder;
   readonly #pausedWrites = new PausedWrites(() => this.#mount?.setWritable(this.#service.status().accepting));
+  readonly #warmUp = new WarmUp((operation, done) => this.#service.submit(operation, done));
   readonly #virtual: VirtualFiles;
   readonly #running = countUp();
   readonly #startTimeS = Math.floor(Date.now() / 1000);
@@ -78,9 +76,6 @@ export class PmxcfsProcess {
   #membersText = '';
   #membersVersion = 0;
   #accepting: boolean | null = null;
-  #isWarm = false;
-  /** When a program has last changed the tree, on any node. Milliseconds of a monotonic clock. */
-  #changedAt = -Infinity;
   #keyValues: Readonly<Record<string, Readonly<Record<string, number>>>> = {};
   #debug: boolean;
   #confRefused: FileSystemStatus['confRefused'];
@@ -123,7 +118,7 @@ export class PmxcfsProcess {
       engine,
       events: {
         changed: (change, writer) => {
-          if (change.paths.length > 0) this.#changedAt = performance.now();
+          if (change.paths.length > 0) this.#warmUp.changed();
           this.#virtual.noteChange(this.#service.tree, change.paths);
           this.#checkedTree.changed(change);
           this.#history.changed(change, writer);
@@ -150,13 +145,7 @@ export class PmxcfsProcess {
           this.#setMembers(engine?.status() ?? null);
           this.#control.statusChanged(this.status());
           if (writability.kind === 'writable') this.#confChanged();
-          if (engine !== null && writability.kind === 'writable' && !this.#isWarm) {
-            this.#isWarm = true;
-            warmUp({
-              submit: (operation, done) => this.#service.submit(operation, done),
-              isInUse: () => performance.now() - this.#changedAt < IN_USE_MS,
-            });
-          }
+          if (engine !== null && writability.kind === 'writable') this.#warmUp.begin();
         },
         log,
         fault: (reason) => this.#fail(reason),

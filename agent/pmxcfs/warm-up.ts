@@ -3,29 +3,67 @@
  * day. So pmxcfs makes these calls itself after its start, by operations that change nothing. Measured in the first 0.6 s of writing:
  * 430 writes a second after 200 such operations, 600 after 800.
  */
+import { setFlagsFromString } from 'node:v8';
 import type { AnyOperation, Errno } from '../tree/types.ts';
 
 const OPERATIONS = 800;
 /** A node that has just started has more urgent work: its guests start then. Milliseconds. */
 const AFTER_START_MS = 30_000;
+/** The warm-up waits until programs have changed nothing for this time. Milliseconds. */
+const IN_USE_MS = 100;
 /** How long to wait while programs write. Milliseconds. */
 const PAUSE_MS = 200;
+/** So many changes show that programs write a lot. */
+const MANY_CHANGES = 100;
 
-export interface WarmUpPort {
-  submit(operation: AnyOperation, done: (errno: Errno | null) => void): void;
-  /** Returns true while programs write. Their writes must not wait, and have the same effect. */
-  isInUse(): boolean;
-}
+/**
+ * By its defaults V8 takes tens of thousands of writes to optimise their code, and each of them takes a fifth more processor time meanwhile
+ * (measured). These options are not set at the start, where they would have V8 optimise code that runs only then.
+ */
+const optimiseSooner = (): void =>
+  setFlagsFromString('--invocation-count-for-turbofan=400 --minimum-invocations-after-ic-update=60');
 
-/** Submits one operation after the other. `sync` takes the same way through all nodes as a write. */
-export function warmUp({ submit, isInUse }: WarmUpPort): void {
-  let left = OPERATIONS;
-  const next = (errno: Errno | null): void => {
-    if (errno !== null || left === 0) return;
-    if (isInUse()) return void setTimeout(next, PAUSE_MS, null).unref();
-    left -= 1;
+type Submit = (operation: AnyOperation, done: (errno: Errno | null) => void) => void;
+
+export class WarmUp {
+  readonly #submit: Submit;
+  #isBegun = false;
+  #submitted = 0;
+  #changes = 0;
+  /** Milliseconds of a monotonic clock. */
+  #changedAt = -Infinity;
+
+  constructor(submit: Submit) {
+    this.#submit = submit;
+  }
+
+  /** A program has changed the tree, on any node. Its writes must not wait for the warm-up, and have the same effect. */
+  changed(): void {
+    this.#changedAt = performance.now();
+    this.#changes += 1;
+    if (this.#changes === MANY_CHANGES) optimiseSooner();
+  }
+
+  /** To be called when the tree can be written to. Only the first call counts. */
+  begin(): void {
+    if (this.#isBegun) return;
+    this.#isBegun = true;
+    setTimeout(() => {
+      optimiseSooner();
+      this.#next();
+    }, AFTER_START_MS).unref();
+  }
+
+  /** Submits one operation after the other. `sync` takes the same way through all nodes as a write. */
+  #next(): void {
+    if (this.#submitted + this.#changes >= OPERATIONS) return;
+    if (performance.now() - this.#changedAt < IN_USE_MS) return void setTimeout(() => this.#next(), PAUSE_MS).unref();
+    this.#submitted += 1;
     // Not from within the replica's present step.
-    setImmediate(() => submit({ kind: 'sync' }, next));
-  };
-  setTimeout(next, AFTER_START_MS, null).unref();
+    setImmediate(() =>
+      this.#submit({ kind: 'sync' }, (errno) => {
+        if (errno === null) this.#next();
+      }),
+    );
+  }
 }
