@@ -19,6 +19,7 @@ import { EtcdPeer, findEtcd } from './etcd.ts';
 import type { EtcdWork } from './etcd-work.ts';
 import type { Steady } from './fs-work.ts';
 import type { Rates } from './rates.ts';
+import { median } from './ring-measures.ts';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 
 const parts = ['write', 'parallel', 'large', 'read', 'propagation', 'join', 'idle', 'memory'] as const;
@@ -58,6 +59,10 @@ function plan(args: readonly string[]): Plan {
 }
 
 const [SETTLE_MS, IDLE_MS] = [30_000, 15_000];
+/** The speed of a machine changes within seconds. So we and etcd take turns, and the medians of the rounds count. */
+const [ROUNDS, ROUND_MS] = [5, 1_500];
+/** Warm-up of the program that measures. Milliseconds. */
+const CLIENT_WARM_MS = 700;
 const IN_TREE = '/etc/pve/bench';
 const ON_DISK = '/var/lib/bench';
 const IN_MEMORY = '/dev/shm/bench';
@@ -127,10 +132,14 @@ class FileBench {
   async #processorTime(work: Pick<Steady, 'kind' | 'size' | 'writers'>): Promise<void> {
     const pids = this.#daemons();
     const used = (): number => pids.reduce((sum, pid) => sum + processorUs(pid), 0);
-    const before = used();
-    const whole = { ...work, warmMs: 0, forMs: this.#plan.forMs, sync: false };
-    const { count } = await this.#lab.work<Rates>(this.#lab.names[0] ?? '', IN_TREE, whole);
-    this.#row('processor time of one, all nodes', '', `${((used() - before) / count / 1000).toFixed(2)} ms`);
+    const whole = { ...work, warmMs: 0, forMs: ROUND_MS, sync: false };
+    const each: number[] = [];
+    for (let round = 0; round < (this.#plan.quick ? 1 : ROUNDS); round += 1) {
+      const before = used();
+      const { count } = await this.#lab.work<Rates>(this.#lab.names[0] ?? '', IN_TREE, whole);
+      each.push((used() - before) / count / 1000);
+    }
+    this.#row('processor time of one, all nodes', '', `${median(each).toFixed(2)} ms`);
   }
 
   /** The disk of this machine may pause too, so that etcd's longest wait stands beside ours. */
@@ -282,29 +291,27 @@ class FileBench {
     warmMs = this.#plan.warmMs,
   ): Promise<void> {
     const [node = ''] = this.#lab.names;
-    const whole = { ...work, warmMs, forMs: this.#plan.forMs };
+    const { forMs, quick } = this.#plan;
+    const { kind, size } = work;
+    const isInEtcd = (kind === 'overwrite' && size < 1_000) || kind === 'create' || kind === 'lock';
+    const etcd = isInEtcd ? this.#etcd : null;
+    const rounds = etcd === null || quick || warmMs === 0 ? 1 : ROUNDS;
+    const each = { ...work, warmMs: Math.min(warmMs, CLIENT_WARM_MS), forMs: rounds === 1 ? forMs : ROUND_MS };
+    const ours: Rates[] = [];
+    const theirs: number[] = [];
+    for (let round = 0; round < rounds; round += 1) {
+      ours.push(await this.#lab.work<Rates>(node, IN_TREE, { ...each, ...(round === 0 && { warmMs }), sync: false }));
+      if (isInEtcd && etcd !== null) theirs.push((await etcd.work({ ...each, kind })).perSecond);
+    }
+    const disk = await this.#lab.work<Rates>(node, local, { ...each, sync: local === ON_DISK });
     const say = (rate: number): string => (rate * times < 100 ? (rate * times).toFixed(1) : (rate * times).toFixed(0));
-    const compare = (rate: number): readonly string[] => [say(rate), (ours.perSecond / rate).toFixed(2)];
-    const etcd = async (): Promise<number> => {
-      const { kind, size } = work;
-      const isInEtcd = (kind === 'overwrite' && size < 1_000) || kind === 'create' || kind === 'lock';
-      if (!isInEtcd || this.#etcd === null) return NaN;
-      const [warm, time] = [Math.min(warmMs, 1_000), this.#plan.forMs / 2];
-      return (await this.#etcd.work({ ...work, kind, warmMs: warm, forMs: time })).perSecond;
-    };
-    // Before and after: the speed of the machine changes.
-    const before = await etcd();
-    const ours = await this.#lab.work<Rates>(node, IN_TREE, { ...whole, sync: false });
-    const theirs = (before + (await etcd())) / 2;
-    const disk = await this.#lab.work<Rates>(node, local, { ...whole, sync: local === ON_DISK });
-    const beside = Number.isNaN(theirs) ? ['', ''] : compare(theirs);
+    const middle = (figure: keyof Rates): number => median(ours.map((rates) => rates[figure]));
+    const ratio = median(theirs.map((rate, round) => (ours[round]?.perSecond ?? NaN) / rate));
     this.#row(
       what,
-      say(ours.perSecond),
-      ours.p50.toFixed(3),
-      ours.p99.toFixed(3),
-      ...beside,
-      ...compare(disk.perSecond),
+      ...[say(middle('perSecond')), middle('p50').toFixed(3), middle('p99').toFixed(3)],
+      ...(etcd === null ? ['', ''] : [say(median(theirs)), ratio.toFixed(2)]),
+      ...[say(disk.perSecond), (middle('perSecond') / disk.perSecond).toFixed(2)],
     );
   }
 
