@@ -96,7 +96,7 @@ const TOPICS = {
     ],
     [
       'Reads',
-      'Reads are local and work without quorum. They may lag behind other nodes, and never go back to an older version while the mount exists, except that a write which is still under way may be seen and then dropped. "sync /etc/pve/.version" (an fsync) makes the next read as new as everything that was acknowledged before, on any node. Ask for the size of a file after it, not before.',
+      'Reads are local and work without quorum. They may lag behind other nodes, and never go back to an older version while the mount exists, except that a write which is still under way may be seen and then dropped. "sync /etc/pve/.version" (an fsync) makes the next read as new as everything that was acknowledged before, on any node. Ask for the size of a file after it, not before. While a program writes without a pause, the nodes whose disks it does not wait for get its writes in bundles, up to 15 ms later.',
     ],
     ['Without quorum', 'Writes and fsync fail with EACCES.'],
     [
@@ -127,8 +127,8 @@ const TOPICS = {
     'A damaged database is not used. Backups are made at each start and daily, while writes continue; seven are kept. "pmxcfs restore" puts one in place and keeps what was there.',
   ],
   Speed: [
-    'Measured by "npm run bench -- fs" on three nodes that share two cores: 500 to 800 overwrites of small files per second one after the other, and 1 700 with 32 clients; 16 000 to 24 000 small files opened and read per second; a stat costs what it costs on a local disk.',
-    '32 clients that create files in one directory at once make 700 a second. Directories are made and removed one after the other, because the kernel locks the one above until a majority has the change: 400 locks per second are taken and released. Both daemons of a node use about 135 MiB after such a run.',
+    'Measured by "npm run bench -- fs" on three nodes that share two cores: 700 to 950 overwrites of small files per second one after the other, and 3 300 with 32 clients; 16 000 to 25 000 small files opened and read per second; a stat costs what it costs on a local disk.',
+    '32 clients that create files in one directory at once make 1 300 a second. Directories are made and removed one after the other, because the kernel locks the one above until a majority has the change: 450 locks per second are taken and released. Both daemons of a node use about 145 MiB after such a run.',
   ],
   Files: [
     ['/etc/pve', 'The tree, the same on all nodes.'],
