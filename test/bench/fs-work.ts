@@ -137,6 +137,8 @@ async function steady(work: Steady, folder: string): Promise<Rates> {
 
 function tell(folder: string, times: number): number[] {
   const path = `${folder}/told`;
+  // The start of the other program must not count as the time that a write takes to get there.
+  for (const end = now() + 60_000; !existsSync(`${folder}/watched`) && now() < end;) sleep(5);
   return Array.from({ length: times }, (_, number) => {
     sleep(5);
     const begun = now();
@@ -150,6 +152,7 @@ function tell(folder: string, times: number): number[] {
 function watch(folder: string, times: number): number[] {
   const path = `${folder}/told`;
   const seen: number[] = [];
+  writeFileSync(`${folder}/watched`, '');
   for (const end = now() + 60_000; now() < end;) {
     const number = existsSync(path) ? Number(readFileSync(path, 'utf8')) : -1;
     // A value that was overwritten before it was read counts as seen with the next one.
