@@ -30,6 +30,8 @@ const PF_EXITING = 4;
 
 /** Is the thread's process ending right now because it crashed or was killed? */
 export function isCrashing(pid: number): boolean {
+  // A caller in another PID namespace has the number 0, and cannot be looked at.
+  if (pid === 0) return false;
   // A process gives back its memory before the kernel closes its files (do_exit in Linux). It takes a third of the time to look for that.
   if (hasMemory(pid)) return false;
   const line = read(`/proc/${pid}/stat`);
