@@ -1,8 +1,9 @@
 /**
- * Lets a node on which nothing happens look at its files less often. Each look wakes up code whose memory is no longer in the processor's
- * caches: they made up a third of the processor time of an idle node (measured).
+ * Lets a node on which nothing happens check its files less often. Checks of once a second take a third of the processor time of an idle
+ * node (measured).
  *
- * No look comes later for that: whatever they look for stirs the node first. The rare looks of a calm node are for what only time brings.
+ * The node still notices changes in time: a change of its files, its addresses, the tree or the ring ends the calm ("stirs" the node).
+ * Only jobs that wait for a timeout may come up to CALM_LOOK_MS later.
  */
 import { watch, type FSWatcher } from 'node:fs';
 import { regularly } from './regularly.ts';
@@ -12,7 +13,7 @@ export const CALM_AFTER_S = 20;
 /** How often a calm node looks. Milliseconds. */
 export const CALM_LOOK_MS = 10_000;
 const SECOND_MS = 1_000;
-/** The kernel tells Node nothing of addresses, so that they are compared this often. Seconds. */
+/** Node has no event for a change of addresses, so they are compared this often. Seconds. */
 const ADDRESSES_EVERY_S = 2;
 
 export interface CalmPorts {

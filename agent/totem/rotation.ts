@@ -69,7 +69,7 @@ export class Rotation {
   get hasSent(): boolean {
     return this.sentLastVisit > 0;
   }
-  /** The representative may keep the token for long now. It comes to that verdict one rotation before the other nodes. */
+  /** The representative may keep the token for long now. It finds the ring idle one rotation before the other nodes do. */
   get mayRestLong(): boolean {
     return this.idleVisits > 0;
   }
