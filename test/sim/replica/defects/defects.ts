@@ -28,8 +28,8 @@ export const defects: readonly ReplicaDefect[] = [
     name: 'one disk is enough',
     ...{
       file: core('acknowledgements'),
-      find: 'if (isMajority(sum, total, quorum)) return each.index;',
-      replace: 'return each.index;',
+      find: 'index > highest && isMajority(this.votesFrom(index, members, quorum), total, quorum)',
+      replace: 'index > highest',
     },
     ...{ caughtBy: 'stored-by-majority', nodes: 3 },
   },
@@ -80,8 +80,8 @@ export const defects: readonly ReplicaDefect[] = [
   },
   {
     name: 'a new view counts as quorate',
-    ...{ file: core('view-replication'), find: 'this.quorum = quorum;\n    this.port = port;' },
-    replace: 'this.quorum = { ...quorum, quorate: true, needed: 1 };\n    this.port = port;',
+    ...{ file: core('view-replication'), find: 'new Agreement(ring, members);\n    this.quorum = quorum;' },
+    replace: 'new Agreement(ring, members);\n    this.quorum = { ...quorum, quorate: true, needed: 1 };',
     ...{ caughtBy: 'quorum-only', nodes: 3 },
   },
   {
