@@ -54,7 +54,9 @@ describe('the agent of a cluster node', { skip: whyNoLab, timeout: 300_000 }, ()
     lab.good('kill', 'pve3');
     await until('two votes', 30_000, () => lab.quorate('pve1', 2));
     lab.run('pve1', `echo ${encoded} | base64 -d > /root/new.conf && pvecm conf apply /root/new.conf --yes`);
-    await until('the app to lose pve3', 30_000, () => host('pve3').connection.kind !== 'connected');
+    // The commands above have blocked this process, so that the app takes every host for silent. A last report of pve3 may still wait
+    // in its socket, and would make it look connected again. The app forgets the agent only when the connection has ended.
+    await until('the app to lose pve3', 30_000, () => host('pve3').agent.kind === 'unknown');
     lab.good('start', 'pve3');
     await until('the app to show pve3 outside of the cluster', 60_000, () => {
       const { agent, connection, leftCluster, clusterId } = host('pve3');
