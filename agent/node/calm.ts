@@ -17,7 +17,7 @@ const SECOND_MS = 1_000;
 const ADDRESSES_EVERY_S = 2;
 
 export interface CalmPorts {
-  /** The folders whose files the looks read. */
+  /** A change in one of these folders ends the calm. */
   readonly folders: readonly string[];
   /** This machine's addresses, in any form that changes with them. */
   addresses(): string;

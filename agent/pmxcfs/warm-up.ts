@@ -13,7 +13,7 @@ const AFTER_START_MS = 30_000;
 const IN_USE_MS = 100;
 /** How long to wait while programs write. Milliseconds. */
 const PAUSE_MS = 200;
-/** So many changes show that programs write a lot. */
+/** After this many changes, V8 is told to optimise sooner even before the warm-up begins. */
 const MANY_CHANGES = 100;
 
 /**

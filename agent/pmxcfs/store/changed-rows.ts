@@ -14,9 +14,9 @@ export interface ChangedRows {
   readonly place: readonly [number, number, number];
   /** Inodes. */
   readonly removed: readonly number[];
-  /** Of each changed entry the columns, in the order of the table. The name is text, or its bytes. */
+  /** The columns of each changed entry, in the order of the table. The name is text, or its bytes. */
   readonly entries: readonly Value[];
-  /** Of each changed session its node, its number, its floor, and the list `done` after the length of that. */
+  /** Each changed session has its node, its number, its floor, the length of its list `done`, and that list. */
   readonly sessions: readonly number[];
 }
 

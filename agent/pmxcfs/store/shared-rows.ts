@@ -7,7 +7,7 @@
 import { encodeName } from '../../tree/names.ts';
 import type { ChangedRows, Value } from './changed-rows.ts';
 
-/** What the thread does, or is to do next. */
+/** The states of the store's thread. */
 const [IS_ELSEWHERE, WAITS, HAS_ROWS, HAS_MESSAGE] = [0, 1, 2, 3];
 /** The numbers at the beginning of the memory: one of the above, and how many messages the main thread has sent. */
 const [STATE, SENT] = [0, 1];

@@ -58,7 +58,7 @@ const YOUNG_MB = 8;
 /** The thread lets its event loop run at least so often. Milliseconds. */
 const LOOP_EVERY_MS = 100;
 
-/** What the thread needs to know at its start. */
+/** The thread gets these values at its start. */
 export interface StoreThreadData {
   readonly directory: string;
   readonly sharedRows: SharedArrayBuffer;

@@ -1,4 +1,4 @@
-/** What the engine needs of a UDP socket (open-socket.ts). */
+/** The interface of the engine's UDP sockets. open-socket.ts opens them. */
 import { ERRNO, sockaddr } from './socket-calls.ts';
 
 /** This machine does not have the address. */
