@@ -230,8 +230,8 @@ export class HistoryMarks {
   private low = 0;
   private confirmedIndex = 0;
   private acknowledgedIndex = 0;
-  /** By index. Kept until the index is both confirmed and acknowledged. */
-  private readonly marks = new Map<number, number>();
+  /** The marks of the last indices, up to `index`. Each is kept until its index is both confirmed and acknowledged. */
+  private readonly marks: number[] = [];
 
   /** Another member has stored the same history up to this index in this view. */
   get confirmed(): number {
@@ -246,7 +246,7 @@ export class HistoryMarks {
     this.take(counter);
     this.take(Math.floor(counter / LOW_VALUES));
     this.index = index;
-    this.marks.set(index, this.mark);
+    this.marks.push(this.mark);
   }
   private take(word: number): void {
     this.low = mix(this.low, word);
@@ -255,7 +255,7 @@ export class HistoryMarks {
 
   /** The mark at an index that is not acknowledged yet. A non-negative safe integer. */
   markAt(index: number): number {
-    return index === this.index ? this.mark : (this.marks.get(index) ?? 0);
+    return index === this.index ? this.mark : (this.marks[this.marks.length - 1 - (this.index - index)] ?? 0);
   }
 
   /** This node has acknowledged everything up to this index. */
@@ -282,9 +282,7 @@ export class HistoryMarks {
 
   private forget(): void {
     const until = Math.min(this.confirmedIndex, this.acknowledgedIndex);
-    for (const index of this.marks.keys()) {
-      if (index > until) return;
-      this.marks.delete(index);
-    }
+    const old = this.marks.length - (this.index - until);
+    if (old > 0) this.marks.splice(0, old);
   }
 }

@@ -1,4 +1,5 @@
 /** The messages between replicas, and their encoding. Decoding never throws: it returns null for malformed bytes. */
+import { briefCopy } from '../totem/brief-bytes.ts';
 import {
   bytes,
   ByteWriter,
@@ -208,7 +209,7 @@ export function encodeMessage(message: ReplicaMessage): Uint8Array {
   out.clear();
   out.u8(FORMAT);
   anyMessage.write(out, message);
-  return out.done().slice();
+  return briefCopy(out.done());
 }
 
 /** The decoded message, or null. The bytes of parts and pieces are views into `payload`. */

@@ -38,7 +38,8 @@ export class Sessions {
     const before = this.rows.get(node);
     const known = before?.session === session ? before : { floor: 0, done: [] };
     const lowest = Math.max(known.floor, floor);
-    const done = [...known.done.filter((each) => each >= lowest), counter].sort((left, right) => left - right);
+    const done = known.done.filter((each) => each >= lowest);
+    done.splice(done.findLastIndex((each) => each <= counter) + 1, 0, counter);
     const row: SessionRow = { node, session, floor: lowest, done };
     this.rows.set(node, row);
     return row;

@@ -1,4 +1,5 @@
 /** The operations submitted on this node: sent, followed across views, and answered exactly once. */
+import { BriefMap } from '../totem/brief-map.ts';
 import { err, ok } from '../result.ts';
 import type { Errno, Version } from '../tree/types.ts';
 import { encodeMessage, splitIntoParts, type OperationMessage, type RoundId } from './messages.ts';
@@ -53,7 +54,7 @@ export class Submissions {
   private readonly config: Pick<ReplicaConfig, 'self' | 'session' | 'inFlightBytes'>;
   private readonly effect: (effect: SubmissionEffect) => void;
   /** In order of submission. */
-  private readonly byCounter = new Map<number, Submission>();
+  private readonly byCounter = new BriefMap<number, Submission>();
   private nextCounter = 1;
   private inFlight = 0;
 
@@ -97,31 +98,31 @@ export class Submissions {
   /** The earliest deadline, in the unit of `now`; Infinity if there is none. */
   deadline(): number {
     let earliest = Infinity;
-    for (const { deadline } of this.byCounter.values()) earliest = Math.min(earliest, deadline);
+    for (const { deadline } of this.byCounter.all.values()) earliest = Math.min(earliest, deadline);
     return earliest;
   }
   answerOverdue(now: number): void {
-    for (const submission of this.byCounter.values())
+    for (const submission of this.byCounter.all.values())
       if (submission.deadline <= now) this.answer(submission, submission.progress.kind === 'queued' ? 'EACCES' : 'EIO');
   }
   waitUntil(deadline: number): void {
-    for (const submission of this.byCounter.values()) submission.deadline = deadline;
+    for (const submission of this.byCounter.all.values()) submission.deadline = deadline;
   }
   waitAtMostUntil(deadline: number): void {
-    for (const submission of this.byCounter.values()) submission.deadline = Math.min(submission.deadline, deadline);
+    for (const submission of this.byCounter.all.values()) submission.deadline = Math.min(submission.deadline, deadline);
   }
 
   // --- views ---
 
   refuseQueued(): void {
-    for (const submission of this.byCounter.values())
+    for (const submission of this.byCounter.all.values())
       if (submission.progress.kind === 'queued') this.answer(submission, 'EACCES');
   }
 
   /** The view ended: the outcome of everything that was sent in it is unknown. */
   viewEnded(deadline: number): void {
     this.inFlight = 0;
-    for (const submission of this.byCounter.values()) {
+    for (const submission of this.byCounter.all.values()) {
       if (submission.progress.kind === 'queued') continue;
       submission.progress = { kind: 'unknown' };
       submission.deadline = Math.min(submission.deadline, deadline);
@@ -131,7 +132,7 @@ export class Submissions {
   /** An epoch begins with `state`: an operation that it contains was carried out, any other is sent (again). */
   epochBegun(round: RoundId, state: ReplicatedState): void {
     const { self, session } = this.config;
-    for (const submission of this.byCounter.values()) {
+    for (const submission of this.byCounter.all.values()) {
       if (state.contains(self, session, submission.counter)) {
         submission.progress = { kind: 'delivered', errno: null, needs: state.version };
         submission.deadline = Infinity;
@@ -149,7 +150,7 @@ export class Submissions {
   sendQueued({ tag, round }: RoundId): void {
     const { session, inFlightBytes = MOST_IN_FLIGHT } = this.config;
     const floor = this.floor();
-    for (const submission of this.byCounter.values()) {
+    for (const submission of this.byCounter.all.values()) {
       if (submission.progress.kind !== 'queued') continue;
       const size = submission.bytes.length + HEADER_BYTES;
       if (this.inFlight > 0 && this.inFlight + size > inFlightBytes) return;
@@ -167,7 +168,7 @@ export class Submissions {
   /** The smallest counter that is not answered. */
   private floor(): number {
     // A Map keeps the order of insertion, and counters ascend.
-    for (const counter of this.byCounter.keys()) return counter;
+    for (const counter of this.byCounter.all.keys()) return counter;
     return this.nextCounter;
   }
 
@@ -189,7 +190,7 @@ export class Submissions {
     submission.deadline = deadline;
   }
   withdraw(id: number): void {
-    for (const submission of this.byCounter.values()) {
+    for (const submission of this.byCounter.all.values()) {
       if (submission.id !== id) continue;
       submission.withdrawn = true;
       if (submission.progress.kind === 'queued') this.answer(submission, 'EIO');
@@ -198,7 +199,7 @@ export class Submissions {
   }
   /** A majority has stored everything up to `version`: answers the operations that need no more than this. */
   majorityStored(version: Version): void {
-    for (const submission of this.byCounter.values()) {
+    for (const submission of this.byCounter.all.values()) {
       const { progress } = submission;
       if (progress.kind !== 'delivered' || progress.needs.epoch !== version.epoch) continue;
       if (progress.needs.index <= version.index) this.answer(submission, progress.errno);

@@ -1,6 +1,6 @@
 /** A queue that removes its first item in constant time. */
 export class Fifo<T> {
-  private items: T[] = [];
+  private items: (T | undefined)[] = [];
   private first = 0;
 
   get length(): number {
@@ -18,6 +18,8 @@ export class Fifo<T> {
   shift(): T | undefined {
     const item = this.items[this.first];
     if (item === undefined) return undefined;
+    // The item may be a large message.
+    this.items[this.first] = undefined;
     this.first += 1;
     // Drop the removed items when they are half of the array: each item is moved at most once on average.
     if (this.first >= 1024 && this.first * 2 >= this.items.length) {
@@ -29,7 +31,7 @@ export class Fifo<T> {
 
   /** Removes and returns all items, in order. */
   take(): T[] {
-    const all = this.items.slice(this.first);
+    const all = this.items.filter((item) => item !== undefined);
     this.items = [];
     this.first = 0;
     return all;

@@ -1,4 +1,5 @@
 /** The packets of the ring and their encoding. Decoding never throws: it returns null for anything else. */
+import { briefCopy } from './brief-bytes.ts';
 import { ByteReader, ByteWriter, Malformed } from './bytes.ts';
 import { nodeId, type NodeId, type RingId } from './ids.ts';
 
@@ -220,7 +221,7 @@ export function encode(packet: Packet, tag: number): Uint8Array {
       writeRing(packet.ring);
       break;
   }
-  return out.done().slice();
+  return briefCopy(out.done());
 }
 
 /** Whether a payload belongs to the ring, by its first byte. */

@@ -2,6 +2,7 @@
  * Packs payloads into message bodies: small ones together, large ones in fragments. A body is a sequence of chunks: flags
  * (1 byte: first, last), length (2 bytes), bytes. Zeros fill the rest.
  */
+import { briefBytes } from './brief-bytes.ts';
 import { joined } from './bytes.ts';
 import { Fifo } from './fifo.ts';
 import type { NodeId } from './ids.ts';
@@ -53,7 +54,7 @@ export class Outbox {
   fill(room: number, ahead = 0): { readonly buffer: Uint8Array; readonly safe: boolean } | null {
     if (this.size === 0) return null;
     // No larger than necessary: the log keeps this buffer, and a small payload must not occupy a whole datagram.
-    const buffer = new Uint8Array(ahead + Math.min(room, this.waiting + this.size * CHUNK_OVERHEAD));
+    const buffer = briefBytes(ahead + Math.min(room, this.waiting + this.size * CHUNK_OVERHEAD));
     const body = buffer.subarray(ahead);
     let at = 0;
     let safe = false;

@@ -82,6 +82,7 @@ export class RingContext {
 
 /** Named deadlines without a clock: the owner passes the time. */
 class Timers<Name extends string> {
+  /** A timer that is not set has Infinity or no entry. Entries are not deleted, because that is slow (brief-map.ts). */
   private readonly deadlines = new Map<Name, number>();
   /** The earliest deadline. It is asked for after every packet, so it is cached. */
   private first = Infinity;
@@ -93,10 +94,7 @@ class Timers<Name extends string> {
     if (at < this.first) this.first = at;
   }
   stop(name: Name): void {
-    if (this.deadlines.size > 0 && this.deadlines.has(name)) {
-      this.forget(name);
-      this.deadlines.delete(name);
-    }
+    if (this.at(name) !== Infinity) this.set(name, Infinity);
   }
   clear(): void {
     this.deadlines.clear();

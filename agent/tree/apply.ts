@@ -103,19 +103,23 @@ function isVmidTaken(tree: Tree, names: readonly string[], sources: readonly (Tr
   return owner !== undefined && !sources.some((source) => source?.inode === owner.inode);
 }
 
-const stamped = (node: TreeNode, stamp: Stamp, change: Partial<TreeNode>): TreeNode => ({
-  ...node,
+/** Names each field, because V8 gives the result of `...node` another shape, and code that meets several shapes is slower. */
+const stamped = (node: TreeNode, stamp: Omit<Stamp, 'inode'>, data: Uint8Array): TreeNode => ({
+  inode: node.inode,
+  kind: node.kind,
+  parent: node.parent,
+  name: node.name,
   mtimeS: stamp.mtimeS,
   version: stamp.version,
   writer: stamp.writer,
-  ...change,
+  data,
 });
 
 /** A directory's mtime changes with its list of names; its writer and version do not. */
 function touchParent(tree: Tree, inode: number, stamp: Stamp): Put[] {
   const parent = tree.get(inode);
   if (parent === undefined || parent.mtimeS === stamp.mtimeS) return [];
-  const node = { ...parent, mtimeS: stamp.mtimeS };
+  const node = stamped(parent, { mtimeS: stamp.mtimeS, version: parent.version, writer: parent.writer }, parent.data);
   tree.put(node);
   return [{ node, contents: false }];
 }
@@ -138,7 +142,7 @@ function removeEntry(tree: Tree, at: ResolvedPath, node: TreeNode, stamp: Stamp)
 function replaceData(tree: Tree, node: TreeNode, data: Uint8Array, stamp: Stamp): Outcome {
   if (data.length > LIMITS.file) return err('EFBIG');
   if (data.length > node.data.length && !hasRoom(tree, data.length - node.data.length, 0)) return err('ENOSPC');
-  const next = stamped(node, stamp, { data });
+  const next = stamped(node, stamp, data);
   tree.put(next);
   return ok({
     put: [{ node: next, contents: true }],
@@ -244,7 +248,11 @@ function rename(tree: Tree, fromPath: string, toPath: string, noReplace: boolean
   if (node.kind === 'file' && isVmidTaken(tree, to.value.names, [node, target])) return err('EEXIST');
 
   if (target !== undefined) tree.remove(target.inode);
-  const moved = stamped(node, stamp, { parent: to.value.parent.inode, name: to.value.name, mtimeS: node.mtimeS });
+  const moved = stamped(
+    { ...node, parent: to.value.parent.inode, name: to.value.name },
+    { ...stamp, mtimeS: node.mtimeS },
+    node.data,
+  );
   tree.put(moved);
   const put = [{ node: moved, contents: false }, ...touchParent(tree, from.value.parent.inode, stamp)];
   if (to.value.parent.inode !== from.value.parent.inode) put.push(...touchParent(tree, to.value.parent.inode, stamp));
@@ -281,7 +289,7 @@ function setTime(tree: Tree, target: Target, mtimeS: number, stamp: Stamp): Outc
   // Only its owner can renew a lock. utime(0) is a request to expire it (locks.ts) and changes nothing.
   const isLock = node.kind === 'directory' && isLockPath(path.split('/'));
   if (isLock && (mtimeS === 0 || node.writer !== stamp.writer)) return err('EACCES');
-  const next = stamped(node, stamp, { mtimeS });
+  const next = stamped(node, { ...stamp, mtimeS }, node.data);
   tree.put(next);
   return ok({ put: [{ node: next, contents: false }], removed: [], names: false, paths: [path] });
 }

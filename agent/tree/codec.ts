@@ -1,4 +1,5 @@
 /** The encoding of operations and of stored entries, and digests over it. */
+import { briefCopy } from '../totem/brief-bytes.ts';
 import type { Result } from '../result.ts';
 import {
   ByteWriter,
@@ -78,13 +79,13 @@ const anyOperation: Codec<AnyOperation> = oneOf<AnyOperation>({
   }),
 });
 
-/** Operations are encoded here and then copied: that is faster than a new writer for each. */
+/** Operations and entries are encoded here: that is faster than a new writer for each. */
 const encoded = new ByteWriter(1024);
 
 export function encodeOperation(operation: AnyOperation): Uint8Array {
   encoded.clear();
   anyOperation.write(encoded, operation);
-  return encoded.done().slice();
+  return briefCopy(encoded.done());
 }
 
 /** Fails with the reason if the bytes are not exactly one operation. */
@@ -118,9 +119,9 @@ export function hashOf(node: TreeNode, hash: Hash): Uint8Array {
   if (known === undefined) hashes.set(hash, (known = new WeakMap()));
   let value = known.get(node);
   if (value === undefined) {
-    const out = new ByteWriter(node.data.length + 128);
-    treeNodeCodec.write(out, node);
-    value = hash(out.done());
+    encoded.clear();
+    treeNodeCodec.write(encoded, node);
+    value = hash(encoded.done());
     known.set(node, value);
   }
   return value;

@@ -20,6 +20,12 @@ export interface Guest {
   readonly inode: number;
 }
 
+interface Place {
+  readonly inode: number;
+  readonly names: readonly string[];
+  readonly path: string;
+}
+
 export class Tree {
   private nodes = new Map<number, TreeNode>();
   /** For each directory: name to inode. */
@@ -28,6 +34,8 @@ export class Tree {
   private vmidOfInode = new Map<number, number>();
   private totalBytes = 0;
   private unusedInode: number;
+  /** One write asks several times where its file is. */
+  private lastPlace: Place | null = null;
 
   /** An empty tree. `nextInode`: for a tree that continues a stored one. */
   constructor(nextInode: number = ROOT_INODE + 1) {
@@ -132,16 +140,25 @@ export class Tree {
   }
 
   /** The components of the entry's path; null for an unknown inode. */
-  namesOf(inode: number): string[] | null {
-    const node = this.nodes.get(inode);
-    if (node === undefined || inode === ROOT_INODE) return node === undefined ? null : [];
-    const names = this.namesOf(node.parent);
-    names?.push(node.name);
-    return names;
+  namesOf(inode: number): readonly string[] | null {
+    return this.placeOf(inode)?.names ?? null;
   }
   /** '' for the root; null for an unknown inode. */
   pathOf(inode: number): string | null {
-    return this.namesOf(inode)?.join('/') ?? null;
+    return this.placeOf(inode)?.path ?? null;
+  }
+  private placeOf(inode: number): Place | null {
+    if (this.lastPlace?.inode === inode) return this.lastPlace;
+    const names: string[] = [];
+    for (let at = inode; at !== ROOT_INODE;) {
+      const node = this.nodes.get(at);
+      if (node === undefined) return null;
+      names.push(node.name);
+      at = node.parent;
+    }
+    names.reverse();
+    this.lastPlace = { inode, names, path: names.join('/') };
+    return this.lastPlace;
   }
 
   guest(vmid: number): Guest | undefined {
@@ -184,6 +201,7 @@ export class Tree {
   }
 
   private detach(node: TreeNode): void {
+    this.lastPlace = null;
     this.totalBytes -= node.data.length;
     const siblings = this.children.get(node.parent);
     if (siblings?.get(node.name) === node.inode) siblings.delete(node.name);

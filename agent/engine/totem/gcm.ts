@@ -5,6 +5,7 @@
 import { createCipheriv, type CipherGCMTypes } from 'node:crypto';
 import { createRequire } from 'node:module';
 import type koffiModule from 'koffi';
+import { briefBytes } from '../../totem/brief-bytes.ts';
 import { TAG_BYTES } from '../../totem/security/cluster-key.ts';
 
 /** A key that is ready for use. `head`: so many bytes of the datagram are only authenticated. */
@@ -113,7 +114,7 @@ class NativeKey implements GcmKey {
   open(nonce: Uint8Array, datagram: Uint8Array, head: number): Uint8Array | null {
     const [ssl, context] = [this.#ssl, this.#opening];
     const end = datagram.length - TAG_BYTES;
-    const plain = new Uint8Array(end - head);
+    const plain = briefBytes(end - head);
     well(ssl.begin(context, null, null, null, nonce, AS_BEFORE));
     well(ssl.control(context, SET_TAG, TAG_BYTES, datagram.subarray(end)));
     well(ssl.update(context, null, length, datagram, head));

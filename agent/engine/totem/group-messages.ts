@@ -1,6 +1,8 @@
 /**
  * The messages of groups as they go through the ring: kind (1 byte), length of the group's name (1 byte), name, bytes.
  */
+import { briefBytes } from '../../totem/brief-bytes.ts';
+
 export const JOIN = 1;
 export const LEAVE = 2;
 export const DATA = 3;
@@ -25,7 +27,7 @@ function nameBytes(group: string): Uint8Array {
 /** A name has at most 255 bytes. */
 export function groupMessage(kind: number, group: string, bytes: Uint8Array): Uint8Array {
   const name = nameBytes(group);
-  const message = new Uint8Array(HEAD + name.length + bytes.length);
+  const message = briefBytes(HEAD + name.length + bytes.length);
   message[0] = kind;
   message[1] = name.length;
   message.set(name, HEAD);

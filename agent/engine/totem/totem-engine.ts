@@ -1,5 +1,6 @@
 /** The bundled engine: connects ring, groups, votes and sockets with the clock, the disk and the clients. */
 import { randomBytes } from 'node:crypto';
+import { briefBytes } from '../../totem/brief-bytes.ts';
 import { localConf } from '../../node/local-conf.ts';
 import type { NodeLayout } from '../../node/layout.ts';
 import { regularly } from '../../node/regularly.ts';
@@ -499,7 +500,7 @@ export class TotemEngine {
 }
 
 function directPacket(message: Uint8Array): Uint8Array {
-  const packet = new Uint8Array(1 + message.length);
+  const packet = briefBytes(1 + message.length);
   packet[0] = DIRECT;
   packet.set(message, 1);
   return packet;

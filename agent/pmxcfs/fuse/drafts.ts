@@ -16,6 +16,7 @@
  * fuse_permission in fs/fuse/dir.c of Linux). That request waits for the tree, and an error in its reply is the error of open(2).
  */
 import { randomInt } from 'node:crypto';
+import { BriefMap } from '../../totem/brief-map.ts';
 import { isReserved } from '../../tree/presentation.ts';
 import { splitPath } from '../../tree/names.ts';
 import { guestOf, type Tree } from '../../tree/tree.ts';
@@ -75,7 +76,7 @@ const ANSWERED_UNSENT: ReadonlySet<number> = new Set([
 
 export class Drafts {
   readonly #now: () => number;
-  readonly #byInode = new Map<number, Draft>();
+  readonly #byInode = new BriefMap<number, Draft>();
   /** By inode of a draft, the inode of the file that another node had made first. Kept while the descriptor is open. */
   readonly #replaced = new Map<number, number>();
   /** The last create: its directory, thread and time. */
@@ -116,19 +117,19 @@ export class Drafts {
 
   /** Returns the draft that was created with this descriptor, if `isSent` is still false. */
   unsent(handle: number): Draft | undefined {
-    for (const draft of this.#byInode.values()) if (draft.handle === handle && !draft.isSent) return draft;
+    for (const draft of this.#byInode.all.values()) if (draft.handle === handle && !draft.isSent) return draft;
     return undefined;
   }
   /** In how many milliseconds `openFor` has the next draft to return; Infinity when there is none. */
   patience(): number {
     let first = Infinity;
-    for (const { isSent, since } of this.#byInode.values()) if (!isSent) first = Math.min(first, since);
+    for (const { isSent, since } of this.#byInode.all.values()) if (!isSent) first = Math.min(first, since);
     return first === Infinity ? Infinity : Math.max(0, first + OPEN_LONG_MS - this.#now());
   }
   /** Returns the drafts that programs have kept open for this time, and whose `isSent` is still false. */
   openFor(ms = OPEN_LONG_MS): readonly Draft[] {
     if (this.#byInode.size === 0) return [];
-    return [...this.#byInode.values()].filter(({ isSent, since }) => !isSent && since + ms <= this.#now());
+    return [...this.#byInode.all.values()].filter(({ isSent, since }) => !isSent && since + ms <= this.#now());
   }
   get isEmpty(): boolean {
     return this.#byInode.size === 0;
@@ -136,7 +137,7 @@ export class Drafts {
 
   /** Removes the draft of a descriptor. `inode`: of the file in the tree, or null. */
   end(handle: number, inode: number | null): Draft | undefined {
-    for (const draft of this.#byInode.values()) {
+    for (const draft of this.#byInode.all.values()) {
       if (draft.handle !== handle) continue;
       this.#byInode.delete(draft.inode);
       if (inode !== null && inode !== draft.inode) this.#replaced.set(draft.inode, inode);
@@ -182,7 +183,7 @@ export class Drafts {
   }
 
   #in(parent: number, name?: string): Draft | undefined {
-    for (const draft of this.#byInode.values())
+    for (const draft of this.#byInode.all.values())
       if (draft.parent === parent && (name === undefined || draft.name === name)) return draft;
     return undefined;
   }

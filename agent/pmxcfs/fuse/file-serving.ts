@@ -2,10 +2,11 @@
  * Requests on open files: open, read, write, truncate, commit. handles.ts tells which handles buffer and which write
  * through.
  */
+import { BriefMap } from '../../totem/brief-map.ts';
 import { LIMITS, type Operation } from '../../tree/types.ts';
 import { hasOpen, hasOpenInode, isCrashing, isSameProcess } from './callers.ts';
 import { mayBeDraft, type Draft, type Drafts } from './drafts.ts';
-import { resizeBuffer, resized, writeToBuffer, type Handle, type Handles } from './handles.ts';
+import { contentsOf, resizeBuffer, resized, writeToBuffer, type Handle, type Handles } from './handles.ts';
 import type { ServedFiles } from './handover.ts';
 import type { Inodes } from './inodes.ts';
 import type { CreatedFile } from './late-reply.ts';
@@ -28,7 +29,7 @@ export class FileServing {
   readonly #replies: Replies;
   readonly #port: ServingPort;
   /** By thread, the handle that it opened for writing with its last request. */
-  readonly #justOpened = new Map<number, number>();
+  readonly #justOpened = new BriefMap<number, number>();
   readonly #secondTries = new SecondTries();
 
   constructor(
@@ -46,7 +47,7 @@ export class FileServing {
   }
 
   handOver(): Pick<ServedFiles, 'justOpened' | 'versions'> {
-    return { justOpened: this.#justOpened, versions: this.#versions.handOver() };
+    return { justOpened: this.#justOpened.all, versions: this.#versions.handOver() };
   }
   takeOver({ justOpened, versions }: Pick<ServedFiles, 'justOpened' | 'versions'>): void {
     for (const [pid, handle] of justOpened) this.#justOpened.set(pid, handle);
@@ -169,10 +170,10 @@ export class FileServing {
   /** The last descriptor of a draft is closed: creates the file with its contents. `request`: null when no caller waits. */
   #publish(request: Request | null, draft: Draft, handle: Handle): void {
     draft.isSent = true;
-    const data = handle.buffer?.slice() ?? EMPTY;
+    const data = contentsOf(handle.buffer ?? EMPTY);
     handle.dirty = false;
     handle.buffer = null;
-    handle.writers.clear();
+    handle.writers = new Set();
     const operation = { kind: 'write', target: draft.path, data, create: true } as const;
     const reply = { kind: 'published', path: draft.path, handle: draft.handle } as const;
     if (request === null) return this.#replies.submitWithoutCaller(operation, reply);
@@ -288,7 +289,7 @@ export class FileServing {
     const { node, pid } = request;
     const handle = pid === 0 ? this.#handles.untouched(node) : this.#handles.get(this.#justOpened.get(pid) ?? 0);
     if (handle === undefined || handle.inode !== node || handle.buffer !== null) return false;
-    handle.buffer = new Uint8Array();
+    handle.buffer = EMPTY;
     handle.dirty = true;
     return true;
   }
@@ -411,9 +412,9 @@ export class FileServing {
   #takeBuffer(handle: Handle, buffer: Uint8Array): Operation | null {
     handle.dirty = false;
     handle.buffer = null;
-    handle.writers.clear();
+    handle.writers = new Set();
     const orphan = this.#handles.writableOrphan(handle.inode);
-    if (orphan === undefined) return { kind: 'write', target: handle.inode, data: buffer.slice(), create: false };
+    if (orphan === undefined) return { kind: 'write', target: handle.inode, data: contentsOf(buffer), create: false };
     orphan.data = buffer.slice();
     return null;
   }

@@ -2,8 +2,11 @@
  * Open files. A handle opened with O_TRUNC, or for a new file, buffers what is written and commits it whole at close or
  * fsync, so that nobody ever reads half of it. Every other handle writes through.
  */
+import { BriefMap } from '../../totem/brief-map.ts';
 import { LIMITS, type TreeNode } from '../../tree/types.ts';
 import type { ErrnoName } from './protocol.ts';
+
+const EMPTY = new Uint8Array(new ArrayBuffer(0));
 
 export interface Handle {
   /** 0 while the file is still being created. */
@@ -27,7 +30,7 @@ export interface Handle {
   /** The version that its reader has begun to read; null between two passes. */
   pass: Uint8Array | null;
   /** Tables of open files (FUSE's lock_owner, one for each process) that wrote to the buffer. */
-  readonly writers: Set<bigint>;
+  writers: Set<bigint>;
 }
 
 /** A file that was removed from the tree while it is open here. This node keeps it until it is closed. */
@@ -49,9 +52,9 @@ export interface OpenFiles {
 }
 
 export class Handles {
-  readonly #open = new Map<number, Handle>();
+  readonly #open = new BriefMap<number, Handle>();
   /** By inode, the number of its handles. */
-  readonly #counts = new Map<number, number>();
+  readonly #counts = new BriefMap<number, number>();
   readonly #orphans = new Map<number, Orphan>();
   #last = 0;
 
@@ -61,7 +64,7 @@ export class Handles {
   ): number {
     this.#last += 1;
     const { writes, pid, truncates } = how;
-    const buffer = how.buffers ? new Uint8Array() : null;
+    const buffer = how.buffers ? EMPTY : null;
     this.#open.set(this.#last, {
       inode,
       writes,
@@ -102,7 +105,8 @@ export class Handles {
    * one open can no longer write to it.
    */
   lost(inode: number): void {
-    for (const handle of this.#open.values()) if (handle.inode === inode && handle.writes) handle.fault ??= 'ESTALE';
+    for (const handle of this.#open.all.values())
+      if (handle.inode === inode && handle.writes) handle.fault ??= 'ESTALE';
   }
 
   isOpen(inode: number): boolean {
@@ -111,25 +115,25 @@ export class Handles {
 
   isOpenForWriting(inode: number): boolean {
     if (!this.isOpen(inode)) return false;
-    for (const handle of this.#open.values()) if (handle.inode === inode && handle.writes) return true;
+    for (const handle of this.#open.all.values()) if (handle.inode === inode && handle.writes) return true;
     return false;
   }
 
   /** The threads that have it open. */
   openersOf(inode: number): number[] {
-    return [...this.#open.values()].filter((handle) => handle.inode === inode).map(({ pid }) => pid);
+    return [...this.#open.all.values()].filter((handle) => handle.inode === inode).map(({ pid }) => pid);
   }
 
   /** The newest unused handle for writing on this inode whose thread is unknown. */
   untouched(inode: number): Handle | undefined {
     let found: Handle | undefined;
-    for (const handle of this.#open.values())
+    for (const handle of this.#open.all.values())
       if (handle.inode === inode && handle.writes && handle.pid === 0 && handle.buffer === null) found = handle;
     return found;
   }
 
   handOver(): OpenFiles {
-    return { last: this.#last, open: this.#open, orphans: this.#orphans };
+    return { last: this.#last, open: this.#open.all, orphans: this.#orphans };
   }
   takeOver({ last, open, orphans }: OpenFiles): void {
     this.#last = last;
@@ -172,7 +176,7 @@ export class Handles {
 
 /** Writes to the buffer as far as a file may grow. Returns the number of bytes written; 0 when none fits. */
 export function writeToBuffer(handle: Handle, at: number | 'end', data: Uint8Array): number {
-  const before = handle.buffer ?? new Uint8Array();
+  const before = handle.buffer ?? EMPTY;
   const offset = at === 'end' ? before.length : at;
   const size = Math.min(data.length, LIMITS.file - offset);
   if (size <= 0 && data.length > 0) return 0;
@@ -183,17 +187,21 @@ export function writeToBuffer(handle: Handle, at: number | 'end', data: Uint8Arr
     buffer = new Uint8Array(Math.min(LIMITS.file, Math.max(end, before.length * 2)));
     buffer.set(before);
   }
-  buffer = new Uint8Array(buffer.buffer, 0, end);
-  buffer.set(data.subarray(0, size), offset);
+  if (buffer.length !== end) buffer = new Uint8Array(buffer.buffer, 0, end);
+  buffer.set(size === data.length ? data : data.subarray(0, size), offset);
   handle.buffer = buffer;
   handle.dirty = true;
   handle.isCrashed = false;
   return size;
 }
 
+/** Returns the contents of the buffer in memory of exactly their size. The handle must not write to the buffer any more. */
+export const contentsOf = (buffer: Uint8Array): Uint8Array =>
+  buffer.length === buffer.buffer.byteLength ? buffer : buffer.slice();
+
 /** Truncates or extends the buffer. */
 export function resizeBuffer(handle: Handle, size: number): void {
-  handle.buffer = resized(handle.buffer ?? new Uint8Array(), size);
+  handle.buffer = resized(handle.buffer ?? EMPTY, size);
   handle.dirty = true;
 }
 

@@ -1,5 +1,6 @@
 /** Requests of programs that wait until an operation is done. A request gets one reply: the result, or an error when it takes too long. */
 import { setTimeout as pause } from 'node:timers/promises';
+import { BriefMap } from '../../totem/brief-map.ts';
 import { CALLER_MS, INTERRUPTED_CALLER_MS } from '../timeouts.ts';
 import type { ErrnoName } from './protocol.ts';
 
@@ -23,7 +24,7 @@ export interface Overdue {
 
 export class PendingRequests {
   /** By the request's number in FUSE. */
-  readonly #callers = new Map<bigint, Caller>();
+  readonly #callers = new BriefMap<bigint, Caller>();
   readonly #timedOut = new Set<bigint>();
 
   add(unique: bigint, now: number): void {
@@ -51,7 +52,7 @@ export class PendingRequests {
   /** Removes the requests that have timed out. */
   overdue(now: number): Overdue[] {
     const found: Overdue[] = [];
-    for (const [unique, { deadline, isInterrupted, giveUp }] of this.#callers) {
+    for (const [unique, { deadline, isInterrupted, giveUp }] of this.#callers.all) {
       if (deadline > now) continue;
       this.#callers.delete(unique);
       this.#timedOut.add(unique);
@@ -81,7 +82,7 @@ export class PendingRequests {
 
   /** Resolves when all requests that are pending now are answered, at the latest after `withinMs`. */
   async answered(withinMs: number): Promise<void> {
-    const now = [...this.#callers.keys()];
+    const now = [...this.#callers.all.keys()];
     const end = performance.now() + withinMs;
     while (now.some((unique) => this.#callers.has(unique)) && performance.now() < end) await pause(POLL_MS);
   }

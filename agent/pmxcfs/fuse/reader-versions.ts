@@ -6,6 +6,7 @@
  * for fewer bytes than the present version has gets an earlier version whose size it may have learned: the one that was
  * present when it opened the file, or when it asked for the size.
  */
+import { BriefMap } from '../../totem/brief-map.ts';
 import { isSameProcess } from './callers.ts';
 import type { Handle } from './handles.ts';
 import { ATTRIBUTES_VALID_S, type Attributes } from './protocol.ts';
@@ -28,6 +29,12 @@ const MOST_VERSIONS = 4;
  */
 const OLD_SIZE_MS = (ATTRIBUTES_VALID_S + 60) * 1000;
 
+/**
+ * An entry for a changed file lasts so much longer, so that it is not renewed for each write. A Map keeps deleted entries for a while, and
+ * each search for a key goes through all that it had.
+ */
+const AHEAD_MS = 1_000;
+
 export interface OpenedHandle {
   /** The versions whose size the reader may know, the newest last. */
   readonly versions: Uint8Array[];
@@ -46,7 +53,7 @@ export class ReaderVersions {
   /** No entry of `#changed` ends before. */
   #firstEnds = Infinity;
   /** Opened and not read yet, the oldest first. */
-  readonly #opened = new Map<Handle, OpenedHandle>();
+  readonly #opened = new BriefMap<Handle, OpenedHandle>();
 
   /** `now`: milliseconds of a monotonic clock. */
   constructor(now: () => number) {
@@ -57,7 +64,8 @@ export class ReaderVersions {
   changed(inode: number): void {
     const now = this.#now();
     if (this.#firstEnds < now) this.#forgetOld(now);
-    const until = now + OLD_SIZE_MS;
+    if ((this.#changed.get(inode) ?? -Infinity) >= now + OLD_SIZE_MS) return;
+    const until = now + OLD_SIZE_MS + AHEAD_MS;
     this.#changed.delete(inode);
     this.#changed.set(inode, until);
     if (this.#firstEnds === Infinity) this.#firstEnds = until;
@@ -89,7 +97,7 @@ export class ReaderVersions {
   /** A file was opened for reading. `data`: its present contents. */
   opened(handle: Handle, data: Uint8Array): void {
     const now = this.#now();
-    for (const [other, { until }] of this.#opened) {
+    for (const [other, { until }] of this.#opened.all) {
       if (until >= now && this.#opened.size < MOST_OPENED) break;
       this.#opened.delete(other);
     }
@@ -99,7 +107,7 @@ export class ReaderVersions {
     this.#opened.delete(handle);
   }
   handOver(): ReadonlyMap<Handle, OpenedHandle> {
-    return this.#opened;
+    return this.#opened.all;
   }
   takeOver(opened: ReadonlyMap<Handle, OpenedHandle>): void {
     const until = this.#now() + OPENED_MS;
@@ -124,7 +132,7 @@ export class ReaderVersions {
    * otherwise it would take the beginning of a longer file for the whole.
    */
   barrier(pid: number): void {
-    for (const [handle, opened] of this.#opened) if (isSameProcess(handle.pid, pid)) opened.isSynced = true;
+    for (const [handle, opened] of this.#opened.all) if (isSameProcess(handle.pid, pid)) opened.isSynced = true;
   }
 
   /** The attributes for a reply to this thread. `contents` returns null where the inode is no file. */
@@ -135,7 +143,7 @@ export class ReaderVersions {
     if (data === null) return attributes;
     const now = this.#now();
     let isCacheable = true;
-    for (const [handle, { versions, until }] of this.#opened) {
+    for (const [handle, { versions, until }] of this.#opened.all) {
       if (handle.inode !== ino || until < now || versions.at(-1) === data) continue;
       if (!isSameProcess(handle.pid, pid)) isCacheable = false;
       else if (versions.push(data) > MOST_VERSIONS) versions.shift();

@@ -80,7 +80,9 @@ export class SharedRows {
     this.#at = 0;
     try {
       this.#value(id);
-      for (const number of place) this.#value(number);
+      this.#value(place[0]);
+      this.#value(place[1]);
+      this.#value(place[2]);
       this.#values(removed);
       this.#values(entries);
       this.#values(sessions);
@@ -94,7 +96,8 @@ export class SharedRows {
 
   #values(values: readonly Value[]): void {
     this.#value(values.length);
-    for (const value of values) this.#value(value);
+    // The lists are of several kinds to V8, so that `for of` would make an object for each value.
+    for (let at = 0; at < values.length; at += 1) this.#value(values[at] ?? 0);
   }
   #value(value: Value): void {
     if (typeof value === 'number') {

@@ -15,6 +15,7 @@
  * The proof is for the session, not for the key: after a change of keys the session goes on without a lost packet. A node
  * with the cluster's key can impersonate any other; members are trusted, as in Corosync.
  */
+import { briefBytes, briefCopy } from '../brief-bytes.ts';
 import { u32At } from '../bytes.ts';
 import { nodeId, type NodeId } from '../ids.ts';
 import { TAG_BYTES, type ClusterKey, type SessionKey } from './cluster-key.ts';
@@ -112,7 +113,7 @@ export class Security {
   seal(payload: Uint8Array): Uint8Array {
     const length = payload.length + this.overhead;
     if (length > LONGEST_DATAGRAM) throw new RangeError(`a datagram of ${length} bytes is longer than UDP allows`);
-    const datagram = new Uint8Array(length);
+    const datagram = briefBytes(length);
     if (this.keys.length > 0) return this.sealed(datagram, PAYLOAD, SEALED_HEAD, payload);
     putHead(datagram, PLAIN, this.cluster, this.self);
     datagram.set(payload, PLAIN_HEAD);
@@ -130,7 +131,7 @@ export class Security {
     if (peer === undefined) return this.refuse(null, 'stranger');
     if (kind === PLAIN) {
       if (this.keys.length > 0) return this.refuse(peer, 'plain');
-      return { kind: 'payload', sender: peer.node, payload: new Uint8Array(datagram.subarray(PLAIN_HEAD)) };
+      return { kind: 'payload', sender: peer.node, payload: briefCopy(datagram.subarray(PLAIN_HEAD)) };
     }
     if (this.keys.length === 0) return this.refuse(peer, 'sealed');
     if (kind === PAYLOAD) return this.openPayload(peer, datagram, now);
