@@ -39,7 +39,11 @@ export interface BundledTimers {
 const TOKEN = 800;
 const TOKEN_COEFFICIENT = 5;
 const CONSENSUS_PART = 0.4;
-const HOLD_PART = 0.2;
+/**
+ * An idle token rests for 192 ms, and each rotation wakes every node. So the token comes once within the last fifth of the second between
+ * two probes of a link, and the probe shares that wakeup (totem/links/health.ts).
+ */
+const HOLD_PART = 0.24;
 /**
  * While a file with another token timeout is being loaded, nodes have different timeouts for a moment. This bound keeps a
  * node with a long timeout from holding an idle token longer than another node's timeout.

@@ -2,7 +2,7 @@
  * The control socket of pmxcfs: reads and changes the tree without the mount, and tells clients of changes
  * (control.ts).
  */
-import { chmodSync, mkdirSync, rmSync, utimes } from 'node:fs';
+import { chmodSync, mkdirSync, rmSync, utimesSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import { createBirpc } from 'birpc';
@@ -199,8 +199,13 @@ export class ControlServer {
     chmodSync(this.#path, 0o600);
     // Other processes read from this time how long pmxcfs has been silent (lastTurnOfPmxcfs).
     this.#endTurns = regularly(TURN_MS, () => {
-      const now = new Date();
-      utimes(this.#path, now, now, () => undefined);
+      const nowS = Date.now() / 1000;
+      try {
+        // The socket is in /run, so that this waits for no disk.
+        utimesSync(this.#path, nowS, nowS);
+      } catch {
+        // Somebody has removed the socket.
+      }
     });
   }
 

@@ -148,7 +148,7 @@ describe('timeouts', () => {
   test('nodes with the old token and nodes with the new one can be in one ring while a change is loaded', () => {
     for (const token of [500, 800, 10_000]) {
       const { hold, retransmit } = read({ totem: ['transport: udpu', `token: ${token}`] }).timeouts;
-      assert.ok(hold <= 160 && retransmit < 900, `token ${token}: held ${hold}`);
+      assert.ok(hold <= 200 && retransmit < 900, `token ${token}: held ${hold}`);
     }
   });
 });

@@ -148,6 +148,10 @@ export class Wire {
         if (opened.kind === 'refused' && opened.reason === 'malformed' && isTestPacket(bytes)) return;
         this.#take(link, opened, now);
       }
+      if (this.#mesh.earlyFrom() > now) return;
+      // The token must not wait for the probes.
+      this.flush();
+      this.timer(performance.now());
     });
   }
 

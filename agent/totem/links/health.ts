@@ -77,7 +77,7 @@ export class LinkHealth {
     const [oldest] = this.#open.keys();
     if (this.#open.size > MOST_OPEN && oldest !== undefined) this.#open.delete(oldest);
     if (kind === 'padded') return this.#lastId;
-    if (now >= this.#regularDue() - this.#slack()) this.#regularAt = now;
+    if (now >= this.earlyFrom()) this.#regularAt = now;
     this.#askedAt = now;
     this.#unansweredFrom ??= now;
     this.isSilent = now - this.#unansweredFrom >= DOUBT;
@@ -170,9 +170,13 @@ export class LinkHealth {
     return Math.min(this.#regularDue(), this.#hurriedAt, again);
   }
 
-  /** A regular probe may be a little early, so that one wakeup of the process probes all peers. */
+  /** A regular probe may be sent from this time on, a little early, so that it needs no wakeup of its own. */
+  earlyFrom(): number {
+    return this.#regularDue() - this.#times.pingInterval / 5;
+  }
+
   isDue(now: number): boolean {
-    return this.due() <= now || this.#regularDue() - this.#slack() <= now;
+    return this.due() <= now || this.earlyFrom() <= now;
   }
 
   /** A process that has just started answers late, so the quickest of the first answers counts. */
@@ -187,10 +191,6 @@ export class LinkHealth {
     const { pingInterval } = this.#times;
     const resting = this.state === 'down' && this.#row === 0 && this.#askedAt - this.since > LONG_DOWN;
     return this.#regularAt + (resting ? Math.max(pingInterval, SLOW_INTERVAL) : pingInterval);
-  }
-
-  #slack(): number {
-    return this.#times.pingInterval / 8;
   }
 
   /** The pause before a probe is repeated, so that one lost packet does not take the link down. At least two round trips. */

@@ -50,6 +50,7 @@ export class Links {
   #checks = new Map<number, MulticastCheck>();
   #routes: Routes;
   #deadline = Infinity;
+  #earlyFrom = Infinity;
   #datagram = 0;
   /** Grows whenever a node may have begun to answer, or to be silent. */
   changes = 0;
@@ -189,6 +190,11 @@ export class Links {
     return this.#deadline;
   }
 
+  /** From this time on, a process that is awake anyway should call `timer`. Only single links, which are seldom probed, have such a time. */
+  earlyFrom(): number {
+    return Math.min(this.#earlyFrom, this.#deadline);
+  }
+
   timer(now: number): LinkEffect[] {
     const late = now - this.#deadline;
     if (late > LATE) for (const { health } of this.#paths) health.excuse(late, now);
@@ -311,6 +317,9 @@ export class Links {
     const effects = this.#paths.flatMap((path) => this.#askPath(path, now));
     effects.push(...this.#cast(now));
     this.#deadline = this.#earliest();
+    this.#earlyFrom = Infinity;
+    for (const { health, peer } of this.#paths)
+      if (peer.single) this.#earlyFrom = Math.min(this.#earlyFrom, health.earlyFrom());
     return effects;
   }
 

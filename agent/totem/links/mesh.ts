@@ -78,6 +78,11 @@ export class Mesh {
     return Math.min(this.#links.deadline(), this.#detours.due());
   }
 
+  /** See Links. */
+  earlyFrom(): number {
+    return this.#links.earlyFrom();
+  }
+
   start(now: number): MeshEffect[] {
     return this.#after(this.#links.start(now), now);
   }
@@ -86,7 +91,7 @@ export class Mesh {
     return this.#after(this.#links.reconfigure(config, now), now);
   }
   timer(now: number): MeshEffect[] {
-    return this.#after(this.#links.deadline() <= now ? this.#links.timer(now) : [], now);
+    return this.#after(this.#links.earlyFrom() <= now ? this.#links.timer(now) : [], now);
   }
   tooLarge(link: number, peer: NodeId, bytes: number, now: number): MeshEffect[] {
     return this.#after(this.#links.tooLarge(link, peer, bytes, now), now);
