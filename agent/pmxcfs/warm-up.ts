@@ -13,15 +13,18 @@ const AFTER_START_MS = 30_000;
 const IN_USE_MS = 100;
 /** How long to wait while programs write. Milliseconds. */
 const PAUSE_MS = 200;
-/** After this many changes, V8 is told to optimise sooner even before the warm-up begins. */
-const MANY_CHANGES = 100;
+/** After this many changes without a pause of ROW_ENDS_MS, V8 is told to optimise sooner. */
+const LONG_ROW = 100;
+const ROW_ENDS_MS = 2_000;
 
 /**
  * By its defaults V8 takes tens of thousands of writes to optimise their code, and each of them takes a fifth more processor time meanwhile
- * (measured). These options are not set at the start, where they would have V8 optimise code that runs only then.
+ * (measured). At other times these options would have it compile code that runs only at the start, or a few times a second: that took a
+ * third of the processor time of an idle node in its first minutes.
  */
-const optimiseSooner = (): void =>
-  setFlagsFromString('--invocation-count-for-turbofan=400 --minimum-invocations-after-ic-update=60');
+const SOONER = '--invocation-count-for-turbofan=400 --minimum-invocations-after-ic-update=60';
+/** The defaults, as `node --v8-options` shows them. */
+const AS_USUAL = '--invocation-count-for-turbofan=3000 --minimum-invocations-after-ic-update=500';
 
 type Submit = (operation: AnyOperation, done: (errno: Errno | null) => void) => void;
 
@@ -30,6 +33,8 @@ export class WarmUp {
   #isBegun = false;
   #submitted = 0;
   #changes = 0;
+  /** Changes and operations of the warm-up since the last pause. */
+  #inRow = 0;
   /** Milliseconds of a monotonic clock. */
   #changedAt = -Infinity;
 
@@ -41,17 +46,29 @@ export class WarmUp {
   changed(): void {
     this.#changedAt = performance.now();
     this.#changes += 1;
-    if (this.#changes === MANY_CHANGES) optimiseSooner();
+    this.#countInRow();
+  }
+
+  #countInRow(): void {
+    this.#inRow += 1;
+    if (this.#inRow === 1) this.#endRowAfter(1);
+    if (this.#inRow === LONG_ROW) setFlagsFromString(SOONER);
+  }
+
+  /** The row ends unless it grows beyond this length in time. */
+  #endRowAfter(length: number): void {
+    setTimeout(() => {
+      if (this.#inRow > length) return this.#endRowAfter(this.#inRow);
+      if (length >= LONG_ROW) setFlagsFromString(AS_USUAL);
+      this.#inRow = 0;
+    }, ROW_ENDS_MS).unref();
   }
 
   /** To be called when the tree can be written to. Only the first call counts. */
   begin(): void {
     if (this.#isBegun) return;
     this.#isBegun = true;
-    setTimeout(() => {
-      optimiseSooner();
-      this.#next();
-    }, AFTER_START_MS).unref();
+    setTimeout(() => this.#next(), AFTER_START_MS).unref();
   }
 
   /** Submits one operation after the other. `sync` takes the same way through all nodes as a write. */
@@ -59,6 +76,7 @@ export class WarmUp {
     if (this.#submitted + this.#changes >= OPERATIONS) return;
     if (performance.now() - this.#changedAt < IN_USE_MS) return void setTimeout(() => this.#next(), PAUSE_MS).unref();
     this.#submitted += 1;
+    this.#countInRow();
     // Not from within the replica's present step.
     setImmediate(() =>
       this.#submit({ kind: 'sync' }, (errno) => {
