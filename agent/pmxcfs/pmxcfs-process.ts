@@ -128,6 +128,10 @@ export class PmxcfsProcess {
           this.#confRefused = undefined;
           this.#confChanged();
         },
+        awaited: (writer) => {
+          // A caller of the control socket gets its answer through the event loop.
+          if (writer !== self || this.#mount?.hasPending === true) engine?.expectMore?.();
+        },
         replaced: (tree) => {
           this.#virtual.noteAll(tree);
           this.#checkedTree.replaced();

@@ -4,6 +4,7 @@
  */
 import { hash } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { BriefMap } from '../totem/brief-map.ts';
 import type { EngineStatus, Group, GroupEngine } from '../engine/engine.ts';
 import type {
   Compression,
@@ -22,7 +23,7 @@ import type { AnyOperation, Change, Errno } from '../tree/types.ts';
 import { EarlyHashes } from './early-hashes.ts';
 import { BACKUP_EVERY_MS } from './store/backups.ts';
 import { DiskRefuses, StoreDamaged } from './store/store.ts';
-import type { StoreJob, StoreThread } from './store/store-thread.ts';
+import type { StoreDone, StoreJob, StoreThread } from './store/store-thread.ts';
 import { DISK_MS, OPERATION_MS } from './timeouts.ts';
 
 export const GROUP = 'pmxcfs';
@@ -56,6 +57,8 @@ const sha256 = (bytes: Uint8Array): Uint8Array => hash('sha256', bytes, 'buffer'
 export interface TreeEvents {
   /** Called before the operation is answered. `writer`: the node that submitted it. */
   changed(change: Change, writer: NodeId): void;
+  /** An operation of node `writer` waits for this node's disk. */
+  awaited(writer: NodeId): void;
   /** The whole tree was replaced. */
   replaced(tree: Tree): void;
   status(status: ReplicaStatus): void;
@@ -80,7 +83,7 @@ export interface TreeServiceOptions {
 export class TreeService {
   readonly #options: TreeServiceOptions;
   readonly #replica: Replica;
-  readonly #asked = new Map<number, (result: Result<null, Errno>) => void>();
+  readonly #asked = new BriefMap<number, (result: Result<null, Errno>) => void>();
   #waiting: { readonly ids: Set<number>; readonly then: () => void }[] = [];
   #lastId = 0;
   #group: Group | null = null;
@@ -90,8 +93,9 @@ export class TreeService {
   #jobs: StoreJob[] = [];
   #unstored = 0;
   #ticket = 0;
-  /** The present commit. */
-  #commit: Promise<void> | null = null;
+  #isCommitting = false;
+  /** `close` waits by it for the present commit. */
+  #afterCommit: (() => void) | null = null;
   /** Runs during commits and counts the seconds of the present one. */
   #diskWatch: NodeJS.Timeout | null = null;
   #diskSeconds = 0;
@@ -194,7 +198,7 @@ export class TreeService {
    */
   whenAnswered(then: () => void): void {
     if (this.#asked.size === 0) return then();
-    this.#waiting.push({ ids: new Set(this.#asked.keys()), then });
+    this.#waiting.push({ ids: new Set(this.#asked.all.keys()), then });
   }
 
   async close(): Promise<void> {
@@ -205,10 +209,14 @@ export class TreeService {
     clearInterval(this.#looking ?? undefined);
     clearTimeout(this.#gathering ?? undefined);
     clearInterval(this.#diskWatch ?? undefined);
-    await Promise.race([this.#commit, new Promise((resolve) => setTimeout(resolve, CLOSE_MS).unref())]);
+    if (this.#isCommitting)
+      await new Promise<void>((resolve) => {
+        this.#afterCommit = resolve;
+        setTimeout(resolve, CLOSE_MS).unref();
+      });
     // Later records are not acknowledged any more, but stored, so that they need not be fetched again.
     if (this.#diskFault === null && this.#jobs.length > 0)
-      await this.#options.store.run(this.#jobs).catch(() => undefined);
+      await new Promise((resolve) => this.#options.store.run(this.#jobs, resolve));
     await this.#group?.leave().catch(() => undefined);
   }
 
@@ -261,6 +269,7 @@ export class TreeService {
     if (effect.kind !== 'store' || effect.urgent) this.#isAwaited = true;
     if (effect.kind === 'flush') return;
     if (effect.kind === 'setAside') return this.#enqueue({ kind: 'set-aside' });
+    if (effect.urgent && effect.record.kind === 'operation') this.#options.events.awaited(effect.record.session.node);
     this.#ticket = effect.ticket;
     this.#enqueue({ kind: 'record', record: effect.record });
   }
@@ -321,7 +330,7 @@ export class TreeService {
    * no acknowledgement waits for: in a 3-node cluster the third acknowledgement is not needed.
    */
   #commitSoon(): void {
-    if (this.#jobs.length === 0 || this.#commit !== null || this.#closed) return;
+    if (this.#jobs.length === 0 || this.#isCommitting || this.#closed) return;
     if (this.#isAwaited || this.#unstored > MOST_GATHERED) return this.#flush();
     this.#gathering ??= setTimeout(() => {
       this.#isAwaited = true;
@@ -336,7 +345,9 @@ export class TreeService {
     this.#jobs = [];
     this.#unstored = 0;
     this.#isAwaited = false;
-    this.#commit = this.#write(jobs, ticket);
+    this.#isCommitting = true;
+    this.#watchDisk();
+    this.#options.store.run(jobs, (stored) => this.#committed(stored, ticket));
   }
 
   /** Tells the engine when this node and enough others have stored all that was written before this ring (GroupEngine.treeInSync). */
@@ -348,22 +359,17 @@ export class TreeService {
     this.#options.engine?.treeInSync(ring);
   }
 
-  async #write(jobs: readonly StoreJob[], ticket: number): Promise<void> {
-    this.#watchDisk();
-    try {
-      const { aside } = await this.#options.store.run(jobs);
-      this.#commit = null;
-      if (this.#diskFault !== null) return this.#options.events.fault('the disk answers again');
-      for (const file of aside) {
-        const reason = "what this node had written alone gives way to the cluster's";
-        this.#options.events.log('warning', `${reason}; it is kept in ${file}`);
-      }
-      if (!this.#closed) this.#step({ kind: 'stored', ticket });
-    } catch (error) {
-      this.#commit = null;
-      const reason = messageOf(error);
-      this.#withoutDisk(reason, error instanceof DiskRefuses && error.full);
+  #committed(stored: Result<StoreDone, Error>, ticket: number): void {
+    this.#isCommitting = false;
+    this.#afterCommit?.();
+    if (!stored.ok)
+      return this.#withoutDisk(stored.error.message, stored.error instanceof DiskRefuses && stored.error.full);
+    if (this.#diskFault !== null) return this.#options.events.fault('the disk answers again');
+    for (const file of stored.value.aside) {
+      const reason = "what this node had written alone gives way to the cluster's";
+      this.#options.events.log('warning', `${reason}; it is kept in ${file}`);
     }
+    if (!this.#closed) this.#step({ kind: 'stored', ticket });
   }
 
   async #backUp(): Promise<void> {
@@ -385,7 +391,7 @@ export class TreeService {
   #watchDisk(): void {
     this.#diskSeconds = 0;
     this.#diskWatch ??= setInterval(() => {
-      if (this.#commit === null) {
+      if (!this.#isCommitting) {
         clearInterval(this.#diskWatch ?? undefined);
         this.#diskWatch = null;
         return;
@@ -413,7 +419,7 @@ export class TreeService {
     this.#ring = null;
     void this.#group?.leave().catch(() => undefined);
     this.#step({ kind: 'disconnected' });
-    for (const [id, done] of [...this.#asked]) {
+    for (const [id, done] of [...this.#asked.all]) {
       this.#asked.delete(id);
       done({ ok: false, error: 'EIO' });
       this.#answered(id);

@@ -10,7 +10,7 @@ import { describe, test } from 'node:test';
 import { Drafts } from '../../agent/pmxcfs/fuse/drafts.ts';
 import { Handles } from '../../agent/pmxcfs/fuse/handles.ts';
 import { RemoteRenames, treeInode } from '../../agent/pmxcfs/fuse/remote-renames.ts';
-import { decodeRequest, ERRNO, OPCODE } from '../../agent/pmxcfs/fuse/protocol.ts';
+import { ERRNO, OPCODE, RequestBuffer } from '../../agent/pmxcfs/fuse/protocol.ts';
 import { mayRename } from '../../agent/pmxcfs/fuse/callers.ts';
 import { Serving } from '../../agent/pmxcfs/fuse/serving.ts';
 import { Inodes } from '../../agent/pmxcfs/fuse/inodes.ts';
@@ -81,7 +81,7 @@ class Mount {
     bytes.writeBigUInt64LE(BigInt(node), 16);
     bytes.writeUInt32LE(pid, 32);
     bytes.set(body, 40);
-    this.serving.serve(decodeRequest(bytes));
+    this.serving.serve(new RequestBuffer(bytes).decode());
     return { errno: Math.abs(this.#reply.readInt32LE(4)), body: this.#reply.subarray(16) };
   }
   /**

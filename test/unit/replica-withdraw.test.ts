@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import { describe, test } from 'node:test';
 import type { Delivery, EngineStatus, Group, GroupEngine, View } from '../../agent/engine/engine.ts';
+import { ok } from '../../agent/result.ts';
 import { TreeService } from '../../agent/pmxcfs/tree-service.ts';
 import { FRESH_IMAGE } from '../../agent/replica/types.ts';
 import { nodeId, type RingId } from '../../agent/totem/ids.ts';
@@ -80,13 +81,14 @@ describe('an operation whose message was lost with its ring', () => {
     const ring = new Ring();
     const service = new TreeService({
       store: {
-        run: () => Promise.resolve({ aside: [] }),
+        run: (_, done) => queueMicrotask(() => done(ok({ aside: [] }))),
         backUp: () => Promise.resolve({ kind: 'none' }),
         hasSpace: () => Promise.resolve(true),
       },
       ...{ image: FRESH_IMAGE, self: SELF, engine: ring.engine },
       events: {
         ...{ changed: () => undefined, replaced: () => undefined, status: () => undefined, log: () => undefined },
+        awaited: () => undefined,
         fault: (reason) => assert.fail(reason),
       },
     });

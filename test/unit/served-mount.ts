@@ -7,7 +7,7 @@ import { Drafts } from '../../agent/pmxcfs/fuse/drafts.ts';
 import { Handles } from '../../agent/pmxcfs/fuse/handles.ts';
 import { Inodes } from '../../agent/pmxcfs/fuse/inodes.ts';
 import type { LateReply } from '../../agent/pmxcfs/fuse/late-reply.ts';
-import { decodeRequest, OPCODE } from '../../agent/pmxcfs/fuse/protocol.ts';
+import { OPCODE, RequestBuffer } from '../../agent/pmxcfs/fuse/protocol.ts';
 import { RemoteRenames } from '../../agent/pmxcfs/fuse/remote-renames.ts';
 import { Serving } from '../../agent/pmxcfs/fuse/serving.ts';
 import { applyOperation } from '../../agent/tree/apply.ts';
@@ -81,7 +81,7 @@ export class ServedMount {
     bytes.writeUInt32LE(pid, 32);
     bytes.set(body, 40);
     const before = this.replies.length;
-    this.serving.serve(decodeRequest(bytes));
+    this.serving.serve(new RequestBuffer(bytes).decode());
     const reply = this.replies[before];
     assert.ok(this.replies.length <= before + 1, 'a request is answered once');
     return reply === undefined ? null : { errno: Math.abs(reply.readInt32LE(4)), body: reply.subarray(16) };

@@ -1,12 +1,11 @@
 /** A UDP socket whose send buffer is full for a moment. The system calls are played by the test. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setImmediate as turn } from 'node:timers/promises';
 import { openNative } from '../../agent/engine/totem/udp/native-socket.ts';
 import { ERRNO, type SystemCalls } from '../../agent/engine/totem/udp/socket-calls.ts';
 import { destination } from '../../agent/engine/totem/udp/udp-socket.ts';
 
-test('packets that find no room wait, and leave in their order as soon as there is some', async () => {
+test('packets that find no room wait, and leave in their order as soon as there is some', () => {
   const sent: (number | undefined)[] = [];
   let room = 1;
   let waitsForRoom = false;
@@ -23,8 +22,12 @@ test('packets that find no room wait, and leave in their order as soon as there 
     receive: () => -ERRNO.EAGAIN,
     watch: (_, call) => {
       ready = call;
-      const start = (wanted: object): void => void (waitsForRoom = 'writable' in wanted && wanted.writable === true);
-      return { start, stop: nothing, close: nothing, ref: nothing, unref: nothing };
+      return {
+        waitsForRoom: (isWanted) => void (waitsForRoom = isWanted),
+        soon: nothing,
+        close: nothing,
+        unref: nothing,
+      };
     },
   };
   const socket = openNative(calls, { ip: '127.0.0.1', port: 5405, receive: null }, () => 0);
@@ -33,16 +36,15 @@ test('packets that find no room wait, and leave in their order as soon as there 
       numbers.map((number) => Uint8Array.of(number)),
       destination('127.0.0.2', 5405),
     );
-  const makeRoom = async (packets: number): Promise<void> => {
+  const makeRoom = (packets: number): void => {
     room += packets;
     ready();
-    await turn();
   };
   send(1, 2, 3);
   assert.deepEqual([sent, waitsForRoom], [[1], true]);
-  await makeRoom(1);
+  makeRoom(1);
   send(4);
   assert.deepEqual([sent, waitsForRoom], [[1, 2], true]);
-  await makeRoom(9);
+  makeRoom(9);
   assert.deepEqual([sent, waitsForRoom], [[1, 2, 3, 4], false]);
 });

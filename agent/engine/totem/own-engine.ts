@@ -4,6 +4,7 @@
  */
 import type { EventSeverity } from '../../node/event-log.ts';
 import type { NodeLayout } from '../../node/layout.ts';
+import { expectMore } from '../../node/watch-descriptor.ts';
 import { messageOf } from '../../result.ts';
 import type { NodeId, RingId } from '../../totem/ids.ts';
 import {
@@ -168,6 +169,10 @@ export class OwnEngine implements GroupEngine {
 
   awaits(members: readonly NodeId[]): void {
     this.#running?.core.awaits(members);
+  }
+
+  expectMore(): void {
+    expectMore();
   }
 
   #enter(core: EngineCore, group: JoinedGroup): void {

@@ -14,7 +14,6 @@ import { ERRNO } from './protocol.ts';
 interface SystemCalls {
   read(fd: number, into: Uint8Array): number;
   write(fd: number, bytes: Uint8Array): number;
-  watch(fd: number, readable: () => void): DescriptorWatch;
 }
 
 let loaded: SystemCalls | null = null;
@@ -33,7 +32,6 @@ function load(koffi: typeof koffiModule): SystemCalls {
   return {
     read: (fd, into) => outcome(read(fd, into, into.length) as number),
     write: (fd, bytes) => outcome(write(fd, bytes, bytes.length) as number),
-    watch: (fd, readable) => watchDescriptor(koffi, fd, readable),
   };
 }
 
@@ -86,14 +84,16 @@ export class RequestReader {
   readonly #fd: number;
   readonly #watch: DescriptorWatch;
 
-  /**
-   * `fd`: of /dev/fuse, non-blocking and mounted. `arrived` is called again and again while there are requests, under the conditions of
-   * `watchDescriptor`.
-   */
+  /** `fd`: of /dev/fuse, non-blocking and mounted. `arrived` is called again and again while there are requests. */
   constructor(fd: number, arrived: () => void) {
     this.#fd = fd;
-    this.#watch = systemCalls().watch(fd, arrived);
+    this.#watch = watchDescriptor(fd, arrived);
     this.#watch.unref();
+  }
+
+  /** Calls `arrived` once more, when the ring has had its turn. */
+  soon(): void {
+    this.#watch.soon();
   }
 
   /** From now on `arrived` is not called. */

@@ -4,6 +4,7 @@
  *
  * No code of this process may wait for a file of the mount: it would wait for itself (standstill.ts).
  */
+import { BriefMap } from '../../totem/brief-map.ts';
 import { splitPath } from '../../tree/names.ts';
 import { Tree } from '../../tree/tree.ts';
 import type { AnyOperation, Change, Errno } from '../../tree/types.ts';
@@ -26,7 +27,7 @@ import { applyChange, replaceTree, type MountedParts } from './mounted-tree.ts';
 import { leaveToKeeper } from './mount-keeper.ts';
 import { continueMount, mountFuse, type MountedDevice } from './mountpoint.ts';
 import { PendingRequests } from './pending-requests.ts';
-import { decodeRequest, failure } from './protocol.ts';
+import { failure, RequestBuffer } from './protocol.ts';
 import { RemoteRenames } from './remote-renames.ts';
 import { Serving } from './serving.ts';
 
@@ -91,7 +92,7 @@ export class FuseMount {
   readonly #pending = new PendingRequests();
   readonly #drafts = new Drafts(now);
   readonly #parts: MountedParts;
-  readonly #buffer = Buffer.alloc(READ_BUFFER);
+  readonly #buffer = new RequestBuffer(Buffer.alloc(READ_BUFFER));
   readonly #endChecks: () => void;
   /**
    * Operations that the present request needs. They are submitted after it was served: an operation that fails at once would otherwise
@@ -102,13 +103,11 @@ export class FuseMount {
   /** How many operations this mount has submitted. */
   #submitted = 0;
   /** Paths of pending operations of this mount, and how many operations each has. */
-  readonly #ownPaths = new Map<string, number>();
+  readonly #ownPaths = new BriefMap<string, number>();
   #confirmedAt = -Infinity;
   /** A program has just got a reply, so its next request may come soon. */
   #isAnswered = false;
-  #willServe = false;
   #draftTimer: NodeJS.Timeout | null = null;
-  #isPaused = false;
   #closing = false;
 
   /** Throws an error with the reason when nothing can be mounted at `at`. */
@@ -174,7 +173,12 @@ export class FuseMount {
       this.#invalidation.everything([], inodes.tree);
     }
     this.#endChecks = regularly(OVERDUE_MS, () => this.#failOverdue());
-    this.#reader = new RequestReader(device.fd, () => this.#serveSoon());
+    this.#reader = new RequestReader(device.fd, () => this.#port.together(() => this.#serveRequests()));
+  }
+
+  /** A program waits for the outcome of an operation. */
+  get hasPending(): boolean {
+    return !this.#pending.isEmpty;
   }
 
   /** The whole tree was replaced. */
@@ -210,7 +214,6 @@ export class FuseMount {
    * `handOver`.
    */
   async pause(): Promise<void> {
-    this.#isPaused = true;
     this.#reader.stop();
     this.#parts.serving.createOpenDrafts(0);
     this.#submitAll();
@@ -254,16 +257,11 @@ export class FuseMount {
   // --- requests ---
 
   #serveRequests(): void {
-    this.#willServe = false;
-    if (!this.#isPaused) this.#port.together(() => this.#serveWaiting());
-  }
-
-  #serveWaiting(): void {
     const begun = now();
     const before = this.#submitted;
     let askUntil = this.#isAnswered ? begun + ASK_AGAIN_MS : 0;
     for (;;) {
-      const next = this.#reader.next(this.#buffer);
+      const next = this.#reader.next(this.#buffer.bytes);
       if (next.kind === 'ended') return this.#end(next.error);
       if (next.kind === 'none') {
         if (now() < askUntil) continue;
@@ -272,26 +270,20 @@ export class FuseMount {
       }
       this.#isAnswered = false;
       this.#parts.renames.requested();
-      const goesOn = this.#parts.serving.serve(decodeRequest(this.#buffer));
+      const goesOn = this.#parts.serving.serve(this.#buffer.decode());
       this.#submitAll();
       if (!goesOn) return this.#end(null);
       this.#watchDrafts();
       const at = now();
       const operations = this.#submitted - before;
       const isBatch = operations > 0 && operations < BATCH.operations;
-      if (at > begun + (isBatch ? Math.min(BATCH.ms, TURN_MS * operations) : TURN_MS)) return this.#serveSoon();
+      if (at > begun + (isBatch ? Math.min(BATCH.ms, TURN_MS * operations) : TURN_MS)) return this.#reader.soon();
       askUntil = this.#isAnswered ? at + ASK_AGAIN_MS : 0;
     }
   }
 
-  /** Not process.nextTick: programs whose operations fail at once, again and again, would never let the ring have its turn. */
-  #serveSoon(): void {
-    if (this.#willServe) return;
-    this.#willServe = true;
-    setImmediate(() => this.#serveRequests());
-  }
-
   #end(error: string | null): void {
+    this.#reader.stop();
     if (!this.#closing) this.#port.lost(error ?? `${this.at} was unmounted`);
     this.#closing = true;
   }
@@ -385,7 +377,7 @@ export class FuseMount {
     if (errno === null && reply.kind === 'synced') this.#invalidation.afterNamesExpire(send);
     else send();
     this.#isAnswered = true;
-    this.#serveSoon();
+    this.#reader.soon();
   }
 
   #created(

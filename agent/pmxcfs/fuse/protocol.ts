@@ -113,17 +113,38 @@ export function put64(out: DataView, at: number, value: number): void {
   out.setUint32(at + 4, Math.floor(value / HIGH), true);
 }
 
-/** The request that `bytes` begins with. `body` is a view of `bytes`, not a copy. */
-export function decodeRequest(bytes: Buffer): Request {
-  return {
-    opcode: bytes.readUInt32LE(4),
-    unique: bytes.readBigUInt64LE(8),
-    node: u64(bytes, 16),
-    uid: bytes.readUInt32LE(24),
-    gid: bytes.readUInt32LE(28),
-    pid: bytes.readUInt32LE(32),
-    body: bytes.subarray(HEADER_BYTES, bytes.readUInt32LE(0)),
-  };
+/** Requests up to this length share their `body` with all others of the same length. Bytes. */
+const SMALL_REQUEST = 512;
+
+/** The memory into which one request after the other is read. */
+export class RequestBuffer {
+  readonly bytes: Buffer;
+  readonly #view: DataView;
+  readonly #smallBodies = new Array<Buffer | undefined>(SMALL_REQUEST + 1).fill(undefined);
+
+  constructor(bytes: Buffer) {
+    this.bytes = bytes;
+    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  }
+
+  /** The request that the bytes begin with. `body` is a view of them, not a copy. */
+  decode(): Request {
+    const view = this.#view;
+    return {
+      opcode: view.getUint32(4, true),
+      unique: view.getBigUint64(8, true),
+      node: view.getUint32(20, true) * HIGH + view.getUint32(16, true),
+      uid: view.getUint32(24, true),
+      gid: view.getUint32(28, true),
+      pid: view.getUint32(32, true),
+      body: this.#body(view.getUint32(0, true)),
+    };
+  }
+
+  #body(end: number): Buffer {
+    if (end > SMALL_REQUEST) return this.bytes.subarray(HEADER_BYTES, end);
+    return (this.#smallBodies[end] ??= this.bytes.subarray(HEADER_BYTES, end));
+  }
 }
 
 /** A zero-terminated name in a request; names.ts preserves bytes that are not UTF-8. */
@@ -226,11 +247,11 @@ export function entryOut(attributes: Attributes, nameS: number): Buffer {
   return bytes;
 }
 
+const noEntry = new Message(128);
 /** fuse_entry_out for a name that does not exist, which the kernel may cache. */
 export function noEntryOut(nameS: number): Buffer {
-  const out = new Message(128);
-  put64(out.view, 16, nameS);
-  return out.bytes;
+  put64(noEntry.view, 16, nameS);
+  return noEntry.bytes;
 }
 
 const attributesReply = new Message(104);

@@ -5,10 +5,12 @@
 import { openSync, closeSync, rmSync, writeSync, fsyncSync } from 'node:fs';
 import { join } from 'node:path';
 import { parentPort, Worker } from 'node:worker_threads';
+import { BriefMap } from '../../totem/brief-map.ts';
 import type { ReplicaImage, StoreRecord } from '../../replica/types.ts';
 import { unmountAtStandstill, type SharedCount } from '../standstill.ts';
 import { makeBackup, removeOldestAside } from './backups.ts';
-import { messageOf } from '../../result.ts';
+import { openDoorbell, ringDoorbell } from '../../node/doorbell.ts';
+import { err, messageOf, ok, type Result } from '../../result.ts';
 import { changedRows, type ChangedRows, type OperationRecord } from './changed-rows.ts';
 import { SharedRows, type GivenRows } from './shared-rows.ts';
 import { DiskRefuses, Store, StoreDamaged, StoreHeld } from './store.ts';
@@ -62,12 +64,18 @@ const LOOP_EVERY_MS = 100;
 export interface StoreThreadData {
   readonly directory: string;
   readonly sharedRows: SharedArrayBuffer;
+  /** The thread rings when it has stored the shared rows. Null: it sends a message instead. */
+  readonly doorbell: number | null;
 }
+
+type Answer = (reply: Result<Reply, Error>) => void;
 
 export class StoreThread {
   readonly #worker: Worker;
   readonly #sharedRows = new SharedRows();
-  readonly #waiting = new Map<number, { resolve(reply: Reply): void; reject(error: Error): void }>();
+  readonly #waiting = new BriefMap<number, Answer>();
+  /** The id of the shared rows until they are answered. Further jobs go in messages meanwhile, because the doorbell tells no id. */
+  #sharedId: number | null = null;
   #last = 0;
   #ended = false;
 
@@ -75,7 +83,7 @@ export class StoreThread {
   static async open(directory: string): Promise<{ store: StoreThread; image: ReplicaImage }> {
     const store = new StoreThread(directory);
     try {
-      const reply = await store.#answer(0);
+      const reply = await promised((answer) => store.#waiting.set(0, answer));
       if (reply.kind !== 'opened') throw new Error('the thread of the store has another version');
       return { store, image: reply.image };
     } catch (error) {
@@ -87,7 +95,12 @@ export class StoreThread {
   private constructor(directory: string) {
     // The thread's objects live for one commit: a young generation of the usual size would waste memory.
     const resourceLimits = { maxYoungGenerationSizeMb: YOUNG_MB };
-    const workerData: StoreThreadData = { directory, sharedRows: this.#sharedRows.memory };
+    const doorbell = openDoorbell(() => this.#answered(this.#sharedId ?? -1, STORED));
+    const workerData: StoreThreadData = {
+      directory,
+      sharedRows: this.#sharedRows.memory,
+      doorbell: doorbell?.fd ?? null,
+    };
     const options = { workerData, resourceLimits, name: 'store' };
     this.#worker =
       typeof RINGMASTER_STORE_THREAD === 'undefined'
@@ -95,30 +108,34 @@ export class StoreThread {
         : new Worker(RINGMASTER_STORE_THREAD, { ...options, eval: true });
     this.#worker.on('message', (message: ReplyMessage) => {
       const { id, reply } = typeof message === 'number' ? { id: message, reply: DONE } : message;
-      const waiting = this.#waiting.get(id);
-      this.#waiting.delete(id);
-      if (reply.kind === 'failed') waiting?.reject(errorOf(reply.failure));
-      else waiting?.resolve(reply);
+      this.#answered(id, reply.kind === 'failed' ? err(errorOf(reply.failure)) : ok(reply));
     });
     this.#worker.on('error', (error) => this.#end(error));
-    this.#worker.on('exit', () => this.#end(new Error('the thread of the store ended')));
+    this.#worker.on('exit', () => {
+      doorbell?.close();
+      this.#end(new Error(ENDED));
+    });
   }
 
-  /** Resolves when all jobs are on stable storage. After a rejection the store must not be used any more. */
-  async run(jobs: readonly StoreJob[]): Promise<StoreDone> {
+  /**
+   * Calls `done` when all jobs are on stable storage, never at once. After an error the store must not be used any more. A promise
+   * would wait for the event loop (watch-descriptor.ts).
+   */
+  run(jobs: readonly StoreJob[], done: (stored: Result<StoreDone, Error>) => void): void {
+    const answer: Answer = (reply) => done(reply.ok ? ok(reply.value.kind === 'done' ? reply.value : DONE) : reply);
     // The whole tree was replaced. Copying 100 000 entries for the thread takes 0.2 s, before which the ring has its turn.
     if (jobs.some((job) => job.kind === 'record' && job.record.kind === 'adopt'))
-      await new Promise((resolve) => setImmediate(resolve));
-    const reply = await this.#runThere(forThread(jobs));
-    return reply.kind === 'done' ? reply : DONE;
+      setImmediate(() => this.#runThere(forThread(jobs), answer));
+    else this.#runThere(forThread(jobs), answer);
   }
-  #runThere(jobs: readonly ThreadJob[]): Promise<Reply> {
+  #runThere(jobs: readonly ThreadJob[], answer: Answer): void {
     const [rows] = jobs;
-    if (jobs.length !== 1 || rows?.kind !== 'rows' || this.#ended) return this.#ask({ kind: 'jobs', jobs });
     const id = this.#last + 1;
-    if (!this.#sharedRows.give({ id, rows })) return this.#ask({ kind: 'jobs', jobs });
+    const mayShare = jobs.length === 1 && rows?.kind === 'rows' && this.#sharedId === null && !this.#ended;
+    if (!mayShare || !this.#sharedRows.give({ id, rows })) return this.#send({ kind: 'jobs', jobs }, answer);
     this.#last = id;
-    return this.#answer(id);
+    this.#sharedId = id;
+    this.#waiting.set(id, answer);
   }
 
   /** Commits go on meanwhile. */
@@ -151,23 +168,33 @@ export class StoreThread {
   }
 
   #ask(ask: Request['ask']): Promise<Reply> {
-    if (this.#ended) return Promise.reject(new Error('the thread of the store ended'));
+    return promised((answer) => this.#send(ask, answer));
+  }
+  #send(ask: Request['ask'], answer: Answer): void {
+    if (this.#ended) return void setImmediate(() => answer(err(new Error(ENDED))));
     this.#last += 1;
     const request: Request = { id: this.#last, ask };
+    this.#waiting.set(request.id, answer);
     this.#sharedRows.send(() => this.#worker.postMessage(request));
-    return this.#answer(this.#last);
   }
-  #answer(id: number): Promise<Reply> {
-    return new Promise((resolve, reject) => this.#waiting.set(id, { resolve, reject }));
+  #answered(id: number, reply: Result<Reply, Error>): void {
+    const answer = this.#waiting.get(id);
+    this.#waiting.delete(id);
+    if (id === this.#sharedId) this.#sharedId = null;
+    answer?.(reply);
   }
   #end(error: Error): void {
     this.#ended = true;
-    for (const { reject } of this.#waiting.values()) reject(error);
-    this.#waiting.clear();
+    for (const id of [...this.#waiting.all.keys()]) this.#answered(id, err(error));
   }
 }
 
+const ENDED = 'the thread of the store ended';
 const DONE = { kind: 'done', aside: [] } as const;
+const STORED = ok(DONE);
+
+const promised = (ask: (answer: Answer) => void): Promise<Reply> =>
+  new Promise((resolve, reject) => ask((reply) => (reply.ok ? resolve(reply.value) : reject(reply.error))));
 
 function failureOf(error: unknown): Failure {
   const reason = messageOf(error);
@@ -184,14 +211,15 @@ function errorOf({ kind, reason }: Failure): Error {
 }
 
 /** Runs in the thread: opens the store, and does what the main thread asks for. */
-export function serveStore({ directory, sharedRows }: StoreThreadData): void {
+export function serveStore({ directory, sharedRows, doorbell }: StoreThreadData): void {
   const port = parentPort;
   if (port === null) throw new Error('this runs in a worker thread only');
   const send = (id: number, reply: Reply): void =>
     port.postMessage((reply === DONE ? id : { id, reply }) satisfies ReplyMessage);
-  const guarded = (id: number, act: () => Reply): void => {
+  const ring = doorbell === null ? send : (): void => ringDoorbell(doorbell);
+  const guarded = (id: number, act: () => Reply, answer = send): void => {
     try {
-      send(id, act());
+      answer(id, act());
     } catch (error) {
       send(id, { kind: 'failed', failure: failureOf(error) });
     }
@@ -233,7 +261,7 @@ export function serveStore({ directory, sharedRows }: StoreThreadData): void {
     const next = (): GivenRows | null => (backups === 0 && performance.now() < end ? shared.take() : null);
     for (let given = next(); given !== null; given = next()) {
       const { id: its, rows } = given;
-      guarded(its, () => commit([rows]));
+      guarded(its, () => commit([rows]), ring);
     }
   });
 }

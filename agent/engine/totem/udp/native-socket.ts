@@ -90,7 +90,6 @@ class NativeSocket implements UdpSocket {
   /** Packets that the socket had no room for, in order. */
   readonly #late: { readonly packet: Uint8Array; readonly to: Destination }[] = [];
   #hasOffload = true;
-  #willWork = false;
   #isClosed = false;
 
   constructor(
@@ -103,23 +102,15 @@ class NativeSocket implements UdpSocket {
     this.#fd = fd;
     this.#receive = receive;
     this.#setMtuDiscovery = setMtuDiscovery;
-    this.#watch = calls.watch(fd, this.#ready);
+    this.#watch = calls.watch(fd, () => this.#work());
   }
 
-  readonly #ready = (): void => {
-    if (this.#willWork) return;
-    this.#willWork = true;
-    setImmediate(() => this.#work());
-  };
-
   #work(): void {
-    this.#willWork = false;
-    if (this.#isClosed) return;
     if (this.#late.length > 0) this.#sendLate();
     for (let count = 0; count < MOST_AT_ONCE && !this.#isClosed; count += 1) {
       const length = this.#calls.receive(this.#fd, received, sender);
       if (length === -ERRNO.EAGAIN) return;
-      // The socket had an error, and has none any more. At an error libuv ends the watch (uv_poll_start), so that it must begin anew.
+      // The socket had an error, and has none any more.
       if (length < 0) return this.#watchAnew();
       this.#receive?.(received.subarray(0, length), addressText(sender));
     }
@@ -165,7 +156,7 @@ class NativeSocket implements UdpSocket {
   }
 
   #watchAnew(): void {
-    this.#watch.start({ readable: true, writable: this.#late.length > 0 }, this.#ready);
+    this.#watch.waitsForRoom(this.#late.length > 0);
   }
 
   probe(packet: Uint8Array, to: Destination): boolean {

@@ -87,7 +87,7 @@ function callsOf(koffi: Koffi): SystemCalls {
       const length = Number(recvfrom(fd, into, into.length, MSG_DONTWAIT, from, fromLength));
       return length < 0 ? -koffi.errno() : length;
     },
-    watch: (fd, ready) => watchDescriptor(koffi, fd, ready),
+    watch: watchDescriptor,
   };
 }
 
