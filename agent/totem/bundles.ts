@@ -10,6 +10,10 @@ import type { RingContext } from './ring-context.ts';
 
 /** So many messages in a row reach all members at once: the few writes of a command are not delayed. */
 export const FIRST_UNBUNDLED = 16;
+/** A row ends after a pause of this length. Milliseconds. */
+const ROW_ENDS_MS = 50;
+/** After a shorter pause, so many messages reach all members at once. A writer that always pauses is then never delayed. */
+const AFTER_PAUSE = 3;
 /** A bundle leaves with the first message that comes so long after its own first one. Milliseconds. */
 export const BUNDLE_MS = 10;
 
@@ -19,6 +23,7 @@ export class Bundles {
   /** The other members. Empty until `divide` is called. */
   private unhurried: readonly NodeId[] = [];
   private inRow = 0;
+  private lastAt = -Infinity;
   private packets: Uint8Array[] = [];
   private begunAt = 0;
 
@@ -36,7 +41,8 @@ export class Bundles {
   /** Sends a new message to the awaited members, and keeps it for the others. Returns false when it must go to all at once instead. */
   take(packet: Uint8Array): boolean {
     const { config, effects, now } = this.context;
-    this.inRow += 1;
+    this.inRow = now - this.lastAt > ROW_ENDS_MS ? 1 : this.inRow + 1;
+    this.lastAt = now;
     // Where packets overtake each other, they may go by multicast: one packet then reaches all members anyway.
     if (this.inRow <= FIRST_UNBUNDLED || this.unhurried.length === 0 || config.patient) return false;
     if (this.awaited.length > 0) effects.push({ kind: 'send', to: this.awaited, packet, again: false });
@@ -45,9 +51,9 @@ export class Bundles {
     return true;
   }
 
-  /** This node has had nothing to send for a moment. */
-  endRow(): void {
-    this.inRow = 0;
+  /** This node has had nothing to send for a moment. One write in fifty is that slow (measured). */
+  paused(): void {
+    this.inRow = Math.max(0, Math.min(this.inRow, FIRST_UNBUNDLED) - AFTER_PAUSE);
   }
 
   /** Sends the messages that were kept back. */

@@ -224,7 +224,7 @@ export class TokenHolder {
   /** Passes on the held token. `isIdle`: its time is over, and no other node has something to send. */
   release(isIdle: boolean): void {
     if (this.held === null) return;
-    if (isIdle) this.bundles.endRow();
+    if (isIdle) this.bundles.paused();
     this.isIdle = isIdle && this.held.flow === 0;
     this.rotation.stir();
     this.visitHeld(this.held);

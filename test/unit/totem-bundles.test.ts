@@ -84,6 +84,23 @@ for (const [writer, awaited, other] of [
   });
 }
 
+test('one slow write does not end a row, and a long pause does', () => {
+  for (const [pauseMs, isRow] of [
+    [6, true],
+    [100, false],
+  ] as const) {
+    const cluster = new Cluster();
+    cluster.step(1, { kind: 'awaits', members: [nodeId(2)] });
+    cluster.write(1, 30, 1);
+    cluster.wait(pauseMs);
+    cluster.write(1, 10, 1);
+    cluster.wait(5);
+    const lags = cluster.lags(3, 1).slice(30);
+    assert.equal(lags[0], TICK_MS);
+    assert.equal(Math.max(...lags) > TICK_MS, isRow, `after ${pauseMs} ms`);
+  }
+});
+
 test('a member that gets bundles has all earlier messages as soon as it sends one itself', () => {
   const cluster = new Cluster();
   cluster.step(2, { kind: 'awaits', members: [nodeId(1)] });
