@@ -3,15 +3,16 @@
  *
  * Mostly Node's event loop waits. A write wakes a node two or three times, though, and the way through that loop takes a sixth of its
  * processor time (measured). So after `expectMore` the thread waits here, by poll(2). Timers, promises and Node's own sockets are then up
- * to 8 ms late.
+ * to 13 ms late.
  */
+import { performance } from 'node:perf_hooks';
 import { createRequire } from 'node:module';
 import type koffiModule from 'koffi';
 
 /** `expectMore` counts for this time. Milliseconds. */
 const EXPECT_MS = 3;
 /** The event loop gets its turn after this time, or after the wait that has begun by then. Milliseconds. */
-const STAY_MS = 5;
+const STAY_MS = 10;
 
 const [POLLIN, POLLOUT] = [1, 4];
 /** A struct pollfd has four words of 16 bits: two for the descriptor, the wanted events, and the present ones. */

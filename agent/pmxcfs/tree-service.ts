@@ -2,6 +2,7 @@
  * Runs the replica: connects its state machine to the disk, the engine's group, the mount and the control socket. Makes
  * no decisions; carries out the effects in their order.
  */
+import { performance } from 'node:perf_hooks';
 import { hash } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { BriefMap } from '../totem/brief-map.ts';

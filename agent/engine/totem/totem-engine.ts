@@ -1,4 +1,5 @@
 /** The bundled engine: connects ring, groups, votes and sockets with the clock, the disk and the clients. */
+import { performance } from 'node:perf_hooks';
 import { randomBytes } from 'node:crypto';
 import { briefBytes } from '../../totem/brief-bytes.ts';
 import { localConf } from '../../node/local-conf.ts';

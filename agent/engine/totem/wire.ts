@@ -2,6 +2,7 @@
  * Connects the ring to the network: Mesh chooses the links for a packet, Security seals it, and it leaves through the
  * sockets. Packets of one turn are sent together.
  */
+import { performance } from 'node:perf_hooks';
 import { isIP } from 'node:net';
 import type { NodeId } from '../../totem/ids.ts';
 import type { Detour } from '../../totem/links/detours.ts';

@@ -4,6 +4,7 @@
  *
  * No code of this process may wait for a file of the mount: it would wait for itself (standstill.ts).
  */
+import { performance } from 'node:perf_hooks';
 import { BriefMap } from '../../totem/brief-map.ts';
 import { splitPath } from '../../tree/names.ts';
 import { Tree } from '../../tree/tree.ts';

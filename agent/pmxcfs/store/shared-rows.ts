@@ -13,8 +13,11 @@ const [IS_ELSEWHERE, WAITS, HAS_ROWS, HAS_MESSAGE] = [0, 1, 2, 3];
 const [STATE, SENT] = [0, 1];
 const HEAD_BYTES = 8;
 const ROWS_BYTES = 256 * 1024;
-/** The thread waits so long for the next rows, and then goes back to its event loop. Milliseconds. */
-const WAIT_MS = 20;
+/**
+ * The thread waits so long for the next rows, and then goes back to its event loop. A node that no writer waits for commits every 20 to
+ * 30 ms. Milliseconds.
+ */
+const WAIT_MS = 60;
 /** This number stands before bytes. All numbers in the rows are safe integers, so that none is equal to it. */
 const BYTES = -(2 ** 60);
 

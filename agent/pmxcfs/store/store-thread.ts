@@ -58,7 +58,7 @@ const SPACE_BYTES = 4 * 1024 * 1024;
 const CLOSE_MS = 10_000;
 const YOUNG_MB = 8;
 /** The thread lets its event loop run at least so often. Milliseconds. */
-const LOOP_EVERY_MS = 100;
+const LOOP_EVERY_MS = 500;
 
 /** The thread gets these values at its start. */
 export interface StoreThreadData {
