@@ -118,12 +118,21 @@ class FileBench {
   async #writes(): Promise<void> {
     const overwrite = { kind: 'overwrite', size: 200, writers: 1 } as const;
     await this.#beside('overwrite 200 B, just started', overwrite, ON_DISK, 1, 0);
+    await this.#warmUp();
     await this.#beside('create exclusively, 200 B', { ...overwrite, kind: 'create' }, ON_DISK);
     await this.#beside('overwrite 200 B', overwrite, ON_DISK);
     await this.#processorTime(overwrite);
     await this.#longestWait(overwrite);
     await this.#beside('append 200 B', { ...overwrite, kind: 'append' }, ON_DISK);
     await this.#beside('take and release a lock', { ...overwrite, kind: 'lock' }, ON_DISK);
+  }
+
+  /** V8 takes some three seconds of a core on each node to compile the code of writes, and the nodes share this machine's cores. */
+  async #warmUp(): Promise<void> {
+    for (const kind of ['overwrite', 'create', 'lock'] as const) {
+      const work = { kind, size: 200, writers: 1, warmMs: 0, forMs: this.#plan.warmMs, sync: false };
+      await this.#lab.work<Rates>(this.#lab.names[0] ?? '', IN_TREE, work);
+    }
   }
 
   /**
