@@ -12,7 +12,7 @@ const ONE = new Uint8Array(BigUint64Array.of(1n).buffer);
 
 export interface Doorbell {
   readonly fd: number;
-  /** Must not be called while a thread may still ring: another file may get the descriptor. */
+  /** Call this only after the other thread has ended. It could otherwise write to another file that has got the same descriptor. */
   close(): void;
 }
 
@@ -35,7 +35,7 @@ export function openDoorbell(rung: () => void): Doorbell | null {
   };
 }
 
-/** Any thread may call it. */
+/** Wakes the main thread. Any thread may call it. */
 export const ringDoorbell = (fd: number): void => void writeSync(fd, ONE);
 
 interface SystemCalls {

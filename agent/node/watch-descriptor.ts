@@ -9,9 +9,9 @@ import { performance } from 'node:perf_hooks';
 import { createRequire } from 'node:module';
 import type koffiModule from 'koffi';
 
-/** `expectMore` counts for this time. Milliseconds. */
+/** After a call of `expectMore`, the thread waits by poll(2) for this time. Milliseconds. */
 const EXPECT_MS = 3;
-/** The event loop gets its turn after this time, or after the wait that has begun by then. Milliseconds. */
+/** `serve` returns to Node's event loop after this time, plus at most one wait of EXPECT_MS. Milliseconds. */
 const STAY_MS = 10;
 
 const [POLLIN, POLLOUT] = [1, 4];
@@ -31,7 +31,7 @@ export interface DescriptorWatch {
 let native: { readonly koffi: typeof koffiModule; poll(set: Uint16Array, count: number, ms: number): number } | null =
   null;
 let watches: readonly Watch[] = [];
-/** Has a struct pollfd for each of `watches`. */
+/** The first argument of poll(2): one struct pollfd for each watch, in the order of `watches`. */
 let pollSet = new Uint16Array();
 let isPlanned = false;
 let expectedUntil = 0;
@@ -39,7 +39,7 @@ let expectedUntil = 0;
 /** Calls `ready` again and again while the descriptor can be read. Throws where koffi has no build for this machine. */
 export const watchDescriptor = (fd: number, ready: () => void): DescriptorWatch => new Watch(fd, ready);
 
-/** Says that the next thing that anybody waits for comes through a watched descriptor, and soon. */
+/** Call this while a write is under way: its next step will come through a watched descriptor within milliseconds. */
 export function expectMore(): void {
   expectedUntil = performance.now() + EXPECT_MS;
 }
@@ -118,7 +118,7 @@ function serve(): void {
 
 const isDue = (watch: Watch): boolean => watch.isDue;
 
-/** Returns false when the event loop is to go on. */
+/** Waits by poll(2), and marks the watches that are ready. Returns false when `serve` should return to Node's event loop. */
 function waitUntil(end: number): boolean {
   const now = performance.now();
   if (now >= end || now >= expectedUntil || native === null) return false;

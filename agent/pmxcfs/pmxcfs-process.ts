@@ -129,7 +129,7 @@ export class PmxcfsProcess {
           this.#confChanged();
         },
         awaited: (writer) => {
-          // A caller of the control socket gets its answer through the event loop.
+          // Skips writes from the control socket: Node's event loop sends their answers, and `expectMore` would delay it.
           if (writer !== self || this.#mount?.hasPending === true) engine?.expectMore?.();
         },
         replaced: (tree) => {

@@ -33,7 +33,7 @@ export class WarmUp {
   #isBegun = false;
   #submitted = 0;
   #changes = 0;
-  /** Changes and operations of the warm-up since the last pause. */
+  /** Counts the writes of programs and of the warm-up since the last pause of ROW_ENDS_MS. */
   #inRow = 0;
   /** Milliseconds of a monotonic clock. */
   #changedAt = -Infinity;
@@ -55,7 +55,7 @@ export class WarmUp {
     if (this.#inRow === LONG_ROW) setFlagsFromString(SOONER);
   }
 
-  /** The row ends unless it grows beyond this length in time. */
+  /** Gives V8 its usual options back unless more than `length` writes are counted after ROW_ENDS_MS. */
   #endRowAfter(length: number): void {
     setTimeout(() => {
       if (this.#inRow > length) return this.#endRowAfter(this.#inRow);

@@ -13,7 +13,7 @@ const LARGEST = 2 * 1024;
 let block = new ArrayBuffer(BLOCK_BYTES);
 let used = 0;
 
-/** Returns so many zeros. No byte of a block is given out twice. */
+/** Returns an array of `length` zeros. Later calls never reuse its memory. */
 export function briefBytes(length: number): Uint8Array {
   if (length > LARGEST) return new Uint8Array(length);
   if (used + length > BLOCK_BYTES) {

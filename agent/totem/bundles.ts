@@ -10,7 +10,7 @@ import type { RingContext } from './ring-context.ts';
 
 /** So many messages in a row reach all members at once: the few writes of a command are not delayed. */
 export const FIRST_UNBUNDLED = 16;
-/** A row ends after a pause of this length. Milliseconds. */
+/** After a pause of this length, the next FIRST_UNBUNDLED messages go to all members at once again. Milliseconds. */
 const ROW_ENDS_MS = 50;
 /** After a shorter pause, so many messages reach all members at once. A writer that always pauses is then never delayed. */
 const AFTER_PAUSE = 3;

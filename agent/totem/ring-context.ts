@@ -82,7 +82,7 @@ export class RingContext {
 
 /** Named deadlines without a clock: the owner passes the time. */
 class Timers<Name extends string> {
-  /** A timer that is not set has Infinity or no entry. Entries are not deleted, because that is slow (brief-map.ts). */
+  /** A stopped timer keeps its entry, with the deadline Infinity: deleting from a long-lived Map is slow (brief-map.ts). */
   private readonly deadlines = new Map<Name, number>();
   /** The earliest deadline. It is asked for after every packet, so it is cached. */
   private first = Infinity;

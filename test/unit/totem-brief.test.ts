@@ -1,4 +1,4 @@
-/** Memory and maps for things that are soon dropped. */
+/** Tests briefBytes and BriefMap, which keep the short-lived data of a write away from V8's slow paths. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { briefBytes, briefCopy } from '../../agent/totem/brief-bytes.ts';

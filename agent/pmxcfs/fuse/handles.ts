@@ -195,7 +195,7 @@ export function writeToBuffer(handle: Handle, at: number | 'end', data: Uint8Arr
   return size;
 }
 
-/** Returns the contents of the buffer in memory of exactly their size. The handle must not write to the buffer any more. */
+/** Returns the buffer itself, or a copy if it has spare room. The caller must not write to the buffer afterwards. */
 export const contentsOf = (buffer: Uint8Array): Uint8Array =>
   buffer.length === buffer.buffer.byteLength ? buffer : buffer.slice();
 

@@ -118,8 +118,8 @@ export class StoreThread {
   }
 
   /**
-   * Calls `done` when all jobs are on stable storage, never at once. After an error the store must not be used any more. A promise
-   * would wait for the event loop (watch-descriptor.ts).
+   * Calls `done` when all jobs are on stable storage, and never before `run` has returned. After an error the store must not be used any
+   * more. It takes a callback, because promises do not run while the thread waits in node/watch-descriptor.ts.
    */
   run(jobs: readonly StoreJob[], done: (stored: Result<StoreDone, Error>) => void): void {
     const answer: Answer = (reply) => done(reply.ok ? ok(reply.value.kind === 'done' ? reply.value : DONE) : reply);
