@@ -1,15 +1,17 @@
 /** Real nodes of this machine, on which the benches run fs-work.ts and etcd-work.ts. */
 import { spawn } from 'node:child_process';
-import { cpSync, existsSync, globSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, globSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { buildSync } from 'esbuild';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { bringUp, enterNode, takeDown } from '../../electron/lab/open.ts';
 import { labPaths } from '../../electron/lab/state.ts';
 import type { Work } from './fs-work.ts';
 
-const PROGRAMS = ['fs-work.ts', 'etcd-work.ts', 'rates.ts'];
+const PROGRAMS = ['fs-work', 'etcd-work'] as const;
+type Program = (typeof PROGRAMS)[number];
 const RUNTIME = '$(ls -d /var/lib/ringmaster/runtimes/*/node | head -n 1)';
 
 /** The name ends with the bench's process and a random part. */
@@ -25,11 +27,7 @@ export class BenchLab {
     const options = { directory: this.directory, nodes, free: 0, engine, bundleDirectory, rootless: false };
     const lab = await bringUp(options, () => undefined);
     this.names = (await lab.status()).nodes.map(({ name }) => name);
-    for (const name of this.names) {
-      const home = join(labPaths(this.directory).node(name), 'root/bench');
-      mkdirSync(home);
-      for (const file of PROGRAMS) cpSync(join(import.meta.dirname, file), join(home, file));
-    }
+    for (const name of this.names) installPrograms(join(labPaths(this.directory).node(name), 'root/bench'));
   }
 
   async down(): Promise<void> {
@@ -39,12 +37,12 @@ export class BenchLab {
 
   /** Runs fs-work.ts on a node, and resolves to the result that it prints. */
   work<T>(node: string, folder: string, work: Work): Promise<T> {
-    return this.run<T>(node, 'fs-work.ts', folder, JSON.stringify(work));
+    return this.run<T>(node, 'fs-work', folder, JSON.stringify(work));
   }
 
-  async run<T>(node: string, file: string, ...args: readonly string[]): Promise<T> {
+  async run<T>(node: string, program: Program, ...args: readonly string[]): Promise<T> {
     const words = args.map((word) => `'${word}'`).join(' ');
-    return JSON.parse(await this.shell(node, `cd /root/bench && exec ${RUNTIME} ${file} ${words}`)) as T;
+    return JSON.parse(await this.shell(node, `cd /root/bench && exec ${RUNTIME} ${program}.mjs ${words}`)) as T;
   }
 
   /** Runs a shell script that must succeed, and resolves to its output. */
@@ -63,6 +61,17 @@ export class BenchLab {
       );
     });
   }
+}
+
+/**
+ * The nodes get JavaScript. To strip types, Node would load a compiler into each thread, and V8 would go on optimising that compiler
+ * during the measurement.
+ */
+function installPrograms(folder: string): void {
+  buildSync({
+    entryPoints: PROGRAMS.map((program) => join(import.meta.dirname, `${program}.ts`)),
+    ...{ bundle: true, platform: 'node', format: 'esm', outdir: folder, outExtension: { '.js': '.mjs' } },
+  });
 }
 
 /** Removes the labs of benches that were killed: their nodes would use the processor that is measured here. */

@@ -71,7 +71,7 @@ export class EtcdPeer {
 
   /** Runs etcd-work.ts on the first node, which has a member of its own, as it has a mount of its own. */
   work(work: EtcdWork): Promise<Rates> {
-    return this.#lab.run<Rates>(this.#lab.names[0] ?? '', 'etcd-work.ts', JSON.stringify(work));
+    return this.#lab.run<Rates>(this.#lab.names[0] ?? '', 'etcd-work', JSON.stringify(work));
   }
 
   async down(): Promise<void> {
