@@ -78,7 +78,7 @@ async function serve(layout: NodeLayout, ports: GuestPorts, engine: NodeEngine, 
     () => undefined,
   );
   const stops = [
-    await returnSpareMemory(),
+    returnSpareMemory(),
     repeat('guests', ports, () => care.look()),
     repeat('moves', ports, () => lookAfterMoves(ports)),
     repeat('backups', ports, backupSchedule(ports, layout.home), BACKUPS_MS),

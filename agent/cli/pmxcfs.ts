@@ -206,7 +206,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
     );
     if (clustered) probeDoor = openDoor({ self, files: nodeFiles(layout), log });
     keepCode();
-    const endReturning = await returnSpareMemory();
+    const endReturning = returnSpareMemory();
     if (process.env[IN_BACKGROUND] !== undefined) closeStderr();
     const signal = new Promise<void>((resolve) => {
       for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => resolve());

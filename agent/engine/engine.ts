@@ -192,8 +192,6 @@ export interface GroupEngine extends Engine {
   together?(work: () => void): void;
   /** The writes of this node wait for these members. In a long row of messages, the others may get theirs some milliseconds later. */
   awaits?(members: readonly NodeId[]): void;
-  /** A write is under way. The bundled engine then waits for its next step outside of the event loop (node/watch-descriptor.ts). */
-  expectMore?(): void;
   /**
    * Compares the running configuration with this text, because Corosync reports "done" also for changes that it ignores
    * (measured). Returns a sentence for each difference.

@@ -63,9 +63,6 @@ export class SwitchableEngine implements GroupEngine {
   awaits(members: readonly NodeId[]): void {
     this.#engine.awaits?.(members);
   }
-  expectMore(): void {
-    this.#engine.expectMore?.();
-  }
   setExpectedVotes(votes: number): Promise<void> {
     return this.#engine.setExpectedVotes(votes);
   }

@@ -1,11 +1,10 @@
 /**
  * Lets another thread wake the main thread, by eventfd(2). A message to the main thread costs it a tenth of a write on another node
- * (measured), and cannot be waited for in watch-descriptor.ts.
+ * (measured), and cannot be waited for in poll-loop.ts.
  */
 import { closeSync, writeSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import type koffiModule from 'koffi';
-import { watchDescriptor } from './watch-descriptor.ts';
+import { loadLibc } from './native-calls.ts';
+import { watchDescriptor } from './poll-loop.ts';
 
 const [EFD_NONBLOCK, EFD_CLOEXEC] = [0o4000, 0o2000000];
 const ONE = new Uint8Array(BigUint64Array.of(1n).buffer);
@@ -45,7 +44,7 @@ interface SystemCalls {
 
 function systemCalls(): SystemCalls | null {
   try {
-    const libc = (createRequire(import.meta.url)('koffi') as typeof koffiModule).load('libc.so.6');
+    const libc = loadLibc();
     return { eventfd: libc.func('int eventfd(unsigned int, int)'), read: libc.func('int read(int, void *, size_t)') };
   } catch {
     return null;

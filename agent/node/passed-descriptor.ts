@@ -1,7 +1,6 @@
 /** Passes an open file to another process of this node: SCM_RIGHTS in unix(7), which Node does not offer. Both then share it. */
 import { rmSync } from 'node:fs';
-import { createRequire } from 'node:module';
-import type koffiModule from 'koffi';
+import { loadKoffi, loadLibc, type Koffi } from './native-calls.ts';
 import { socketAddress } from './service-ready.ts';
 
 /** A message of one byte with one descriptor: struct msghdr, and struct cmsghdr with an int, padded to 8 bytes (cmsg(3)). */
@@ -33,12 +32,12 @@ interface SocketCalls {
 let loaded: SocketCalls | null = null;
 
 function calls(): SocketCalls {
-  loaded ??= load(createRequire(import.meta.url)('koffi') as typeof koffiModule);
+  loaded ??= load(loadKoffi());
   return loaded;
 }
 
-function load(koffi: typeof koffiModule): SocketCalls {
-  const libc = koffi.load('libc.so.6');
+function load(koffi: Koffi): SocketCalls {
+  const libc = loadLibc();
   const piece = koffi.struct({ base: 'void *', length: 'size_t' });
   const message = koffi.struct({
     ...{ name: 'void *', nameLength: 'uint32_t', iov: koffi.pointer(piece), iovLength: 'size_t' },

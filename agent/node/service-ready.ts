@@ -1,6 +1,5 @@
 /** Readiness of units with `Type=notify`: units ordered after them wait for it. */
-import { createRequire } from 'node:module';
-import type koffiModule from 'koffi';
+import { loadLibc } from './native-calls.ts';
 
 const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
@@ -12,8 +11,7 @@ const SOCK_CLOEXEC = 0o2000000;
  */
 export function tellReady(address = process.env['NOTIFY_SOCKET']): void {
   if (address === undefined || address === '') return;
-  const koffi = createRequire(import.meta.url)('koffi') as typeof koffiModule;
-  const libc = koffi.load('libc.so.6');
+  const libc = loadLibc();
   const socket = libc.func('int socket(int, int, int)');
   const sendto = libc.func('long sendto(int, const void *, size_t, int, const void *, uint32_t)');
   const close = libc.func('int close(int)');

@@ -4,7 +4,7 @@
  */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import type koffiModule from 'koffi';
+import { loadLibc } from './native-calls.ts';
 import { regularly } from './regularly.ts';
 
 const LOOK_MS = 10_000;
@@ -19,8 +19,8 @@ const BUSY = 0.05;
 export const keepCode = (): void => setFlagsFromString('--no-flush-bytecode');
 
 /** Looks every ten seconds, until the returned function is called. Does nothing on a system without glibc. */
-export async function returnSpareMemory(): Promise<() => void> {
-  const trim = await mallocTrim();
+export function returnSpareMemory(): () => void {
+  const trim = mallocTrim();
   if (trim === null) return () => undefined;
   setFlagsFromString('--expose-gc');
   // V8 frees unused buffers only when it needs room. A minor collection looks at new objects only, and takes a millisecond or two. A major
@@ -52,10 +52,9 @@ function processorMs(): number {
   return (user + system) / 1000;
 }
 
-async function mallocTrim(): Promise<((keep: number) => number) | null> {
+function mallocTrim(): ((keep: number) => number) | null {
   try {
-    const { default: koffi } = (await import('koffi')) as { default: typeof koffiModule };
-    return koffi.load('libc.so.6').func('int malloc_trim(size_t)') as (keep: number) => number;
+    return loadLibc().func('int malloc_trim(size_t)') as (keep: number) => number;
   } catch {
     return null;
   }

@@ -128,10 +128,6 @@ export class PmxcfsProcess {
           this.#confRefused = undefined;
           this.#confChanged();
         },
-        awaited: (writer) => {
-          // Skips writes from the control socket: Node's event loop sends their answers, and `expectMore` would delay it.
-          if (writer !== self || this.#mount?.hasPending === true) engine?.expectMore?.();
-        },
         replaced: (tree) => {
           this.#virtual.noteAll(tree);
           this.#checkedTree.replaced();

@@ -58,8 +58,6 @@ const sha256 = (bytes: Uint8Array): Uint8Array => hash('sha256', bytes, 'buffer'
 export interface TreeEvents {
   /** Called before the operation is answered. `writer`: the node that submitted it. */
   changed(change: Change, writer: NodeId): void;
-  /** An operation of node `writer` waits for this node's disk. */
-  awaited(writer: NodeId): void;
   /** The whole tree was replaced. */
   replaced(tree: Tree): void;
   status(status: ReplicaStatus): void;
@@ -270,7 +268,6 @@ export class TreeService {
     if (effect.kind !== 'store' || effect.urgent) this.#isAwaited = true;
     if (effect.kind === 'flush') return;
     if (effect.kind === 'setAside') return this.#enqueue({ kind: 'set-aside' });
-    if (effect.urgent && effect.record.kind === 'operation') this.#options.events.awaited(effect.record.session.node);
     this.#ticket = effect.ticket;
     this.#enqueue({ kind: 'record', record: effect.record });
   }

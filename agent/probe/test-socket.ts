@@ -3,6 +3,7 @@
  * many milliseconds later, which is no fault of the network.
  */
 import { isIP } from 'node:net';
+import { loadKoffi, loadLibc } from '../node/native-calls.ts';
 import {
   ERRNO,
   ipBytes,
@@ -70,8 +71,8 @@ async function libc(): Promise<Libc> {
 async function load(): Promise<Libc | null> {
   const calls = await systemCalls();
   if (calls === null) return null;
-  const { default: koffi } = await import('koffi');
-  const library = koffi.load('libc.so.6');
+  const koffi = loadKoffi();
+  const library = loadLibc();
   koffi.struct('probe_iovec', { base: 'void *', length: 'size_t' });
   const message = koffi.struct('probe_msghdr', {
     ...{ name: 'void *', nameLength: 'uint32_t', iov: 'probe_iovec *', iovLength: 'size_t' },

@@ -88,7 +88,6 @@ describe('an operation whose message was lost with its ring', () => {
       ...{ image: FRESH_IMAGE, self: SELF, engine: ring.engine },
       events: {
         ...{ changed: () => undefined, replaced: () => undefined, status: () => undefined, log: () => undefined },
-        awaited: () => undefined,
         fault: (reason) => assert.fail(reason),
       },
     });

@@ -2,7 +2,7 @@
  * Corosync's own client libraries (libcpg 4, libvotequorum 8, libquorum 5, libcmap 4, libcfg 7), called through koffi.
  * Signatures and constants from corosync's public headers (cpg.h, quorum.h, votequorum.h, cmap.h, cfg.h).
  */
-import type koffiModule from 'koffi';
+import { loadKoffi, loadLibc, type Koffi } from '../../node/native-calls.ts';
 import { CS, type Handle, type Library, onThread } from './corosync-calls.ts';
 import { type Cmap, cmapOf } from './library-cmap.ts';
 import { type Cpg, cpgOf } from './library-cpg.ts';
@@ -34,7 +34,7 @@ export async function loadCorosync(): Promise<Corosync> {
 }
 
 async function load(): Promise<Corosync> {
-  const koffi = (await import('koffi')).default;
+  const koffi = loadKoffi();
   const open = (file: string, debianPackage: string): Library => {
     try {
       return koffi.load(file);
@@ -76,8 +76,6 @@ function reloadOf(library: Library): () => Promise<number> {
 
 // --- waiting for the libraries' descriptors on a thread of libuv's pool ---
 
-type Koffi = typeof koffiModule;
-
 export interface Waker {
   readonly fd: number;
   /** Ends the poll that runs, or the next one. */
@@ -98,7 +96,7 @@ const POLLIN = 1;
 const EVENT_FLAGS = 0x80800;
 
 export function pollingOf(koffi: Koffi): Polling {
-  const libc = koffi.load('libc.so.6');
+  const libc = loadLibc();
   const pollfd = koffi.struct('corosync_pollfd', { fd: 'int', events: 'short', revents: 'short' });
   const poll = libc.func('poll', 'int', [koffi.inout(koffi.pointer(pollfd)), 'ulong', 'int']);
   const eventfd = libc.func('int eventfd(unsigned int, int)');

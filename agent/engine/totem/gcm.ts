@@ -3,8 +3,7 @@
  * again: that takes three to five times as long (measured).
  */
 import { createCipheriv, type CipherGCMTypes } from 'node:crypto';
-import { createRequire } from 'node:module';
-import type koffiModule from 'koffi';
+import { loadKoffi } from '../../node/native-calls.ts';
 import { briefBytes } from '../../totem/brief-bytes.ts';
 import { TAG_BYTES } from '../../totem/security/cluster-key.ts';
 
@@ -46,7 +45,7 @@ export function gcmKey(algorithm: CipherGCMTypes, key: Uint8Array): GcmKey | nul
 
 function load(): OpenSsl | null {
   try {
-    const koffi = createRequire(import.meta.url)('koffi') as typeof koffiModule;
+    const koffi = loadKoffi();
     const program = koffi.load(null);
     const found: OpenSsl = {
       cipherOf: {

@@ -4,7 +4,6 @@
  */
 import type { EventSeverity } from '../../node/event-log.ts';
 import type { NodeLayout } from '../../node/layout.ts';
-import { expectMore } from '../../node/watch-descriptor.ts';
 import { messageOf } from '../../result.ts';
 import type { NodeId, RingId } from '../../totem/ids.ts';
 import {
@@ -169,10 +168,6 @@ export class OwnEngine implements GroupEngine {
 
   awaits(members: readonly NodeId[]): void {
     this.#running?.core.awaits(members);
-  }
-
-  expectMore(): void {
-    expectMore();
   }
 
   #enter(core: EngineCore, group: JoinedGroup): void {

@@ -1,6 +1,7 @@
 /** The bundled engine: connects ring, groups, votes and sockets with the clock, the disk and the clients. */
 import { performance } from 'node:perf_hooks';
 import { randomBytes } from 'node:crypto';
+import { openAlarm, type Alarm } from '../../node/poll-loop.ts';
 import { briefBytes } from '../../totem/brief-bytes.ts';
 import { localConf } from '../../node/local-conf.ts';
 import type { NodeLayout } from '../../node/layout.ts';
@@ -45,8 +46,6 @@ const [LEAST_WINDOW, MOST_WINDOW] = [32, 320];
 const RING_BACKLOG = 2 * ROTATION_BYTES;
 /** Milliseconds between two looks at the latency of the links, which clients are told. */
 const SHOW_INTERVAL = 1000;
-/** The shortest time between two moves of the timer to a later deadline. Milliseconds. */
-const MOVE_PAUSE = 20;
 /** A change of latency that nobody needs to see. Microseconds. */
 const SMALL_US = 200;
 
@@ -94,9 +93,7 @@ export class TotemEngine {
   /** Members of the transitional configuration. */
   #along: readonly NodeId[] = [];
   #reloading: Promise<unknown> = Promise.resolve();
-  #timer: NodeJS.Timeout | null = null;
-  #timerAt = Infinity;
-  #armedAt = 0;
+  readonly #alarm: Alarm;
   #endShow: (() => void) | null = null;
   #isReleased = false;
   #inTurn = false;
@@ -219,6 +216,7 @@ export class TotemEngine {
       },
     };
     this.#server = new EngineServer(this.core, log);
+    this.#alarm = openAlarm(() => this.#expire());
   }
 
   async #open(wiring: WireConfig): Promise<void> {
@@ -249,7 +247,7 @@ export class TotemEngine {
   async #release(): Promise<void> {
     this.#isReleased = true;
     this.#witness.close();
-    clearTimeout(this.#timer ?? undefined);
+    this.#alarm.close();
     this.#endShow?.();
     this.#server.close();
     await this.#wire.close();
@@ -272,7 +270,7 @@ export class TotemEngine {
     } finally {
       this.#inTurn = false;
     }
-    this.#arm();
+    this.#alarm.set(this.#deadline());
   }
 
   /** False when there is nothing new. The users may answer at once. */
@@ -299,29 +297,11 @@ export class TotemEngine {
     return this.#listeners.add(handler);
   }
 
-  /**
-   * Sets the timer for the next deadline. Nearly every packet makes the deadline later. A new timer for each packet would cost more than
-   * a timer that sometimes runs out too early. So within MOVE_PAUSE the timer is moved to a later time only once.
-   */
-  #arm(): void {
-    const deadline = Math.min(
-      this.#ring.deadline(),
-      this.#wire.deadline(),
-      this.#votes.deadline(),
-      this.#versions.deadline(),
-    );
-    if (deadline === this.#timerAt) return;
-    const now = performance.now();
-    if (deadline > this.#timerAt && now - this.#armedAt < MOVE_PAUSE) return;
-    clearTimeout(this.#timer ?? undefined);
-    this.#armedAt = now;
-    this.#timerAt = deadline;
-    this.#timer =
-      deadline === Infinity ? null : setTimeout(() => this.#expire(), Math.max(0, Math.ceil(deadline - now)));
+  #deadline(): number {
+    return Math.min(this.#ring.deadline(), this.#wire.deadline(), this.#votes.deadline(), this.#versions.deadline());
   }
 
   #expire(): void {
-    this.#timerAt = Infinity;
     this.#turn((now) => {
       if (this.#ring.deadline() <= now) this.#step({ kind: 'timer' });
       if (this.#wire.deadline() <= now) this.#wire.timer(now);

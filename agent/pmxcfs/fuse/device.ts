@@ -4,9 +4,8 @@
  * The system calls are made through koffi: Node throws for each error, and the kernel mostly does not know the file when it is
  * notified of a change made elsewhere (measured: the exceptions were a tenth of the cost of another node's write).
  */
-import { createRequire } from 'node:module';
-import type koffiModule from 'koffi';
-import { watchDescriptor, type DescriptorWatch } from '../../node/watch-descriptor.ts';
+import { loadKoffi, loadLibc, type Koffi } from '../../node/native-calls.ts';
+import { watchDescriptor, type DescriptorWatch } from '../../node/poll-loop.ts';
 import { READ_BUFFER } from './init.ts';
 import { ERRNO } from './protocol.ts';
 
@@ -20,12 +19,12 @@ let loaded: SystemCalls | null = null;
 
 /** Throws where koffi is missing. */
 function systemCalls(): SystemCalls {
-  loaded ??= load(createRequire(import.meta.url)('koffi') as typeof koffiModule);
+  loaded ??= load(loadKoffi());
   return loaded;
 }
 
-function load(koffi: typeof koffiModule): SystemCalls {
-  const libc = koffi.load('libc.so.6');
+function load(koffi: Koffi): SystemCalls {
+  const libc = loadLibc();
   const read = libc.func('long read(int, void *, size_t)');
   const write = libc.func('long write(int, const void *, size_t)');
   const outcome = (result: number | bigint): number => (Number(result) < 0 ? -koffi.errno() : Number(result));

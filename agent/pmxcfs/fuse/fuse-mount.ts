@@ -177,11 +177,6 @@ export class FuseMount {
     this.#reader = new RequestReader(device.fd, () => this.#port.together(() => this.#serveRequests()));
   }
 
-  /** A program waits for the outcome of an operation. */
-  get hasPending(): boolean {
-    return !this.#pending.isEmpty;
-  }
-
   /** The whole tree was replaced. */
   replaced(tree: Tree): void {
     const before = replaceTree(tree, this.#parts);

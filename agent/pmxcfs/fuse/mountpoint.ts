@@ -21,10 +21,9 @@ import {
   statSync,
   writeFileSync,
 } from 'node:fs';
-import { createRequire } from 'node:module';
 import { dirname, resolve } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
-import type koffiModule from 'koffi';
+import { loadKoffi, loadLibc } from '../../node/native-calls.ts';
 import { fileStamp } from '../../node/durable-file.ts';
 import { MOUNT_SOURCE } from '../../node/foreign-software.ts';
 import { messageOf } from '../../result.ts';
@@ -214,8 +213,8 @@ let loaded: MountCalls | null = null;
  */
 function mountCalls(): MountCalls {
   if (loaded !== null) return loaded;
-  const koffi = createRequire(import.meta.url)('koffi') as typeof koffiModule;
-  const libc = koffi.load('libc.so.6');
+  const koffi = loadKoffi();
+  const libc = loadLibc();
   const mount2 = libc.func('int mount(const char *, const char *, const char *, ulong, const char *)');
   const umount2 = libc.func('int umount2(const char *, int)');
   loaded = {

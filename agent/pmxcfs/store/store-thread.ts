@@ -119,7 +119,7 @@ export class StoreThread {
 
   /**
    * Calls `done` when all jobs are on stable storage, and never before `run` has returned. After an error the store must not be used any
-   * more. It takes a callback, because promises do not run while the thread waits in node/watch-descriptor.ts.
+   * more.
    */
   run(jobs: readonly StoreJob[], done: (stored: Result<StoreDone, Error>) => void): void {
     const answer: Answer = (reply) => done(reply.ok ? ok(reply.value.kind === 'done' ? reply.value : DONE) : reply);

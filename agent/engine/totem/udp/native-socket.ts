@@ -14,7 +14,7 @@ import {
   SOL_UDP,
   type SystemCalls,
 } from './socket-calls.ts';
-import type { DescriptorWatch } from '../../../node/watch-descriptor.ts';
+import type { DescriptorWatch } from '../../../node/poll-loop.ts';
 import { cannotListen, type Destination, type SocketPlan, type UdpSocket } from './udp-socket.ts';
 
 /** The kernel takes at most 64 segments, and 64 KiB with headers, in one call (UDP_MAX_SEGMENTS). */
@@ -109,9 +109,8 @@ class NativeSocket implements UdpSocket {
     if (this.#late.length > 0) this.#sendLate();
     for (let count = 0; count < MOST_AT_ONCE && !this.#isClosed; count += 1) {
       const length = this.#calls.receive(this.#fd, received, sender);
-      if (length === -ERRNO.EAGAIN) return;
-      // The socket had an error, and has none any more.
-      if (length < 0) return this.#watchAnew();
+      // There is no packet, or the socket had an error, which this call has cleared.
+      if (length < 0) return;
       this.#receive?.(received.subarray(0, length), addressText(sender));
     }
   }

@@ -5,10 +5,8 @@
  * dgram asks for 64 KiB twice, and frees them again.
  */
 import { isIP, SocketAddress } from 'node:net';
-import type koffiModule from 'koffi';
-import { watchDescriptor, type DescriptorWatch } from '../../../node/watch-descriptor.ts';
-
-type Koffi = typeof koffiModule;
+import { loadKoffi, loadLibc, type Koffi } from '../../../node/native-calls.ts';
+import { watchDescriptor, type DescriptorWatch } from '../../../node/poll-loop.ts';
 
 export interface SystemCalls {
   /** A bound, non-blocking socket's descriptor, or the error number. */
@@ -37,7 +35,7 @@ let loaded: SystemCalls | null | undefined;
 export async function systemCalls(): Promise<SystemCalls | null> {
   if (loaded === undefined) {
     try {
-      loaded = callsOf((await import('koffi')).default);
+      loaded = callsOf(loadKoffi());
     } catch {
       loaded = null;
     }
@@ -46,7 +44,7 @@ export async function systemCalls(): Promise<SystemCalls | null> {
 }
 
 function callsOf(koffi: Koffi): SystemCalls {
-  const libc = koffi.load('libc.so.6');
+  const libc = loadLibc();
   const socket = libc.func('int socket(int, int, int)');
   const bind = libc.func('int bind(int, const void *, uint32_t)');
   const close = libc.func('int close(int)');
