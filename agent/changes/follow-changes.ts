@@ -1,8 +1,9 @@
 /** Opens the follower of rollouts on a real node, with everything else that watches the node's corosync.conf. */
 import { createHash } from 'node:crypto';
-import { rmSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { existsSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { taskFolder } from '../this-node/task-log/task-files.ts';
+import { openAddressText } from '../node/address-text.ts';
 import type { EngineStatus, ReloadReport } from '../engine/engine.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import type { SwitchableEngine } from '../engine/switchable-engine.ts';
@@ -55,6 +56,8 @@ import { lookAfterJoin, noteTold } from './join/watch-join.ts';
 const ASK_MS = 1_000;
 
 export interface OpenFollower {
+  /** For jobs that need not run often while nothing happens on this node (node/calm.ts). */
+  readonly regularly: Calm['regularly'];
   /** The tree's corosync.conf may have changed. */
   confChanged(): void;
   /** A program on this node has written corosync.conf, or tried to. */
@@ -188,9 +191,11 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
   });
   const votes = new FirstVotes({ self, tree, clock: nodeClock, status });
+  const addressText = openAddressText();
   const calm: Calm = new Calm({
-    folders: [layout.home, dirname(layout.corosyncConf)],
-    addresses: () => JSON.stringify(networkInterfaces()),
+    // The folder of the tasks is made with the first task, which changes the home folder.
+    folders: () => [layout.home, dirname(layout.corosyncConf), ...[taskFolder(layout)].filter(existsSync)],
+    addresses: () => addressText.read(),
     isSettled: () => status().state.kind === 'operational' && status().quorum.quorate && !isUnsettled(),
     woken: () => follower.look(),
   });
@@ -285,6 +290,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
   });
   return {
+    regularly,
     confChanged: look,
     confWritten: (attempt) => {
       if (attempt.refusal !== null) return;
@@ -297,6 +303,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     close: async () => {
       off();
       calm.close();
+      addressText.close();
       lastGood.close();
       endVersion();
       news.close();

@@ -16,6 +16,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { CommanderError } from 'commander';
+import { regularly } from '../node/regularly.ts';
 import { ownTree } from '../this-node/tree/own-tree.ts';
 import { openDoor } from '../probe/door.ts';
 import { keepCode, returnSpareMemory } from '../node/spare-memory.ts';
@@ -189,7 +190,8 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       debug: options.debug === true,
     });
     serving = pmxcfs;
-    tasks = openTasks(layout, { tree: ownTree(() => pmxcfs.calls), engine, log });
+    const checks = { log, regularly: following?.regularly ?? regularly };
+    tasks = openTasks(layout, { tree: ownTree(() => pmxcfs.calls), engine, ...checks });
     // Not before the tree is open: a node whose database is damaged would enter and leave the ring with each attempt.
     void ownEngine?.changeEngine('start');
     if (isSeparating) await standAlone(pmxcfs, layout, log);
@@ -204,7 +206,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       () => openServices(layout, () => preferredEngine(layout)).start('guests'),
       log,
     );
-    if (clustered) probeDoor = openDoor({ self, files: nodeFiles(layout), log });
+    if (clustered) probeDoor = openDoor({ self, files: nodeFiles(layout), ...checks });
     keepCode();
     const endReturning = returnSpareMemory();
     if (process.env[IN_BACKGROUND] !== undefined) closeStderr();

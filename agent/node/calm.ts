@@ -18,7 +18,7 @@ const ADDRESSES_EVERY_S = 2;
 
 export interface CalmPorts {
   /** A change in one of these folders ends the calm. */
-  readonly folders: readonly string[];
+  folders(): readonly string[];
   /** This machine's addresses, in any form that changes with them. */
   addresses(): string;
   /** The node has quorum, and nothing is under way. Asked when it is about to become calm. */
@@ -81,7 +81,7 @@ export class Calm {
     try {
       if (!this.#ports.isSettled()) return this.stir();
       const stir = (): void => this.stir();
-      for (const folder of this.#ports.folders) folders.push(watch(folder, stir).on('error', stir));
+      for (const folder of this.#ports.folders()) folders.push(watch(folder, stir).on('error', stir));
     } catch {
       // A folder is missing, or the system has no watch left (inotify(7)): the node goes on looking often.
       this.stir();

@@ -3,11 +3,15 @@ import type { Group, GroupEngine } from '../engine/engine.ts';
 import { nodeStatusReader, rrdLine } from './node-status.ts';
 import { SharedStatus } from './virtual/shared-status.ts';
 import type { VersionFacts } from './virtual/formats.ts';
-import { regularly } from '../node/regularly.ts';
 
 const GROUP = 'pmxcfs-status';
 /** Proxmox VE's daemon measures every 10 s too. */
 const MEASURE_EVERY_MS = 10_000;
+/**
+ * A node measures early when it hears from another and half of that time is over. So all nodes soon send together, and an idle ring is
+ * woken once, not once for each node.
+ */
+const EARLY_MS = MEASURE_EVERY_MS / 2;
 /** The key of a node's measurements. */
 const RRD = 'node-status';
 /** The priorities of syslog(3). */
@@ -26,7 +30,10 @@ export class StatusGroup {
   readonly #shared: SharedStatus;
   readonly #measure = nodeStatusReader();
   #group: Group | null = null;
-  #end: (() => void) | null = null;
+  /** Null before `start` and after `close`. */
+  #measuring: NodeJS.Timeout | null = null;
+  /** Milliseconds of a monotonic clock. */
+  #measuredAt = 0;
   #reporting: NodeJS.Immediate | null = null;
 
   constructor(options: StatusGroupOptions) {
@@ -39,7 +46,6 @@ export class StatusGroup {
     const { engine } = this.#options;
     this.note('info', 'starting cluster log', 'cluster');
     this.#publishStatus();
-    this.#end = regularly(MEASURE_EVERY_MS, () => this.#publishStatus());
     if (engine === null) return;
     const group = await engine.group(GROUP);
     this.#group = group;
@@ -49,6 +55,7 @@ export class StatusGroup {
     });
     group.onDeliver(({ sender, payload }) => {
       if (this.#shared.take(sender, Buffer.from(payload).toString('utf8'))) this.#report();
+      if (this.#measuring !== null && performance.now() - this.#measuredAt >= EARLY_MS) this.#publishStatus();
     });
   }
 
@@ -60,12 +67,16 @@ export class StatusGroup {
   }
 
   async close(): Promise<void> {
-    this.#end?.();
+    clearTimeout(this.#measuring ?? undefined);
+    this.#measuring = null;
     if (this.#reporting !== null) clearImmediate(this.#reporting);
     await this.#group?.leave().catch(() => undefined);
   }
 
   #publishStatus(): void {
+    clearTimeout(this.#measuring ?? undefined);
+    this.#measuring = setTimeout(() => this.#publishStatus(), MEASURE_EVERY_MS);
+    this.#measuredAt = performance.now();
     this.#send(this.#shared.set(RRD, rrdLine(this.#options.hostname, this.#measure())));
     this.#report();
   }

@@ -9,7 +9,7 @@ import { isIP, isIPv6 } from 'node:net';
 import { endpointsOf } from '../engine/totem/udp/link-sockets.ts';
 import { listedNodes } from '../engine/settings.ts';
 import { ownCommand } from '../node/program.ts';
-import { regularly } from '../node/regularly.ts';
+import type { regularly } from '../node/regularly.ts';
 import type { NodeFiles } from '../this-node/node.ts';
 import { sentence } from '../procedure.ts';
 import { localAddresses } from '../this-node/network.ts';
@@ -24,11 +24,12 @@ const MOST_KNOWN = 1_000;
 
 export interface DoorOptions {
   readonly self: number;
+  readonly regularly: typeof regularly;
   readonly files: Pick<NodeFiles, 'readConf' | 'readAuthkey'>;
   readonly log: (severity: 'info' | 'warning', message: string) => void;
 }
 
-export function openDoor({ self, files, log }: DoorOptions): { close(): void } {
+export function openDoor({ self, files, log, regularly }: DoorOptions): { close(): void } {
   const sockets = new Map<string, Socket>();
   const known = new Set<string>();
   let testKey: KeyObject | null = null;

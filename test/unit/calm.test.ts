@@ -12,7 +12,7 @@ function openNode(t: TestContext, { isSettled = true, hasFolder = true } = {}) {
   const woken = Promise.withResolvers<void>();
   const machine = { addresses: '192.0.2.1' };
   const calm = new Calm({
-    folders: [hasFolder ? folder : join(folder, 'missing')],
+    folders: () => [hasFolder ? folder : join(folder, 'missing')],
     addresses: () => machine.addresses,
     isSettled: () => isSettled,
     woken: woken.resolve,

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import assert from 'node:assert/strict';
+import { regularly } from '../../agent/node/regularly.ts';
 import { loginOf } from '../../agent/node/login.ts';
 import { Cancelled, Procedure, UNWATCHED } from '../../agent/procedure.ts';
 import type { Rollout } from '../../agent/rollout/record.ts';
@@ -38,6 +39,7 @@ function host(name: string, cluster: MemoryNode): Host {
     log: taskLog({ ...ports, login: { user: 'ann', from: '192.0.2.9' } }),
     keeper: keepTasks({
       tree: cluster.ports.tree,
+      regularly,
       disk: { size: () => disk.length, read: () => disk, append },
       isLiving: (mark) => living.has(mark),
       now: ports.now,

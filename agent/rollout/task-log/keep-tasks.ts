@@ -2,7 +2,7 @@
  * Runs in pmxcfs: has every node of a cluster keep the tasks of all. A node puts its own tasks into the tree, where each other node
  * takes them from and writes them to its disk. Those that are rollouts each node reads from their records.
  */
-import { regularly } from '../../node/regularly.ts';
+import type { regularly } from '../../node/regularly.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { sentence } from '../../procedure.ts';
 import { HISTORY, RECORD_FILE, TASKS } from '../record.ts';
@@ -19,6 +19,7 @@ const LOOK_MS = 2_000;
 
 export interface TaskKeeperPorts {
   readonly tree: TreeAccess;
+  readonly regularly: typeof regularly;
   /** The tasks on this node's disk. */
   readonly disk: {
     /** Changes whenever a process has added a task. */
@@ -137,7 +138,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
       .finally(() => (running = null)));
   }
 
-  const end = regularly(LOOK_MS, () => void look());
+  const end = ports.regularly(LOOK_MS, () => void look());
   return {
     look,
     treeChanged: (path) => {

@@ -4,10 +4,9 @@ import { preferredEngine } from '../../node/engine-preference.ts';
 import type { NodeLayout } from '../../node/layout.ts';
 import { isLiving, processMark } from '../../node/process-state.ts';
 import type { ConfAttempt } from '../../pmxcfs/checked-tree.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
 import { nodeClock } from '../../this-node/clock.ts';
 import { noteRefusedEdit } from './hand-edit.ts';
-import { keepTasks, type TaskKeeper } from './keep-tasks.ts';
+import { keepTasks, type TaskKeeper, type TaskKeeperPorts } from './keep-tasks.ts';
 import { appendTo, readTasks, sizeOfTasks, taskFolder } from '../../this-node/task-log/task-files.ts';
 
 export interface OpenTasks extends TaskKeeper {
@@ -15,18 +14,17 @@ export interface OpenTasks extends TaskKeeper {
   confWritten(attempt: ConfAttempt): void;
 }
 
-interface Options {
-  readonly tree: TreeAccess;
+interface Options extends Pick<TaskKeeperPorts, 'tree' | 'regularly'> {
   /** Null in local mode. */
   readonly engine: Pick<Engine, 'status'> | null;
   readonly log: (severity: 'warning', message: string) => void;
 }
 
-export function openTasks(layout: NodeLayout, { engine, log, tree }: Options): OpenTasks {
+export function openTasks(layout: NodeLayout, { engine, log, regularly, tree }: Options): OpenTasks {
   const folder = taskFolder(layout);
   const append = appendTo(folder, (message) => log('warning', message));
   const disk = { append, read: () => readTasks(folder), size: () => sizeOfTasks(folder) };
-  const keeper = keepTasks({ tree, disk, isLiving, now: Date.now, log });
+  const keeper = keepTasks({ tree, disk, isLiving, now: Date.now, log, regularly });
   return {
     ...keeper,
     confWritten: (attempt) => {
