@@ -1,6 +1,6 @@
 /**
  * Keeps the former versions of files. Each node does so for itself, outside of the replicated state, and after the writer
- * has its answer: a write only adds the change to a list here. What a killed process had not written yet is missing on
+ * has its answer: a write only adds the change to lists in memory. What a killed process had not written yet is missing on
  * this node only.
  */
 import { createHash } from 'node:crypto';
@@ -14,6 +14,11 @@ import type { FormerVersion, KeptVersion } from './version.ts';
 const GATHER_MS = 200;
 /** The most work of one step: operations of the tree wait no longer than that. */
 const STEP = { changes: 100, versions: 100, bytes: 1024 * 1024, files: 500 };
+/**
+ * When this many changes have gathered, they are followed at once. Most of them are left out, and V8 would move them to its old generation
+ * if they waited: its collections took a tenth of the processor time of many writers (measured).
+ */
+const FOLLOW_AFTER = 16;
 const CLOSE_MS = 1_000;
 const TEMPORARY_MS = 10_000;
 /** Bytes that may wait for the disk. */
@@ -74,6 +79,8 @@ export class HistoryRecorder {
 
   changed(change: Change, writer: number): void {
     this.#changes.push({ change, writer, atMs: this.#port.now() });
+    const isDiskBehind = this.#waiting.length >= STEP.versions || this.#waitingBytes >= STEP.bytes;
+    if (this.#changes.length >= FOLLOW_AFTER && !isDiskBehind) this.#follow();
     this.#timer ??= setTimeout(() => this.#begin(), GATHER_MS);
   }
 
@@ -97,8 +104,13 @@ export class HistoryRecorder {
 
   async #record(): Promise<void> {
     while (this.#changes.length > 0 || this.#waiting.length > 0) {
-      const replaced = this.#follow();
-      if (replaced !== null) await this.#replace(replaced);
+      this.#follow();
+      const [next] = this.#changes;
+      if (next !== undefined && 'nodes' in next) {
+        await this.#replace(next);
+        // Only now, so that `#follow` does not pass it meanwhile.
+        this.#changes.shift();
+      }
       if (this.#waiting.length > 0) await this.#write();
       else await turn();
     }
@@ -121,21 +133,21 @@ export class HistoryRecorder {
     }
   }
 
-  /** Follows some changes. Returns the replacement of the tree that comes next, if one does. */
-  #follow(): Replaced | null {
+  /** Follows some changes, up to the next replacement of the tree. */
+  #follow(): void {
     for (let count = 0; count < STEP.changes; count += 1) {
-      const next = this.#changes.shift();
-      if (next === undefined) return null;
-      if ('nodes' in next) return next;
+      const next = this.#changes[0];
+      if (next === undefined || 'nodes' in next) return;
+      this.#changes.shift();
       const { change, writer, atMs } = next;
       const { put, paths } = change;
       const file = put.find(({ node }) => node.kind === 'file')?.node ?? null;
       const last = paths.at(-1) ?? null;
       // A rename has both paths, the new one last.
       for (const path of paths) {
-        if (historyRule(path) !== 'kept') continue;
-        const now = path === last ? file : null;
         const former = this.#present.get(path);
+        if (former === undefined && historyRule(path) !== 'kept') continue;
+        const now = path === last ? file : null;
         if (now === null) this.#present.delete(path);
         else this.#present.set(path, now);
         if (former === undefined) continue;
@@ -144,7 +156,6 @@ export class HistoryRecorder {
         this.#keep(path, former, now, { end, endedMs: atMs, by: writer, renamedTo });
       }
     }
-    return null;
   }
 
   #keep(path: string, node: TreeNode, next: TreeNode | null, ended: Ended): void {
