@@ -228,24 +228,29 @@ export const list = <T>(item: Codec<T>, smallest: number): Codec<readonly T[]> =
 });
 
 interface RecordCodec<T> extends Codec<T> {
-  /** Reads the fields, and adds them to `value`. */
-  fill(input: ByteReader, value: object): T;
+  /** Reads the fields into an object that has this `kind` too. */
+  readKind(input: ByteReader, kind: string): T;
 }
 
-/** An object; its fields are encoded in the order in which they are given here. */
+/**
+ * An object; its fields are encoded in the order in which they are given here.
+ *
+ * Each record gets functions of its own, made from the names of its fields and from nothing else. One loop for all records would meet
+ * objects of every shape, for which V8 has only slow code: it took 5 % of the processor time of a write (measured).
+ */
 export function record<T extends object>(fields: { readonly [Name in keyof T]: Codec<T[Name]> }): RecordCodec<T> {
-  const named = (Object.keys(fields) as (keyof T)[]).map((name) => ({ name, codec: fields[name] }));
-  const fill = (input: ByteReader, value: Partial<T>): T => {
-    for (const { name, codec } of named) value[name] = codec.read(input);
-    return value as T; // all names are set
-  };
-  return {
-    write: (out, value) => {
-      for (const { name, codec } of named) codec.write(out, value[name]);
-    },
-    read: (input) => fill(input, {}),
-    fill,
-  };
+  const names = Object.keys(fields).map((name) => JSON.stringify(name));
+  const codecs = names.map((_, at) => `codec${at}`);
+  const writes = names.map((name, at) => `codec${at}.write(out, value[${name}]);`).join(' ');
+  const reads = names.map((name, at) => `${name}: codec${at}.read(input)`).join(', ');
+  const source = `return {
+    write: (out, value) => { ${writes} },
+    read: (input) => ({ ${reads} }),
+    readKind: (input, kind) => ({ kind, ${reads} }),
+  };`;
+  // eslint-disable-next-line @typescript-eslint/no-implied-eval
+  const make = new Function(...codecs, source) as (...codecs: unknown[]) => RecordCodec<T>;
+  return make(...Object.values(fields));
 }
 
 /** For each kind of a union, the fields besides `kind`. */
@@ -255,18 +260,20 @@ export type Kinds<Union extends { readonly kind: string }> = {
 
 /** One of several kinds of object. The kind is encoded as its position in `kinds`, so new ones must come last. */
 export function oneOf<Union extends { readonly kind: string }>(kinds: Kinds<Union>): Codec<Union> {
-  const codecs = Object.entries<RecordCodec<object>>(kinds);
-  const positions = new Map(codecs.map(([kind], position) => [kind, position]));
+  const all = Object.entries<RecordCodec<object>>(kinds).map(([kind, codec], position) => ({ kind, codec, position }));
+  const byKind = new Map(all.map((one) => [one.kind, one]));
   return {
     write: (out, value) => {
-      out.u8(positions.get(value.kind) ?? 0);
-      kinds[value.kind as Union['kind']].write(out, value as never);
+      const found = byKind.get(value.kind);
+      if (found === undefined) throw new Error(`the kind ${value.kind} has no encoding`);
+      out.u8(found.position);
+      found.codec.write(out, value);
     },
     read: (input) => {
-      const [kind, codec] = codecs[input.u8()] ?? [];
-      if (codec === undefined) throw new Malformed('its kind is unknown');
+      const found = all[input.u8()];
+      if (found === undefined) throw new Malformed('its kind is unknown');
       // TypeScript cannot follow that this kind and these fields come from one entry of `kinds`.
-      return codec.fill(input, { kind }) as unknown as Union;
+      return found.codec.readKind(input, found.kind) as Union;
     },
   };
 }
