@@ -38,8 +38,11 @@ export class Sessions {
     const before = this.rows.get(node);
     const known = before?.session === session ? before : { floor: 0, done: [] };
     const lowest = Math.max(known.floor, floor);
-    const done = known.done.filter((each) => each >= lowest);
-    done.splice(done.findLastIndex((each) => each <= counter) + 1, 0, counter);
+    const kept = known.done.findIndex((each) => each >= lowest);
+    const done = kept === -1 ? [] : known.done.slice(kept);
+    // The counters ascend, except after an operation was sent again.
+    if (counter >= (done.at(-1) ?? 0)) done.push(counter);
+    else done.splice(done.findLastIndex((each) => each <= counter) + 1, 0, counter);
     const row: SessionRow = { node, session, floor: lowest, done };
     this.rows.set(node, row);
     return row;

@@ -57,6 +57,8 @@ export class Submissions {
   private readonly byCounter = new BriefMap<number, Submission>();
   private nextCounter = 1;
   private inFlight = 0;
+  /** No submission with a smaller counter is queued. */
+  private firstQueued = 1;
 
   constructor(
     config: Pick<ReplicaConfig, 'self' | 'session' | 'inFlightBytes'>,
@@ -143,15 +145,19 @@ export class Submissions {
         submission.deadline = Infinity;
       }
     }
+    this.firstQueued = this.floor();
     this.sendQueued(round);
   }
 
   /** Sends queued operations in the order of submission, up to MOST_IN_FLIGHT. */
   sendQueued({ tag, round }: RoundId): void {
     const { session, inFlightBytes = MOST_IN_FLIGHT } = this.config;
+    if (this.firstQueued === this.nextCounter) return;
     const floor = this.floor();
-    for (const submission of this.byCounter.all.values()) {
-      if (submission.progress.kind !== 'queued') continue;
+    this.firstQueued = Math.max(this.firstQueued, floor);
+    for (; this.firstQueued < this.nextCounter; this.firstQueued += 1) {
+      const submission = this.byCounter.get(this.firstQueued);
+      if (submission?.progress.kind !== 'queued') continue;
       const size = submission.bytes.length + HEADER_BYTES;
       if (this.inFlight > 0 && this.inFlight + size > inFlightBytes) return;
       this.inFlight += size;
@@ -188,6 +194,7 @@ export class Submissions {
     this.leaveFlight(submission);
     submission.progress = { kind: 'queued' };
     submission.deadline = deadline;
+    this.firstQueued = Math.min(this.firstQueued, submission.counter);
   }
   withdraw(id: number): void {
     for (const submission of this.byCounter.all.values()) {

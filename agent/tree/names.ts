@@ -21,8 +21,18 @@ export function nameFault(name: string): Errno | null {
   return name.length * 3 > LIMITS.name && encodeText(name).length > LIMITS.name ? 'ENAMETOOLONG' : null;
 }
 
+type Components = Result<readonly string[], Errno>;
+
+/** One write asks several times for the components of its path. */
+let last: { readonly path: string; readonly components: Components } = { path: '', components: ok([]) };
+
 /** The components of a path; the root ('') has none. */
-export function splitPath(path: string): Result<readonly string[], Errno> {
+export function splitPath(path: string): Components {
+  if (path !== last.path) last = { path, components: componentsOf(path) };
+  return last.components;
+}
+
+function componentsOf(path: string): Components {
   if (path === '') return ok([]);
   const names = path.split('/');
   for (const name of names) {

@@ -23,7 +23,8 @@ export interface Guest {
 interface Place {
   readonly inode: number;
   readonly names: readonly string[];
-  readonly path: string;
+  /** Null until it is asked for. */
+  path: string | null;
 }
 
 export class Tree {
@@ -145,7 +146,8 @@ export class Tree {
   }
   /** '' for the root; null for an unknown inode. */
   pathOf(inode: number): string | null {
-    return this.placeOf(inode)?.path ?? null;
+    const place = this.placeOf(inode);
+    return place && (place.path ??= place.names.join('/'));
   }
   private placeOf(inode: number): Place | null {
     if (this.lastPlace?.inode === inode) return this.lastPlace;
@@ -157,7 +159,7 @@ export class Tree {
       at = node.parent;
     }
     names.reverse();
-    this.lastPlace = { inode, names, path: names.join('/') };
+    this.lastPlace = { inode, names, path: null };
     return this.lastPlace;
   }
 

@@ -1,6 +1,7 @@
 /** Facts from /proc about the process that made a request. Nothing here accesses the mount. */
-import { closeSync, openSync, readdirSync, readFileSync, readlinkSync, readSync } from 'node:fs';
+import { closeSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
+import { loadLibc } from '../../node/native-calls.ts';
 
 const { signals } = constants;
 
@@ -49,12 +50,11 @@ const ZERO = '0'.charCodeAt(0);
 /** Returns false where the thread is gone. */
 function hasMemory(pid: number): boolean {
   const known = openSizes.get(pid);
-  try {
-    if (known !== undefined) return isSomething(known);
-  } catch {
+  if (known !== undefined) {
+    if (readFirstByte(known)) return firstByte[0] !== ZERO;
     // That thread has ended, and another one may have got its number.
     openSizes.delete(pid);
-    closeSync(known ?? -1);
+    closeSync(known);
   }
   try {
     const fd = openSync(`/proc/${pid}/statm`, 'r');
@@ -64,16 +64,18 @@ function hasMemory(pid: number): boolean {
       openSizes.delete(oldest);
       closeSync(oldestFd);
     }
-    return isSomething(fd);
+    return readFirstByte(fd) && firstByte[0] !== ZERO;
   } catch {
     return false;
   }
 }
 
-/** Returns true when the first number of the file, the size of the program, is not 0. */
-function isSomething(fd: number): boolean {
-  readSync(fd, firstByte, 0, 1, 0);
-  return firstByte[0] !== ZERO;
+let pread: ((fd: number, into: Uint8Array, bytes: number, offset: number) => number) | null = null;
+
+/** The file begins with the size of the program. Returns false after an error. Node's readSync takes twice as long (measured). */
+function readFirstByte(fd: number): boolean {
+  pread ??= loadLibc().func('int pread(int, void *, size_t, long)');
+  return pread(fd, firstByte, 1, 0) === 1;
 }
 
 /** Has the thread's process a descriptor open whose path ends with `end`, even if that name was deleted since? */

@@ -77,11 +77,14 @@ const ANSWERED_UNSENT: ReadonlySet<number> = new Set([
 export class Drafts {
   readonly #now: () => number;
   readonly #byInode = new BriefMap<number, Draft>();
+  readonly #byHandle = new BriefMap<number, Draft>();
   /** By inode of a draft, the inode of the file that another node had made first. Kept while the descriptor is open. */
   readonly #replaced = new Map<number, number>();
   /** The last create: its directory, thread and time. */
   #last = { parent: 0, pid: 0, at: -Infinity };
   #nextInode = 0;
+  /** False only when `isSent` is true for every draft. */
+  #mayHaveUnsent = false;
 
   /** `now`: milliseconds of a monotonic clock. */
   constructor(now: () => number) {
@@ -106,6 +109,8 @@ export class Drafts {
     const handle = open(inode);
     const draft: Draft = { inode, parent, name, path, handle, isExclusive, waiting: [], isSent: false, since };
     this.#byInode.set(inode, draft);
+    this.#byHandle.set(handle, draft);
+    this.#mayHaveUnsent = true;
     return draft;
   }
 
@@ -117,13 +122,15 @@ export class Drafts {
 
   /** Returns the draft that was created with this descriptor, if `isSent` is still false. */
   unsent(handle: number): Draft | undefined {
-    for (const draft of this.#byInode.all.values()) if (draft.handle === handle && !draft.isSent) return draft;
-    return undefined;
+    const draft = this.#byHandle.get(handle);
+    return draft?.isSent === false ? draft : undefined;
   }
   /** In how many milliseconds `openFor` has the next draft to return; Infinity when there is none. */
   patience(): number {
+    if (!this.#mayHaveUnsent) return Infinity;
     let first = Infinity;
     for (const { isSent, since } of this.#byInode.all.values()) if (!isSent) first = Math.min(first, since);
+    this.#mayHaveUnsent = first !== Infinity;
     return first === Infinity ? Infinity : Math.max(0, first + OPEN_LONG_MS - this.#now());
   }
   /** Returns the drafts that programs have kept open for this time, and whose `isSent` is still false. */
@@ -137,13 +144,12 @@ export class Drafts {
 
   /** Removes the draft of a descriptor. `inode`: of the file in the tree, or null. */
   end(handle: number, inode: number | null): Draft | undefined {
-    for (const draft of this.#byInode.all.values()) {
-      if (draft.handle !== handle) continue;
-      this.#byInode.delete(draft.inode);
-      if (inode !== null && inode !== draft.inode) this.#replaced.set(draft.inode, inode);
-      return draft;
-    }
-    return undefined;
+    const draft = this.#byHandle.get(handle);
+    if (draft === undefined) return undefined;
+    this.#byHandle.delete(handle);
+    this.#byInode.delete(draft.inode);
+    if (inode !== null && inode !== draft.inode) this.#replaced.set(draft.inode, inode);
+    return draft;
   }
 
   /** Translates an inode that the kernel knows into the inode in the tree. */

@@ -286,8 +286,9 @@ export class FuseMount {
 
   /** Sets the timer for the next new file that a program keeps open for long. The empty file is then created on all nodes. */
   #watchDrafts(): void {
+    if (this.#draftTimer !== null || this.#closing) return;
     const patience = this.#drafts.patience();
-    if (this.#draftTimer !== null || patience === Infinity || this.#closing) return;
+    if (patience === Infinity) return;
     this.#draftTimer = setTimeout(() => {
       this.#draftTimer = null;
       this.#parts.serving.createOpenDrafts();
