@@ -13,7 +13,7 @@ export const CALM_AFTER_S = 20;
 /** How often a calm node looks. Milliseconds. */
 export const CALM_LOOK_MS = 10_000;
 const SECOND_MS = 1_000;
-/** Node has no event for a change of addresses, so they are compared this often. Seconds. */
+/** A calm node compares its addresses this often. Seconds. */
 const ADDRESSES_EVERY_S = 2;
 
 export interface CalmPorts {

@@ -124,6 +124,25 @@ describe('the history of a file', () => {
     assert.deepEqual(await node.of('b'), []);
   });
 
+  test('many changes that come while a replaced tree is compared are followed after it', async () => {
+    const [node, others] = [new Keeper(), new Keeper()];
+    node.write('a', 'ours');
+    others.write('a', 'theirs');
+    // The comparison of so many files takes several turns.
+    for (let file = 0; file < 1_200; file += 1) others.write(`f${file}`, '');
+    node.recorder.replaced(others.tree);
+    const closing = node.recorder.close();
+    for (let change = 0; change < 18; change += 1) {
+      node.nowMs += 1_000;
+      others.write('a', `${change}`, node.recorder);
+    }
+    await closing;
+    await others.recorder.close();
+    const versions = await node.of('a');
+    assert.equal(versions.length, 19);
+    assert.deepEqual(versions.slice(-3), ['changed: 0', 'changed: theirs', 'replaced: ours']);
+  });
+
   test('leaves out versions of a file that changes all the time, and counts them', async () => {
     const node = new Keeper();
     for (let change = 0; change <= BURST + 5; change += 1) node.write('busy', String(change));

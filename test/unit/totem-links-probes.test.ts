@@ -62,3 +62,16 @@ describe('probes', () => {
     assert.equal(isProbe(new Uint8Array()), false);
   });
 });
+
+test('a node that is awake anyway may probe a single link in the last fifth of the interval, and not before', () => {
+  const network = new LinkNetwork({ links: 1 });
+  network.start();
+  network.run(20_000);
+  const links = network.of(1);
+  const asks = (now: number): number => links.timer(now).filter(({ kind }) => kind === 'send').length;
+  network.run(links.deadline() - network.now + 10);
+  const due = links.deadline();
+  assert.equal(Math.round(due - links.earlyFrom()), 200);
+  assert.deepEqual([asks(due - 210), asks(due - 190)], [0, 1]);
+  assert.ok(links.earlyFrom() > due - 190);
+});
