@@ -248,7 +248,6 @@ export function record<T extends object>(fields: { readonly [Name in keyof T]: C
     read: (input) => ({ ${reads} }),
     readKind: (input, kind) => ({ kind, ${reads} }),
   };`;
-  // eslint-disable-next-line @typescript-eslint/no-implied-eval
   const make = new Function(...codecs, source) as (...codecs: unknown[]) => RecordCodec<T>;
   return make(...Object.values(fields));
 }
