@@ -1,6 +1,6 @@
 /**
  * Lets another thread wake the main thread, by eventfd(2). A message to the main thread costs it a tenth of a write on another node
- * (measured), and cannot be waited for in poll-loop.ts.
+ * (measured), because it must leave poll-loop.ts for Node's event loop.
  */
 import { closeSync, writeSync } from 'node:fs';
 import { loadLibc } from './native-calls.ts';

@@ -1,6 +1,6 @@
 /**
  * Lets the main thread wait for descriptors that Node itself cannot wait for, such as /dev/fuse, and for deadlines that move with each
- * packet. The way through Node's event loop would take a sixth of the processor time of a write, and a third of that of an idle node
+ * packet. The way through Node's event loop would take a sixth of the processor time of a write, and a tenth of that of an idle node
  * (measured).
  *
  * So the thread waits here, by poll(2), as long as Node has nothing to do. libuv tells that: its descriptor is readable when one of

@@ -187,10 +187,8 @@ export class TokenHolder {
 
   /**
    * In an idle ring the representative keeps the token for a while. So a node that hears nothing must wait longer than usual before it
-   * takes the token for lost and sends it again. This returns how much longer. It is twice the time for which the token is kept, because
-   * Node wakes up even for a timer that was cleared, and a shorter one would wake up each node in each rotation.
-   *
-   * The representative gets the token back at once, and keeps it again. An earlier timer than the end of that time would wake it up too.
+   * takes the token for lost and sends it again. This returns how much longer. It is twice the time for which the token is kept, so that
+   * a representative that is a little late does not cause a repetition. The representative itself waits one such time longer.
    */
   private expectedRest(): number {
     const { hold, token } = this.context.timeouts;
