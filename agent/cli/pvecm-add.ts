@@ -16,10 +16,12 @@ import { pinHostKey } from './host-key.ts';
 import { quote } from '../shell-word.ts';
 import { rootAt, sshTarget, type SshAccess } from './ssh-root.ts';
 
-/** Runs pvecm on the member as root. Resolves to its standard output. */
-export function pvecmOn(access: SshAccess): (args: readonly string[]) => Promise<string> {
+/** Runs pvecm on the member as root. Resolves to its standard output. `within` puts the command into a longer script. */
+export function pvecmOn(
+  access: SshAccess,
+): (args: readonly string[], within?: (command: string) => string) => Promise<string> {
   const run = rootAt(access, { what: 'pvecm', command: 'pvecm add' });
-  return (args) => run(['pvecm', ...args].map(quote).join(' '));
+  return (args, within = (command) => command) => run(within(['pvecm', ...args].map(quote).join(' ')));
 }
 
 export interface AddThisNode extends SshAccess {
@@ -28,7 +30,7 @@ export interface AddThisNode extends SshAccess {
   readonly nodeId: number | null;
   /** Null is 1. */
   readonly votes: number | null;
-  /** The engine of the cluster, when known: Corosync is then installed before the join begins. */
+  /** The engine that the cluster must have; null for any. */
   readonly engine: EngineKind | null;
   /** The fingerprint of the member's host key; null leaves the question to ssh. */
   readonly fingerprint: string | null;
@@ -47,7 +49,7 @@ export async function addThisNode(ports: Node, request: AddThisNode, watcher: Wa
     await leadJoin({
       member: {
         name: request.member,
-        addNode: async (order) => parseTicket(await onMember([...wordsFor(order), '--json'])),
+        addNode: (order) => ticketFor(ports, request, order, onMember, watcher),
         undoAddNode: (nodeId) => onMember(['undoadd', String(nodeId)]),
       },
       hosts: [
@@ -69,6 +71,32 @@ export async function addThisNode(ports: Node, request: AddThisNode, watcher: Wa
     });
     return true;
   });
+}
+
+const NEEDS_COROSYNC = 'needs corosync';
+
+/**
+ * Has the member add this node. The members then wait for it for less than a minute, and a download of Corosync may take longer. So a
+ * member that runs Corosync adds nothing until this node has it too. One login decides that, because each may ask for a password.
+ */
+async function ticketFor(
+  ports: Node,
+  { engine }: AddThisNode,
+  order: AddNodeRequest,
+  onMember: OnMember,
+  watcher: Watcher,
+): Promise<JoinTicket> {
+  const words = [...wordsFor(order), '--json'];
+  if (engine === null && (await ports.packages.installedCorosync()) === null) {
+    const output = await onMember(
+      words,
+      (add) =>
+        `case $(pvecm status --json 2>/dev/null) in *'"engine":"corosync"'*) echo ${NEEDS_COROSYNC} ;; *) ${add} ;; esac`,
+    );
+    if (output.trim() !== NEEDS_COROSYNC) return parseTicket(output);
+    await installProcedure(ports, watcher);
+  }
+  return parseTicket(await onMember(words));
 }
 
 export interface AddPlan extends AddPreflight {

@@ -106,7 +106,7 @@ function addAdd(program: Command, context: PvecmContext): void {
   addLinkOptions(add)
     .addOption(nodeId)
     .addOption(votes)
-    .addOption(engineOption('engine of the cluster, when known; corosync is then installed before the join begins'))
+    .addOption(engineOption('refuse to join when the cluster has another engine'))
     .option(
       '--fingerprint <fingerprint>',
       "expected host key of the member's SSH server: SHA256:..., or in hexadecimal",

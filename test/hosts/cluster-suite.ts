@@ -60,7 +60,9 @@ export function clusterOnRealHosts(engine: EngineKind): void {
       await hp1.run(`pvecm create lab ${engine === 'corosync' ? '--engine corosync' : ''}`);
       for (const host of [hp2, hp3]) {
         await lab.allowLogin(host, hp1);
-        await host.run(`pvecm add ${hp1.address}`);
+        const steps = await host.run(`pvecm add ${hp1.address} 2>&1`);
+        // The members do not wait for the node as long as a download may take.
+        if (engine === 'corosync') assert.match(steps, /Corosync \S+ was installed .* joins as node/s);
       }
       await becomesWhole('the last "pvecm add"');
       assert.match(await hp2.run('pvecm nodes'), /^ +1 +1 hp1\n +2 +1 hp2 \(local\)\n +3 +1 hp3$/m);
