@@ -151,6 +151,13 @@ describe('processes that create files in one directory', () => {
       assert.deepEqual(operation.kind === 'conditional' && operation.conditions, [{ path: 'new', contents: null }]);
     }
   });
+
+  test('with O_EXCL, open(2) fails with EEXIST also when it asks only after the tree has refused the file', () => {
+    const mount = new Competing(O.writeOnly | O.exclusive);
+    mount.put('new', 'theirs');
+    mount.settle('EEXIST');
+    assert.equal(mount.ask(OPCODE.getattr, mount.inode, Buffer.alloc(16), OTHER)?.errno, ERRNO.EEXIST);
+  });
 });
 
 describe('a new file, while a majority confirms the writes of this node', () => {

@@ -55,7 +55,7 @@ export class FileServing {
   }
 
   /** The attributes of an inode for this caller, or why it gets none. */
-  attributesOf({ node, pid }: Request): fuse.Attributes | 'ENOENT' | 'ESTALE' {
+  attributesOf({ node, pid }: Request): fuse.Attributes | fuse.ErrnoName {
     const attributes = this.#inodes.attributes(node);
     const isReplaced = this.#handles.orphan(node)?.isReplaced === true;
     if (attributes !== null && !isReplaced) return this.#shownTo(pid, attributes);
@@ -64,8 +64,10 @@ export class FileServing {
     const openers = this.#handles.openersOf(node);
     const isOpener = openers.some((opener) => opener === 0 || isSameProcess(opener, pid));
     // A program may also have got the descriptor from the one that started it.
-    if (isOpener || (openers.length > 0 && hasOpenInode(pid, node)))
-      return attributes === null ? 'ENOENT' : this.#shownTo(pid, attributes);
+    if (isOpener || (openers.length > 0 && hasOpenInode(pid, node))) {
+      // On a busy machine open(2) may ask only after the tree has refused its new file (drafts.ts).
+      return attributes === null ? (this.#handles.whyNotCreated(node) ?? 'ENOENT') : this.#shownTo(pid, attributes);
+    }
     const found = this.#secondTries.fileFor(pid, node);
     if (found !== null) return { ...found.attributes, uncached: true };
     this.#secondTries.begin(pid);

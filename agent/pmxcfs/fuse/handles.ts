@@ -119,6 +119,13 @@ export class Handles {
     return false;
   }
 
+  /** Why the tree has refused the new file that was to get this inode, or null. `lost` and commits set other faults. */
+  whyNotCreated(inode: number): ErrnoName | null {
+    for (const handle of this.#open.all.values())
+      if (handle.inode === inode && handle.commit === 0n && handle.fault !== 'ESTALE') return handle.fault;
+    return null;
+  }
+
   /** The threads that have it open. */
   openersOf(inode: number): number[] {
     return [...this.#open.all.values()].filter((handle) => handle.inode === inode).map(({ pid }) => pid);
