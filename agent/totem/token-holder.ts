@@ -186,14 +186,16 @@ export class TokenHolder {
   }
 
   /**
-   * In an idle ring the representative keeps the token for a while. So a node that hears nothing must wait longer than usual before it
-   * takes the token for lost and sends it again. This returns how much longer. It is twice the time for which the token is kept, so that
-   * a representative that is a little late does not cause a repetition. The representative itself waits one such time longer.
+   * In an idle ring the representative keeps the token for a while. So a node that hears nothing must wait that much longer before it
+   * takes the token for lost and sends it again.
+   *
+   * A token that came late does not rest, and may have met a broken link. If each node waited for a rest then, the ring would end before
+   * the token has gone round on another link.
    */
   private expectedRest(): number {
     const { hold, token } = this.context.timeouts;
-    if (this.isRepresentative()) return this.isIdle ? Math.min(hold, token / 2) : 0;
-    return this.rotation.mayRestLong ? Math.min(2 * hold, token / 2) : 0;
+    const willRest = this.isRepresentative() ? this.isIdle : this.rotation.mayRestLong;
+    return willRest && !this.isLate ? Math.min(hold, token / 2) : 0;
   }
 
   passAgain(): void {

@@ -46,7 +46,7 @@ export class EngineProcess<Order, P extends Place = Host> {
   /** The process that uses the engine. With the bundled engine it is the same one. */
   protected user: ChildProcess | null = null;
   /** The last output of the engine. */
-  protected lastLines: readonly string[] = [];
+  lastLines: readonly string[] = [];
   readonly #waiting = new Map<number, (answer: Answer) => void>();
   #lastId = 0;
 

@@ -49,6 +49,8 @@ for (const [name, options] of Object.entries(twoNetworks)) {
         () => JSON.stringify(ring.nodes.map((node) => node.status.links)),
       );
 
+    const whyFormedAnew = (): string => ring.nodes.flatMap((node) => node.lastLines).join('\n');
+
     for (const network of [1, 0] as const) {
       test(`network ${network} fails and comes back under load: it is reported, no node leaves, no message is lost`, async () => {
         const views = ring.nodes.map((node) => node.history.views);
@@ -63,6 +65,7 @@ for (const [name, options] of Object.entries(twoNetworks)) {
         assert.deepEqual(
           ring.nodes.map((node) => node.history.views),
           views,
+          whyFormedAnew(),
         );
         assertAgreement(ring.nodes.map((node) => node.history));
       });
@@ -77,6 +80,7 @@ for (const [name, options] of Object.entries(twoNetworks)) {
       assert.deepEqual(
         ring.nodes.map((node) => node.history.views),
         views,
+        whyFormedAnew(),
       );
     });
   });
