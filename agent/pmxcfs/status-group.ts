@@ -21,7 +21,7 @@ export interface StatusGroupOptions {
   readonly hostname: string;
   readonly self: number;
   /** Null in local mode. */
-  readonly engine: GroupEngine | null;
+  readonly engine: Pick<GroupEngine, 'group'> | null;
   changed(texts: { readonly log: string; readonly rrd: string; readonly keyValues: VersionFacts['keyValues'] }): void;
 }
 

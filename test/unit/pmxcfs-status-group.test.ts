@@ -1,7 +1,7 @@
-/** When a node sends its measurements to the others. */
+/** Checks that the nodes of a cluster send their load and memory figures at the same moments. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Delivery, GroupEngine } from '../../agent/engine/engine.ts';
+import type { Delivery, Group } from '../../agent/engine/engine.ts';
 import { StatusGroup } from '../../agent/pmxcfs/status-group.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 
@@ -12,17 +12,22 @@ test('nodes that were started at different times soon send together, every ten s
   const receivers: ((message: Delivery) => void)[] = [];
   const sentAt = new Map<number, number[]>();
   const start = async (self: number): Promise<StatusGroup> => {
-    const group = {
+    const group: Group = {
+      ...{ name: 'status', hasDirect: false, direct: () => undefined },
       multicast: async (payload: Uint8Array) => {
         sentAt.set(self, [...(sentAt.get(self) ?? []), seconds]);
         await Promise.resolve();
         for (const receive of receivers) receive({ sender: nodeId(self), payload, place: 'ordered' });
       },
-      onDeliver: (receive: (message: Delivery) => void) => receivers.push(receive),
-      onView: () => undefined,
+      onDeliver: (receive) => {
+        receivers.push(receive);
+        return () => undefined;
+      },
+      onView: () => () => undefined,
+      onConnection: () => () => undefined,
       leave: () => Promise.resolve(),
     };
-    const engine = { group: () => Promise.resolve(group) } as unknown as GroupEngine; // all that StatusGroup uses
+    const engine = { group: () => Promise.resolve(group) };
     const node = new StatusGroup({ hostname: `pve${self}`, self, engine, changed: () => undefined });
     await node.start();
     return node;
