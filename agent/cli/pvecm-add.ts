@@ -76,8 +76,9 @@ export async function addThisNode(ports: Node, request: AddThisNode, watcher: Wa
 const NEEDS_COROSYNC = 'needs corosync';
 
 /**
- * Has the member add this node. The members then wait for it for less than a minute, and a download of Corosync may take longer. So a
- * member that runs Corosync adds nothing until this node has it too. One login decides that, because each may ask for a password.
+ * Asks the member to add this node, and returns the ticket. If the cluster runs Corosync, this node installs it first: the members wait
+ * less than a minute for a new node, and the download may take longer. One SSH login both checks the engine and adds the node, because
+ * each login may ask for a password.
  */
 async function ticketFor(
   ports: Node,

@@ -34,7 +34,10 @@ export function openAddressText(): AddressText {
   };
 }
 
-/** `takeAll` returns whether there was a report since its last call. Null where the kernel cannot be asked for reports. */
+/**
+ * Opens a netlink socket on which the kernel reports changes of interfaces and addresses. Returns null when that fails. `takeAll` empties
+ * the socket, and returns true when it held a report.
+ */
 function openReports(): { readonly fd: number; takeAll(): boolean } | null {
   try {
     const [koffi, libc] = [loadKoffi(), loadLibc()];

@@ -7,5 +7,5 @@ export type Koffi = typeof koffiModule;
 /** Throws where koffi has no build for this machine. */
 export const loadKoffi = (): Koffi => createRequire(import.meta.url)('koffi') as Koffi;
 
-/** Throws there too, and on a system without the GNU C library. */
+/** Loads the GNU C library. Throws when this machine lacks it, or koffi has no build for this machine. */
 export const loadLibc = (): ReturnType<Koffi['load']> => loadKoffi().load('libc.so.6');

@@ -13,7 +13,7 @@ import { loadKoffi, loadLibc } from './native-calls.ts';
 const [POLLIN, POLLOUT] = [1, 4];
 /** A struct pollfd has four words of 16 bits: two for the descriptor, the wanted events, and the present ones. */
 const [POLLFD_WORDS, REVENTS] = [4, 3];
-/** The longest time that Node's timers and poll(2) take. Milliseconds. */
+/** The largest timeout that setInterval and poll(2) accept. Milliseconds. */
 const LONGEST_MS = 2 ** 31 - 1;
 
 export interface DescriptorWatch {
@@ -28,7 +28,7 @@ export interface DescriptorWatch {
 
 /** A timer whose time can be moved at no cost. */
 export interface Alarm {
-  /** Replaces the former time. Milliseconds of `performance.now()`; Infinity for never. */
+  /** Sets when the alarm rings, as a value of `performance.now()`. Infinity turns it off. An earlier setting is forgotten. */
   set(at: number): void;
   close(): void;
 }
@@ -36,7 +36,7 @@ export interface Alarm {
 interface NativeCalls {
   /** Readable when Node has something to read or write. */
   readonly nodeFd: number;
-  /** Milliseconds until Node has work; -1 for never. 0 also when nothing keeps the process alive. */
+  /** Returns the milliseconds until Node's next timer, or -1 without one. Returns 0 when Node has work, or is about to exit. */
   nodeTimeout(): number;
   isNodeAlive(): boolean;
   /** Runs the callbacks of process.nextTick and of promises. */
@@ -53,12 +53,12 @@ let pollSet = new Uint16Array();
 let planned: NodeJS.Immediate | null = null;
 
 /**
- * Calls `ready` again and again while the descriptor can be read, or has an error. Throws where koffi has no build for this machine, and
- * in another thread than the main one.
+ * Calls `ready` as long as the descriptor is readable or has an error. Throws in a worker thread, and when koffi has no build for this
+ * machine.
  */
 export const watchDescriptor = (fd: number, ready: () => void): DescriptorWatch => new Watch(fd, ready);
 
-/** Calls `ring` once for each time that was set and has come. Where `watchDescriptor` would throw, it uses Node's timers. */
+/** Returns an alarm that calls `ring` at the time that is set. In a worker thread, and without koffi, it uses setTimeout. */
 export function openAlarm(ring: () => void): Alarm {
   try {
     return new LoopAlarm(ring);
@@ -130,7 +130,7 @@ class LoopAlarm implements Alarm {
 }
 
 function load(): NativeCalls {
-  // Node calls this itself between two callbacks. It has no other name (DEP0134), and the agent brings its own Node.
+  // Node has no public function that runs pending promises. This one is deprecated (DEP0134), but the agent ships its own Node.
   const runPromises = (process as { _tickCallback?: () => void })._tickCallback;
   if (!isMainThread || runPromises === undefined) throw new Error('this thread cannot wait outside of the event loop');
   const program = loadKoffi().load(null);
@@ -157,7 +157,7 @@ function setWatches(all: readonly Watch[]): void {
   pollSet = Uint16Array.from(polled.flatMap(({ fd, events }) => [fd & 0xffff, fd >>> 16, events, 0]));
 }
 
-/** Node calls `serve` again when it has done its own work. */
+/** Makes sure that Node's event loop calls `serve` in its next turn. */
 function plan(): void {
   planned ??= setImmediate(serve);
   planned.ref();
@@ -166,7 +166,7 @@ function plan(): void {
 function serve(): void {
   planned = null;
   if (native === null || isUnused()) return;
-  // libuv's timeout is 0 while an immediate is referenced, and Node counts the present one until another is unreferenced.
+  // libuv reports work as long as Node has a referenced immediate. Node checks that count again only when one is unreferenced.
   const next = (planned = setImmediate(serve).unref());
   try {
     for (let hasNodeWork = false; !hasNodeWork && !isUnused();) {

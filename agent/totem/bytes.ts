@@ -233,10 +233,10 @@ interface RecordCodec<T> extends Codec<T> {
 }
 
 /**
- * An object; its fields are encoded in the order in which they are given here.
+ * Returns the codec of an object. It encodes the fields in the order of `fields`.
  *
- * Each record gets functions of its own, made from the names of its fields and from nothing else. One loop for all records would meet
- * objects of every shape, for which V8 has only slow code: it took 5 % of the processor time of a write (measured).
+ * The functions are generated from the field names, which come from our source and never from input. V8 cannot optimise one loop that
+ * handles objects of every shape.
  */
 export function record<T extends object>(fields: { readonly [Name in keyof T]: Codec<T[Name]> }): RecordCodec<T> {
   const names = Object.keys(fields).map((name) => JSON.stringify(name));

@@ -64,8 +64,8 @@ export class BenchLab {
 }
 
 /**
- * The nodes get JavaScript. To strip types, Node would load a compiler into each thread, and V8 would go on optimising that compiler
- * during the measurement.
+ * Bundles the bench's clients to JavaScript. With TypeScript, each client thread would load Node's type stripper, which uses processor
+ * time during the measurement.
  */
 function installPrograms(folder: string): void {
   buildSync({

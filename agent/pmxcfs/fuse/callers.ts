@@ -72,7 +72,7 @@ function hasMemory(pid: number): boolean {
 
 let pread: ((fd: number, into: Uint8Array, bytes: number, offset: number) => number) | null = null;
 
-/** The file begins with the size of the program. Returns false after an error. Node's readSync takes twice as long (measured). */
+/** Reads the first digit of the program's size from statm, without the overhead of Node's readSync. Returns false after an error. */
 function readFirstByte(fd: number): boolean {
   pread ??= loadLibc().func('int pread(int, void *, size_t, long)');
   return pread(fd, firstByte, 1, 0) === 1;

@@ -83,7 +83,7 @@ export class Drafts {
   /** The last create: its directory, thread and time. */
   #last = { parent: 0, pid: 0, at: -Infinity };
   #nextInode = 0;
-  /** False only when `isSent` is true for every draft. */
+  /** `add` sets this, and `patience` clears it when it finds no unsent draft. It saves a search after each request. */
   #mayHaveUnsent = false;
 
   /** `now`: milliseconds of a monotonic clock. */

@@ -119,7 +119,7 @@ export class Handles {
     return false;
   }
 
-  /** Why the tree has refused the new file that was to get this inode, or null. `lost` and commits set other faults. */
+  /** Returns the error with which the tree refused to create this file, or null. Ignores the errors of `lost` and of failed commits. */
   whyNotCreated(inode: number): ErrnoName | null {
     for (const handle of this.#open.all.values())
       if (handle.inode === inode && handle.commit === 0n && handle.fault !== 'ESTALE') return handle.fault;

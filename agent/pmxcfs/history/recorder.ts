@@ -15,8 +15,8 @@ const GATHER_MS = 200;
 /** The most work of one step: operations of the tree wait no longer than that. */
 const STEP = { changes: 100, versions: 100, bytes: 1024 * 1024, files: 500 };
 /**
- * When this many changes have gathered, they are followed at once. Most of them are left out, and V8 would move them to its old generation
- * if they waited: its collections took a tenth of the processor time of many writers (measured).
+ * The recorder handles its queue at once when it has this many changes. V8 moves objects that wait longer to its old generation, and
+ * collecting them there took a tenth of the processor time with 32 writers (measured).
  */
 const FOLLOW_AFTER = 16;
 const CLOSE_MS = 1_000;
@@ -133,7 +133,7 @@ export class HistoryRecorder {
     }
   }
 
-  /** Follows some changes, up to the next replacement of the tree. */
+  /** Takes changes from the queue, and keeps the versions that they ended. Stops at an entry that replaces the whole tree. */
   #follow(): void {
     for (let count = 0; count < STEP.changes; count += 1) {
       const next = this.#changes[0];
