@@ -17,6 +17,24 @@ export interface SessionKey {
   open(counter: number, datagram: Uint8Array, head: number): Uint8Array | null;
 }
 
+/**
+ * A session key with the id of its cluster key and its epoch.
+ *
+ * A class, because these objects live long. Object literals share their hidden class with all others that begin with the same field. When
+ * V8 13 replaced that class, it compiled and discarded the functions that read the old object without end (`node --trace-deopt`).
+ */
+export class KeyInUse {
+  readonly id: number;
+  readonly epoch: number;
+  readonly key: SessionKey;
+
+  constructor(id: number, epoch: number, key: SessionKey) {
+    this.id = id;
+    this.epoch = epoch;
+    this.key = key;
+  }
+}
+
 /** A key of the cluster, which all its nodes have. */
 export interface ClusterKey {
   /** Identifies the key in packets: the first four bytes of a hash of key and cipher. */

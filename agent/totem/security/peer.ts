@@ -1,6 +1,6 @@
 /** The session of one peer. At most one session is accepted, and nothing is stored about any other. */
 import type { NodeId } from '../ids.ts';
-import type { SessionKey } from './cluster-key.ts';
+import { KeyInUse, type SessionKey } from './cluster-key.ts';
 import { NONCE_BYTES } from './envelope.ts';
 
 /** Milliseconds in which a challenge must be answered: much longer than any round trip in a cluster. */
@@ -10,12 +10,6 @@ const MOST_FORGED = 32;
 /** Two cluster keys while the key is replaced, and two epochs of each while packets overtake each other. */
 const MOST_KEYS = 4;
 
-interface CachedKey {
-  readonly id: number;
-  readonly epoch: number;
-  readonly key: SessionKey;
-}
-
 export class Peer {
   readonly node: NodeId;
   readonly challenges = new Budget();
@@ -23,7 +17,7 @@ export class Peer {
   private sessionHigh = 0;
   private sessionLow = 0;
   private window: ReplayWindow | null = null;
-  private keys: CachedKey[] = [];
+  private keys: KeyInUse[] = [];
   private nonce: Uint8Array | null = null;
   private nonceAt = 0;
   private forged = 0;
@@ -46,7 +40,7 @@ export class Peer {
 
   /** Call this only after a packet of the accepted session was authentic with this key. */
   keep(id: number, epoch: number, key: SessionKey): void {
-    this.keys.unshift({ id, epoch, key });
+    this.keys.unshift(new KeyInUse(id, epoch, key));
     if (this.keys.length > MOST_KEYS) this.keys.pop();
   }
 

@@ -18,7 +18,7 @@
 import { briefBytes, briefCopy } from '../brief-bytes.ts';
 import { u32At } from '../bytes.ts';
 import { nodeId, type NodeId } from '../ids.ts';
-import { TAG_BYTES, type ClusterKey, type SessionKey } from './cluster-key.ts';
+import { KeyInUse, TAG_BYTES, type ClusterKey, type SessionKey } from './cluster-key.ts';
 import {
   addresseeOf,
   CHALLENGE,
@@ -89,7 +89,7 @@ export class Security {
   private peers: Map<number, Peer>;
   private session: Uint8Array;
   private counter = 0;
-  private own: { readonly epoch: number; readonly id: number; readonly key: SessionKey } | null = null;
+  private own: KeyInUse | null = null;
   private readonly subject = new Uint8Array(SESSION_BYTES + EPOCH_BYTES);
   private readonly counts = new Map<Refusal, number>();
 
@@ -259,13 +259,13 @@ export class Security {
     return datagram;
   }
 
-  private sealing(epoch: number): { readonly id: number; readonly key: SessionKey } {
+  private sealing(epoch: number): KeyInUse {
     if (this.own !== null && this.own.epoch === epoch) return this.own;
     const [first] = this.keys;
     if (first === undefined) throw new Error('nothing is sealed without a key');
     this.subject.set(this.session);
     putU32(this.subject, SESSION_BYTES, epoch);
-    this.own = { epoch, id: first.id, key: first.session(this.self, this.subject) };
+    this.own = new KeyInUse(first.id, epoch, first.session(this.self, this.subject));
     return this.own;
   }
 
