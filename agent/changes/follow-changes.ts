@@ -16,6 +16,7 @@ import type { NodeLayout } from '../node/layout.ts';
 import { localConf } from '../node/local-conf.ts';
 import { networkAddresses } from '../node/network-addresses.ts';
 import { agentVersion } from '../node/program.ts';
+import { regularly } from '../node/regularly.ts';
 import { openServices } from '../node/services.ts';
 import { hasGivenUp, isConfirmed, prove, triesAgain, whyNotAgain } from '../rollout/last-good/choose-conf.ts';
 import { keptRecord } from '../this-node/conf-record.ts';
@@ -193,13 +194,13 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   const votes = new FirstVotes({ self, tree, clock: nodeClock, status });
   const addressText = openAddressText();
   const calm: Calm = new Calm({
+    regularly,
     // The folder of the tasks is made with the first task, which changes the home folder.
     folders: () => [layout.home, dirname(layout.corosyncConf), ...[taskFolder(layout)].filter(existsSync)],
     addresses: () => addressText.read(),
     isSettled: () => status().state.kind === 'operational' && status().quorum.quorate && !isUnsettled(),
     woken: () => follower.look(),
   });
-  const { regularly } = calm;
   const firewall = openFirewall(layout, { self, tree, status, log, calm });
   const follower = new Follower({
     ...{ self, tree, clock: nodeClock, monotonic, status, log, calm },
@@ -225,9 +226,9 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     standing = now;
     follower.look();
   });
-  const endLeaving = regularly(ASK_MS, () => void departure.look());
+  const endLeaving = calm.regularly(ASK_MS, () => void departure.look());
   let isLooking = false;
-  const endJoining = regularly(ASK_MS, () => {
+  const endJoining = calm.regularly(ASK_MS, () => {
     if (isLooking) return;
     isLooking = true;
     lookAfterJoin({
@@ -245,7 +246,8 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       .finally(() => (isLooking = false));
   });
   const lastGood = keepLastGood({
-    ...{ status, engine: kind, record, onTrial: isUnsettled, monotonic, now: () => Date.now(), log, regularly },
+    ...{ status, engine: kind, record, onTrial: isUnsettled, monotonic, now: () => Date.now(), log },
+    regularly: calm.regularly,
     conf: () => restoreMissingConf(layout, log),
     restartEngine: () => services.restart('engine'),
     isAwaited: async (text) => {
@@ -266,7 +268,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       await reload();
     },
   });
-  const endVersion = regularly(ASK_MS, () => {
+  const endVersion = calm.regularly(ASK_MS, () => {
     if (kind() !== 'corosync' || isUnsettled()) return;
     void version.look().catch((error: unknown) => log('warning', `config_version: ${sentence(error)}`));
   });
@@ -279,7 +281,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   };
   const news = watchNews({
     ...{ hostname: layout.hostname, status, engine: kind, own, tree, isUnsettled, fruitless, monotonic, log },
-    regularly,
+    regularly: calm.regularly,
     newerFile: (heard) => {
       conf.hear(heard);
       look();
@@ -290,7 +292,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
   });
   return {
-    regularly,
+    regularly: calm.regularly,
     confChanged: look,
     confWritten: (attempt) => {
       if (attempt.refusal !== null) return;

@@ -6,7 +6,7 @@
  * Only jobs that wait for a timeout may come up to CALM_LOOK_MS later.
  */
 import { watch, type FSWatcher } from 'node:fs';
-import { regularly } from './regularly.ts';
+import type { regularly } from './regularly.ts';
 
 /** A node is calm when nothing has stirred it for so many seconds. */
 export const CALM_AFTER_S = 20;
@@ -17,6 +17,7 @@ const SECOND_MS = 1_000;
 const ADDRESSES_EVERY_S = 2;
 
 export interface CalmPorts {
+  readonly regularly: typeof regularly;
   /** A change in one of these folders ends the calm. */
   folders(): readonly string[];
   /** This machine's addresses, in any form that changes with them. */
@@ -37,7 +38,7 @@ export class Calm {
 
   constructor(ports: CalmPorts) {
     this.#ports = ports;
-    this.#endTicks = regularly(SECOND_MS, () => this.#tick());
+    this.#endTicks = ports.regularly(SECOND_MS, () => this.#tick());
   }
 
   /** False for some more seconds after the watch has begun: a file may have changed just before, and each look must see it in time. */
@@ -55,7 +56,7 @@ export class Calm {
   /** Like `regularly`, but only every CALM_LOOK_MS while the node is calm. */
   readonly regularly: typeof regularly = (everyMs, run) => {
     let sinceMs = 0;
-    return regularly(everyMs, () => {
+    return this.#ports.regularly(everyMs, () => {
       sinceMs += everyMs;
       if (this.isCalm && sinceMs < CALM_LOOK_MS) return;
       sinceMs = 0;

@@ -28,8 +28,11 @@ export interface DescriptorWatch {
 
 /** A timer whose time can be moved at no cost. */
 export interface Alarm {
-  /** Sets when the alarm rings, as a value of `performance.now()`. Infinity turns it off. An earlier setting is forgotten. */
-  set(at: number): void;
+  /**
+   * Sets when the alarm rings, as a value of `performance.now()`. Infinity turns it off. An earlier setting is forgotten. For up to
+   * `slackMs` after that time the alarm waits whether something else wakes the thread.
+   */
+  set(at: number, slackMs?: number): void;
   close(): void;
 }
 
@@ -111,6 +114,7 @@ class Watch implements DescriptorWatch {
 class LoopAlarm implements Alarm {
   readonly ring: () => void;
   at = Infinity;
+  latest = Infinity;
 
   constructor(ring: () => void) {
     native ??= load();
@@ -120,11 +124,12 @@ class LoopAlarm implements Alarm {
     plan();
   }
 
-  set(at: number): void {
+  set(at: number, slackMs = 0): void {
     this.at = at;
+    this.latest = at + slackMs;
   }
   close(): void {
-    this.at = Infinity;
+    this.set(Infinity);
     alarms = alarms.filter((alarm) => alarm !== this);
   }
 }
@@ -185,7 +190,9 @@ const isUnused = (): boolean => watches.length + alarms.length === 0;
 function wait(calls: NativeCalls): boolean {
   const nodeMs = calls.nodeTimeout();
   let ms = nodeMs < 0 ? LONGEST_MS : nodeMs;
-  for (const { at } of alarms) if (at !== Infinity) ms = Math.min(ms, msUntil(at));
+  let latest = Infinity;
+  for (const alarm of alarms) latest = Math.min(latest, alarm.latest);
+  if (latest !== Infinity) ms = Math.min(ms, msUntil(latest));
   for (const { isDue } of watches) if (isDue) ms = 0;
   const count = calls.poll(pollSet, watches.length + 1, ms);
   // A signal ends the call with an error. Node's descriptor is readable in the next one.
@@ -208,7 +215,7 @@ function callDue(): void {
   const now = performance.now();
   for (const alarm of alarms) {
     if (alarm.at > now) continue;
-    alarm.at = Infinity;
+    alarm.set(Infinity);
     alarm.ring();
   }
 }

@@ -5,13 +5,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import { Calm, CALM_AFTER_S } from '../../agent/node/calm.ts';
+import { RegularJobs } from '../../agent/node/regularly.ts';
 
 function openNode(t: TestContext, { isSettled = true, hasFolder = true } = {}) {
-  t.mock.timers.enable({ apis: ['setInterval'] });
+  const jobs = new RegularJobs();
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-calm-'));
   const woken = Promise.withResolvers<void>();
   const machine = { addresses: '192.0.2.1' };
   const calm = new Calm({
+    regularly: jobs.add,
     folders: () => [hasFolder ? folder : join(folder, 'missing')],
     addresses: () => machine.addresses,
     isSettled: () => isSettled,
@@ -26,7 +28,7 @@ function openNode(t: TestContext, { isSettled = true, hasFolder = true } = {}) {
   });
   const looksIn = (seconds: number): number => {
     looks = 0;
-    t.mock.timers.tick(seconds * 1_000);
+    for (let second = 0; second < seconds; second += 1) jobs.tick();
     return looks;
   };
   assert.equal(looksIn(CALM_AFTER_S + 2), CALM_AFTER_S + 2);

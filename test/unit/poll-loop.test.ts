@@ -125,6 +125,22 @@ test("an alarm rings when it is due, without waiting for Node's next timer", asy
   alarm.close();
 });
 
+test('an alarm with slack rings when something else wakes the thread, or else at the end of the slack', async () => {
+  const rungAfter = async (slackMs: number, timerMs: number): Promise<number> => {
+    const rung = Promise.withResolvers<number>();
+    const begun = performance.now();
+    const alarm = openAlarm(() => rung.resolve(performance.now() - begun));
+    const timers = [timerMs, 20_000].map((ms) => setTimeout(() => undefined, ms));
+    alarm.set(begun + 5, slackMs);
+    const after = await rung.promise;
+    timers.forEach(clearTimeout);
+    alarm.close();
+    return after;
+  };
+  for (const after of [await rungAfter(10_000, 50), await rungAfter(50, 10_000)])
+    assert.ok(after >= 5 && after < 9_000, `it rang after ${after} ms`);
+});
+
 test('a watch keeps the process alive until it is closed or unreferenced', () => {
   for (const end of ['close', 'unref']) {
     // poll(2) ignores a negative descriptor.

@@ -21,6 +21,7 @@ export class DetourNews {
 
   /** To be called once a second. Returns whether `lasting` has changed. */
   look(all: readonly Detour[], members: readonly NodeId[]): boolean {
+    if (all.length === 0 && this.#seen.length === 0) return false;
     const { log, nameOf } = this.#ports;
     const now = all.filter(({ from, to }) => members.includes(from) && members.includes(to));
     const before = this.lasting;

@@ -74,8 +74,7 @@ export class LinkHealth {
   asked(now: number, kind: 'small' | 'padded' | 'both'): number {
     this.#lastId = (this.#lastId + 1) >>> 0;
     this.#open.set(this.#lastId, now);
-    const [oldest] = this.#open.keys();
-    if (this.#open.size > MOST_OPEN && oldest !== undefined) this.#open.delete(oldest);
+    if (this.#open.size > MOST_OPEN) this.#open.delete(this.#open.keys().next().value ?? 0);
     if (kind === 'padded') return this.#lastId;
     if (now >= this.earlyFrom()) this.#regularAt = now;
     this.#askedAt = now;

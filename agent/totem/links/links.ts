@@ -213,8 +213,15 @@ export class Links {
 
   status(): PathStatus[] {
     return this.#paths.map(({ link, peer, address, health, mtu, heardAt }) => ({
-      ...{ link: link.link, peer: peer.node, address, state: health.state, since: health.since },
-      ...{ heardAt, latencyUs: health.latencyUs, mtu: mtu.good, failures: health.failures },
+      link: link.link,
+      peer: peer.node,
+      address,
+      state: health.state,
+      since: health.since,
+      heardAt,
+      latencyUs: health.latencyUs,
+      mtu: mtu.good,
+      failures: health.failures,
     }));
   }
 
@@ -306,7 +313,7 @@ export class Links {
       peer.reachableFrom = now;
       effects.push({ kind: 'reachable', node: peer.node });
     }
-    if (mtu.due() <= now) effects.push(...this.#askPath(path, now));
+    if (mtu.due() <= now) this.#askPath(path, now, effects);
     // An answered probe is not repeated, so the next deadline is later than it was.
     this.#deadline = this.#earliest();
     this.#size(effects);
@@ -314,8 +321,9 @@ export class Links {
   }
 
   #ask(now: number): LinkEffect[] {
-    const effects = this.#paths.flatMap((path) => this.#askPath(path, now));
-    effects.push(...this.#cast(now));
+    const effects: LinkEffect[] = [];
+    for (const path of this.#paths) this.#askPath(path, now, effects);
+    if (this.#checks.size > 0) effects.push(...this.#cast(now));
     this.#deadline = this.#earliest();
     this.#earlyFrom = Infinity;
     for (const { health, peer } of this.#paths)
@@ -331,9 +339,8 @@ export class Links {
     return earliest;
   }
 
-  #askPath(path: Path, now: number): LinkEffect[] {
+  #askPath(path: Path, now: number, effects: LinkEffect[]): void {
     const { health, mtu, peer, link } = path;
-    const effects: LinkEffect[] = [];
     const regular = health.isDue(now);
     // On a single link, one padded probe confirms both the link and its MTU.
     const both = regular && peer.single && health.state === 'up';
@@ -351,7 +358,6 @@ export class Links {
       }
     }
     if (small) effects.push(this.#sendAsk(path, SMALLEST_ASK, 'small', now));
-    return effects;
   }
 
   #sendAsk(path: Path, bytes: number, kind: 'small' | 'padded' | 'both', now: number): LinkEffect {
@@ -386,7 +392,10 @@ export class Links {
   }
 }
 
-const someAnswers = (peer: Peer): boolean => [...peer.paths.values()].some(({ health }) => health.answers);
+function someAnswers(peer: Peer): boolean {
+  for (const { health } of peer.paths.values()) if (health.answers) return true;
+  return false;
+}
 const mayAnswer = (peer: Peer): boolean =>
   answersNow(peer) || [...peer.paths.values()].some(({ health }) => health.state === 'untested' && !health.isSilent);
 const answersNow = (peer: Peer): boolean =>

@@ -2,6 +2,7 @@
  * The probes of the links: an ask, padded to measure the path MTU, and its answer, which is always small so that it passes even
  * if the way back has a smaller MTU. Decoding never throws.
  */
+import { briefBytes } from '../brief-bytes.ts';
 
 /** `sentAt` is on the sender's clock in milliseconds. The answer returns it unchanged. */
 export interface Ask {
@@ -41,12 +42,13 @@ const isAsk = (kind: Probe['kind']): kind is Ask['kind'] => kind === 'ask' || ki
 /** `bytes` below SMALLEST_ASK are raised to it. */
 export function encodeProbe(probe: Probe): Uint8Array {
   const length = isAsk(probe.kind) ? Math.max(SMALLEST_ASK, probe.bytes) : ANSWER_BYTES;
-  const view = new DataView(new ArrayBuffer(length));
+  const payload = briefBytes(length);
+  const view = new DataView(payload.buffer, payload.byteOffset, length);
   view.setUint8(0, KINDS.indexOf(probe.kind) + FIRST_KIND);
   view.setUint32(1, probe.id);
   view.setFloat64(5, probe.sentAt);
   if (!isAsk(probe.kind)) view.setUint32(13, probe.bytes);
-  return new Uint8Array(view.buffer);
+  return payload;
 }
 
 /** Null for anything else. */

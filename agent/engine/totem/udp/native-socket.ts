@@ -26,6 +26,9 @@ const MOST_AT_ONCE = 64;
 /** Packets that may wait for room in the socket. More are lost, and the ring asks for them again. */
 const MOST_LATE = 4096;
 
+/** Linux assumes no path narrower than 552 bytes (ip-sysctl: min_pmtu), and never fragments such a packet itself. Bytes. */
+const FITS_EVERY_PATH = 500;
+
 const int32 = (value: number): Uint8Array => {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32LE(value);
@@ -160,6 +163,7 @@ class NativeSocket implements UdpSocket {
 
   probe(packet: Uint8Array, to: Destination): boolean {
     if (this.#isClosed) return true;
+    if (packet.length <= FITS_EVERY_PATH) return this.#calls.send(this.#fd, packet, to.bytes) !== ERRNO.EMSGSIZE;
     this.#setMtuDiscovery(DO);
     const failed = this.#calls.send(this.#fd, packet, to.bytes);
     this.#setMtuDiscovery(WANT);
