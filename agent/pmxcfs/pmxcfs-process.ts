@@ -1,4 +1,5 @@
 /** A running pmxcfs: connects store, replica, mount and control socket. */
+import { setFlagsFromString } from 'node:v8';
 import type { EngineStatus, GroupEngine } from '../engine/engine.ts';
 import { tellReady } from '../node/service-ready.ts';
 import type { EngineInPmxcfs } from '../node/engine-in-pmxcfs.ts';
@@ -25,6 +26,7 @@ import { countUp, reasonOfEnd } from './standstill.ts';
 import { StatusGroup } from './status-group.ts';
 import { StoreThread } from './store/store-thread.ts';
 import { TreeService, type Withdraw } from './tree-service.ts';
+import { V8Options } from './v8-options.ts';
 import { WarmUp } from './warm-up.ts';
 import { quorateWithTree } from './quorate.ts';
 import { membersFile } from './virtual/formats.ts';
@@ -66,7 +68,11 @@ export class PmxcfsProcess {
   readonly #statusGroup: StatusGroup;
   readonly #history: HistoryRecorder;
   readonly #pausedWrites = new PausedWrites(() => this.#mount?.setWritable(this.#service.status().accepting));
-  readonly #warmUp = new WarmUp((operation, done) => this.#service.submit(operation, done));
+  readonly #v8 = new V8Options(setFlagsFromString);
+  readonly #warmUp = new WarmUp((operation, done) => {
+    this.#v8.wrote(0);
+    this.#service.submit(operation, done);
+  });
   readonly #virtual: VirtualFiles;
   readonly #running = countUp();
   readonly #startTimeS = Math.floor(Date.now() / 1000);
@@ -118,7 +124,10 @@ export class PmxcfsProcess {
       engine,
       events: {
         changed: (change, writer) => {
-          if (change.paths.length > 0) this.#warmUp.changed();
+          if (change.paths.length > 0) {
+            this.#warmUp.changed();
+            this.#v8.wrote(change.put.reduce((bytes, { node }) => bytes + node.data.length, 0));
+          }
           this.#virtual.noteChange(this.#service.tree, change.paths);
           this.#checkedTree.changed(change);
           this.#history.changed(change, writer);
