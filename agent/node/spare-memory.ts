@@ -5,6 +5,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { loadLibc } from './native-calls.ts';
+import { processorShare } from './processor-share.ts';
 import { regularly } from './regularly.ts';
 
 const LOOK_MS = 10_000;
@@ -28,11 +29,10 @@ export function returnSpareMemory(): () => void {
   const collect = runInNewContext('gc') as (options: { readonly type: 'minor' | 'major' }) => void;
   let buffers = process.memoryUsage().arrayBuffers;
   let before = process.memoryUsage.rss();
-  let used = processorMs();
+  const share = processorShare();
   let wasBusy = false;
   return regularly(LOOK_MS, () => {
-    const isBusy = processorMs() - used > LOOK_MS * BUSY;
-    used = processorMs();
+    const isBusy = share() > BUSY;
     // Also once after a busy time, because most memory is free only then.
     const isDue = isBusy ? process.memoryUsage.rss() >= before + MUCH : wasBusy;
     wasBusy = isBusy;
@@ -45,11 +45,6 @@ export function returnSpareMemory(): () => void {
     trim(0);
     before = process.memoryUsage.rss();
   });
-}
-
-function processorMs(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1000;
 }
 
 function mallocTrim(): ((keep: number) => number) | null {

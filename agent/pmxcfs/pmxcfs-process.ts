@@ -5,6 +5,8 @@ import { tellReady } from '../node/service-ready.ts';
 import type { EngineInPmxcfs } from '../node/engine-in-pmxcfs.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { takeRestart } from '../node/planned-restart.ts';
+import { processorShare } from '../node/processor-share.ts';
+import { regularly } from '../node/regularly.ts';
 import type { ReplicaImage, ReplicaStatus } from '../replica/types.ts';
 import type { NodeId } from '../totem/ids.ts';
 import type { Tree } from '../tree/tree.ts';
@@ -69,6 +71,8 @@ export class PmxcfsProcess {
   readonly #history: HistoryRecorder;
   readonly #pausedWrites = new PausedWrites(() => this.#mount?.setWritable(this.#service.status().accepting));
   readonly #v8 = new V8Options(setFlagsFromString);
+  readonly #share = processorShare();
+  readonly #endShares = regularly(1_000, () => this.#v8.used(this.#share()));
   readonly #warmUp = new WarmUp((operation, done) => {
     this.#v8.wrote(0);
     this.#service.submit(operation, done);
@@ -247,6 +251,7 @@ export class PmxcfsProcess {
   async close(): Promise<void> {
     const { layout } = this.#options;
     this.#endTurns();
+    this.#endShares();
     this.#pausedWrites.resume();
     const handsOver = this.#mount?.leaveToKeeper(layout) === true;
     // The mount first: it must submit no more operations.

@@ -32,7 +32,24 @@ test('writes with pauses between them change nothing, and a few large ones do', 
   assert.deepEqual(write(6, 512 * 1024, 4), [...flagsOf(WHILE_WRITING), ...flagsOf(AS_USUAL)]);
 });
 
+test('an idle process runs without the optimising compiler, until it is busy or a row of writes begins', () => {
+  const flags: string[] = [];
+  const options = new V8Options((flag) => flags.push(flag));
+  const use = (share: number, seconds: number): string[] => {
+    for (let second = 0; second < seconds; second += 1) options.used(share);
+    return flags.splice(0);
+  };
+  assert.deepEqual([use(0.004, 9), use(0.5, 1), use(0.004, 9)], [[], [], []]);
+  assert.deepEqual(
+    [use(0.004, 60), use(0.5, 3), use(0.004, 10)],
+    [['--no-turbofan'], ['--turbofan'], ['--no-turbofan']],
+  );
+  for (let write = 0; write < 100; write += 1) options.wrote(200);
+  assert.deepEqual(flags, ['--turbofan', ...flagsOf(WHILE_WRITING)]);
+});
+
 test('the usual options are the defaults of the Node that the agent ships', () => {
   const manual = execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' });
-  for (const flag of flagsOf(AS_USUAL)) assert.ok(manual.includes(`default: ${flag}\n`), flag);
+  for (const flag of [...flagsOf(AS_USUAL), '--turbofan', '--track-field-types'])
+    assert.ok(manual.includes(`default: ${flag}\n`), flag);
 });
