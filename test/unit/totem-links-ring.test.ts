@@ -5,10 +5,10 @@ import type { NodeId } from '../../agent/totem/ids.ts';
 import type { LinkEffect, LinkMode } from '../../agent/totem/links/link-types.ts';
 import { Ring } from '../../agent/totem/ring.ts';
 import type { RingInput } from '../../agent/totem/ring-types.ts';
-import { LinkNetwork, OVERHEAD, type Above } from './totem-links-network.ts';
+import { LinkNetwork, OVERHEAD, type Above, type Cable } from './totem-links-network.ts';
 
 /** The defaults of the bundled engine with three nodes. */
-const TIMEOUTS = { token: 825, retransmit: 69, hold: 160, join: 50, consensus: 330, merge: 200 };
+const TIMEOUTS = { token: 805, retransmit: 67, hold: 192, join: 50, consensus: 322, merge: 200 };
 const RING_PAYLOAD = 0;
 
 /** A ring above the links of one node. */
@@ -98,6 +98,16 @@ function talk(network: LinkNetwork, members: readonly Member[], milliseconds: nu
   }
 }
 
+/** Changes one link between all three nodes. */
+function changeLink(network: LinkNetwork, link: number, change: Partial<Cable>): void {
+  for (const pair of [
+    [1, 2],
+    [1, 3],
+    [2, 3],
+  ] as const)
+    network.both(link, change, pair);
+}
+
 const MODES = ['passive', 'rr', 'active'] as const;
 
 describe('the ring on two links', () => {
@@ -107,19 +117,9 @@ describe('the ring on two links', () => {
         const { network, members } = formed(mode);
         const views = members.map((member) => member.views.length);
         talk(network, members, 1_000);
-        for (const [from, to] of [
-          [1, 2],
-          [1, 3],
-          [2, 3],
-        ] as const)
-          network.both(link, { cut: true }, [from, to]);
+        changeLink(network, link, { cut: true });
         talk(network, members, 3_000);
-        for (const [from, to] of [
-          [1, 2],
-          [1, 3],
-          [2, 3],
-        ] as const)
-          network.both(link, { cut: false }, [from, to]);
+        changeLink(network, link, { cut: false });
         talk(network, members, 5_000);
         network.run(1_000);
         assert.deepEqual(
@@ -147,12 +147,7 @@ describe('the ring on two links', () => {
       const chance = (): number => (state = (state * 48_271) % 2_147_483_647) / 2_147_483_647;
       const { network, members } = formed(mode, { chance });
       const views = members.map((member) => member.views.length);
-      for (const [from, to] of [
-        [1, 2],
-        [1, 3],
-        [2, 3],
-      ] as const)
-        network.both(0, { loss: 0.33 }, [from, to]);
+      changeLink(network, 0, { loss: 0.33 });
       talk(network, members, 20_000);
       assert.deepEqual(
         members.map((member) => member.views.length),
@@ -161,16 +156,26 @@ describe('the ring on two links', () => {
     });
   }
 
+  test('the link in use dies on an idle ring, at any moment of the token, and no view changes', () => {
+    for (let afterMs = 0; afterMs < 2 * TIMEOUTS.hold; afterMs += 20) {
+      const { network, members } = formed('passive');
+      const views = members.map((member) => member.views.length);
+      network.run(afterMs);
+      changeLink(network, network.ways(1, 2)[0] ?? -1, { cut: true });
+      network.run(3_000);
+      assert.deepEqual(
+        members.map((member) => member.views.length),
+        views,
+        `cut after ${afterMs} ms`,
+      );
+    }
+  });
+
   test('a link that flaps five times a minute costs no view', () => {
     const { network, members } = formed('passive');
     const views = members.map((member) => member.views.length);
     for (let round = 0; round < 10; round += 1) {
-      for (const [from, to] of [
-        [1, 2],
-        [1, 3],
-        [2, 3],
-      ] as const)
-        network.both(0, { cut: round % 2 === 0 }, [from, to]);
+      changeLink(network, 0, { cut: round % 2 === 0 });
       talk(network, members, 6_000);
     }
     assert.deepEqual(
