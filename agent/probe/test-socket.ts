@@ -69,7 +69,7 @@ async function libc(): Promise<Libc> {
 }
 
 async function load(): Promise<Libc | null> {
-  const calls = await systemCalls();
+  const calls = systemCalls();
   if (calls === null) return null;
   const koffi = loadKoffi();
   const library = loadLibc();

@@ -87,7 +87,7 @@ async function joinTotem({ engine }: PmxcfsEngine): Promise<Sender> {
 }
 
 async function joinCorosync(): Promise<Sender> {
-  const corosync = await loadCorosync();
+  const corosync = loadCorosync();
   const opened = corosync.cpg.open({
     deliver: (_sender, payload) => deliver(payload),
     confchg: (seen) => view(seen.length),

@@ -222,7 +222,7 @@ class CorosyncEngine implements GroupEngine {
   async #run(): Promise<void> {
     while (!this.#closed) {
       try {
-        this.#corosync ??= await loadCorosync();
+        this.#corosync ??= loadCorosync();
         if (!(await greetCorosync(ANSWER_MS))) throw new Error(STANDS_STILL);
         this.#connect(this.#corosync);
         await this.#follow(this.#corosync);

@@ -19,21 +19,12 @@ export interface Corosync extends Polling {
   reload(): Promise<number>;
 }
 
-let loaded: Promise<Corosync> | null = null;
+let loaded: Corosync | null = null;
 
-/** Loads the libraries once. Rejects with the name of the missing package. */
-export async function loadCorosync(): Promise<Corosync> {
-  loaded ??= load();
-  try {
-    return await loaded;
-  } catch (error) {
-    // The package may be installed before the next try.
-    loaded = null;
-    throw error;
-  }
-}
+/** Loads the libraries once. Throws with the name of the missing package, which may be installed before the next call. */
+export const loadCorosync = (): Corosync => (loaded ??= load());
 
-async function load(): Promise<Corosync> {
+function load(): Corosync {
   const koffi = loadKoffi();
   const open = (file: string, debianPackage: string): Library => {
     try {

@@ -48,7 +48,7 @@ async function installedCorosync(): Promise<string | null> {
   const program = programPath('corosync');
   if (program === null) return null;
   try {
-    await loadCorosync();
+    loadCorosync();
     const { stdout } = await run(program, ['-v'], { timeout: ANSWER_MS });
     return /version '([^']+)'/.exec(stdout)?.[1] ?? 'of an unknown version';
   } catch {

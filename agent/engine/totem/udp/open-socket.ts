@@ -7,7 +7,7 @@ import { cannotListen, type SocketPlan, type UdpSocket } from './udp-socket.ts';
 
 /** Rejects with AddressNotLocal, or with a sentence. */
 export async function openUdpSocket(plan: SocketPlan, interfaceIndex: (ip: string) => number): Promise<UdpSocket> {
-  const calls = await systemCalls();
+  const calls = systemCalls();
   return calls === null ? openPlain(plan) : openNative(calls, plan, interfaceIndex);
 }
 

@@ -32,7 +32,7 @@ const MSG_DONTWAIT = 0x40;
 let loaded: SystemCalls | null | undefined;
 
 /** Null where koffi has no build for this machine: dgram is used instead. */
-export async function systemCalls(): Promise<SystemCalls | null> {
+export function systemCalls(): SystemCalls | null {
   if (loaded === undefined) {
     try {
       loaded = callsOf(loadKoffi());
