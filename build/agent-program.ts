@@ -98,8 +98,8 @@ if [ "$1" = pmxcfs ]; then
   # malloc(3) keeps freed memory for the next large buffer: writes of 512 KiB are twice as fast then. pmxcfs returns it later.
   MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=4194304 MALLOC_TRIM_THRESHOLD_=8388608
   export MALLOC_ARENA_MAX MALLOC_MMAP_THRESHOLD_ MALLOC_TRIM_THRESHOLD_
-  # When V8 13 tracks the types of fields, it compiles the history's code without end once a file has a large inode ("Maps became
-  # deprecated during optimization" in --trace-opt). That costs a quarter of the rate of 32 writers (measured).
+  # V8 13 may compile a function without end when it has noted a hidden class for a field and then replaces that class ("Maps became
+  # deprecated during optimization" in --trace-opt). Writes and reads are as fast without these notes (measured).
   options='--max-semi-space-size=2 --no-track-field-types'
 fi
 # shellcheck disable=SC2086

@@ -1,7 +1,16 @@
 /** The entries in memory, found by inode, by parent and name, or by path. apply.ts has the rules for changes. */
 import { err, ok, type Result } from '../result.ts';
 import { nameFault, splitPath } from './names.ts';
-import { CHOSEN_INODES, LIMITS, NEVER, ROOT_INODE, type Errno, type Target, type TreeNode } from './types.ts';
+import {
+  ANY_TREE_NODE,
+  CHOSEN_INODES,
+  LIMITS,
+  NEVER,
+  ROOT_INODE,
+  type Errno,
+  type Target,
+  type TreeNode,
+} from './types.ts';
 
 const EMPTY = new Uint8Array();
 
@@ -28,6 +37,8 @@ interface Place {
 }
 
 export class Tree {
+  /** The bundler would leave out an unused constant. */
+  static readonly shape = ANY_TREE_NODE;
   private nodes = new Map<number, TreeNode>();
   /** For each directory: name to inode. */
   private children = new Map<number, Map<string, number>>();

@@ -47,6 +47,22 @@ export interface TreeNode {
   readonly data: Uint8Array;
 }
 
+/**
+ * Tells V8 before the first entry that these fields hold any value. It would take the numbers for small ones, and change the hidden class
+ * of all entries at the first of CHOSEN_INODES. V8 13 then compiles and discards the code of writes again and again (`node --trace-deopt`),
+ * which costs many writers up to a quarter of their rate (measured). The order of the fields must be that of the entries.
+ */
+export const ANY_TREE_NODE: Record<keyof TreeNode, null> = {
+  inode: null,
+  kind: null,
+  parent: null,
+  name: null,
+  mtimeS: null,
+  version: null,
+  writer: null,
+  data: null,
+};
+
 /** FUSE requires this inode for the root. The root's `parent` is 0. */
 export const ROOT_INODE = 1;
 
