@@ -127,8 +127,8 @@ const TOPICS = {
     'A damaged database is not used. Backups are made at each start and daily, while writes continue; seven are kept. "pmxcfs restore" puts one in place and keeps what was there.',
   ],
   Speed: [
-    'Measured by "npm run bench -- fs" on three nodes that share two cores: 800 to 1 100 overwrites of small files per second one after the other, which is twice what etcd does there, and 2 100 to 3 000 with 32 clients; 20 000 to 30 000 small files opened and read per second; a stat costs what it costs on a local disk.',
-    '32 clients that create files in one directory at once make about 1 300 a second. Directories are made and removed one after the other, because the kernel locks the one above until a majority has the change: 400 to 650 locks per second are taken and released. Both daemons of a node use about 130 MiB after such a run.',
+    'Measured by "npm run bench -- fs" on three nodes that share two cores: 1 100 to 1 300 overwrites of small files per second one after the other, which is twice what etcd does there, and 3 600 to 4 400 with 32 clients; 20 000 to 30 000 small files opened and read per second; a stat costs what it costs on a local disk.',
+    '32 clients that create files in one directory at once make 1 500 to 2 000 a second. Directories are made and removed one after the other, because the kernel locks the one above until a majority has the change: 550 to 650 locks per second are taken and released. Both daemons of a node use 130 to 155 MiB after such a run.',
   ],
   Files: [
     ['/etc/pve', 'The tree, the same on all nodes.'],
