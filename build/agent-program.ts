@@ -98,8 +98,8 @@ if [ "$1" = pmxcfs ]; then
   # malloc(3) keeps freed memory for the next large buffer: writes of 512 KiB are twice as fast then. pmxcfs returns it later.
   MALLOC_ARENA_MAX=2 MALLOC_MMAP_THRESHOLD_=4194304 MALLOC_TRIM_THRESHOLD_=8388608
   export MALLOC_ARENA_MAX MALLOC_MMAP_THRESHOLD_ MALLOC_TRIM_THRESHOLD_
-  # V8 13 may compile a function without end when it has noted a hidden class for a field and then replaces that class ("Maps became
-  # deprecated during optimization" in --trace-opt). Writes and reads are as fast without these notes (measured).
+  # --no-track-field-types: without it V8 13 can recompile one function endlessly (--trace-opt then prints "Maps became deprecated
+  # during optimization"). The option does not slow writes or reads (measured).
   options='--max-semi-space-size=2 --no-track-field-types'
 fi
 # shellcheck disable=SC2086

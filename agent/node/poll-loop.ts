@@ -29,8 +29,9 @@ export interface DescriptorWatch {
 /** A timer whose time can be moved at no cost. */
 export interface Alarm {
   /**
-   * Sets when the alarm rings, as a value of `performance.now()`. Infinity turns it off. An earlier setting is forgotten. For up to
-   * `slackMs` after that time the alarm waits whether something else wakes the thread.
+   * Sets when the alarm rings, as a value of `performance.now()`, and replaces the earlier setting. Infinity turns it off.
+   *
+   * `slackMs` allows the alarm to be that much late. It then rings when a packet or a timer wakes the thread, which saves a wakeup.
    */
   set(at: number, slackMs?: number): void;
   close(): void;

@@ -1,9 +1,9 @@
-/** Repeated jobs that share one alarm. An idle node does them when the token has woken it anyway. */
+/** Runs all periodic jobs of the process from one tick a second. To save a wakeup, the tick waits briefly for the next packet. */
 import { performance } from 'node:perf_hooks';
 import { openAlarm, type Alarm } from './poll-loop.ts';
 
 const TICK_MS = 1_000;
-/** A tick may be so late. With the default timeouts the token of an idle ring comes more often than that. Milliseconds. */
+/** How long a tick may wait for a packet, in milliseconds. By default an idle ring passes its token every 192 ms. */
 const SLACK_MS = 250;
 
 interface Job {
@@ -11,7 +11,7 @@ interface Job {
   readonly run: () => void;
 }
 
-/** The jobs, without a clock. */
+/** The list of periodic jobs. It has no clock, so that tests can call `tick` themselves. */
 export class RegularJobs {
   readonly #jobs = new Set<Job>();
   #ticks = 0;
@@ -26,7 +26,7 @@ export class RegularJobs {
     return () => void this.#jobs.delete(job);
   };
 
-  /** A second has passed. A job that is added meanwhile waits for the next one. */
+  /** Runs the jobs that are due. Call it once a second. A job that another job adds does not run in the same tick. */
   tick(): void {
     this.#ticks += 1;
     for (const job of [...this.#jobs]) if (this.#ticks % job.everyTicks === 0 && this.#jobs.has(job)) job.run();
@@ -37,15 +37,15 @@ const jobs = new RegularJobs();
 let alarm: Alarm | null = null;
 let dueAt = 0;
 
-/** The ticks keep their average distance. After a pause of the process the missed ones are left out. */
+/** Plans the next tick a second after the last planned one, so that delays do not add up. Skips ticks that a paused process missed. */
 function planTick(): void {
   dueAt = Math.max(dueAt + TICK_MS, performance.now() + TICK_MS - SLACK_MS);
   alarm?.set(dueAt, SLACK_MS);
 }
 
 /**
- * Calls `run` again and again, like setInterval, but does not keep the process alive. `everyMs` is a number of whole seconds. The returned
- * function ends it.
+ * Calls `run` every `everyMs` milliseconds, rounded to whole seconds, until the returned function is called. Unlike setInterval, it
+ * does not keep the process alive.
  */
 export function regularly(everyMs: number, run: () => void): () => void {
   const end = jobs.add(everyMs, run);

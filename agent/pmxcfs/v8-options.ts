@@ -1,12 +1,12 @@
-/** Gives V8 other options while many writes follow each other, and while the process is idle. */
+/** Tunes V8, Node's JavaScript engine, for two situations: a long run of writes, and an idle process. */
 
-/** A row of writes is long when it has so many, and ends with a pause of ROW_ENDS_MS. */
+/** After this many writes in a row, V8 gets the options WHILE_WRITING. A pause of ROW_ENDS_MS restores AS_USUAL. */
 const LONG_ROW = 100;
 const ROW_ENDS_MS = 2_000;
-/** A large write counts once more for each piece of this size. Bytes. */
+/** Each full piece of this many bytes counts as one more write, so that a few large writes change the options too. */
 const PIECE = 32 * 1024;
 
-/** The process is idle when it has used less than this share of a core in each of IDLE_AFTER seconds. */
+/** The process counts as idle after it has used less than IDLE_SHARE of a core for IDLE_AFTER seconds. */
 const IDLE_SHARE = 0.02;
 const IDLE_AFTER = 10;
 
@@ -18,13 +18,12 @@ export const AS_USUAL = {
 };
 
 export const WHILE_WRITING: typeof AS_USUAL = {
-  // By its defaults V8 takes tens of thousands of writes to optimise their code, and each of them takes a fifth more processor time
-  // meanwhile (measured). At other times these two would have it compile code that runs only at the start, or a few times a second: that
-  // took a third of the processor time of an idle node in its first minutes.
+  // These two options make V8 optimise a function after fewer calls. With the defaults, the first tens of thousands of writes take a
+  // fifth more processor time (measured). They are not set all the time, because V8 would then also optimise code that seldom runs.
   'invocation-count-for-turbofan': 400,
   'minimum-invocations-after-ic-update': 60,
-  // When few objects get old, V8 lets the heap grow by 10 MB until its next major collection, and buffers count too. With writes of
-  // 512 KiB it then collects ten times a second, which costs a third of their rate (measured).
+  // Lets the heap triple between two full garbage collections. By default V8 may allow only 10 MB of growth, buffers included. Writes
+  // of 512 KiB then cause ten collections a second, and lose a third of their rate (measured).
   'heap-growing-percent': 200,
 };
 
@@ -33,12 +32,12 @@ export class V8Options {
   #inRow = 0;
   #idleSeconds = 0;
 
-  /** `setFlag`: setFlagsFromString of node:v8. */
+  /** `setFlag` passes one option to V8. pmxcfs uses setFlagsFromString of node:v8, and tests record the calls. */
   constructor(setFlag: (flag: string) => void) {
     this.#setFlag = setFlag;
   }
 
-  /** To be called for each write of any node. */
+  /** Counts a write. Call it for each change of the tree, whichever node made it. */
   wrote(bytes: number): void {
     const before = this.#inRow;
     this.#inRow += 1 + Math.floor(bytes / PIECE);
@@ -49,8 +48,10 @@ export class V8Options {
   }
 
   /**
-   * To be called once a second with the share of a core that the process has used. An idle node runs without V8's optimising compiler:
-   * that takes a fifth of its processor time in the first minutes, and the node uses no less afterwards (measured).
+   * Turns V8's optimising compiler (TurboFan) off while the process is idle, and on again when it is busy. Call it once a second with
+   * the share of a core that the process used in that second.
+   *
+   * On an idle node the compiler took a fifth of the processor time for some minutes, and saved none afterwards (measured).
    */
   used(share: number): void {
     if (share >= IDLE_SHARE) return this.#endIdle();
@@ -63,7 +64,7 @@ export class V8Options {
     this.#idleSeconds = 0;
   }
 
-  /** Ends the row unless it is longer than `length` after ROW_ENDS_MS. */
+  /** Waits ROW_ENDS_MS, and ends the row if no write was counted meanwhile. `length` is the count at the start of the wait. */
   #endRowAfter(length: number): void {
     setTimeout(() => {
       if (this.#inRow > length) return this.#endRowAfter(this.#inRow);

@@ -37,7 +37,7 @@ interface Place {
 }
 
 export class Tree {
-  /** The bundler would leave out an unused constant. */
+  /** Refers to ANY_TREE_NODE, because esbuild removes a constant that nothing uses. */
   static readonly shape = ANY_TREE_NODE;
   private nodes = new Map<number, TreeNode>();
   /** For each directory: name to inode. */

@@ -48,9 +48,12 @@ export interface TreeNode {
 }
 
 /**
- * Tells V8 before the first entry that these fields hold any value. It would take the numbers for small ones, and change the hidden class
- * of all entries at the first of CHOSEN_INODES. V8 13 then compiles and discards the code of writes again and again (`node --trace-deopt`),
- * which costs many writers up to a quarter of their rate (measured). The order of the fields must be that of the entries.
+ * Works around a fault of V8 13; no code reads this object.
+ *
+ * V8 chooses a memory layout for tree entries from the first values that it sees. It would expect small inodes, and change the layout
+ * at the first large one (CHOSEN_INODES). After that change it recompiles the code of writes endlessly, and 32 writers lose up to a
+ * quarter of their rate (measured). These nulls make V8 choose a layout that fits every value. Keep the fields in the order of
+ * TreeNode.
  */
 export const ANY_TREE_NODE: Record<keyof TreeNode, null> = {
   inode: null,

@@ -6,7 +6,7 @@ import { AS_USUAL, V8Options, WHILE_WRITING } from '../../agent/pmxcfs/v8-option
 const flagsOf = (options: typeof AS_USUAL): string[] =>
   Object.entries(options).map(([name, value]) => `--${name}=${value}`);
 
-/** The returned function makes `count` writes, waits, and returns the flags that were set meanwhile. */
+/** Returns a function that reports `count` writes, advances the mocked clock by `seconds`, and returns the flags that V8 got. */
 function writer(t: TestContext): (count: number, bytes: number, seconds: number) => string[] {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const flags: string[] = [];

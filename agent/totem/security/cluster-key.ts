@@ -18,10 +18,10 @@ export interface SessionKey {
 }
 
 /**
- * A session key with the id of its cluster key and its epoch.
+ * A cached session key. `id` names the cluster key that it was derived from, and `epoch` the range of packet numbers that it encrypts.
  *
- * A class, because these objects live long. Object literals share their hidden class with all others that begin with the same field. When
- * V8 13 replaced that class, it compiled and discarded the functions that read the old object without end (`node --trace-deopt`).
+ * Keep this a class. With a plain object, V8 13 on some nodes optimised the code that seals packets, discarded the result, and began
+ * again, about ten times a second. `node --trace-deopt` shows such a loop.
  */
 export class KeyInUse {
   readonly id: number;

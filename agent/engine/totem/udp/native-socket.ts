@@ -26,7 +26,10 @@ const MOST_AT_ONCE = 64;
 /** Packets that may wait for room in the socket. More are lost, and the ring asks for them again. */
 const MOST_LATE = 4096;
 
-/** Linux assumes no path narrower than 552 bytes (ip-sysctl: min_pmtu), and never fragments such a packet itself. Bytes. */
+/**
+ * Linux never fragments a packet of up to 552 bytes (min_pmtu in ip-sysctl). A probe up to this size, in bytes, therefore needs no
+ * don't-fragment option.
+ */
 const FITS_EVERY_PATH = 500;
 
 const int32 = (value: number): Uint8Array => {
