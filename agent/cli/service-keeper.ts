@@ -5,7 +5,8 @@ import type { ServiceState } from '../rpc/api.ts';
 
 /** The command to run, or why there is none. */
 export type ServiceCommand =
-  { readonly kind: 'run'; readonly command: readonly string[] } | { readonly kind: 'idle'; readonly reason: string };
+  | { readonly kind: 'run'; readonly command: readonly string[] }
+  | { readonly kind: 'idle'; readonly reason: string };
 
 export interface KeeperTimes {
   readonly firstDelayMs: number;

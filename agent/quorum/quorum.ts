@@ -56,7 +56,13 @@ export { quorumSettingsOf, type QuorumKeys, type QuorumSettings, type TieBreaker
 
 /** In the order in which corosync-quorumtool(8) prints them. */
 export type QuorumFlag =
-  '2Node' | 'Quorate' | 'WaitForAll' | 'LastManStanding' | 'AutoTieBreaker' | 'AllowDownscale' | 'Qdevice';
+  | '2Node'
+  | 'Quorate'
+  | 'WaitForAll'
+  | 'LastManStanding'
+  | 'AutoTieBreaker'
+  | 'AllowDownscale'
+  | 'Qdevice';
 
 export interface QuorumStatus {
   readonly quorate: boolean;

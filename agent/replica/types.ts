@@ -168,7 +168,8 @@ export type StoreRecord =
     };
 
 export type ReplicaWritability =
-  { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };
+  | { readonly kind: 'writable' }
+  | { readonly kind: 'read-only'; readonly reason: string };
 
 export interface ReplicaStatus {
   readonly writability: ReplicaWritability;

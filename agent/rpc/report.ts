@@ -68,11 +68,7 @@ export async function composeReport(
 }
 
 /** pmxcfs does not work: it serves /etc/pve, and has the bundled engine. It can also work without a mount. */
-const isOfPmxcfs = (
-  trouble: NodeTrouble | null,
-  status: EngineStatus | null,
-  told: FileSystemStatus | null,
-): boolean =>
+const isOfPmxcfs = (trouble: NodeTrouble | null, status: EngineStatus | null, told: FileSystemStatus | null): boolean =>
   trouble?.part === 'engine' ? status?.engine === 'totem' : trouble?.part === 'files' && told?.mount.kind === 'mounted';
 
 async function withDeadline<T>(clock: Node['clock'], answer: Promise<T>): Promise<T | 'late'> {

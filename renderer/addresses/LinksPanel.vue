@@ -46,9 +46,7 @@ const links = computed(() =>
     </p>
     <p v-for="{ link, words, down } in links" :key="link" class="line">
       <span class="about">
-        <span
-          >{{ texts.link(link) }}<span v-if="down" class="down"> {{ texts.partlyDown }}</span></span
-        >
+        <span>{{ texts.link(link) }}<span v-if="down" class="down"> {{ texts.partlyDown }}</span></span>
         <span class="muted words truncate">{{ words }}</span>
       </span>
       <Button

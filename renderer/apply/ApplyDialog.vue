@@ -66,9 +66,7 @@ const title = computed(() =>
       <Loading v-if="planning.busy.value" :text="texts.checkingEveryNode" />
       <Banner v-if="planning.error.value !== null" tone="bad" data-testid="apply-refused">
         {{ texts.nothingWasChanged(planning.error.value) }}
-        <template #action
-          ><Button size="s" @click="look()">{{ everywhere.tryAgain }}</Button></template
-        >
+        <template #action><Button size="s" @click="look()">{{ everywhere.tryAgain }}</Button></template>
       </Banner>
       <PlanView v-if="plan !== null" v-model:disarm-ha="disarmHa" :plan="plan" />
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">

@@ -57,9 +57,7 @@ const OUTCOME = {
     <Loading v-if="entries === null && loading.error.value === null" :text="texts.readingHistory" />
     <Banner v-if="loading.error.value !== null" tone="bad">
       {{ loading.error.value }}
-      <template #action
-        ><Button size="s" @click="load()">{{ everywhere.tryAgain }}</Button></template
-      >
+      <template #action><Button size="s" @click="load()">{{ everywhere.tryAgain }}</Button></template>
     </Banner>
     <EmptyState v-if="entries !== null && entries.length === 0" :icon="History" :title="texts.nothingAppliedYet">
       {{ texts.changesThatYouOrOthers }}

@@ -239,9 +239,7 @@ onBeforeUnmount(stop);
       <span class="version" data-testid="conf-version">
         {{ texts.configVersion }}
         <Badge>{{ version ?? 'none' }}</Badge>
-        <template v-if="changed"
-          >→ <Badge tone="accent">{{ raised.version }}</Badge></template
-        >
+        <template v-if="changed">→ <Badge tone="accent">{{ raised.version }}</Badge></template>
       </span>
       <OpenMenu @take="(other) => (text = other)" />
       <Button variant="ghost" :icon="History" data-testid="conf-history" @click="showHistory = true">{{
@@ -269,9 +267,7 @@ onBeforeUnmount(stop);
     <Loading v-else-if="!isOpen && opening.error.value === null" :text="texts.openingCorosyncConf" />
     <EmptyState v-else-if="!isOpen || opened === null" :icon="FileX" :title="texts.corosyncConfCouldNotBe" tone="bad">
       {{ opening.error.value }}
-      <template #action
-        ><Button :icon="RefreshCw" @click="open()">{{ everywhere.tryAgain }}</Button></template
-      >
+      <template #action><Button :icon="RefreshCw" @click="open()">{{ everywhere.tryAgain }}</Button></template>
     </EmptyState>
     <EditorLayout v-else :side-label="texts.aboutThisFile">
       <DropArea @take="(other) => (text = other)">

@@ -41,8 +41,6 @@ function convert(): void {
   </Banner>
   <Banner v-else-if="notes.length > 0 && text === converted" tone="accent" data-testid="converted">
     {{ texts.convertedUndoRestoresOldText(notes.join(' ')) }}
-    <template #action
-      ><Button size="s" @click="notes = []">{{ texts.ok }}</Button></template
-    >
+    <template #action><Button size="s" @click="notes = []">{{ texts.ok }}</Button></template>
   </Banner>
 </template>

@@ -34,9 +34,7 @@ const newDay = computed(() => !isSameDay(event.timeMs, previousMs ?? Date.now())
     >
       {{ clockTime(event.timeMs) }}
     </time>
-    <span class="severity" role="cell"
-      ><Badge :tone="tones[event.severity]">{{ event.severity }}</Badge></span
-    >
+    <span class="severity" role="cell"><Badge :tone="tones[event.severity]">{{ event.severity }}</Badge></span>
     <span class="node" role="cell"><Name :text="event.hostName" /></span>
     <span class="source truncate" role="cell">{{ event.source }}</span>
     <span class="message" role="cell">{{ event.message }}</span>

@@ -141,9 +141,7 @@ function togglePause(): void {
       />
       <EmptyState v-if="shown.length === 0 && filtered" :icon="ScrollText" :title="texts.noMatchingEvents">
         {{ texts.changeOrClearFilter }}
-        <template #action
-          ><Button @click="Object.assign(filter, noFilter())">{{ texts.clearFilter }}</Button></template
-        >
+        <template #action><Button @click="Object.assign(filter, noFilter())">{{ texts.clearFilter }}</Button></template>
       </EmptyState>
       <EmptyState v-else-if="shown.length === 0" :icon="ScrollText" :title="texts.noEventsYet">
         {{ texts.eventsFromNodesAppearHere }}

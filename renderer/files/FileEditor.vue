@@ -180,9 +180,7 @@ function end(how: 'keep' | 'discard'): void {
         tone="bad"
       >
         {{ failure }}
-        <template #action
-          ><Button :icon="RefreshCw" @click="file.load()">{{ everywhere.tryAgain }}</Button></template
-        >
+        <template #action><Button :icon="RefreshCw" @click="file.load()">{{ everywhere.tryAgain }}</Button></template>
       </EmptyState>
       <Loading v-else-if="present === null" />
       <EmptyState v-else-if="isMissing" :icon="FileX" :title="texts.thisFileDoesNotExist">

@@ -144,9 +144,7 @@ async function restore(): Promise<void> {
     <Loading v-if="history === null && loading.error.value === null" :text="texts.readingHistory" />
     <Banner v-else-if="loading.error.value !== null" tone="bad">
       {{ loading.error.value }}
-      <template #action
-        ><Button size="s" @click="load()">{{ everywhere.tryAgain }}</Button></template
-      >
+      <template #action><Button size="s" @click="load()">{{ everywhere.tryAgain }}</Button></template>
     </Banner>
     <EmptyState v-else-if="versions.length === 0" :icon="History" :title="texts.noFormerVersions">
       {{ noHistory ?? texts.whenSomeoneChangesOrDeletes }}

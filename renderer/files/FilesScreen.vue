@@ -287,9 +287,7 @@ const nameOf = (writer: number | undefined): string | null =>
           <div v-else-if="files.failure.value !== null" class="failure">
             <Banner tone="bad">
               {{ texts.filesCouldNotBeListed(files.failure.value) }}
-              <template #action
-                ><Button size="s" @click="files.reload()">{{ everywhere.tryAgain }}</Button></template
-              >
+              <template #action><Button size="s" @click="files.reload()">{{ everywhere.tryAgain }}</Button></template>
             </Banner>
           </div>
           <FileTree

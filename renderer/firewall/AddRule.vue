@@ -107,9 +107,7 @@ function add(): void {
       <Button type="submit" :icon="Plus" :disabled="disabled" data-testid="rule-add">{{ texts.addRule }}</Button>
     </div>
     <p v-if="tried && mistake !== null" :id="note" class="note bad" role="alert">{{ mistake }}</p>
-    <p v-else :id="note" class="note">
-      {{ texts.thisWrites }} <code>{{ line }}</code>
-    </p>
+    <p v-else :id="note" class="note">{{ texts.thisWrites }} <code>{{ line }}</code></p>
   </form>
 </template>
 

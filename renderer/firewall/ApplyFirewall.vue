@@ -56,9 +56,7 @@ const nameOf = (path: string): string => {
     <div class="stack">
       <Banner :tone="onProxmox ? 'warn' : 'accent'">{{ onProxmox ? texts.noTrialOnProxmox : texts.always }}</Banner>
       <section v-for="{ before, path, text } in edits" :key="path">
-        <h3>
-          {{ nameOf(path) }} <code>{{ path }}</code>
-        </h3>
+        <h3>{{ nameOf(path) }} <code>{{ path }}</code></h3>
         <div class="difference">
           <DiffPane :before="before" :after="text ?? ''" language="cluster.fw" :names="[texts.now, texts.yourEdit]" />
         </div>

@@ -260,16 +260,12 @@ function compareTheirs(): void {
       <Banner v-if="onProxmox" class="banner">{{ texts.ownFirewallCarriesItOut }}</Banner>
       <Banner v-if="files.overtaken.value !== null" tone="warn" class="banner" data-testid="firewall-overtaken">
         {{ texts.overtaken(files.overtaken.value) }}
-        <template #action
-          ><Button size="s" @click="compareTheirs()">{{ texts.compareMenu }}</Button></template
-        >
+        <template #action><Button size="s" @click="compareTheirs()">{{ texts.compareMenu }}</Button></template>
       </Banner>
       <Loading v-if="file.present.value === null && file.failure.value === null" />
       <EmptyState v-else-if="file.present.value === null" :icon="FileX" :title="texts.couldNotBeRead" tone="bad">
         {{ file.failure.value }}
-        <template #action
-          ><Button :icon="RefreshCw" @click="file.load()">{{ everywhere.tryAgain }}</Button></template
-        >
+        <template #action><Button :icon="RefreshCw" @click="file.load()">{{ everywhere.tryAgain }}</Button></template>
       </EmptyState>
       <EmptyState v-else-if="!isText" :icon="FileX" :title="texts.couldNotBeRead" tone="bad">
         {{ texts.isNoText(path) }}

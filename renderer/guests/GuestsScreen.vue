@@ -161,9 +161,7 @@ const ask = (kind: 'create' | 'restore'): void => {
       />
       <EmptyState v-else-if="all.length > 0" :icon="SearchX" :title="texts.noMatch">
         {{ texts.noMatchWhy }}
-        <template #action
-          ><Button @click="showAll()">{{ texts.showAll }}</Button></template
-        >
+        <template #action><Button @click="showAll()">{{ texts.showAll }}</Button></template>
       </EmptyState>
       <EmptyState
         v-else-if="store.guests === null && store.error !== null"

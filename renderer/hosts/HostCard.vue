@@ -159,9 +159,7 @@ const retry = (): Promise<boolean> => connectNow(host);
       <progress class="bar grow" max="1" :value="host.agent.fraction" :aria-label="host.agent.doing"></progress>
     </div>
     <div v-for="service in failedServices" :key="service.name" class="next">
-      <p>
-        <strong>{{ texts.failed(service.name) }}</strong> {{ service.reason ?? texts.noReasonGiven }}
-      </p>
+      <p><strong>{{ texts.failed(service.name) }}</strong> {{ service.reason ?? texts.noReasonGiven }}</p>
     </div>
   </li>
 </template>

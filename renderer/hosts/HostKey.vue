@@ -61,10 +61,7 @@ const keyFile = (): string => {
         <span class="muted">{{ keyType }}</span> <code class="hash">{{ fingerprint }}</code>
         <CopyButton :text="fingerprint" :label="texts.copyFingerprint" />
       </p>
-      <p>
-        {{ texts.ifNewKeyIsCorrect }}<code>{{ knownHostsLine }}</code
-        >{{ texts.andTryAgain }}
-      </p>
+      <p>{{ texts.ifNewKeyIsCorrect }}<code>{{ knownHostsLine }}</code>{{ texts.andTryAgain }}</p>
       <div>
         <Button :busy="retrying.busy.value" @click="retrying.run(() => backend.reconnect(hostId))">{{
           everywhere.tryAgain

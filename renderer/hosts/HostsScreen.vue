@@ -80,9 +80,7 @@ const subtitle = computed(() => {
       </ul>
       <EmptyState v-else :icon="SearchX" :title="texts.noMatchingHosts">
         {{ texts.noNameAddressOrCluster(search) }}
-        <template #action
-          ><Button @click="search = ''">{{ texts.clearSearch }}</Button></template
-        >
+        <template #action><Button @click="search = ''">{{ texts.clearSearch }}</Button></template>
       </EmptyState>
     </template>
   </ScreenFrame>

@@ -28,9 +28,7 @@ const shown = computed(() => [...of('fail'), ...of('warn'), ...(passed.value.len
       >
         <component :is="icons[check.state]" class="icon" aria-hidden="true" />
         <div class="words">
-          <p class="title">
-            {{ check.title }}<span class="unseen">: {{ words[check.state] }}</span>
-          </p>
+          <p class="title">{{ check.title }}<span class="unseen">: {{ words[check.state] }}</span></p>
           <p class="detail">{{ check.detail }}</p>
         </div>
       </li>

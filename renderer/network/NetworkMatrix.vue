@@ -33,9 +33,7 @@ const rows = computed(() => {
 <template>
   <table class="matrix" :class="{ compact: isCompact }" data-testid="network-matrix">
     <caption class="caption">
-      {{
-        texts.fromRowToColumn(isCompact ? texts.chooseCellForDetails : texts.medianRoundTrip99thPercentile)
-      }}
+      {{ texts.fromRowToColumn(isCompact ? texts.chooseCellForDetails : texts.medianRoundTrip99thPercentile) }}
     </caption>
     <thead>
       <tr>

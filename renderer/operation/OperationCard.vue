@@ -91,9 +91,7 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
       <button type="button" class="name" :aria-expanded="open" @click="chosen = !open">
         <OperationIcon class="state" :state="operation.state" />
         <span class="words">
-          <span class="title"
-            >{{ operation.title }}<span class="unseen">, {{ operation.state }}</span></span
-          >
+          <span class="title">{{ operation.title }}<span class="unseen">, {{ operation.state }}</span></span>
           <span class="times">{{ times }}</span>
         </span>
         <ChevronDown class="chevron" :class="{ open }" aria-hidden="true" />

@@ -43,9 +43,7 @@ const open = computed(() => hasMore.value && (chosen.value ?? isUrgent.value));
     >
       <span class="disc" aria-hidden="true"><component :is="icons[step.state]" class="icon" /></span>
       <span class="about">
-        <span class="title"
-          >{{ step.title }}<span class="unseen">, {{ words[step.state] }}</span></span
-        >
+        <span class="title">{{ step.title }}<span class="unseen">, {{ words[step.state] }}</span></span>
         <span class="where"><span class="unseen">, </span>{{ texts.onWith(step.where) }}</span>
       </span>
       <FoldMark v-if="hasMore" class="chevron" :open="open" />

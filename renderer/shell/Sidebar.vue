@@ -107,9 +107,7 @@ const screens = computed(() =>
           <span v-if="edited.has(screen)" class="edited" :title="texts.unsavedEdit" data-testid="unsaved-edit">
             <span class="unseen"> {{ texts.unsavedEditInside }}</span>
           </span>
-          <span v-if="note !== null" class="note">
-            {{ note.count }}<span class="unseen"> {{ note.words }}</span>
-          </span>
+          <span v-if="note !== null" class="note"> {{ note.count }}<span class="unseen"> {{ note.words }}</span> </span>
         </a>
       </Tooltip>
     </nav>

@@ -90,9 +90,7 @@ const rejected = computed<Strip | null>(() => {
     :data-testid="id"
     :data-level="id === 'cluster-trouble' ? fleet.cluster?.health.level : undefined"
   >
-    <p class="words">
-      <strong>{{ headline }}</strong> <span class="why">{{ why }}</span>
-    </p>
+    <p class="words"><strong>{{ headline }}</strong> <span class="why">{{ why }}</span></p>
     <Button v-for="{ text, run } in actions" :key="text" size="s" @click="run()">{{ text }}</Button>
   </div>
 </template>

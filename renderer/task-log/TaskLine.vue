@@ -35,9 +35,7 @@ const took = computed(() => (task.endedMs === null ? null : duration(Math.max(0,
       <time class="time mono" :datetime="new Date(task.startedMs).toISOString()" :title="wholeTime(task.startedMs)">{{
         clockTime(task.startedMs)
       }}</time>
-      <span class="result"
-        ><Badge :tone="result.tone">{{ result.text }}</Badge></span
-      >
+      <span class="result"><Badge :tone="result.tone">{{ result.text }}</Badge></span>
       <span class="what">
         <span class="title">{{ task.title }}</span>
         <span class="faint">{{ texts.by(task.by, task.from, task.node) }}</span>

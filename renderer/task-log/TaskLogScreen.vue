@@ -56,9 +56,7 @@ const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(() => text
       </template>
       <EmptyState v-else-if="tasks !== null && text !== ''" :icon="SearchX" :title="texts.nothingFound">
         {{ texts.everyWordMustOccur }}
-        <template #action
-          ><Button @click="text = ''">{{ texts.clear }}</Button></template
-        >
+        <template #action><Button @click="text = ''">{{ texts.clear }}</Button></template>
       </EmptyState>
       <EmptyState
         v-else-if="tasks !== null && missing.length === 0"

@@ -31,15 +31,11 @@ const links = computed(() =>
     <p class="programs">{{ programWords(adopted) }}</p>
     <table v-if="links.length > 0">
       <caption>
-        {{
-          texts.linksMeasuredFromThisNode
-        }}
+        {{ texts.linksMeasuredFromThisNode }}
       </caption>
       <tbody>
         <tr v-for="one in links" :key="one.key">
-          <th scope="row">
-            {{ one.to }}<span class="link">{{ texts.link(one.link) }}</span>
-          </th>
+          <th scope="row">{{ one.to }}<span class="link">{{ texts.link(one.link) }}</span></th>
           <td :class="{ bad: !one.connected }">{{ one.words }}</td>
         </tr>
       </tbody>

@@ -151,17 +151,11 @@ const report = computed(() => fleet.reportOf(member.hostId));
       <dt>{{ texts.configuration }}</dt>
       <dd>{{ versions }}</dd>
       <dt>{{ texts.nodeId }}</dt>
-      <dd>
-        {{ member.nodeId }}<template v-if="member.votes !== 1">{{ texts.votes(member.votes) }}</template>
-      </dd>
+      <dd>{{ member.nodeId }}<template v-if="member.votes !== 1">{{ texts.votes(member.votes) }}</template></dd>
       <template v-if="host === null || host.host.name !== member.name || !isConnected">
         <dt>{{ texts.host }}</dt>
-        <dd v-if="host !== null">
-          {{ host.host.name }}<span class="sub">{{ hostWords(host).label }}</span>
-        </dd>
-        <dd v-else>
-          {{ texts.notAdded }}<span class="sub">{{ texts.addItUnderHosts }}</span>
-        </dd>
+        <dd v-if="host !== null">{{ host.host.name }}<span class="sub">{{ hostWords(host).label }}</span></dd>
+        <dd v-else>{{ texts.notAdded }}<span class="sub">{{ texts.addItUnderHosts }}</span></dd>
       </template>
       <template v-for="service in report?.services" :key="service.name">
         <template v-if="service.state !== 'running' || service.restarts > 0">

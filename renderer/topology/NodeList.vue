@@ -67,9 +67,7 @@ const shown = computed(() => sorted(matching(nodes, search.value), order.value.k
     </div>
     <EmptyState v-if="shown.length === 0" :icon="SearchX" :title="texts.noMatchingNodes">
       {{ texts.noNameAddressOrState(search) }}
-      <template #action
-        ><Button @click="search = ''">{{ texts.clearSearch }}</Button></template
-      >
+      <template #action><Button @click="search = ''">{{ texts.clearSearch }}</Button></template>
     </EmptyState>
   </div>
 </template>

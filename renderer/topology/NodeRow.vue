@@ -36,9 +36,7 @@ const BADGE: Readonly<Record<Tone, string>> = {
       <button type="button" class="open"><Name :text="node.name" /></button>
       <span class="address truncate">{{ node.address }}</span>
     </span>
-    <span role="cell"
-      ><span class="state" :class="BADGE[node.tone]">{{ node.label }}</span></span
-    >
+    <span role="cell"><span class="state" :class="BADGE[node.tone]">{{ node.label }}</span></span>
     <span role="cell" class="words truncate" :title="node.words">
       <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" :label="node.label" /> {{ node.words }}
     </span>

@@ -57,8 +57,7 @@ const pieces = computed(() => {
     <span class="unseen">{{ text }}</span>
     <span v-for="{ className, parts } in pieces" :key="className" :class="className" aria-hidden="true"
       ><template v-for="(part, index) in parts" :key="index"
-        ><mark v-if="part.hit">{{ part.text }}</mark
-        ><template v-else>{{ part.text }}</template></template
+        ><mark v-if="part.hit">{{ part.text }}</mark><template v-else>{{ part.text }}</template></template
       ></span
     >
   </span>

@@ -37,7 +37,8 @@ const SMALL_MTU = 100;
 
 /** An event that a paused node handles when it runs again. */
 export type Waiting =
-  RingInput | { readonly kind: 'arrival'; readonly link: number; readonly from: NodeId; readonly bytes: Uint8Array };
+  | RingInput
+  | { readonly kind: 'arrival'; readonly link: number; readonly from: NodeId; readonly bytes: Uint8Array };
 
 export class SimulatedNode {
   readonly id: NodeId;

@@ -45,8 +45,5 @@ export function isMemberAsWanted(
   );
 }
 
-const differs = (
-  what: string,
-  wanted: string | number | null,
-  is: string | number | null | undefined,
-): string | null => (wanted === null || wanted === is ? null : `its ${what} is ${is ?? 'not set'}, not ${wanted}`);
+const differs = (what: string, wanted: string | number | null, is: string | number | null | undefined): string | null =>
+  wanted === null || wanted === is ? null : `its ${what} is ${is ?? 'not set'}, not ${wanted}`;

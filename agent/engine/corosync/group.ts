@@ -15,7 +15,8 @@ const JOIN_AGAIN_MS = 50;
 const GONE = 'Corosync is gone';
 
 type GroupEvent =
-  { readonly kind: 'deliver'; readonly message: Delivery } | { readonly kind: 'view'; readonly view: View };
+  | { readonly kind: 'deliver'; readonly message: Delivery }
+  | { readonly kind: 'view'; readonly view: View };
 
 interface GroupPorts {
   /** The ring whose quorum is known. */

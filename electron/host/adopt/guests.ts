@@ -61,7 +61,8 @@ export async function guestsOnProxmox(fleet: Fleet, clusterId: string): Promise<
 }
 
 export type ProxmoxOrder =
-  { readonly kind: 'start' | 'shut-down' | 'stop' } | { readonly kind: 'move'; readonly target: string };
+  | { readonly kind: 'start' | 'shut-down' | 'stop' }
+  | { readonly kind: 'move'; readonly target: string };
 
 /** qm(1) and pct(1). */
 export function proxmoxCommand(

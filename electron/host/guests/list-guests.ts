@@ -26,7 +26,8 @@ export async function listGuests(fleet: Fleet, clusterId: string): Promise<Clust
 }
 
 type Answer =
-  { readonly ok: true; readonly guests: readonly GuestView[] } | { readonly ok: false; readonly why: string };
+  | { readonly ok: true; readonly guests: readonly GuestView[] }
+  | { readonly ok: false; readonly why: string };
 
 /**
  * Merges the answers of the nodes. Two nodes may report a guest that moves at this moment: then the one that runs it is right.

@@ -23,7 +23,10 @@ const ACCOUNT = /^[a-z_][a-z0-9_.-]{0,31}$/i;
 
 /** The outcome of a checked login, for the journal. The login page says only that it was refused. */
 export type Verdict =
-  'accepted' | 'wrong password' | 'expired account or password' | `not in the group ${typeof LOGIN_GROUP}`;
+  | 'accepted'
+  | 'wrong password'
+  | 'expired account or password'
+  | `not in the group ${typeof LOGIN_GROUP}`;
 
 /** Is it the account's password, and may the account use Ringmaster? */
 export async function checkSystemUser(account: string, password: string): Promise<Verdict> {

@@ -47,7 +47,8 @@ const invalid = computed(() => problems.some(({ severity }) => severity === 'err
         <template v-if="setting.line !== null"
           >{{ texts.setIn }}
           <button type="button" class="line" @click="emit('reveal', setting.line)">
-            {{ texts.lineWith(setting.line) }}</button>{{ origin.words }}</template
+            {{ texts.lineWith(setting.line) }}</button
+          >{{ origin.words }}</template
         >
         <template v-else>{{ origin.words }}</template>
       </p>

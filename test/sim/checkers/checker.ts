@@ -3,7 +3,13 @@ import type { NodeId, RingId } from '../../../agent/totem/ids.ts';
 import type { Message } from '../messages.ts';
 
 export type Invariant =
-  'agreement-and-order' | 'virtual-synchrony' | 'delivery' | 'safe-delivery' | 'views' | 'quorum-unique' | 'liveness';
+  | 'agreement-and-order'
+  | 'virtual-synchrony'
+  | 'delivery'
+  | 'safe-delivery'
+  | 'views'
+  | 'quorum-unique'
+  | 'liveness';
 
 export interface View {
   readonly regular: boolean;
