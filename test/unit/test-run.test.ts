@@ -1,10 +1,15 @@
-/** The list of failures that `npm test` prints (build/test-files.ts): a person reads it first. */
+/** The list of failures that `npm test` prints (build/test-run): a person reads it first. */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { runFiles, type FileResult } from '../../build/test-files.ts';
+import { LEFT_OUT } from '../../build/test-run/environment.ts';
+import type { TestResult } from '../../build/test-run/reporter.ts';
+import { runFile } from '../../build/test-run/run-file.ts';
+import { placesFor, runJobs, type Job } from '../../build/test-run/schedule.ts';
+import { summaryOf } from '../../build/test-run/summary.ts';
+import { engineInTurn } from '../node/engine-turns.ts';
 
 const FILES = {
   'comparison.test.ts': `test('adds', () => assert.deepEqual({ a: 1, sum: 3 }, { a: 1, sum: 4 }));`,
@@ -22,8 +27,8 @@ const FILES = {
 
 describe('the result of a test file', () => {
   const directory = mkdtempSync(join(tmpdir(), 'ringmaster-run-'));
-  let results: FileResult[];
-  const only = (name: keyof typeof FILES): FileResult['tests'][number] => {
+  let results: { file: string; tests: TestResult[] }[];
+  const only = (name: keyof typeof FILES): TestResult => {
     const tests = results.find(({ file }) => file.endsWith(name))?.tests ?? [];
     return tests.find(({ outcome }) => outcome !== 'passed') ?? assert.fail(`${name} passed`);
   };
@@ -36,7 +41,7 @@ describe('the result of a test file', () => {
     const imports = `import assert from 'node:assert/strict'; import { after, before, describe, test } from 'node:test';\n`;
     for (const [name, text] of Object.entries(FILES)) writeFileSync(join(folder, name), imports + text);
     const files = Object.keys(FILES).map((name) => join(folder, name));
-    results = await runFiles({ files, atOnce: 6, fileDeadlineMs: 5000, until: Date.now() + 60_000 });
+    results = await Promise.all(files.map(async (file) => ({ file, ...(await runFile(file, { deadlineMs: 5000 })) })));
   });
   after(() => rmSync(directory, { recursive: true, force: true }));
 
@@ -69,14 +74,64 @@ describe('the result of a test file', () => {
     assert.match(reason, /^Error: too late$/m);
   });
 
-  test('names a file that has no time in a limited run', async () => {
-    const limits = { atOnce: 1, fileDeadlineMs: 5000, until: Date.now() + 60_000, lastBeginning: Date.now() - 1 };
-    const [left] = await runFiles({ files: ['a.test.ts'], ...limits });
-    assert.deepEqual(left?.tests, [
-      { name: 'a.test.ts', outcome: 'skipped', reason: 'left for another day: the time of this run was over' },
-    ]);
-  });
-
   test('names why a test was skipped', () =>
     assert.deepEqual(only('skip.test.ts'), { name: 'needs root', outcome: 'skipped', reason: 'no root' }));
+});
+
+describe('the schedule of a run', () => {
+  const limits = { least: 2, most: 2, lastBeginning: Infinity };
+  const job = (name: string, steps: string[], more: Partial<Job> = {}): Job => ({
+    name,
+    inBackground: false,
+    run: async () => {
+      steps.push(`${name} begins`);
+      await new Promise((resolve) => setTimeout(resolve, 10));
+      steps.push(`${name} ends`);
+      return { tests: [{ name, outcome: 'passed', reason: '' }], output: '' };
+    },
+    ...more,
+  });
+
+  test('holds a job back until the one that it needs has ended, and begins others meanwhile', async () => {
+    const steps: string[] = [];
+    await runJobs([job('build', steps), job('node', steps, { after: 'build' }), job('unit', steps)], limits);
+    assert.deepEqual(steps.slice(0, 3), ['build begins', 'unit begins', 'build ends']);
+    assert.ok(steps.includes('node ends'));
+  });
+
+  test('has one more place while the processors have room, and one less while they are full', () => {
+    const places = (running: number, share: number): number => placesFor(running, share, { least: 2, most: 6 });
+    assert.deepEqual([places(3, 0.3), places(3, 0.8), places(3, 1), places(6, 0), places(2, 1)], [4, 3, 2, 6, 2]);
+  });
+
+  test('names a file that has no time in a limited run, in the last lines', async () => {
+    const steps: string[] = [];
+    const results = await runJobs([job('a.test.ts', steps)], { ...limits, lastBeginning: Date.now() - 1 });
+    assert.deepEqual(steps, []);
+    assert.deepEqual(summaryOf({ results, unsteady: [], seconds: 60, otherFiles: 0 }).split('\n').slice(-4), [
+      'Left out, because the time of this run was over:',
+      '  a.test.ts: all its tests',
+      '',
+      '0 passed, 0 failed, 0 skipped, 1 left out in 1.0 min',
+    ]);
+  });
+});
+
+test('the summary tells what this machine cannot run from what the run has left out', () => {
+  const tests: TestResult[] = [
+    { name: 'mounts', outcome: 'skipped', reason: 'needs root' },
+    { name: 'on Corosync', outcome: 'skipped', reason: `${LEFT_OUT}of the other engine` },
+  ];
+  const summary = summaryOf({ results: [{ name: 'a', tests, seconds: 1 }], unsteady: [], seconds: 6, otherFiles: 3 });
+  assert.match(
+    summary,
+    /cannot run them:\n {2}a: mounts\n +needs root\n\nLeft out, because of the other engine:\n {2}a: on Corosync\n/,
+  );
+  assert.match(summary, /does not run 3 other test files.*\n0 passed, 0 failed, 1 skipped, 1 left out in 0.1 min$/);
+});
+
+test('over several commits a suite has its turn on each engine', () => {
+  const engines = Array.from({ length: 100 }, (_, commit) => engineInTurn(String(commit), 'upgrade'));
+  const onCorosync = engines.filter((engine) => engine === 'corosync').length;
+  assert.ok(onCorosync > 35 && onCorosync < 65, `${onCorosync} of 100`);
 });

@@ -1,4 +1,4 @@
-/** A reporter for Node's test runner: one line of JSON for each result, which build/test-files.ts reads. */
+/** A reporter for Node's test runner: one line of JSON for each result, which run-file.ts reads. */
 import { relative } from 'node:path';
 import type { EventData } from 'node:test';
 import { fileURLToPath } from 'node:url';

@@ -1,0 +1,13 @@
+/** What a run of the tests tells each test file, by environment variables. A file that runs by itself has none of them. */
+
+/** A folder that lasts as long as the run, for what several files share. */
+export const RUN_FOLDER = 'RINGMASTER_TEST_FOLDER';
+/** Set when the file has a network namespace of its own. */
+export const OWN_NETWORK = 'RINGMASTER_TEST_OWN_NETWORK';
+/** The commit that chooses one engine for each suite that runs on both. Without it, both run. */
+export const ENGINE_TURN = 'RINGMASTER_TEST_ENGINE_TURN';
+/** Set when the tests of the app are to save screenshots. */
+export const PICTURES = 'RINGMASTER_TEST_PICTURES';
+
+/** The reason of a skip begins with this when the test could have run on this machine. */
+export const LEFT_OUT = 'left out: ';

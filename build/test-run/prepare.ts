@@ -1,0 +1,43 @@
+/** Prepares this machine for the tests of nodes, hosts and the app: Debian's packages, the agent's bundle, the page. */
+import { GUEST_PROGRAMS } from '../../electron/lab/namespace/requirements.ts';
+import { buildAgentBundle } from '../agent-bundle.ts';
+import { ensurePackages, type Need } from '../fresh-machine.ts';
+import { buildPage } from '../page.ts';
+import { project } from '../project.ts';
+
+const TRIPLET = process.arch === 'arm64' ? 'aarch64-linux-gnu' : 'x86_64-linux-gnu';
+
+const NEEDS: readonly Need[] = [
+  { file: '/usr/sbin/sshd', debianPackage: 'openssh-server' },
+  { command: 'ssh-keygen', debianPackage: 'openssh-client' },
+  { command: 'sudo', debianPackage: 'sudo' },
+  { command: 'ip', debianPackage: 'iproute2' },
+  { command: 'nft', debianPackage: 'nftables' },
+  { command: 'nsenter', debianPackage: 'util-linux' },
+  { command: 'mount', debianPackage: 'mount' },
+  { command: 'ps', debianPackage: 'procps' },
+  { command: 'strace', debianPackage: 'strace' },
+  { command: 'git', debianPackage: 'git' },
+  { file: '/usr/sbin/corosync', debianPackage: 'corosync' },
+  { file: '/usr/bin/chromium', debianPackage: 'chromium' },
+  { file: '/usr/share/fonts/truetype/dejavu/DejaVuSans.ttf', debianPackage: 'fonts-dejavu-core' },
+];
+
+const NEEDS_OF_LONG_TESTS: readonly Need[] = [
+  { file: '/usr/sbin/corosync-qdevice', debianPackage: 'corosync-qdevice' },
+  { file: '/usr/bin/corosync-qnetd', debianPackage: 'corosync-qnetd' },
+  ...GUEST_PROGRAMS,
+  { file: '/usr/sbin/pacemakerd', debianPackage: 'pacemaker' },
+  { file: '/usr/sbin/crm_resource', debianPackage: 'pacemaker-cli-utils' },
+  { file: `/usr/lib/${TRIPLET}/faketime/libfaketimeMT.so.1`, debianPackage: 'libfaketime' },
+];
+
+/** Rejects when the agent or the page cannot be built. */
+export async function prepare(forLongTests: boolean): Promise<void> {
+  const [missing] = await Promise.all([
+    ensurePackages('the tests', forLongTests ? [...NEEDS, ...NEEDS_OF_LONG_TESTS] : NEEDS),
+    buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']),
+    buildPage(project),
+  ]);
+  if (missing.length > 0) console.log(`missing: ${missing.join(', ')}; the tests that need them say so`);
+}

@@ -1,0 +1,60 @@
+/** Runs one test file, and reads the results of its tests. A file that hangs is killed and counts as failed. */
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import { OWN_NETWORK } from './environment.ts';
+import { runInGroup, type GroupOptions } from './process-group.ts';
+import type { TestResult } from './reporter.ts';
+
+export interface FileOptions extends GroupOptions {
+  /** The file runs in a network namespace that has only loopback and what the file makes. Needs root on Linux. */
+  readonly hasOwnNetwork?: boolean;
+}
+
+/** Where each file's whole output is kept, below the project. */
+const OUTPUTS = 'artefacts/test-output';
+
+/** The beginning of a command line that runs the rest in a new network namespace. */
+export const IN_OWN_NETWORK = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] as const;
+
+export const hasFailed = (tests: readonly TestResult[]): boolean => tests.some(({ outcome }) => outcome === 'failed');
+
+export async function runFile(file: string, options: FileOptions): Promise<{ tests: TestResult[]; output: string }> {
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-test-'));
+  const resultsFile = join(folder, 'results');
+  // Without --test, which would start one more process of Node for each file: a quarter of a second.
+  const command = [
+    process.execPath,
+    '--test-reporter=spec',
+    '--test-reporter-destination=stdout',
+    `--test-reporter=${join(import.meta.dirname, 'reporter.ts')}`,
+    `--test-reporter-destination=${resultsFile}`,
+    file,
+  ];
+  const { status, output, isLate } = await (options.hasOwnNetwork === true
+    ? runInGroup([...IN_OWN_NETWORK, ...command], { ...options, env: { ...options.env, [OWN_NETWORK]: '1' } })
+    : runInGroup(command, options));
+  const tests = readResults(resultsFile);
+  rmSync(folder, { recursive: true, force: true });
+  const last = tests.at(-1)?.name;
+  if (isLate) {
+    const where = last === undefined ? 'before its first test ended' : `after "${last}"`;
+    tests.push(failed(`hung ${where}; killed after ${Math.round(options.deadlineMs / 1000)} s`));
+  }
+  if (tests.length === 0) tests.push(failed(`ended with ${status ?? 'a signal'} before any test`));
+  if (status !== 0 && !hasFailed(tests)) tests.push(failed(`ended with ${status ?? 'a signal'}`));
+
+  mkdirSync(OUTPUTS, { recursive: true });
+  writeFileSync(join(OUTPUTS, `${basename(file, '.test.ts')}.txt`), output);
+  return { tests, output };
+}
+
+/** The file itself failed, not one of its tests. */
+const failed = (reason: string): TestResult => ({ name: 'the file', outcome: 'failed', reason });
+
+/** Empty when the process ended before its first test did. */
+function readResults(path: string): TestResult[] {
+  if (!existsSync(path)) return [];
+  const lines = readFileSync(path, 'utf8').split('\n').slice(0, -1);
+  return lines.map((line) => JSON.parse(line) as TestResult);
+}
