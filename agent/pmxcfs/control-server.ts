@@ -20,6 +20,7 @@ import type {
   FileSystemControl,
   FileSystemEvents,
   FileSystemStatus,
+  MembershipControl,
   TreeEntry,
 } from './control.ts';
 
@@ -169,9 +170,11 @@ function tellChanges(watcher: Watcher, paths: readonly string[]): void {
   });
 }
 
+type EngineCalls = EngineInPmxcfs & MembershipControl;
+
 export class ControlServer {
   readonly #port: ControlPort;
-  readonly #engine: EngineInPmxcfs;
+  readonly #engine: EngineCalls;
   readonly #path: string;
   readonly #clients = new Set<Socket>();
   readonly #watchers = new Set<Watcher>();
@@ -181,7 +184,7 @@ export class ControlServer {
   readonly #server: Server;
   #endTurns: () => void = () => undefined;
 
-  constructor(path: string, port: ControlPort, engine = NO_ENGINE) {
+  constructor(path: string, port: ControlPort, engine: EngineCalls = { ...NO_ENGINE, membership: () => null }) {
     this.#path = path;
     this.#engine = engine;
     this.#port = port;
@@ -249,7 +252,7 @@ export class ControlServer {
       watcher = { socket, events, isBehind: false };
       this.#watchers.add(watcher);
     };
-    const { changeEngine, engineState } = this.#engine;
+    const { changeEngine, engineState, membership } = this.#engine;
     const { entriesOf, ...calls } = treeCalls(this.#port);
     const lists = new OpenLists();
     const control = {
@@ -257,7 +260,10 @@ export class ControlServer {
       list: async (path: string) => new WrittenResult(await listAsJson(entriesOf(path))),
       listPart: (path: string, next?: number) =>
         typeof next === 'number' ? lists.next(next) : lists.begin(entriesOf(path)),
-      ...{ watch, changeEngine, engineState },
+      watch,
+      changeEngine,
+      engineState,
+      membership,
     };
     const rpc = createBirpc<FileSystemEvents, typeof control>(control, channel);
     socket.once('close', () => {

@@ -1,4 +1,5 @@
 /** The calls and events of pmxcfs's control socket (birpc over JSON lines). Types only. */
+import type { EngineStatus } from '../engine/engine.ts';
 
 export interface TreeEntry {
   readonly name: string;
@@ -93,6 +94,12 @@ export interface FileSystemControl {
   makeDirectory(path: string): Promise<void>;
   /** From now on this connection gets events. */
   watch(): void;
+}
+
+/** One more call of the socket. Missing in older versions. */
+export interface MembershipControl {
+  /** Members and quorum as pmxcfs knows them, with either engine. Null in local mode. */
+  membership(): EngineStatus | null;
 }
 
 export interface FileSystemEvents {

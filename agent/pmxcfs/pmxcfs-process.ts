@@ -181,7 +181,10 @@ export class PmxcfsProcess {
       submitUnchecked: (operation, done) => this.#service.submit(operation, done),
     };
     this.calls = treeCalls(port);
-    this.#control = new ControlServer(layout.fileSystemSocket, port, options.ownEngine);
+    this.#control = new ControlServer(layout.fileSystemSocket, port, {
+      ...options.ownEngine,
+      membership: () => (engine === null ? null : quorateWithTree(engine.status(), this.status())),
+    });
     this.#checkedTree = new CheckedTree({
       tree: () => this.#service.tree,
       submit: (operation, done) => this.#service.submit(operation, done),

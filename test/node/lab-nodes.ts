@@ -6,7 +6,10 @@ import { constants, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { promisify } from 'node:util';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
+import type { LabStatus } from '../../electron/lab/lab.ts';
 import { enterNode } from '../../electron/lab/open.ts';
+import { labFromCopy, type LabShape } from './formed-copy.ts';
+import { askMembership } from './membership.ts';
 
 const command = join(import.meta.dirname, '../../electron/lab/command.ts');
 const artefacts = join(import.meta.dirname, '../../artefacts/lab-events');
@@ -25,6 +28,9 @@ export const whyNoCorosyncLab =
  */
 export const IN_THE_MOUNT = 'cd /etc/pve && [ "$(stat -f -c %T .)" = fuseblk ]';
 
+/** From the boot of a formed cluster until it has quorum, on a busy machine. */
+const FORMED_MS = 60_000;
+
 export interface Outcome {
   readonly code: number | null;
   readonly out: string;
@@ -40,6 +46,20 @@ export class LabNodes {
 
   constructor() {
     process.once('exit', this.#removeAtExit);
+  }
+
+  /**
+   * Brings up a cluster of three nodes on the bundled engine, or of another shape, and resolves when all have quorum. Tests whose
+   * subject is the forming itself run `up` instead.
+   */
+  async formed(shape: Partial<LabShape> = {}): Promise<LabStatus> {
+    const status = await labFromCopy(this.directory, { nodes: 3, free: 0, engine: 'totem', ...shape });
+    const members = status.nodes.filter(({ member }) => member).length;
+    for (const { name, member } of status.nodes) {
+      if (member) await until(`quorum on ${name}`, FORMED_MS, () => this.quorate(name, members));
+      await until(`the mount on ${name}`, FORMED_MS, () => this.on(name, `${IN_THE_MOUNT} && sync .`).code === 0);
+    }
+    return status;
   }
 
   /** Runs `npm run lab -- ARGS` on the directory. */
@@ -100,8 +120,11 @@ export class LabNodes {
     return { child, ended };
   }
 
-  /** Null while the node's engine does not answer. */
+  /** Null while the node's engine does not answer. Asks the socket of pmxcfs, which costs a hundredth of starting `pvecm`. */
   status(node: string): EngineStatus | null {
+    const answer = askMembership(this.directory, node);
+    if (answer !== 'unanswered') return answer?.state.kind === 'down' ? null : answer;
+    // The pmxcfs of an older release lacks the call, and one that stands still answers none.
     const { code, out } = this.on(node, 'pvecm status --json');
     return code === 0 ? (JSON.parse(out) as EngineStatus) : null;
   }

@@ -4,22 +4,17 @@ import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { bootstrapAgent } from '../../electron/host/agent/bootstrap.ts';
 import { openConnection } from '../../electron/host/ssh/connection.ts';
 import type { LabStatus } from '../../electron/lab/lab.ts';
-import { bringUp } from '../../electron/lab/open.ts';
 import { LabNodes } from './lab-nodes.ts';
-import { releasedAgent, type ReleasedAgent } from './released-agent.ts';
+import { releasedAgent } from './released-agent.ts';
 
 export class ReleasedLab extends LabNodes {
   /** The present dist/agent. */
   bundle = '';
-  #release: ReleasedAgent | null = null;
   #status: LabStatus | null = null;
 
   async up(engine: 'totem' | 'corosync', size = { nodes: 3, free: 0 }): Promise<void> {
-    this.#release = await releasedAgent();
     this.bundle = await buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']);
-    const options = { directory: this.directory, ...size, engine, rootless: false };
-    const lab = await bringUp({ ...options, bundleDirectory: this.#release.bundle }, () => undefined);
-    this.#status = await lab.status();
+    this.#status = await this.formed({ ...size, engine, bundle: await releasedAgent() });
   }
 
   get nodes(): LabStatus {
@@ -44,10 +39,5 @@ export class ReleasedLab extends LabNodes {
     opened.value.close();
     assert.ok(outcome.ok, JSON.stringify(outcome));
     assert.equal(this.versionOn(name), outcome.value.version);
-  }
-
-  override remove(): void {
-    super.remove();
-    this.#release?.remove();
   }
 }

@@ -1,0 +1,32 @@
+/** The thread of membership.ts. */
+import { parentPort, type MessagePort } from 'node:worker_threads';
+import { connectSocket } from '../../agent/node/socket-client.ts';
+import type { MembershipControl } from '../../agent/pmxcfs/control.ts';
+import type { Membership } from './membership.ts';
+
+export interface Question {
+  readonly socket: string;
+  readonly answerTo: MessagePort;
+  /** The caller waits until this is 1. */
+  readonly answered: Int32Array;
+}
+
+const ANSWER_MS = 2_000;
+
+async function ask(socket: string): Promise<Membership> {
+  const client = await connectSocket<MembershipControl>(socket, {}, ANSWER_MS).catch(() => null);
+  if (client === null) return null;
+  try {
+    return await client.remote.membership();
+  } catch {
+    return 'unanswered';
+  } finally {
+    client.close();
+  }
+}
+
+parentPort?.on('message', async ({ socket, answerTo, answered }: Question) => {
+  answerTo.postMessage(await ask(socket));
+  Atomics.store(answered, 0, 1);
+  Atomics.notify(answered, 0);
+});
