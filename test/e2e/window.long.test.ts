@@ -34,7 +34,7 @@ describe('the Electron window', { skip }, () => {
     await Promise.all([buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']), buildPage(project)]);
     await buildElectronShell();
     lab(labDirectory, 'up');
-    if ('missing' in runtime) return;
+    assert.ok('folder' in runtime);
     desktop = await openDesktop(runtime);
     knowHosts(JSON.parse(lab(labDirectory, 'status', '--json')) as LabStatus, join(desktop.config, 'ringmaster'));
     window = await desktop.open();
@@ -152,7 +152,7 @@ describe('the Electron window', { skip }, () => {
 });
 
 test('the Electron window of root shows the page', { skip: skip || (!isRoot && 'needs root') }, async () => {
-  if ('missing' in runtime) return;
+  assert.ok('folder' in runtime);
   const desktop = await openDesktop(runtime, true);
   try {
     const window = await desktop.open();

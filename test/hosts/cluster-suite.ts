@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { until } from '../../electron/lab/wait.ts';
+import { whyNotInTurn } from '../node/engine-turns.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
@@ -13,7 +14,7 @@ import type { EngineKind } from '../../agent/node/engine-preference.ts';
 const BACK_MS = 60_000;
 
 export function clusterOnRealHosts(engine: EngineKind): void {
-  describe(`three real hosts on ${engine}`, { skip: whyNoHosts() }, () => {
+  describe(`three real hosts on ${engine}`, { skip: whyNoHosts() || whyNotInTurn('cluster', engine) }, () => {
     let lab: HostLab;
     let hosts: readonly [Host, Host, Host];
 
@@ -84,7 +85,8 @@ export function clusterOnRealHosts(engine: EngineKind): void {
 
     test('after a power cut of all hosts the cluster is whole within 60 s, with every acknowledged write', async () => {
       const writers = await Promise.all(hosts.map((host) => beginWriter(host, `cut-${host.name}`)));
-      await until(() => writers.every(({ acknowledged }) => acknowledged() > 20), 30_000);
+      const haveWritten = await until(() => writers.every(({ acknowledged }) => acknowledged() > 20), 30_000);
+      assert.ok(haveWritten, 'after 30 s a host has no 20 acknowledged writes');
       await Promise.all(hosts.map((host) => host.cutPower()));
       await Promise.all(writers.map((writer) => writer.stop()));
       await Promise.all(hosts.map((host) => host.start()));

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { isDeepStrictEqual } from 'node:util';
 import { modelOf } from '../../agent/this-node/conf-write.ts';
 import type { ConfRecord } from '../../agent/this-node/conf-record.ts';
 import { removeKey, setConfigVersion, setValue } from '../../agent/conf/index.ts';
-import { LabNodes, until, whyNoLab } from './lab-nodes.ts';
+import { whyNotInTurn } from './engine-turns.ts';
+import { LabNodes, until, whyNoCorosyncLab, whyNoLab, type Outcome } from './lab-nodes.ts';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;
@@ -72,6 +72,24 @@ const MISTAKES: readonly (readonly [name: string, edit: Edit])[] = [
   ['something else altogether', () => '\0\x01\x02 PK\n'],
 ];
 
+/** The text alone does not show these mistakes, so the tree takes the file. It refuses all others. */
+const TAKEN_ON_BOTH = [
+  'a name that cannot be resolved',
+  'an address that nobody has',
+  'the addresses of two nodes swapped',
+  'another id for a running node',
+  'a running node left out',
+  'a key file that is missing',
+  'a folder as key file',
+  'secauth: yes',
+  // mv(1) removes the file and creates a new one. It writes no text that could be refused.
+  'an empty file',
+];
+const TAKEN: Readonly<Record<EngineKind, readonly string[]>> = {
+  totem: TAKEN_ON_BOTH,
+  corosync: [...TAKEN_ON_BOTH, 'two_node with three nodes', 'a token timeout of one millisecond'],
+};
+
 /** Mistakes that are also written into /etc/corosync of every node, where nothing checks the file before an engine starts. */
 const ON_DISK = [
   'a name that cannot be resolved',
@@ -83,11 +101,12 @@ const ON_DISK = [
 ];
 
 export function badConfSuite(engine: EngineKind): void {
-  describe(`a cluster on ${engine} is back within 60 s after a power cut`, { skip: whyNoLab }, () => {
+  const skip = (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('bad-conf', engine);
+  describe(`a cluster on ${engine} is back within 60 s after a power cut`, { skip }, () => {
     const lab = new LabNodes();
     let good = '';
     let version = 100;
-    /** Both engines get the file from the same procedures, so each is tried with every second mistake. */
+    /** Both engines get the file from the same procedures, so each has a power cut with every second mistake. */
     const isForThisEngine = (_: unknown, index: number): boolean => index % 2 === (engine === 'corosync' ? 0 : 1);
     /** The good file with a new version and this mistake. */
     const next = (edit: Edit): string => {
@@ -95,12 +114,18 @@ export function badConfSuite(engine: EngineKind): void {
       return edit(setConfigVersion(good, version));
     };
 
-    before(() => {
-      lab.good('up', '--nodes', '3', '--free', '0', '--engine', engine);
+    before(async () => {
+      await lab.formed({ engine });
       good = lab.run('pve1', 'cat /etc/pve/corosync.conf');
     });
     after(() => lab.remove());
 
+    const isTaken = ([name]: (typeof MISTAKES)[number]): boolean => TAKEN[engine].includes(name);
+    const moveIntoTree = (text: string): Outcome =>
+      lab.on(
+        'pve1',
+        `echo ${Buffer.from(text).toString('base64')} | base64 -d > /root/x; mv /root/x /etc/pve/corosync.conf`,
+      );
     const files = (): string[] =>
       NODES.map((node) => lab.run(node, 'sha256sum /etc/pve/corosync.conf /etc/corosync/corosync.conf'));
 
@@ -127,13 +152,22 @@ export function badConfSuite(engine: EngineKind): void {
       await until('a write to the tree', BACK_MS, () => lab.on('pve2', 'echo 1 > /etc/pve/proof').code === 0);
     };
 
-    for (const [name, edit] of MISTAKES.filter(isForThisEngine)) {
-      test(`with ${name} moved to /etc/pve/corosync.conf`, async () => {
-        const text = Buffer.from(next(edit)).toString('base64');
+    // Nothing changes, so these need no power cut.
+    for (const [name, edit] of MISTAKES.filter((mistake) => !isTaken(mistake))) {
+      test(`${name} is refused in /etc/pve/corosync.conf`, async () => {
         const before = files();
-        lab.on('pve1', `echo ${text} | base64 -d > /root/x; mv /root/x /etc/pve/corosync.conf`);
-        // The file was refused and nothing has changed, so a power cut would repeat that of the last test.
-        if (isDeepStrictEqual(files(), before)) return;
+        const { code, err } = moveIntoTree(next(edit));
+        assert.equal(code, 1, err);
+        assert.match(err, /(error writing|failed to close) .*: Operation not permitted/);
+        await until('the former files', 5_000, () => files().join() === before.join());
+        assert.ok(lab.quorate('pve1', 3));
+      });
+    }
+
+    for (const [name, edit] of MISTAKES.filter(isForThisEngine).filter(isTaken)) {
+      test(`with ${name} moved to /etc/pve/corosync.conf`, async () => {
+        const { code, err } = moveIntoTree(next(edit));
+        assert.equal(code, 0, err);
         await new Promise((resolve) => setTimeout(resolve, SETTLED_MS));
         // Corosync turns a token timeout of 1 ms into 651 ms with three nodes: a busy machine may lose the token for a moment.
         await until('the running cluster keeps its quorum', 3_000, () => lab.status('pve1')?.quorum.quorate === true);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { closeSync, fstatSync, openSync } from 'node:fs';
 import { describe, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import fc from 'fast-check';
 import { initOut } from '../../agent/pmxcfs/fuse/init.ts';
 import { ERRNO, O, OPCODE, SETATTR } from '../../agent/pmxcfs/fuse/protocol.ts';
@@ -353,10 +354,12 @@ describe('a caller that waits for an operation', () => {
   test('is waited for when the mount closes, unless it came later', async () => {
     const requests = new PendingRequests();
     requests.add(2n, 0);
-    const ended = requests.answered(60_000);
+    const ended = requests.answered(60_000).then(() => 'ended');
+    const state = (): Promise<string> => Promise.race([ended, delay(100, 'waits')]);
     requests.add(4n, 0);
+    assert.equal(await state(), 'waits');
     requests.remove(2n);
-    await ended;
+    assert.equal(await state(), 'ended');
   });
   test('gets EIO when it times out, and EINTR a moment after a signal', () => {
     const requests = new PendingRequests();
