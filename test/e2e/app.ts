@@ -6,9 +6,13 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { chromium, type Browser, type ConsoleMessage, type Page } from 'playwright-core';
+import { PICTURES } from '../../build/test-run/environment.ts';
+import { enterNode } from '../../electron/lab/open.ts';
 
 export const project = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 export const artefacts = join(project, 'artefacts');
+/** No test compares a screenshot: they are for people, who ask for them with --pictures. */
+export const wantsPictures = process.env[PICTURES] !== undefined;
 
 /** Time for `npm start` from nothing to an address, on a busy two-core machine. */
 const START_DEADLINE_MS = 4 * 60_000;
@@ -82,6 +86,14 @@ export function lab(directory: string, ...args: string[]): string {
   return stdout;
 }
 
+/** Runs a command on a node of this app's lab; throws with its words when it fails. */
+export function runOnNode(directory: string, node: string, ...command: string[]): string {
+  const { program, args, env, cwd } = enterNode(directory, node, command);
+  const { status, stdout, stderr } = spawnSync(program, args, { encoding: 'utf8', env, cwd });
+  if (status !== 0) throw new Error(`${command.join(' ')} on ${node} ended with ${status}:\n${stdout}${stderr}`);
+  return stdout;
+}
+
 export interface OpenPage {
   readonly page: Page;
   /** Errors on the page's console so far: a CSP violation is one. */
@@ -95,6 +107,13 @@ export interface OpenPage {
  * loopback. The labs of other tests make such interfaces.
  */
 const NETWORK_CHANGED = 'net::ERR_NETWORK_CHANGED';
+
+/** Brings the page to the state that a screenshot would show, so that the assertions after one see the same without it. */
+const DRAWN = `new Promise((drawn) => requestAnimationFrame(() => {
+  for (const animation of document.getAnimations())
+    if (animation.effect.getComputedTiming().endTime !== Infinity) animation.finish();
+  requestAnimationFrame(drawn);
+}))`;
 
 export async function openPage(address: string, colorScheme: 'dark' | 'light' = 'dark'): Promise<OpenPage> {
   const browser: Browser = await chromium.launch({
@@ -127,7 +146,8 @@ export async function openPage(address: string, colorScheme: 'dark' | 'light' = 
     complaints,
     screenshot: async (name) => {
       // Finished, not in the middle of a fade.
-      await page.screenshot({ path: join(artefacts, `${name}.png`), animations: 'disabled' });
+      if (wantsPictures) await page.screenshot({ path: join(artefacts, `${name}.png`), animations: 'disabled' });
+      else await page.evaluate(DRAWN);
     },
     close: () => browser.close(),
   };

@@ -21,7 +21,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { WebSocket } from 'ws';
 import { findBinary } from '../../build/electron-binary.ts';
-import { artefacts, project } from './app.ts';
+import { artefacts, project, wantsPictures } from './app.ts';
 
 /** Unpacks an Electron into the folder that it is given. For machines where Electron's own installer cannot download. */
 const SCRIPT = process.env['RINGMASTER_ELECTRON_SCRIPT'] ?? join(project, '..', 'shared', 'electron', 'fetch.sh');
@@ -242,6 +242,7 @@ async function connect(child: ChildProcess, port: number): Promise<AppWindow> {
       }
     },
     screenshot: async (name) => {
+      if (!wantsPictures) return;
       const { data } = await send('Page.captureScreenshot');
       mkdirSync(artefacts, { recursive: true });
       writeFileSync(join(artefacts, `${name}.png`), Buffer.from(data ?? '', 'base64'));

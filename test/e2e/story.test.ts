@@ -1,11 +1,11 @@
 /**
  * The main job, end to end, as a user does it: `npm start`, look, edit, add a node, lose two.
- * Everything is real: SSH, the agent, the ring, the mount. Screenshots land in artefacts/.
+ * Everything is real: SSH, the agent, the ring, the mount.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
-import { lab, openPage, startApp, type OpenPage, type RunningApp } from './app.ts';
+import { lab, openPage, runOnNode, startApp, type OpenPage, type RunningApp } from './app.ts';
 
 const seconds = (count: number): { timeout: number } => ({ timeout: count * 1000 });
 
@@ -35,7 +35,7 @@ describe('the main job', () => {
       .click();
   const readOnly = () => page.locator('[data-testid="cluster-trouble"][data-level="read-only"]');
   const summary = () => page.getByTestId('quorum-summary');
-  const onNode = (name: string, ...command: string[]): string => lab(app.directory, 'exec', name, '--', ...command);
+  const onNode = (name: string, ...command: string[]): string => runOnNode(app.directory, name, ...command);
 
   test('without Electron, npm start says in one sentence why it opens a browser', () => {
     // Asked for outright here (--browser), so that the test is the same where Electron is present.

@@ -1,6 +1,6 @@
 /**
- * Visits every page in both themes and several sizes of the window, for clusters of several sizes and states. The pictures are in
- * artefacts/tour, to be looked at after a change of the interface.
+ * Visits every page in both themes and several sizes of the window, for clusters of several sizes and states. With --pictures it
+ * saves them in artefacts/tour, to be looked at after a change of the interface.
  */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import type { Snapshot } from '../../electron/host/api.ts';
 import { SCREENS } from '../../renderer/routing/address.ts';
 import { accessibilityProblems, unreachable } from './accessibility.ts';
-import { artefacts, openPage, type OpenPage } from './app.ts';
+import { artefacts, openPage, wantsPictures, type OpenPage } from './app.ts';
 import { inventedSnapshot } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';
 
@@ -56,7 +56,7 @@ describe('every page shows every state', () => {
   let served: Awaited<ReturnType<typeof serveInvented>>;
   let view: OpenPage;
   before(async () => {
-    rmSync(join(artefacts, 'tour'), { recursive: true, force: true });
+    if (wantsPictures) rmSync(join(artefacts, 'tour'), { recursive: true, force: true });
     served = await serveInvented(inventedSnapshot([], 0), {}, FILES);
     view = await openPage(served.address());
     await view.page.getByRole('navigation').waitFor();
