@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 import { until } from '../../electron/lab/wait.ts';
+import { whyNotInTurn } from '../node/engine-turns.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
@@ -37,7 +38,7 @@ const plain = (output: string): string =>
     .trim();
 
 export function chapter(engine: EngineKind): void {
-  describe(`the chapter on ${engine}`, { skip: whyNoHosts() }, () => {
+  describe(`the chapter on ${engine}`, { skip: whyNoHosts() || whyNotInTurn('chapter', engine) }, () => {
     let lab: HostLab;
     let [hp1, hp2, hp3]: readonly Host[] = [];
     const onEngine = engine === 'corosync' ? ' --engine corosync' : '';

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import { whyNotInTurn } from './engine-turns.ts';
 import { until } from './lab-nodes.ts';
 import { MovingCluster, NODES } from './moving.ts';
 
 export function addressSuite(engine: EngineKind, skip: string | false): void {
-  describe(`the addresses of a cluster on ${engine}`, { skip }, () => {
+  describe(`the addresses of a cluster on ${engine}`, { skip: skip || whyNotInTurn('addresses', engine) }, () => {
     const lab = new MovingCluster();
     const pvecm = (command: string) => lab.begin('pve1', `pvecm ${command}`).ended;
     const conf = (node: string): string => lab.run(node, 'cat /etc/corosync/corosync.conf');
@@ -16,8 +17,8 @@ export function addressSuite(engine: EngineKind, skip: string | false): void {
     const leave = (network: string): void =>
       NODES.forEach((node, index) => void lab.run(node, `ip address del ${network}.${index + 1}/24 dev eth0`));
 
-    before(() => {
-      lab.good('up', '--free', '0', '--engine', engine);
+    before(async () => {
+      await lab.formed({ engine });
       NODES.forEach((node, index) => void lab.run(node, `ip address add 10.99.0.${index + 1}/24 dev eth0`));
     });
     after(() => lab.remove());

@@ -10,9 +10,7 @@ describe('an apply on Corosync', { skip: whyNoCorosyncLab }, () => {
   const cmap = (node: string, key: string): string => lab.on(node, `corosync-cmapctl -g ${key}`).out.trim();
   const engineOf = (node: string): string => lab.on(node, 'pidof corosync').out.trim();
 
-  before(() => {
-    lab.good('up', '--engine', 'corosync', '--free', '0');
-  });
+  before(() => lab.formed({ engine: 'corosync' }));
   after(() => lab.remove());
 
   // The next tests need this token too: with its own, Corosync misses a dead node of three after 8 s (measured).

@@ -9,8 +9,8 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
   const applies = new Applies(lab);
   const TOKEN = 's/^  version: 2/  version: 2\\n  token: 1900/';
 
-  before(() => {
-    lab.good('up', '--free', '0');
+  before(async () => {
+    await lab.formed();
     applies.remember();
   });
   after(() => lab.remove());

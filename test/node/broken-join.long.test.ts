@@ -9,6 +9,7 @@ import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 import type { Lab } from '../../electron/lab/lab.ts';
 import { openLab } from '../../electron/lab/open.ts';
+import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const CONF = '/etc/corosync/corosync.conf';
@@ -61,5 +62,9 @@ function brokenJoin(engine: EngineKind): void {
   });
 }
 
-describe('a broken join on the bundled engine', { skip: whyNoLab }, () => brokenJoin('totem'));
-describe('a broken join on Corosync', { skip: whyNoCorosyncLab }, () => brokenJoin('corosync'));
+describe('a broken join on the bundled engine', { skip: whyNoLab || whyNotInTurn('broken-join', 'totem') }, () =>
+  brokenJoin('totem'),
+);
+describe('a broken join on Corosync', { skip: whyNoCorosyncLab || whyNotInTurn('broken-join', 'corosync') }, () =>
+  brokenJoin('corosync'),
+);

@@ -10,6 +10,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import { whyNotInTurn } from './engine-turns.ts';
 import { address4 } from './namespaces.ts';
 import { AES256, confOf } from './ring-conf.ts';
 import { assertAgreement } from './ring-history.ts';
@@ -38,7 +39,7 @@ export const ringOf = ({ engine, transport, encrypted, links }: Variant, nodes: 
 });
 
 export function conformance(name: string, variant: Variant, skip: string | false): void {
-  describe(name, { skip }, () => {
+  describe(name, { skip: skip || whyNotInTurn('conformance', variant.engine) }, () => {
     const options = ringOf(variant, 3);
     let cluster: RingNetwork;
     before(async () => {

@@ -61,8 +61,8 @@ describe('an engine that fails under a mount in use', { skip: whyNoCorosyncLab }
       await until(`${name} has it`, 10_000, () => lab.on(name, 'cat /etc/pve/try').out === 'again\n');
   }
 
-  before(() => {
-    lab.good('up', '--free', '0', '--engine', 'corosync');
+  before(async () => {
+    await lab.formed({ engine: 'corosync' });
     run('echo kept > /etc/pve/kept');
     mount = run('mounted').join();
     assert.match(mount, /^\d+$/);

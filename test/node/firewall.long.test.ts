@@ -26,9 +26,9 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
   let state: LabState;
   const machine = (): string => spawnSync('nft', ['list', 'tables'], { encoding: 'utf8' }).stdout;
   let machineBefore = '';
-  before(() => {
+  before(async () => {
     machineBefore = machine();
-    lab.good('up', '--free', '1');
+    await lab.formed({ free: 1 });
     state = readState(labPaths(lab.directory)) ?? assert.fail('there is no lab');
   });
   after(() => lab.remove());

@@ -10,9 +10,9 @@ describe('a disk that hangs', { skip: whyNoLab }, () => {
   const nodes = new LabNodes();
   const events = (node: string): string => nodes.run(node, 'cat /var/log/ringmaster/events.jsonl');
 
-  before(() => {
+  before(async () => {
     assert.equal(whyNoDiskFaults(), false);
-    nodes.good('up', '--free', '0');
+    await nodes.formed();
   });
   after(() => nodes.remove());
 

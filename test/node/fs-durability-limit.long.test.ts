@@ -15,7 +15,7 @@ describe('the limit of the tree', { skip: whyNoLab }, () => {
   };
   const DIGEST = 'cd /etc/pve && md5sum big/* | md5sum';
 
-  before(() => void nodes.good('up', '--free', '0'));
+  before(() => nodes.formed());
   after(() => nodes.remove());
 
   test('one byte too many is refused with ENOSPC on each node and by each kind of write, and all other files are whole', async () => {

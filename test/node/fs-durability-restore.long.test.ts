@@ -24,7 +24,7 @@ describe('a node that may have lost writes', { skip: whyNoLab }, () => {
   };
   const start = (node: string): void => void nodes.run(node, `kill -CONT $(${SUPERVISOR})`);
 
-  before(() => void nodes.good('up', '--free', '0'));
+  before(() => nodes.formed());
   after(() => nodes.remove());
 
   for (const [what, script, said] of [

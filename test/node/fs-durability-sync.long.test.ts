@@ -19,9 +19,9 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
   const events = (node: string): string => nodes.run(node, 'cat /var/log/ringmaster/events.jsonl');
   const pid = (node: string): string => nodes.on(node, PMXCFS).out.trim();
 
-  before(() => {
+  before(async () => {
     assert.equal(whyNoDiskFaults(), false);
-    nodes.good('up', '--free', '0');
+    await nodes.formed();
   });
   after(() => nodes.remove());
 

@@ -15,7 +15,7 @@ describe('a node and its disk', { skip: whyNoLab }, () => {
   const serves = (node: string): boolean =>
     nodes.on(node, `${IN_THE_MOUNT} && timeout 5 sh -c "echo x > probe"`).code === 0;
   const events = (node: string): string => nodes.run(node, 'cat /var/log/ringmaster/events.jsonl');
-  before(() => void nodes.good('up', '--free', '0'));
+  before(() => nodes.formed());
   after(() => nodes.remove());
 
   test('a full disk: the node becomes read-only and says why, the others go on, and it recovers when there is space', async () => {

@@ -33,7 +33,7 @@ describe('the mount under fault', { skip: whyNoLab }, () => {
     for (const node of ['pve2', 'pve3']) nodes.run(node, `kill -${signal} $(pgrep -f "agent.mjs pmxcf[s]")`);
   };
 
-  before(() => void nodes.good('up', '--free', '0'));
+  before(() => nodes.formed());
   after(() => nodes.remove());
 
   test('while the other nodes do not answer, reads go on, a signal ends a write, and other writers get EIO in time', async () => {

@@ -64,8 +64,8 @@ describe('the behaviour of the file system', { skip: whyNoLab }, () => {
   const quorate = (node: string, yes: boolean): boolean => nodes.status(node)?.quorum.quorate === yes;
   const writable = (node: string): boolean => nodes.on(node, 'touch /etc/pve/writable').code === 0;
 
-  before(() => {
-    nodes.good('up');
+  before(async () => {
+    await nodes.formed({ free: 1 });
     const homes = join(nodes.directory, 'nodes');
     for (const node of readdirSync(homes))
       cpSync(PROGRAMS, join(homes, node, 'root/fs-semantics'), { recursive: true });

@@ -18,8 +18,8 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
       `cd /tmp && qemu-img convert -U -O raw /var/lib/vz/images/${disk} read.raw && dd if=read.raw bs=512 skip=1 count=1 2> /dev/null | tr -d '\\0\\r'`,
     );
 
-  before(() => {
-    nodes.good('up', '--nodes', '2');
+  before(async () => {
+    await nodes.formed({ nodes: 2, free: 1 });
     nodes.run('pve1', 'ip link add vmbr0 type bridge && ip link set vmbr0 up');
     writeFileSync(file('pve1', 'root/tiny.raw'), tinyDisk());
     nodes.run(

@@ -40,7 +40,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     });
 
   before(async () => {
-    lab.good('up', '--nodes', '3', '--free', '0');
+    await lab.formed();
     lab.makeVm('pve1', LIVE.vmid);
     lab.makeVm('pve1', STOPPED.vmid);
     lab.makeContainer('pve1', CONTAINER.vmid);

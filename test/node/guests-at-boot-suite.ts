@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import { whyNotInTurn } from './engine-turns.ts';
 import { GuestNodes, whyNoGuests } from './guest-nodes.ts';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
 
@@ -14,11 +15,11 @@ const SERVICE = 'test -e /run/ringmaster/guests-to-start.json';
 const WITHIN_MS = 60_000;
 
 export function testGuestsAtBoot(engine: EngineKind): void {
-  const skip = whyNoGuests || (engine === 'corosync' && whyNoCorosyncLab);
+  const skip = whyNoGuests || (engine === 'corosync' && whyNoCorosyncLab) || whyNotInTurn('guests-at-boot', engine);
   void describe(`guests at boot, on ${engine}`, { skip }, () => {
     const nodes = new GuestNodes();
-    before(() => {
-      nodes.good('up', '--free', '0', '--engine', engine);
+    before(async () => {
+      await nodes.formed({ engine });
       nodes.makeVm('pve2', 200, 'onboot: 1', 'startup: order=1,up=3');
       nodes.makeContainer('pve1', 101, 'onboot: 1', 'startup: order=1');
       nodes.makeVm('pve1', 100, 'onboot: 1', 'startup: order=2,down=20');

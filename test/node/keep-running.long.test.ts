@@ -37,8 +37,8 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
       return code === 0 && (JSON.parse(out) as HaState).nodes.filter((one) => one.state === 'online').length === 3;
     });
 
-  before(() => {
-    lab.good('up', '--free', '0');
+  before(async () => {
+    await lab.formed();
     lab.connect(NODES, [SHARED, LOCAL]);
     lab.makeSharedVm('pve1', SHARED);
     lab.makeVm('pve2', LOCAL);

@@ -37,7 +37,7 @@ describe(`a folder of ${FILES} entries`, { skip: whyNoLab }, () => {
     );
 
   before(async () => {
-    lab.good('up', '--free', '0');
+    await lab.formed();
     const home = join(labPaths(lab.directory).node('pve1'), 'root/load');
     mkdirSync(home);
     cpSync(join(import.meta.dirname, 'folder-load.ts'), join(home, 'folder-load.ts'));

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
-import type { LabStatus } from '../../electron/lab/lab.ts';
+import { whyNotInTurn } from './engine-turns.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 function survival(engine: EngineKind): void {
@@ -17,10 +17,8 @@ function survival(engine: EngineKind): void {
     await until('the quorum to be lost', 40_000, () => lab.status('pve1')?.quorum.quorate === false);
   };
 
-  before(() => {
-    const { nodes } = JSON.parse(
-      lab.good('up', '--nodes', '4', '--free', '0', '--json', '--engine', engine),
-    ) as LabStatus;
+  before(async () => {
+    const { nodes } = await lab.formed({ nodes: 4, engine });
     address = nodes.find(({ name }) => name === 'pve1')?.address ?? '';
   });
   after(() => lab.remove());
@@ -65,5 +63,9 @@ function survival(engine: EngineKind): void {
   });
 }
 
-describe('the last survivor on the bundled engine', { skip: whyNoLab }, () => survival('totem'));
-describe('the last survivor on Corosync', { skip: whyNoCorosyncLab }, () => survival('corosync'));
+describe('the last survivor on the bundled engine', { skip: whyNoLab || whyNotInTurn('last-survivor', 'totem') }, () =>
+  survival('totem'),
+);
+describe('the last survivor on Corosync', { skip: whyNoCorosyncLab || whyNotInTurn('last-survivor', 'corosync') }, () =>
+  survival('corosync'),
+);

@@ -7,7 +7,6 @@ import { after, before, describe, test } from 'node:test';
 import { removeNode } from '../../agent/conf/index.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import type { HostView } from '../../electron/host/api.ts';
-import type { LabStatus } from '../../electron/lab/lab.ts';
 import { LabNodes, until, whyNoLab } from './lab-nodes.ts';
 
 describe('the agent of a cluster node', { skip: whyNoLab, timeout: 300_000 }, () => {
@@ -21,9 +20,7 @@ describe('the agent of a cluster node', { skip: whyNoLab, timeout: 300_000 }, ()
   };
 
   before(async () => {
-    const { nodes, user, identityFile, knownHostsFile } = JSON.parse(
-      lab.good('up', '--free', '0', '--json'),
-    ) as LabStatus;
+    const { nodes, user, identityFile, knownHostsFile } = await lab.formed();
     app = new HostApp({
       settingsDirectory: settings,
       knownHostsFile,

@@ -12,7 +12,7 @@ describe('may a node be switched off', { skip: whyNoLab }, () => {
     lab.run(node, '/var/lib/ringmaster/current/ringmaster-agent service stop engine');
     lab.good('kill', node);
   };
-  before(() => void lab.good('up', '--nodes', '3', '--free', '1'));
+  before(() => lab.formed({ free: 1 }));
   after(() => lab.remove());
 
   test('yes: the others keep quorum, and the disk of a guest is told', async () => {

@@ -13,9 +13,7 @@ describe('a change of the engine', { skip: whyNoCorosyncLab }, () => {
   const untilAll = (what: string): Promise<true> => until(what, 90_000, settled);
   const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-  before(() => {
-    lab.good('up', '--free', '0', '--engine', 'corosync');
-  });
+  before(() => lab.formed({ engine: 'corosync' }));
   after(() => lab.remove());
 
   test('is undone on all nodes when one node cannot start the new engine', async () => {

@@ -17,9 +17,7 @@ describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
     bundled: lab.on(node, 'test -S /run/ringmaster/engine.sock').code === 0,
   });
 
-  before(() => {
-    lab.good('up', '--free', '0');
-  });
+  before(() => lab.formed());
   after(() => lab.remove());
 
   test('with --dry-run says what it would do, and does nothing', () => {

@@ -16,7 +16,7 @@ describe('the node list', { skip: whyNoLab }, () => {
     return JSON.parse(out.trimEnd().split('\n').at(-1) ?? '') as JoinTicket;
   };
 
-  before(() => void nodes.good('up', '--free', '2'));
+  before(() => nodes.formed({ free: 2 }));
   after(() => nodes.remove());
 
   test('has each node that two members add at once, one after the other, while a third member replaces the file', async () => {

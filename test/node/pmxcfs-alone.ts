@@ -16,8 +16,8 @@ export function pmxcfsAlone(nodes: LabNodes) {
     isMounted: (): boolean => on('mountpoint -q /etc/pve').code === 0,
     isRunning: (): boolean => on(PMXCFS).code === 0,
     stop: (): void => void run(`kill $(${PMXCFS}); ${GONE}`),
-    begin: (): void => {
-      nodes.good('up', '--free', '0');
+    begin: async (): Promise<void> => {
+      await nodes.formed();
       run(`kill -STOP $(${SUPERVISOR}); kill $(${PMXCFS}); ${GONE}`);
     },
   };

@@ -9,7 +9,7 @@ const TAKING_PART = "pgrep -f 'agent.mjs prob[e]'";
 
 describe('a network test beside a running cluster', { skip: whyNoLab }, () => {
   const lab = new LabNodes();
-  before(() => void lab.good('up'));
+  before(() => lab.formed({ free: 1 }));
   after(() => lab.remove());
 
   test('finds no problem, and does not disturb the ring', () => {

@@ -8,7 +8,6 @@ import { after, before, describe, test } from 'node:test';
 import * as files from '../../electron/host/adopt/files.ts';
 import type { FileOutcome } from '../../electron/host/api.ts';
 import { openConnection, type SshConnection } from '../../electron/host/ssh/connection.ts';
-import type { LabStatus } from '../../electron/lab/lab.ts';
 import { LabNodes, until, whyNoLab } from './lab-nodes.ts';
 import { passwordOf, SudoHost, whyNoSudoHost } from './sudo-host.ts';
 
@@ -45,12 +44,7 @@ describe('files of a Proxmox VE cluster', { skip: whyNoLab, timeout: 240_000 }, 
   const elsewhere = (script: string): string => nodes.run('pve2', `cd /etc/pve && ${script}`);
 
   before(async () => {
-    const {
-      nodes: listed,
-      user,
-      identityFile,
-      knownHostsFile,
-    } = JSON.parse(nodes.good('up', '--free', '0', '--json')) as LabStatus;
+    const { nodes: listed, user, identityFile, knownHostsFile } = await nodes.formed();
     const [first] = listed;
     assert.ok(first);
     const opened = await openConnection(

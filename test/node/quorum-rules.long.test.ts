@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4'] as const;
@@ -18,7 +19,7 @@ for (const { engine, lastOnes } of [
 ] as const)
   describe(
     `four nodes with auto_tie_breaker and last_man_standing on the engine ${engine}`,
-    { skip: engine === 'corosync' ? whyNoCorosyncLab : whyNoLab },
+    { skip: (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('quorum-rules', engine) },
     () => {
       const lab = new LabNodes();
       const written: string[] = [];
@@ -40,7 +41,7 @@ for (const { engine, lastOnes } of [
       const isWhole = (): boolean => NODES.every((node) => lab.quorate(node, 4));
 
       before(async () => {
-        lab.good('up', '--nodes', '4', '--free', '0', '--engine', engine);
+        await lab.formed({ nodes: 4, engine });
         const lines = ['provider: corosync_votequorum', ...RULES].join('\\n  ');
         lab.run('pve1', `sed 's/provider: corosync_votequorum/${lines}/' /etc/pve/corosync.conf > /root/new.conf`);
         lab.run('pve1', 'pvecm conf apply --yes /root/new.conf');

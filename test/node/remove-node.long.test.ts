@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { RemovedNode } from '../../agent/rollout/news/removed-nodes.ts';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
-import type { LabStatus } from '../../electron/lab/lab.ts';
+import { whyNotInTurn } from './engine-turns.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const ALONE = 'test ! -e /etc/corosync/corosync.conf && touch /etc/pve/own';
@@ -16,8 +16,8 @@ function removal(engine: EngineKind): void {
   const memberIds = (node: string): number[] =>
     (lab.status(node)?.members ?? []).filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId);
 
-  before(() => {
-    const { nodes } = JSON.parse(lab.good('up', '--free', '0', '--json', '--engine', engine)) as LabStatus;
+  before(async () => {
+    const { nodes } = await lab.formed({ engine });
     address = nodes.find(({ name }) => name === 'pve1')?.address ?? '';
   });
   after(() => lab.remove());
@@ -89,5 +89,13 @@ function removal(engine: EngineKind): void {
   });
 }
 
-describe('a node leaves a cluster on the bundled engine', { skip: whyNoLab }, () => removal('totem'));
-describe('a node leaves a cluster on Corosync', { skip: whyNoCorosyncLab }, () => removal('corosync'));
+describe(
+  'a node leaves a cluster on the bundled engine',
+  { skip: whyNoLab || whyNotInTurn('remove-node', 'totem') },
+  () => removal('totem'),
+);
+describe(
+  'a node leaves a cluster on Corosync',
+  { skip: whyNoCorosyncLab || whyNotInTurn('remove-node', 'corosync') },
+  () => removal('corosync'),
+);

@@ -8,6 +8,7 @@ import type { EngineKind } from '../../agent/node/engine-preference.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import type { NodeTrouble } from '../../agent/rpc/api.ts';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
+import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const AGENT = '/var/lib/ringmaster/current/ringmaster-agent';
@@ -17,13 +18,13 @@ const BACK_MS = 40_000;
 const SAID_MS = 20_000;
 
 export function troubleSuite(engine: EngineKind): void {
-  const skip = engine === 'corosync' ? whyNoCorosyncLab : whyNoLab;
+  const skip = (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('trouble', engine);
   describe(`a node in trouble, with the engine ${engine}`, { skip }, () => causes(engine));
 }
 
 function causes(engine: EngineKind): void {
   const lab = new LabNodes();
-  before(() => void lab.good('up', '--free', '0', '--engine', engine));
+  before(() => lab.formed({ engine }));
   after(() => lab.remove());
   const inRing = (): Promise<unknown> => until('three votes on pve3', BACK_MS, () => lab.quorate('pve3', 3));
   const restart = (): void => void lab.run('pve3', `${AGENT} service restart engine`);

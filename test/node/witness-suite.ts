@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2'] as const;
@@ -13,7 +14,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
   describe(
     `two nodes and a witness on the engine ${engine}`,
     {
-      skip: engine === 'corosync' ? whyNoCorosyncLab : whyNoLab,
+      skip: (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('witness', engine),
     },
     () => {
       const lab = new LabNodes();
@@ -22,9 +23,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
       const goesOn = (node: string): Promise<unknown> =>
         until(`${node} is quorate and writable`, noticedWithinMs, () => lab.on(node, write('alone')).code === 0);
 
-      before(() => {
-        lab.good('up', '--nodes', '2', '--free', '2', '--engine', engine);
-      });
+      before(() => lab.formed({ nodes: 2, free: 2, engine }));
       after(() => lab.remove());
 
       test('"pvecm qdevice setup" gives the cluster a third vote, and a second time changes nothing', () => {
