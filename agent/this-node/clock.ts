@@ -1,8 +1,10 @@
 /** The machine's clock. */
+import { monotonicMs } from '../node/monotonic.ts';
 import type { Clock } from './node.ts';
 
 export const nodeClock: Clock = {
   now: () => Date.now(),
+  monotonic: monotonicMs,
   sleep: (ms, signal) =>
     new Promise((resolve) => {
       if (signal?.aborted === true) return resolve();

@@ -47,7 +47,7 @@ test('a node tells how its own guests run, and what the others have told of thei
   };
   const reporter = new GuestReporter({
     ...{ node: 'pve1', tree: inTree, runners: { vm, container: vm } },
-    clock: { ...clock, now: () => nowMs },
+    clock: { ...clock, now: () => nowMs, monotonic: () => nowMs },
     present: () => new Set(['pve1', 'pve2']),
   });
   const states = async (): Promise<string[]> =>

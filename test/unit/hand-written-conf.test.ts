@@ -54,7 +54,7 @@ function statusOf(ids: readonly number[], away: readonly number[] = []): EngineS
 }
 const begun = (before: string, after: string, status: EngineStatus): Rollout =>
   rolloutByHand(
-    { node: { hostname: 'pve1', clock: { now: () => 7, sleep: async () => undefined } }, status },
+    { node: { hostname: 'pve1', clock: { now: () => 7, monotonic: () => 7, sleep: async () => undefined } }, status },
     { before, after },
     { author: 'ann@pve1', from: '192.0.2.9', asked: 'Write corosync.conf version 2 with mv' },
   );

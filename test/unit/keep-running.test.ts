@@ -232,7 +232,7 @@ void test('a guest that somebody ends at the same moment has stopped; one that r
       stop: () => Promise.reject(new Error('libvirt does not answer')),
     };
     const ports = {
-      clock: { now: () => nowMs, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) },
+      clock: { now: () => nowMs, monotonic: () => nowMs, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) },
       ...{ node: 'pve1', runners: { vm: runner }, log: () => undefined, deadlineMs: 60_000 },
       tree: { list: () => Promise.reject(new Error('no quorum')), read: () => Promise.reject(new Error('no quorum')) },
     };

@@ -16,7 +16,7 @@ function lonelyNode(nodes: number, expected: number) {
     return { members, quorum: { expectedVotes, quorate: expectedVotes < 2 } };
   };
   const ports = {
-    clock: { now: () => now, sleep: (ms: number) => Promise.resolve(void (now += ms)) },
+    clock: { now: () => now, monotonic: () => now, sleep: (ms: number) => Promise.resolve(void (now += ms)) },
     status,
     setExpectedVotes: (votes: number) => Promise.resolve(void set.push(votes)),
   };

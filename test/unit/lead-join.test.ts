@@ -44,7 +44,7 @@ class Played {
       hosts: names.map((name) => this.#host(name)),
       check: async () => ({ checks: this.checks, engine: this.engine, isTogether: this.isTogether }),
       onlookers: [{ name: 'pve1', voters: async () => this.voters }],
-      clock: { now: () => this.#now, sleep: async (ms) => void (this.#now += ms) },
+      clock: { now: () => this.#now, monotonic: () => this.#now, sleep: async (ms) => void (this.#now += ms) },
       onStep: (_where, step) => void this.steps.push(step),
       signal: new AbortController().signal,
       ...change,

@@ -116,7 +116,7 @@ export class Member {
       };
     this.ports = {
       ...node.ports,
-      clock: { now: () => schedule.now, sleep: (ms) => schedule.sleep(ms) },
+      clock: { now: () => schedule.now, monotonic: () => schedule.now, sleep: (ms) => schedule.sleep(ms) },
       tree: {
         status: call(control.status),
         list: call(control.list),

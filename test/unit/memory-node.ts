@@ -195,6 +195,7 @@ export function memoryNode(hostname: string): MemoryNode {
       },
       clock: {
         now: () => now,
+        monotonic: () => now,
         sleep: async (ms) => {
           now += ms;
         },

@@ -21,6 +21,7 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
   const { options, schedule } = cluster;
   const clock: Clock = {
     now: () => schedule.now,
+    monotonic: () => schedule.now,
     sleep: (ms, signal) => {
       if (!process.alive) return never;
       return new Promise((resolve) => {

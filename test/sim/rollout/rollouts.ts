@@ -145,7 +145,7 @@ export async function carryOut(scenario: Scenario, seed: number, fault: Fault | 
       hostname: 'n1',
       tree,
       log: () => undefined,
-      clock: { now: () => schedule.now, sleep: (ms: number) => schedule.sleep(ms) },
+      clock: { now: () => schedule.now, monotonic: () => schedule.now, sleep: (ms: number) => schedule.sleep(ms) },
     },
   } as unknown as Node;
   const engine = options.engine ?? 'totem';
