@@ -43,7 +43,7 @@ async function main(): Promise<void> {
   const outcomes: Outcome[] = [
     await attempt('agent as a Debian package', () => buildAgentPackage(bundle, arch, output)),
   ];
-  const electron = await findBinary();
+  const electron = await findBinary({ say: console.log });
   for (const { name, target, on } of INSTALLERS) {
     if (electron.kind === 'absent') outcomes.push({ name, why: electron.reason });
     else if (!on.some((system) => system === process.platform))

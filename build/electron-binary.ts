@@ -1,15 +1,21 @@
 /** Finds or downloads Electron's binary: the npm package contains a downloader only. */
-import { spawn } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { installedPackage, ownOutput } from './project.ts';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { downloadElectron, isHalfUnpacked, type DownloadTimes } from './electron-download.ts';
+import { installedPackage } from './project.ts';
 
 export type ElectronBinary =
   | { readonly kind: 'found'; readonly program: string }
   /** `reason` begins a sentence. */
   | { readonly kind: 'absent'; readonly reason: string };
 
-const DOWNLOAD_DEADLINE_MS = 20_000;
+export interface ElectronSearch {
+  /** Gets the progress of a download. */
+  readonly say?: (line: string) => void;
+  /** The folder of the npm package; null when it is not installed. */
+  readonly home?: string | null;
+  readonly times?: DownloadTimes;
+}
 
 const NAMES: Readonly<Record<string, string>> = {
   darwin: 'Electron.app/Contents/MacOS/Electron',
@@ -17,20 +23,34 @@ const NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Downloads Electron when it is missing. A failed download is not repeated until the version changes or dist/ is removed, so
- * that later starts need not wait for it.
+ * Begins to download Electron when it is missing. The returned function tells at once whether a window can open. A download that
+ * is not over then goes on for the next start, and `say` gets its end.
  */
-export async function findElectron(): Promise<ElectronBinary> {
-  const binary = await findBinary();
-  if (binary.kind === 'absent' || hasDisplay()) return binary;
-  return { kind: 'absent', reason: 'There is no display here for a window of Electron' };
+export function prepareElectron(search: ElectronSearch): () => Promise<ElectronBinary> {
+  const binary = findBinary(search);
+  return async () => {
+    const ready = await Promise.race([binary, new Promise<null>((resolve) => setImmediate(resolve, null))]);
+    if (ready?.kind === 'absent') return ready;
+    if (ready === null) void binary.then((late) => search.say?.(lateWords(late)));
+    if (!hasDisplay()) return { kind: 'absent', reason: 'There is no display here for a window of Electron' };
+    return ready ?? { kind: 'absent', reason: "Electron's binary is still being downloaded" };
+  };
 }
+
+const lateWords = (binary: ElectronBinary): string =>
+  binary.kind === 'found'
+    ? 'Electron is downloaded: the next start can open the app in its own window.'
+    : `${binary.reason}. The next start tries again.`;
 
 const hasDisplay = (): boolean =>
   process.platform !== 'linux' || Boolean(process.env['DISPLAY'] ?? process.env['WAYLAND_DISPLAY']);
 
-/** Like `findElectron`, also where no display is. */
-export async function findBinary(): Promise<ElectronBinary> {
+/** Downloads Electron when it is missing, and waits for as long as bytes arrive. Needs no display. */
+export async function findBinary({
+  say = () => undefined,
+  home = installedPackage('electron'),
+  times,
+}: ElectronSearch = {}): Promise<ElectronBinary> {
   const override = process.env['ELECTRON_OVERRIDE_DIST_PATH'];
   const name = NAMES[process.platform] ?? 'electron';
   if (override !== undefined) {
@@ -38,30 +58,11 @@ export async function findBinary(): Promise<ElectronBinary> {
     if (existsSync(program)) return { kind: 'found', program };
     return { kind: 'absent', reason: `There is no Electron in ${override}` };
   }
-  const home = installedPackage('electron');
   if (home === null) return { kind: 'absent', reason: 'Electron is not installed' };
   const program = join(home, 'dist', name);
-  if (existsSync(program)) return { kind: 'found', program };
-  const version = (JSON.parse(readFileSync(join(home, 'package.json'), 'utf8')) as { version: string }).version;
-  const mark = join(ownOutput, 'electron-not-fetched');
-  const absent = { kind: 'absent', reason: "Electron's binary could not be downloaded" } as const;
-  if (existsSync(mark) && readFileSync(mark, 'utf8') === version) return absent;
-  await fetchBinary(home);
-  if (existsSync(program)) return { kind: 'found', program };
-  mkdirSync(dirname(mark), { recursive: true });
-  writeFileSync(mark, version);
-  return absent;
-}
-
-/** Runs Electron's installer, which npm does not run here (.npmrc: ignore-scripts). */
-function fetchBinary(home: string): Promise<void> {
-  return new Promise((resolve) => {
-    const child = spawn(process.execPath, [join(home, 'install.js')], { stdio: 'ignore' });
-    const timer = setTimeout(() => child.kill('SIGKILL'), DOWNLOAD_DEADLINE_MS);
-    child.on('error', () => resolve());
-    child.on('close', () => {
-      clearTimeout(timer);
-      resolve();
-    });
-  });
+  if (existsSync(program) && !isHalfUnpacked(home)) return { kind: 'found', program };
+  const downloaded = await downloadElectron(home, say, times);
+  if (downloaded.ok && existsSync(program)) return { kind: 'found', program };
+  const why = downloaded.ok ? `its archive has no ${name}` : downloaded.error;
+  return { kind: 'absent', reason: `Electron's binary could not be downloaded (${why})` };
 }

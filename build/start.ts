@@ -16,7 +16,7 @@ import { bringUp, openLab, takeDown } from '../electron/lab/open.ts';
 import { defaultDirectory, NewerLab } from '../electron/lab/state.ts';
 import { until } from '../electron/lab/wait.ts';
 import { agentDirectory, buildAgentBundle } from './agent-bundle.ts';
-import { findElectron } from './electron-binary.ts';
+import { prepareElectron } from './electron-binary.ts';
 import { ensurePackages } from './fresh-machine.ts';
 import { openInBrowser } from './open-browser.ts';
 import { buildPage } from './page.ts';
@@ -101,12 +101,12 @@ async function main(): Promise<number> {
   const page = buildPage(project);
   const bundle = page.catch(() => undefined).then(() => buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']));
   bundle.catch((error: unknown) => say(`The agent cannot be installed from here: ${(error as Error).message}`));
-  const electron = asked.browser === true ? null : findElectron();
+  const electron = asked.browser === true ? null : prepareElectron({ say });
   const lab = withLab ? startLab(page, bundle) : null;
   lab?.up.catch(() => undefined);
   const openApp = async (): Promise<number> => {
     await Promise.all([page, lab?.visible]);
-    const shell = await electron;
+    const shell = await electron?.();
     if (isInterrupted) return 0;
     if (shell?.kind === 'absent')
       say(`${shell.reason}: Ringmaster opens in a browser instead, with the same interface.`);
