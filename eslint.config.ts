@@ -21,6 +21,9 @@ const BEGINS = "/^[A-Z][a-z’']+,? [a-z(]/";
 const ENDS = '/[a-z] [a-z]+[.!?]$/';
 const message = 'Texts for people are in electron/words: name this one there, and use words.<name> here.';
 
+/** `Date.now()`, `clock.now()` and `node.clock.now()`. */
+const WALL_CLOCKS = "[callee.object.name=/^(Date|clock|nodeClock)$/], [callee.object.property.name='clock']";
+
 const config: Linter.Config[] = [
   { ignores: ['dist/', 'artefacts/', 'node_modules/', 'test/fixtures/'] },
   js.configs.recommended,
@@ -98,6 +101,19 @@ const config: Linter.Config[] = [
           `TemplateLiteral > TemplateElement:first-child[value.cooked=${BEGINS}]`,
           `TemplateElement[tail=true][value.cooked=${ENDS}]`,
         ].map((selector) => ({ selector, message })),
+      ],
+    },
+  },
+  {
+    files: ['agent/**/*.ts'],
+    ignores: ['agent/guests/**', 'agent/changes/guests/**', 'agent/cli/{guest*,qm*,pct,vzdump,kept-guest}.ts'],
+    rules: {
+      'no-restricted-syntax': [
+        'error',
+        {
+          selector: `BinaryExpression[operator=/^([-+]|[<>]=?)$/] > CallExpression[callee.property.name='now']:matches(${WALL_CLOCKS})`,
+          message: 'The wall clock jumps. Measure with clock.monotonic(), or with node/stored-deadline.ts on disk.',
+        },
       ],
     },
   },

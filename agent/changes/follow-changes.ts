@@ -52,6 +52,8 @@ import { allFacts } from '../rollout/store.ts';
 import { trialDisk, trialOn } from '../rollout/trial-disk.ts';
 import { FirstVotes } from './join/first-votes.ts';
 import { lookAfterJoin, noteTold } from './join/watch-join.ts';
+import { instantOn } from '../node/boot-id.ts';
+import type { Instant } from '../node/stored-deadline.ts';
 
 /** How often a node that leaves asks the others, and how long it waits for them. Milliseconds. */
 const ASK_MS = 1_000;
@@ -88,6 +90,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   /** A corosync.conf on trial is rolled back by its own clock, and a node that leaves or joins has no ring to look after. */
   const isUnsettled = (): boolean => trialOn(layout)?.undone === false || isLeaving() || joining.read() !== null;
   const monotonic = (): number => performance.now();
+  const instant = (): Instant => instantOn(layout);
   const changeTo = async (to: EngineKind, placeConf: () => void): Promise<void> => {
     holdWrites();
     if (kind() !== to) await services.stop('engine');
@@ -119,6 +122,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   });
   const conf = new ConfPart({
     ...{ self, tree, clock: nodeClock, monotonic, holdWrites, log, disk: trialDisk(layout), witness },
+    instant,
     engine: {
       kind,
       status: () => engine.status(),
@@ -134,7 +138,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       restartPmxcfs: () => void services.restart('pmxcfs').catch((error: unknown) => log('error', sentence(error))),
     },
     startFault: async (text, target, isRunning = false) =>
-      whyNotAgain(record.read(), text, isRunning, Date.now()) ?? startFault(layout, text, target),
+      whyNotAgain(record.read(), text, isRunning, instant()) ?? startFault(layout, text, target),
     confirmed: {
       has: (text) => isConfirmed(record.read(), text),
       hasGivenUp: (text) => hasGivenUp(record.read(), text),
@@ -232,7 +236,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     if (isLooking) return;
     isLooking = true;
     lookAfterJoin({
-      ...{ disk: joining, tree, status, log, now: () => Date.now(), waitedMs: monotonic },
+      ...{ disk: joining, tree, status, log, instant, waitedMs: monotonic },
       ask: async () => {
         const present = own();
         return present === null ? [] : (await askMembers(present, ASK_MS)).answers;
@@ -246,7 +250,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       .finally(() => (isLooking = false));
   });
   const lastGood = keepLastGood({
-    ...{ status, engine: kind, record, onTrial: isUnsettled, monotonic, now: () => Date.now(), log },
+    ...{ status, engine: kind, record, onTrial: isUnsettled, monotonic, instant, log },
     regularly: calm.regularly,
     conf: () => restoreMissingConf(layout, log),
     restartEngine: () => services.restart('engine'),

@@ -31,6 +31,7 @@ import { whyNoMount } from '../pmxcfs/fuse/mountpoint.ts';
 import { installFiles } from './installed-files.ts';
 import { greet, startDetached } from './supervise.ts';
 import { guardUpgrade, tellGuard } from './upgrade-guard.ts';
+import { monotonicMs } from '../node/monotonic.ts';
 
 export const UNIT_FOLDER = '/etc/systemd/system';
 const WITNESS = 'ringmaster-witness.service';
@@ -216,7 +217,7 @@ export async function endSupervisor(layout: NodeLayout, pid: number): Promise<vo
   const client = await connectSocket<SupervisorControl>(layout.supervisorSocket, {}, SHUTDOWN_MS);
   await client.remote.shutdown().catch(() => undefined);
   client.close();
-  for (const end = Date.now() + SHUTDOWN_MS; Date.now() < end;) {
+  for (const end = monotonicMs() + SHUTDOWN_MS; monotonicMs() < end;) {
     if (!alive(pid)) return;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }

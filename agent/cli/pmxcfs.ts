@@ -55,6 +55,7 @@ import { messageOf } from '../result.ts';
 import { engineOfPmxcfs } from './pmxcfs-engine.ts';
 import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-program.ts';
 import { checkFile, restore } from './pmxcfs-store.ts';
+import { monotonicMs } from '../node/monotonic.ts';
 
 const STDERR = 2;
 /** How long the command waits for the process in the background to serve. */
@@ -109,7 +110,7 @@ async function serve(args: readonly string[], options: ServeOptions, layout: Nod
  */
 async function endsSoon(pid: number): Promise<boolean> {
   if (process.env['NOTIFY_SOCKET'] === undefined) return false;
-  for (const end = Date.now() + ENDING_MS; Date.now() < end;) {
+  for (const end = monotonicMs() + ENDING_MS; monotonicMs() < end;) {
     if (!existsSync(`/proc/${pid}`)) return true;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
@@ -325,7 +326,7 @@ function readAll(fd: number): Buffer {
 /** Waits until the process serves or ends. Returns the exit code for the command. */
 async function started(child: ChildProcess, layout: NodeLayout): Promise<number> {
   const ended = new Promise<number>((resolve) => child.once('exit', (code) => resolve(code ?? EXIT.failed)));
-  for (const end = Date.now() + START_MS; Date.now() < end;) {
+  for (const end = monotonicMs() + START_MS; monotonicMs() < end;) {
     const code = await Promise.race([ended, new Promise<null>((resolve) => setTimeout(() => resolve(null), 50))]);
     if (code !== null) return code;
     if ((await servedBy(layout)) === child.pid) return EXIT.good;

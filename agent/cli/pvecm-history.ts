@@ -39,7 +39,7 @@ export function addHistoryCommand(program: Command, { node }: PvecmContext): voi
     });
   manual(command, {
     Notes: [
-      `Every node keeps the former versions that it has seen, up to ${MOST_BYTES / 1024 / 1024} MiB of compressed text and ${MOST_AGE_MS / DAY_MS} days. After a time away it says where versions may be missing; other nodes have them.`,
+      `Every node keeps the former versions that it has seen, up to ${MOST_BYTES / 1024 / 1024} MiB of compressed text and ${MOST_AGE_MS / DAY_MS} days. A pause of more than two months does not count, so that a clock that jumps ahead deletes nothing. After a time away it says where versions may be missing; other nodes have them.`,
       'Restoring is a change like any other: what the file has now becomes a former version.',
       'Keys and passwords (priv/, *.key), locks, status files and temporary files have no history. Of a file that changes all the time only some versions are kept. For corosync.conf see "pvecm conf history".',
     ],

@@ -151,9 +151,9 @@ function networkFrom(text: string): Network {
 async function proposed({ node }: PvecmContext, { network }: ReaddressOptions): Promise<Addresses> {
   if (network === undefined) return {};
   // Each node tells of its interfaces every two seconds: an address may have been added just now.
-  const end = node.clock.now() + ANSWER_MS;
+  const end = node.clock.monotonic() + ANSWER_MS;
   let found = proposedIn(network.text, await knownOf(node), (address) => network.has(address));
-  while (!found.ok && node.clock.now() < end) {
+  while (!found.ok && node.clock.monotonic() < end) {
     await node.clock.sleep(500);
     found = proposedIn(network.text, await knownOf(node), (address) => network.has(address));
   }
@@ -188,10 +188,10 @@ function table(nodes: AddressPlan['nodes']): string[] {
 
 /** Corosync tells of its links a moment later than of its members. */
 async function withLinks({ clusterStatus, node }: PvecmContext): Promise<EngineStatus> {
-  const end = node.clock.now() + ANSWER_MS;
+  const end = node.clock.monotonic() + ANSWER_MS;
   for (;;) {
     const status = await clusterStatus();
-    if (status.links.length > 0 || status.members.length < 2 || node.clock.now() > end) return status;
+    if (status.links.length > 0 || status.members.length < 2 || node.clock.monotonic() > end) return status;
     await node.clock.sleep(100);
   }
 }

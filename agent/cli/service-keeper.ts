@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { EventSeverity } from '../node/event-log.ts';
 import type { ServiceState } from '../rpc/api.ts';
+import { monotonicMs } from '../node/monotonic.ts';
 
 /** The command to run, or why there is none. */
 export type ServiceCommand =
@@ -117,11 +118,11 @@ export class ServiceKeeper {
       });
       child.once('error', (error) => end(`could not be started: ${error.message}`));
     });
-    this.#child = { process: child, exited, startedMs: Date.now() };
+    this.#child = { process: child, exited, startedMs: monotonicMs() };
   }
 
   #ended(how: string): void {
-    const ranMs = Date.now() - (this.#child?.startedMs ?? 0);
+    const ranMs = monotonicMs() - (this.#child?.startedMs ?? 0);
     this.#child = null;
     if (!this.#wanted) return;
     const message = this.#lastErrors.trim().split('\n').at(-1) ?? '';

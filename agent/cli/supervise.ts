@@ -26,6 +26,7 @@ import { readGuestsNote } from '../node/guests-note.ts';
 import { hasPacemakerNote, PACEMAKER_COMMAND } from '../node/pacemaker-note.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { type ServiceCommand, ServiceKeeper, USUAL_TIMES } from './service-keeper.ts';
+import { monotonicMs } from '../node/monotonic.ts';
 
 /** How long `--detach` waits for the supervisor to answer. */
 const DETACH_DEADLINE_MS = 10_000;
@@ -74,8 +75,8 @@ export async function startDetached(
   child.once('exit', (code) => (ended = `it ended with exit code ${code ?? 'unknown'}`));
   child.once('error', (error) => (ended = error.message));
   child.unref();
-  const end = Date.now() + DETACH_DEADLINE_MS;
-  while (Date.now() < end && ended === null) {
+  const end = monotonicMs() + DETACH_DEADLINE_MS;
+  while (monotonicMs() < end && ended === null) {
     if ((await greet(layout)) !== null) return 0;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
@@ -199,7 +200,7 @@ async function supervise(layout: NodeLayout): Promise<number> {
   process.on('SIGHUP', () => undefined);
 
   log('info', `the supervisor runs, version ${agentVersion()}`);
-  const overdue = putBackOverdue(layout, Date.now());
+  const overdue = putBackOverdue(layout);
   if (overdue !== null) log('warning', overdue);
   keepers.engine.start();
   keepers.pmxcfs.start();

@@ -9,6 +9,7 @@ import { eventLog } from '../node/event-log.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { openServices } from '../node/services.ts';
 import { preferredEngine } from '../node/engine-preference.ts';
+import { monotonicMs } from '../node/monotonic.ts';
 
 const START_MS = 10_000;
 const USAGE = 'usage: ringmaster-agent witness serve | accept | forget CLUSTER\n';
@@ -38,7 +39,7 @@ export async function run([verb, ...rest]: string[], layout: NodeLayout): Promis
 
 /** The nodes connect as soon as this command has ended. */
 async function untilListening(): Promise<void> {
-  for (const end = Date.now() + START_MS; ; await new Promise((resolve) => setTimeout(resolve, 50))) {
+  for (const end = monotonicMs() + START_MS; ; await new Promise((resolve) => setTimeout(resolve, 50))) {
     const isOpen = await new Promise((resolve) => {
       const socket = connect({ port: PORT });
       socket.once('error', () => resolve(false)).once('close', () => resolve(false));
@@ -48,7 +49,7 @@ async function untilListening(): Promise<void> {
       });
     });
     if (isOpen === true) return;
-    if (Date.now() > end)
+    if (monotonicMs() > end)
       throw new Error(`the witness did not start on TCP port ${PORT}; the events of this host say why`);
   }
 }

@@ -171,3 +171,16 @@ export const isMissing = (error: unknown): boolean =>
 
 /** A time as part of a file name; names sort by time. */
 export const fileStamp = (time: Date): string => time.toISOString().replaceAll(/[:.]/g, '-');
+
+/**
+ * The stamp for a new file in a series whose oldest files are deleted. It sorts after all `names`, also when the clock was set back:
+ * the new file would otherwise be the first to go.
+ */
+export function nextFileStamp(now: Date, names: readonly string[]): string {
+  const times = names.flatMap((name) => {
+    const [, day, hour, minute, second, ms = '000'] =
+      /(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d)(?:-(\d{3}))?Z/.exec(name) ?? [];
+    return Date.parse(`${day}T${hour}:${minute}:${second}.${ms}Z`) + 1 || [];
+  });
+  return fileStamp(new Date(Math.max(now.getTime(), ...times)));
+}

@@ -33,8 +33,9 @@ export async function handOver(
   if (before.length > 0) say(`${node} hands over ${before.join(', ')}`);
   else if (how === 'until it restarts') return { gone: [], left: [] };
   await setStandby(node, true, how);
-  for (const last = clock.now() + MOST_MS; ; await clock.sleep(LOOK_MS)) {
+  for (const last = clock.monotonic() + MOST_MS; ; await clock.sleep(LOOK_MS)) {
     const left = await here();
-    if (left.length === 0 || clock.now() > last) return { gone: before.filter((one) => !left.includes(one)), left };
+    if (left.length === 0 || clock.monotonic() > last)
+      return { gone: before.filter((one) => !left.includes(one)), left };
   }
 }

@@ -20,7 +20,11 @@ export async function keepingVotes<T>(ports: Ports, reload: () => Promise<T>): P
   const lowered = loweredVotes(ports.status());
   const reloaded = await reload();
   if (lowered === null) return reloaded;
-  for (const end = ports.clock.now() + SETTLE_MS; ports.clock.now() < end; await ports.clock.sleep(POLL_MS)) {
+  for (
+    const end = ports.clock.monotonic() + SETTLE_MS;
+    ports.clock.monotonic() < end;
+    await ports.clock.sleep(POLL_MS)
+  ) {
     const { members, quorum } = ports.status();
     if (quorum.quorate) continue;
     const present = members.filter(({ state }) => state === 'member').reduce((sum, { votes }) => sum + votes, 0);

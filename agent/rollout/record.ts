@@ -11,6 +11,7 @@ import { dissolution, DISSOLUTION_WORDS } from './kinds/dissolution.ts';
 import { firewallChange, FIREWALL_WORDS } from './kinds/firewall-change.ts';
 import { keyChange, KEY_WORDS } from './kinds/key-change.ts';
 import type { KindWords, NamedNode } from './kinds/kind-words.ts';
+import { steadyDeadline } from '../node/stored-deadline.ts';
 
 const change = z.discriminatedUnion('kind', [confChange, keyChange, firewallChange, dissolution]);
 
@@ -221,6 +222,7 @@ const trial = z.object({
   change: confChange,
   /** When it goes back unless it hears more, in milliseconds since 1970 by this node's clock. */
   deadlineWallMs: z.number(),
+  steady: z.optional(steadyDeadline),
   /** It waits for a person's confirmation, and not for other nodes. */
   confirming: z.boolean(),
   /** The engine has been told of the file. */

@@ -94,13 +94,13 @@ async function untilPast(
   say: Say,
 ): Promise<void> {
   const told = new Set<string>();
-  const end = node.clock.now() + (stages[index]?.withinMs ?? 0) * nodes.length + BACK_MS;
+  const end = node.clock.monotonic() + (stages[index]?.withinMs ?? 0) * nodes.length + BACK_MS;
   for (; ; await node.clock.sleep(POLL_MS, signal)) {
     throwIfCancelled(signal);
     // While the engine restarts the tree may not answer for a moment.
     const rollout = await findRollout(node.tree, id).catch(() => undefined);
     const facts = await allFacts(node.tree).catch(() => undefined);
-    if (node.clock.now() > end)
+    if (node.clock.monotonic() > end)
       throw new Error('the cluster does not go on with it; "pvecm status" shows whether it has quorum');
     if (rollout === undefined || facts === undefined) continue;
     if (rollout === null) throw new Error('its record is gone from /etc/pve');
@@ -117,7 +117,7 @@ async function untilPast(
 
 /** Waits until a rollout without a person's confirmation has ended. Rejects when the signal is aborted; it goes on then. */
 export async function untilEnded({ clock, tree }: Ports, id: string, signal: AbortSignal): Promise<Outcome> {
-  for (const end = clock.now() + BACK_MS; clock.now() < end; await clock.sleep(POLL_MS, signal)) {
+  for (const end = clock.monotonic() + BACK_MS; clock.monotonic() < end; await clock.sleep(POLL_MS, signal)) {
     throwIfCancelled(signal);
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) throw new Error('its record is gone from /etc/pve');
@@ -152,7 +152,7 @@ export async function requestUndo(
  */
 export async function untilUndone(node: Ports, id: string): Promise<string> {
   const { clock, tree } = node;
-  for (const end = clock.now() + BACK_MS; clock.now() < end; await clock.sleep(POLL_MS)) {
+  for (const end = clock.monotonic() + BACK_MS; clock.monotonic() < end; await clock.sleep(POLL_MS)) {
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) return 'The old state is back on every node.';
     if (rollout !== undefined && !isOpen(rollout)) return endWords(rollout);

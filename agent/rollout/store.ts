@@ -29,6 +29,7 @@ import {
   type NodeFacts,
   type Rollout,
 } from './record.ts';
+import { nameAtEnd, oldestFirst } from './record-names.ts';
 
 /** Ended rollouts that are kept. */
 const KEPT = 50;
@@ -132,22 +133,25 @@ export function openRolloutText(open: Rollout): string {
 /** Keeps the record of an ended rollout when another one takes its place. */
 export async function fileEnded(tree: TreeAccess, ended: Rollout): Promise<void> {
   for (const folder of [FOLDER, HISTORY]) await makeFolder(tree, folder);
-  await tree.write(`${HISTORY}/${ended.startedMs}-${ended.id}.json`, toBase64(recordText(ended)));
   const names = await namesIn(tree, HISTORY);
-  for (const name of names.slice(0, -KEPT)) await tree.remove(`${HISTORY}/${name}`).catch(() => undefined);
+  const own = nameAtEnd(ended, names);
+  await tree.write(`${HISTORY}/${own}`, toBase64(recordText(ended)));
+  for (const name of oldestFirst([...new Set([...names, own])]).slice(0, -KEPT))
+    await tree.remove(`${HISTORY}/${name}`).catch(() => undefined);
 }
 
 /** Ended rollouts, the newest first. */
 export async function endedRollouts(tree: TreeAccess): Promise<Rollout[]> {
   const last = await lastRollout(tree);
   const found = last === null || isOpen(last) ? [] : [last];
-  for (const name of await namesIn(tree, HISTORY)) {
+  // By their names: the clocks of the nodes that began them may differ, or have jumped.
+  for (const name of oldestFirst(await namesIn(tree, HISTORY)).reverse()) {
     const text = await readOrNull(tree, `${HISTORY}/${name}`);
     const rollout = text === null ? null : readRollout(text);
     // The last rollout is in both places when a new one failed to begin right after it was filed.
-    if (rollout !== null && rollout.id !== last?.id) found.push(rollout);
+    if (rollout !== null && rollout.id !== last?.id && !found.some(({ id }) => id === rollout.id)) found.push(rollout);
   }
-  return found.sort((a, b) => b.startedMs - a.startedMs);
+  return found;
 }
 
 /** Files among the records that this agent cannot read. */

@@ -11,6 +11,8 @@ import { localConf } from '../node/local-conf.ts';
 import { isConfirmed } from './last-good/choose-conf.ts';
 import { readConfRecord } from '../this-node/conf-record.ts';
 import { readTrial, type Trial } from './record.ts';
+import { instantOn } from '../node/boot-id.ts';
+import { timeLeft } from '../node/stored-deadline.ts';
 
 /** Each write is on stable storage when the call returns. */
 export interface TrialDisk {
@@ -36,10 +38,10 @@ const trialFile = ({ home }: Pick<NodeLayout, 'home'>): string => join(home, 'ap
 export const trialOn = (layout: Pick<NodeLayout, 'home'>): Trial | null =>
   readTrial(readFileOrNull(trialFile(layout))?.toString('utf8') ?? '');
 
-/** The trial that has not gone back yet. */
-export function openTrial(layout: Pick<NodeLayout, 'home'>): Trial | null {
+/** The trial that has not gone back yet, and the milliseconds until it does. */
+export function openTrial(layout: Pick<NodeLayout, 'home' | 'run'>): (Trial & { readonly leftMs: number }) | null {
   const trial = trialOn(layout);
-  return trial === null || trial.undone ? null : trial;
+  return trial === null || trial.undone ? null : { ...trial, leftMs: Math.max(0, timeLeft(trial, instantOn(layout))) };
 }
 
 /** Every corosync.conf that this node runs, has run with success, or may have to go back to. */
@@ -88,9 +90,9 @@ export function trialDisk(layout: NodeLayout): TrialDisk {
  * Before the engine starts: a node that was off while its trial ran out begins with the old file. The follower does the rest
  * once pmxcfs runs. Returns the sentence for the log, or null.
  */
-export function putBackOverdue(layout: NodeLayout, nowMs: number): string | null {
-  const trial = trialOn(layout);
-  if (trial === null || trial.undone || nowMs < trial.deadlineWallMs) return null;
+export function putBackOverdue(layout: NodeLayout): string | null {
+  const trial = openTrial(layout);
+  if (trial === null || trial.leftMs > 0) return null;
   // This node stopped before it could delete the trial.
   if (isConfirmed(readConfRecord(layout), trial.change.after)) return null;
   const conf = localConf(layout);

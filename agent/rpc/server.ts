@@ -49,6 +49,7 @@ import type { NodeLayout } from '../node/layout.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
 import { tailEvents } from './event-tail.ts';
 import { composeReport, confFile } from './report.ts';
+import { monotonicMs } from '../node/monotonic.ts';
 
 /** Changes within this time make one report: a membership change alone causes several. */
 const COALESCE_MS = 50;
@@ -78,13 +79,13 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   const surroundings = surroundingsFinder(layout, tree);
   const firewallTrial = (): FirewallTrial | null => keptFirewall(layout).trial;
   const findTrouble = troubleFinder(layout, node);
-  const meter = new LoadMeter(Date.now());
+  const meter = new LoadMeter(monotonicMs());
   const guests = new GuestCounter(tree, () => soon());
   const guestPorts = openGuests(layout, node);
   const guestReporter = new GuestReporter(guestPorts);
 
   const report = (): Promise<NodeReport> => {
-    const [load, counts] = [meter.load(Date.now()), guests.counts(Date.now())];
+    const [load, counts] = [meter.load(monotonicMs()), guests.counts(monotonicMs())];
     return composeReport(node, fileSystem, findTrouble, {
       ...(load !== null && { load }),
       ...(counts !== null && { guests: counts }),

@@ -8,6 +8,7 @@ import * as z from 'zod/mini';
 import { remembered } from '../conf/index.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, replaceFileLater } from '../node/durable-file.ts';
+import { steadyDeadline } from '../node/stored-deadline.ts';
 
 const proven = z.object({
   text: z.string(),
@@ -35,6 +36,8 @@ const refused = z.object({
   sinceMs: z.number(),
   /** The cluster had confirmed the file, so the next ring with quorum tries it once more. */
   again: z.optional(z.boolean()),
+  /** When that is due. */
+  steady: z.optional(steadyDeadline),
 });
 
 /** Number of the stored format: raised when an older agent would misread the record. The first release wrote none. */

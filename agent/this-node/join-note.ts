@@ -11,6 +11,7 @@ import type { NodeLayout } from '../node/layout.ts';
 import { modelOf } from './conf-write.ts';
 import type { EngineControl, NodeFiles } from './node.ts';
 import { isExampleConf } from './packages/install.ts';
+import { steadyDeadline } from '../node/stored-deadline.ts';
 
 /** How long the host has for its join, in milliseconds. The members wait a little less for it (joining.ts). */
 export const COME_MS = 30_000;
@@ -22,6 +23,7 @@ const note = z.object({
   format: z.literal(FORMAT),
   nodeId: z.number(),
   deadlineWallMs: z.number(),
+  steady: z.optional(steadyDeadline),
   hasTold: z.boolean(),
   /** The process that joins (node/process-state.ts). While it lives nobody else decides. */
   process: z.string(),
@@ -82,7 +84,7 @@ export function noteJoin(
   disk: JoinDisk,
   files: OwnFiles,
   engine: EngineKind,
-  join: Pick<JoinNote, 'nodeId' | 'deadlineWallMs' | 'process'>,
+  join: Pick<JoinNote, 'nodeId' | 'deadlineWallMs' | 'steady' | 'process'>,
 ): void {
   disk.write({
     ...{ format: FORMAT, ...join, engine, hasTold: false, isGoingBack: false },

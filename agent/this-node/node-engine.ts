@@ -6,6 +6,7 @@ import { openEngine } from '../engine/open-engine.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import type { EngineControl } from './node.ts';
 import { readLeftCluster } from './left-cluster/left-cluster.ts';
+import { monotonicMs } from '../node/monotonic.ts';
 
 export class NodeEngine implements EngineControl {
   readonly #layout: NodeLayout;
@@ -24,10 +25,10 @@ export class NodeEngine implements EngineControl {
 
   /** Waits for the engine's first answer: a command asks once and ends. */
   async settled(deadlineMs: number): Promise<EngineStatus | null> {
-    const end = Date.now() + deadlineMs;
+    const end = monotonicMs() + deadlineMs;
     for (;;) {
       const status = this.status();
-      if (status === null || status.state.kind !== 'down' || Date.now() >= end) return status;
+      if (status === null || status.state.kind !== 'down' || monotonicMs() >= end) return status;
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
   }

@@ -13,6 +13,8 @@ import { forgetLeftCluster, readLeftCluster, writeLeftCluster } from './left-clu
 import { setClusterFilesAside } from './left-cluster/separate.ts';
 import { withdrawNotice } from './left-cluster/take-notice.ts';
 import { BEFORE_JOIN, COME_MS, joinDisk, noteJoin, undoJoin } from './join-note.ts';
+import { instantOn } from '../node/boot-id.ts';
+import { deadlineIn } from '../node/stored-deadline.ts';
 
 /** Suffixes of the files that SQLite keeps for one database. */
 const DATABASE_PARTS = ['', '-wal', '-shm', '-journal'];
@@ -62,7 +64,7 @@ export function nodeFiles(layout: NodeLayout): NodeFiles {
   return {
     ...files,
     noteJoin: (nodeId) => {
-      const join = { nodeId, deadlineWallMs: Date.now() + COME_MS, process: processMark(process.pid) ?? '' };
+      const join = { nodeId, ...deadlineIn(COME_MS, instantOn(layout)), process: processMark(process.pid) ?? '' };
       noteJoin(joining, files, preferredEngine(layout), join);
     },
     endJoin: joining.forget,

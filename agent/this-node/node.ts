@@ -150,8 +150,8 @@ export interface Node {
   readonly tasks: TaskLog;
   /** Process id of this process. */
   readonly pid: number;
-  /** The apply whose file is on trial on this node, and when it goes back, in milliseconds since 1970; or null. */
-  onTrial(): { readonly id: string; readonly deadlineWallMs: number } | null;
+  /** The apply whose file is on trial on this node, and the milliseconds until it goes back; or null. */
+  onTrial(): { readonly id: string; readonly leftMs: number } | null;
   /** Set while this node leaves its cluster, or was removed from it. */
   leftCluster(): LeftCluster | null;
   /** A newer corosync.conf that this node does not run, or null. */

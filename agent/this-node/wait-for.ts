@@ -19,12 +19,12 @@ export async function waitFor<T>(
   what: string,
   look: () => Promise<Look<T>> | Look<T>,
 ): Promise<T> {
-  const end = node.clock.now() + deadlineMs;
+  const end = node.clock.monotonic() + deadlineMs;
   for (;;) {
     const seen = await look();
     if ('found' in seen) return seen.found;
     throwIfCancelled(signal);
-    if (node.clock.now() >= end) {
+    if (node.clock.monotonic() >= end) {
       throw new Failure(`${what} within ${Math.round(deadlineMs / 1000)} s: ${seen.missing}`, seen.cause);
     }
     await node.clock.sleep(POLL_MS, signal);
@@ -38,10 +38,10 @@ const ANSWER_MS = 3_000;
  * The engine's status. Waits for the first answer when the connection is new, for instance right after a cluster was created.
  */
 export async function engineStatus(node: Pick<Node, 'engine' | 'clock'>): Promise<EngineStatus | null> {
-  const end = node.clock.now() + ANSWER_MS;
+  const end = node.clock.monotonic() + ANSWER_MS;
   for (;;) {
     const status = node.engine.status();
-    if (status === null || status.state.kind !== 'down' || node.clock.now() >= end) return status;
+    if (status === null || status.state.kind !== 'down' || node.clock.monotonic() >= end) return status;
     await node.clock.sleep(POLL_MS);
   }
 }

@@ -70,7 +70,7 @@ const silenceOfCorosync = ({ state }: EngineStatus): SeenProcess['silence'] =>
 /** Since when pmxcfs has run without answering. Null when it answers, and when it does not run. */
 async function silenceOfPmxcfs(layout: NodeLayout, nowMs: number): Promise<SeenProcess['silence']> {
   const last = lastTurnOfPmxcfs(layout);
-  if (last === null || nowMs - last < LATE_MS) return null;
+  if (last === null || Math.abs(nowMs - last) < LATE_MS) return null;
   // The clock may have jumped, or a process that has crashed has left the file.
   return (await engineState(layout)) === SILENT_PMXCFS ? { sinceMs: last } : null;
 }
@@ -89,7 +89,8 @@ async function whyNoStart(layout: NodeLayout, node: Node, status: EngineStatus):
 /** Returns the last line that pmxcfs logged before it ended. */
 function lastError(layout: NodeLayout, nowMs: number): string | null {
   const errors = readEvents(layout, MOST_EVENTS).filter(
-    ({ source, severity, timeMs }) => source === 'pmxcfs' && severity === 'error' && nowMs - timeMs < RECENT_MS,
+    ({ source, severity, timeMs }) =>
+      source === 'pmxcfs' && severity === 'error' && Math.abs(nowMs - timeMs) < RECENT_MS,
   );
   return errors.at(-1)?.message ?? null;
 }

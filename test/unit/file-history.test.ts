@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import {
   appendFileSync,
-  mkdirSync,
+  existsSync,
   mkdtempSync,
   readdirSync,
   rmSync,
@@ -29,6 +29,7 @@ import { Tree } from '../../agent/tree/tree.ts';
 import type { Operation } from '../../agent/tree/types.ts';
 import type { HistoryEntry } from '../../electron/host/api.ts';
 import { mergeHistories } from '../../electron/host/procedures/file-history.ts';
+import { fileStamp } from '../../agent/node/durable-file.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));
 after(() => rmSync(home, { recursive: true, force: true }));
@@ -155,23 +156,64 @@ describe('the history of a file', () => {
   });
 });
 
-test('the oldest versions make room, and none is kept for longer than 400 days', async () => {
-  const folder = join(home, 'limits');
-  mkdirSync(folder);
+describe('the archive', () => {
+  const DAY_MS = 86_400_000;
   const now = Date.UTC(2026, 5, 1);
-  const place = (month: number, bytes: number, ageMs: number): void => {
-    const file = join(folder, `2026-0${month}-01T00-00-00Z.gz`);
-    writeFileSync(file, '');
-    truncateSync(file, bytes);
-    utimesSync(file, new Date(now), new Date(now - ageMs));
-  };
-  place(1, 1000, 3000);
-  place(2, MOST_BYTES / 2, 2000);
-  place(3, MOST_BYTES / 4, MOST_AGE_MS + 1000);
-  place(4, MOST_BYTES / 4, 1000);
-  await new HistoryArchive(folder).append([], now);
-  const months = readdirSync(folder).map((name) => name.slice(5, 7));
-  assert.deepEqual(months.sort(), ['04', '06']);
+
+  /** Makes a folder with a file for each age and size. Returns it, and the paths in the order given. */
+  function archiveOf(files: readonly (readonly [ageMs: number, bytes: number])[]): [string, string[]] {
+    const folder = mkdtempSync(join(home, 'limits-'));
+    const paths = files.map(([ageMs, bytes]) => {
+      const file = join(folder, `${fileStamp(new Date(now - ageMs))}.gz`);
+      writeFileSync(file, '');
+      truncateSync(file, bytes);
+      utimesSync(file, new Date(now), new Date(now - ageMs));
+      return file;
+    });
+    return [folder, paths];
+  }
+
+  /** A new pmxcfs writes a version at this time. Returns its file. */
+  async function appendAt(folder: string, nowMs: number): Promise<string> {
+    const before = readdirSync(folder);
+    await new HistoryArchive(folder).append([], nowMs);
+    const file = join(folder, readdirSync(folder).find((name) => !before.includes(name)) ?? assert.fail('no file'));
+    utimesSync(file, new Date(nowMs), new Date(nowMs));
+    return file;
+  }
+
+  test('deletes the oldest versions to make room', async () => {
+    const [folder, paths] = archiveOf([
+      [4000, 1000],
+      [3000, MOST_BYTES / 2],
+      [2000, MOST_BYTES / 4],
+      [1000, MOST_BYTES / 4],
+    ]);
+    await appendAt(folder, now);
+    assert.deepEqual(paths.map(existsSync), [false, false, true, true]);
+  });
+
+  test('keeps no version for longer than 400 days', async () => {
+    const ages = [MOST_AGE_MS + 1000, ...Array.from({ length: 10 }, (_, index) => MOST_AGE_MS - index * 40 * DAY_MS)];
+    const [folder, paths] = archiveOf(ages.map((ageMs) => [ageMs, 10]));
+    await appendAt(folder, now);
+    assert.deepEqual(paths.filter(existsSync), paths.slice(1));
+  });
+
+  test('deletes nothing because the clock jumps ahead and back', async () => {
+    const [folder, paths] = archiveOf([[DAY_MS, 10]]);
+    for (const nowMs of [now + 2 * MOST_AGE_MS, now + 2 * MOST_AGE_MS + 1, now, now + 1])
+      paths.push(await appendAt(folder, nowMs));
+    assert.deepEqual(paths.filter(existsSync), paths);
+  });
+
+  test('makes room with the oldest versions also after the clock was set back', async () => {
+    const [folder, paths] = archiveOf([[1000, MOST_BYTES / 2]]);
+    const later = await appendAt(folder, now - 10 * DAY_MS);
+    truncateSync(later, MOST_BYTES / 2);
+    await appendAt(folder, now - 9 * DAY_MS);
+    assert.deepEqual([...paths, later].map(existsSync), [false, true]);
+  });
 });
 
 test('the app fills the gap of a node that was away with what the others have kept', () => {

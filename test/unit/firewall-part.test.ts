@@ -17,6 +17,8 @@ const rules = (port: number): string => `[OPTIONS]\nenable: 1\n[RULES]\nIN ACCEP
 
 class TestNode {
   nowMs = 1_000_000;
+  /** How far somebody has set the wall clock. */
+  jumpMs = 0;
   ring = [1, 2, 3];
   readonly tree = new Map<string, string>();
   kernel = '';
@@ -36,7 +38,7 @@ class TestNode {
     const monotonic = (): number => this.nowMs;
     const nodeRules = new NodeRules(
       {
-        ...{ log, monotonic, now: monotonic, boot: this.boot },
+        ...{ log, monotonic, now: () => this.nowMs + this.jumpMs, boot: this.boot },
         compile: (texts, around) => Promise.resolve(compileHere(texts, around)),
         kernel: {
           check: (text) => Promise.resolve(text.includes('6666') ? 'nft: no' : null),
@@ -192,6 +194,19 @@ describe('a firewall on trial', () => {
     await other.part.start();
     assert.ok(other.has(80) && !other.has(443));
     assert.equal(other.kept.trial, null);
+  });
+
+  test('keeps its time through a new start of pmxcfs, wherever the clock has jumped', async () => {
+    for (const jumpMs of [86_400_000, -86_400_000]) {
+      const node = await onTrial();
+      node.jumpMs = jumpMs;
+      node.startProcess();
+      await node.part.start();
+      await node.pass(29);
+      assert.ok(node.has(443));
+      await node.pass(2);
+      assert.ok(node.has(80) && !node.has(443));
+    }
   });
 
   test('is undone when a node leaves the ring', async () => {

@@ -21,6 +21,7 @@ import { model, newConf, parse, setConfigVersion, setValue } from '../../agent/c
 import { nodeLayout } from '../../agent/node/layout.ts';
 import { localConf } from '../../agent/node/local-conf.ts';
 import { couldBothHaveQuorum } from '../../agent/quorum/two-quorums.ts';
+import { instantAt } from './instants.ts';
 
 const conf = (version: number, names = ['pve1', 'pve2', 'pve3'], votes = 1): string =>
   setConfigVersion(
@@ -82,18 +83,18 @@ describe('a corosync.conf that brings no ring', () => {
   test('is taken again from nodes that run it, if this node was alone with it', () => {
     const refused = { text: V5, version: 5, reason: 'no', line: null, sinceMs: 0 };
     const gaveUp = (kind: 'alone' | 'no-quorum'): ConfRecord => ({ ...worked, refused: { ...refused, kind } });
-    assert.equal(whyNotAgain(gaveUp('alone'), V5, true, 0), null);
-    assert.notEqual(whyNotAgain(gaveUp('alone'), V5, false, 0), null);
-    assert.notEqual(whyNotAgain(gaveUp('no-quorum'), V5, true, 0), null);
+    assert.equal(whyNotAgain(gaveUp('alone'), V5, true, instantAt(0)), null);
+    assert.notEqual(whyNotAgain(gaveUp('alone'), V5, false, instantAt(0)), null);
+    assert.notEqual(whyNotAgain(gaveUp('no-quorum'), V5, true, instantAt(0)), null);
   });
   test('is tried once more a minute later, if the cluster had confirmed it', () => {
     const confirmed = prove(worked, { text: V5, engine, started: true });
     const fault = { kind: 'alone', reason: 'no', line: null } as const;
-    const first = giveUp(confirmed, V5, fault, 0);
-    assert.notEqual(whyNotAgain(first, V5, false, 59_000), null);
-    assert.equal(whyNotAgain(first, V5, false, 60_000), null);
-    const second = giveUp({ ...first, refused: null }, V5, fault, 60_000);
-    assert.notEqual(whyNotAgain(second, V5, false, 1e9), null);
+    const first = giveUp(confirmed, V5, fault, instantAt(0));
+    assert.notEqual(whyNotAgain(first, V5, false, instantAt(59_000)), null);
+    assert.equal(whyNotAgain(first, V5, false, instantAt(60_000)), null);
+    const second = giveUp({ ...first, refused: null }, V5, fault, instantAt(60_000));
+    assert.notEqual(whyNotAgain(second, V5, false, instantAt(1e9)), null);
   });
 });
 

@@ -6,6 +6,7 @@ import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { LastGood } from '../../agent/rollout/last-good/keep-last-good.ts';
 import type { ConfRecord } from '../../agent/this-node/conf-record.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
+import { instantAt } from './instants.ts';
 
 const OLD = newConf({
   ...{ clusterName: 'c', transport: 'knet', secauth: 'off' },
@@ -33,7 +34,7 @@ async function restarts(isAwaited: boolean): Promise<number> {
     restartEngine: async () => void (count += 1),
     isAwaited: async () => isAwaited,
     ask: async () => [],
-    ...{ monotonic: () => now, now: () => now, log: () => undefined },
+    ...{ monotonic: () => now, instant: () => instantAt(now), log: () => undefined },
   });
   for (; now < 120_000; now += 1_000) await lastGood.look();
   return count;

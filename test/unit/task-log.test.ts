@@ -25,6 +25,7 @@ interface Host {
   readonly keeper: TaskKeeper;
   readonly disk: Task[];
   readonly living: Set<string>;
+  setClock(nowMs: number): void;
 }
 
 /** Makes a host with the tree of `cluster`. */
@@ -36,6 +37,7 @@ function host(name: string, cluster: MemoryNode): Host {
   const ports = { node: name, process: name, now: () => (now += 1_000), append, read: () => disk, newer: () => 0 };
   return {
     ...{ disk, living },
+    setClock: (nowMs) => void (now = nowMs),
     log: taskLog({ ...ports, login: { user: 'ann', from: '192.0.2.9' } }),
     keeper: keepTasks({
       tree: cluster.ports.tree,
@@ -118,6 +120,21 @@ describe('the log of tasks in a cluster', () => {
       keeper.close();
       assert.deepEqual(summary(disk), [`broken-off: ${restart.title}`]);
     }
+  });
+
+  it('has the new task of a node whose clock was set back, although the tree is full of later ones', async () => {
+    const cluster = memoryNode('pve1');
+    const [one, two] = [host('pve1', cluster), host('pve2', cluster)];
+    for (let round = 0; round < 6; round += 1) {
+      for (let index = 0; index < 90; index += 1) await one.log.record(restart, UNWATCHED, async () => undefined);
+      await look(one);
+    }
+    one.setClock(Date.UTC(2001, 0));
+    await one.log.record({ kind: 'join', title: 'Join' }, UNWATCHED, async () => undefined);
+    await look(one, two);
+    for (const { keeper } of [one, two]) keeper.close();
+    assert.equal(two.disk.length, 500);
+    assert.ok(summary(two.disk).includes('done: Join'));
   });
 
   it('has every rollout, and each node takes it from the record', async () => {

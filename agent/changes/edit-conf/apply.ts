@@ -119,7 +119,10 @@ export async function changeableConf(node: Node): Promise<{ status: EngineStatus
   if (reason !== null) throw new Error(`the cluster cannot be changed now: ${reason}`);
   let open = await lastRollout(node.tree);
   // A script may move a file into /etc/pve and go on at once.
-  for (const end = node.clock.now() + BY_HAND_MS; isOpen(open) && isByHand(open) && node.clock.now() < end;) {
+  for (
+    const end = node.clock.monotonic() + BY_HAND_MS;
+    isOpen(open) && isByHand(open) && node.clock.monotonic() < end;
+  ) {
     await node.clock.sleep(POLL_MS);
     open = await lastRollout(node.tree);
   }
@@ -231,14 +234,14 @@ export async function revertApply(node: Node, author: string): Promise<string> {
 }
 
 /** The apply that is not over, or null; also null where the tree cannot be read. A join has its own steps. */
-export async function openApply(node: Pick<Node, 'tree' | 'clock' | 'onTrial'>): Promise<OpenApply | null> {
+export async function openApply(node: Pick<Node, 'tree' | 'onTrial'>): Promise<OpenApply | null> {
   const rollout = await lastRollout(node.tree).catch(() => null);
   if (!isOpen(rollout) || !isOfConf(rollout) || joiningOf(rollout).length > 0) return null;
   const here = node.onTrial();
   return {
     ...summary(rollout),
     phase: rollout.undo !== null ? 'revert' : PHASE[stageOf(rollout).name],
-    remainingMs: here?.id === rollout.id ? Math.max(0, here.deadlineWallMs - node.clock.now()) : null,
+    remainingMs: here?.id === rollout.id ? here.leftMs : null,
   };
 }
 

@@ -8,6 +8,7 @@ import type { WitnessClient } from '../witness/client.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import type { RenamingPorts } from '../addresses-and-names/renaming.ts';
 import type { TrialDisk } from '../../rollout/trial-disk.ts';
+import type { Instant } from '../../node/stored-deadline.ts';
 
 export interface ConfPartPorts {
   readonly self: { readonly nodeId: number; readonly name: string };
@@ -16,6 +17,8 @@ export interface ConfPartPorts {
   readonly clock: Clock;
   /** Milliseconds of a clock that never goes back. */
   monotonic(): number;
+  /** Now, for the deadline on disk. */
+  instant(): Instant;
   readonly engine: {
     kind(): EngineKind;
     status(): EngineStatus;

@@ -6,8 +6,9 @@ import type { ConfPartPorts } from './conf-ports.ts';
 import { awaitsNode } from './hand-written.ts';
 import { patienceMs } from '../../rollout/decide.ts';
 import { isByHand, type ConfRollout, type Rollout, type Trial } from '../../rollout/record.ts';
+import { deadlineIn, timeLeft } from '../../node/stored-deadline.ts';
 
-type Ports = Pick<ConfPartPorts, 'clock' | 'confirmed' | 'disk' | 'engine' | 'log' | 'monotonic'>;
+type Ports = Pick<ConfPartPorts, 'confirmed' | 'disk' | 'engine' | 'instant' | 'log' | 'monotonic'>;
 
 export class ConfTrial {
   readonly #ports: Ports;
@@ -24,8 +25,8 @@ export class ConfTrial {
       ports.disk.clear();
       return;
     }
-    // By the wall clock, the only one that outlives a process; never longer than an hour, whatever that clock says.
-    const left = this.#present.deadlineWallMs - ports.clock.now();
+    // The note of an earlier agent has only the wall clock: never longer than an hour, whatever that clock says.
+    const left = timeLeft(this.#present, ports.instant());
     this.#deadline = ports.monotonic() + Math.max(0, Math.min(left, 3_600_000));
   }
 
@@ -42,14 +43,14 @@ export class ConfTrial {
   }
 
   #of(rollout: ConfRollout): Trial {
-    const { clock, disk } = this.#ports;
+    const { disk, instant } = this.#ports;
     const { id, change } = rollout;
     const present = disk.readConf();
     // A node that already has the new file goes back to the same old file as the others.
     const before = present === null || present === change.after ? change.before : present;
     return {
       ...{ id, change: { ...change, before } },
-      deadlineWallMs: clock.now() + patienceMs(rollout),
+      ...deadlineIn(patienceMs(rollout), instant()),
       ...{ confirming: false, loaded: false, undone: false, awaitsNode: awaitsNode(rollout) },
     };
   }
@@ -75,7 +76,7 @@ export class ConfTrial {
     const patience = patienceMs(rollout);
     this.#deadline = this.#ports.monotonic() + patience;
     this.note({
-      deadlineWallMs: this.#ports.clock.now() + patience,
+      ...deadlineIn(patience, this.#ports.instant()),
       confirming: rollout.undo === null && rollout.stages[rollout.stage]?.name === 'confirm',
     });
   }

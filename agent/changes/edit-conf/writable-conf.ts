@@ -22,15 +22,15 @@ interface Ground {
 
 /** Waits until the tree is writable and no rollout is open. Rejects with the reason when that takes too long. */
 export async function writableConf(node: Node, signal: AbortSignal, say: Say): Promise<Ground> {
-  let [end, joining] = [node.clock.now() + TURN_MS, ''];
+  let [end, joining] = [node.clock.monotonic() + TURN_MS, ''];
   for (let told = ''; ; await node.clock.sleep(POLL_MS, signal)) {
     const found = await ground(node);
     if (typeof found !== 'string') return found;
     const open = await lastRollout(node.tree).catch(() => null);
     if (isOpen(open) && open.id !== joining && joiningOf(open).length > 0)
-      [end, joining] = [node.clock.now() + JOIN_TURN_MS, open.id];
+      [end, joining] = [node.clock.monotonic() + JOIN_TURN_MS, open.id];
     throwIfCancelled(signal);
-    if (node.clock.now() >= end) {
+    if (node.clock.monotonic() >= end) {
       const message = `the cluster cannot be changed now: ${found}`;
       throw node.engine.status()?.quorum.quorate === false
         ? new Failure(message, { code: 'no-quorum' })

@@ -25,6 +25,8 @@ const trial = z.object({
   sinceMs: z.number(),
   /** When the node ends the trial by itself, in milliseconds since 1970. */
   deadlineWallMs: z.number(),
+  /** The same by the machine's monotonic clock, which is enough: no trial outlives a boot. Earlier agents write none. */
+  deadlineMonotonicMs: z.optional(z.number()),
   /** When the rules were loaded, as the kernel counts the start of processes (proc(5), starttime). */
   startTime: z.number(),
   /** The boot id of the machine. After a restart the node has the rules from before the trial. */
@@ -86,3 +88,10 @@ export const rulesDisk = (layout: Pick<NodeLayout, 'home'>): RulesDisk => ({
 export function forgetRules(layout: Pick<NodeLayout, 'home'>): void {
   for (const file of [recordFile(layout), bootFile(layout)]) rmSync(file, { force: true });
 }
+
+/** Milliseconds until the node ends the trial by itself. */
+export const trialLeftMs = (
+  { deadlineMonotonicMs, deadlineWallMs }: FirewallTrial,
+  { monotonic, now }: { now(): number; monotonic(): number },
+): number =>
+  Math.max(0, deadlineMonotonicMs === undefined ? deadlineWallMs - now() : deadlineMonotonicMs - monotonic());

@@ -9,7 +9,7 @@ import { sentence } from '../../procedure.ts';
 import { err, type Result } from '../../result.ts';
 import type { Around, Compile, Compiled } from './compile.ts';
 import type { Kernel } from './kernel.ts';
-import type { FirewallTrial, KeptFirewall, RulesDisk } from './kept-rules.ts';
+import { trialLeftMs, type FirewallTrial, type KeptFirewall, type RulesDisk } from './kept-rules.ts';
 
 export interface RulesPorts {
   readonly kernel: Kernel;
@@ -24,7 +24,7 @@ export interface RulesPorts {
   /** The boot id of the machine. */
   readonly boot: string;
   now(): number;
-  /** Milliseconds of a clock that never goes back. */
+  /** Milliseconds of a clock that nobody sets, and that all processes of the machine share. */
   monotonic(): number;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
 }
@@ -52,7 +52,7 @@ export class NodeRules {
   /** The rules that the kernel has; null when that is not known. */
   #loaded: string | null = null;
   #isOn = false;
-  #lookedAt = 0;
+  #lookedAt: number;
   /** The rules that this node keeps, as they were loaded last; null: none. */
   #former: string | null;
   #said = '';
@@ -64,11 +64,12 @@ export class NodeRules {
     this.#hostFile = `nodes/${node}/host.fw`;
     this.#kept = ports.disk.read();
     this.#former = ports.disk.readAtBoot();
+    this.#lookedAt = ports.monotonic();
     const { trial } = this.#kept;
     if (trial === null) return;
     // The machine has restarted since the trial began, and loaded the old rules.
     if (trial.boot !== ports.boot) this.#note({ trial: null });
-    else this.#deadline = ports.monotonic() + Math.max(0, Math.min(trial.deadlineWallMs - ports.now(), LONGEST_MS));
+    else this.#deadline = ports.monotonic() + Math.min(trialLeftMs(trial, ports), LONGEST_MS);
   }
 
   get kept(): KeptFirewall {
@@ -122,7 +123,7 @@ export class NodeRules {
       texts,
       boot,
       sinceMs: now(),
-      deadlineWallMs: now() + forMs,
+      ...this.#deadlineIn(forMs),
       startTime: Number.MAX_SAFE_INTEGER,
     };
     const kept = { ...this.#kept, trial };
@@ -139,7 +140,13 @@ export class NodeRules {
     const { trial } = this.#kept;
     if (trial === null) return;
     this.#deadline = this.#ports.monotonic() + forMs;
-    this.#note({ trial: { ...trial, deadlineWallMs: this.#ports.now() + forMs } });
+    this.#note({ trial: { ...trial, ...this.#deadlineIn(forMs) } });
+  }
+
+  /** Earlier agents read only the time of the wall clock. */
+  #deadlineIn(forMs: number): Pick<FirewallTrial, 'deadlineMonotonicMs' | 'deadlineWallMs'> {
+    const { monotonic, now } = this.#ports;
+    return { deadlineWallMs: now() + forMs, deadlineMonotonicMs: monotonic() + forMs };
   }
 
   /** Ends the trial and keeps its rules. */

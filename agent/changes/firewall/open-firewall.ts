@@ -25,6 +25,7 @@ import { nftKernel, noKernel } from './kernel.ts';
 import { NodeRules } from './node-rules.ts';
 import { startTimeIn } from './new-way-in.ts';
 import { sshSessions } from './ssh-sessions.ts';
+import { monotonicMs } from '../../node/monotonic.ts';
 
 const run = promisify(execFile);
 const TICK_MS = 1_000;
@@ -76,7 +77,7 @@ export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree
       startTime: async () => startTimeIn((await run('cat', ['/proc/self/stat'])).stdout),
       boot: bootId(layout),
       now: () => Date.now(),
-      monotonic: () => performance.now(),
+      monotonic: monotonicMs,
       log,
     },
     self.name,

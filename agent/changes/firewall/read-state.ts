@@ -5,7 +5,7 @@ import { allFacts, lastRollout } from '../../rollout/store.ts';
 import type { Node } from '../../this-node/node.ts';
 import { engineStatus } from '../../this-node/wait-for.ts';
 import { isOfFirewall } from './apply.ts';
-import type { FirewallTrial } from './kept-rules.ts';
+import { trialLeftMs, type FirewallTrial } from './kept-rules.ts';
 import type { FirewallState, NodeFirewall, OpenFirewallChange } from './state.ts';
 
 export async function firewallState(
@@ -17,7 +17,7 @@ export async function firewallState(
   const ended = isOfFirewall(rollout) ? rollout.outcome : null;
   return {
     nodes: (status?.members ?? []).map((member) => nodeFirewall(member, facts.get(member.nodeId))),
-    change: openChange(rollout, trial(), node.clock.now()),
+    change: openChange(rollout, trial(), node.clock),
     lastChange:
       rollout === null || ended === null
         ? null
@@ -43,14 +43,18 @@ const PHASES: Readonly<Partial<Record<string, OpenFirewallChange['phase']>>> = {
 export const openFirewallChange = async (
   { clock, tree }: Pick<Node, 'clock' | 'tree'>,
   trial: FirewallTrial | null,
-): Promise<OpenFirewallChange | null> => openChange(await lastRollout(tree).catch(() => null), trial, clock.now());
+): Promise<OpenFirewallChange | null> => openChange(await lastRollout(tree).catch(() => null), trial, clock);
 
-function openChange(rollout: Rollout | null, trial: FirewallTrial | null, nowMs: number): OpenFirewallChange | null {
+function openChange(
+  rollout: Rollout | null,
+  trial: FirewallTrial | null,
+  clock: Node['clock'],
+): OpenFirewallChange | null {
   if (!isOfFirewall(rollout) || !isOpen(rollout)) return null;
   const { author, change, id, startedMs, startedOn, undo } = rollout;
   return {
     ...{ id, author, leader: startedOn, startedMs, paths: change.files.map(({ path }) => path) },
     phase: undo === null ? (PHASES[stageOf(rollout).name] ?? 'load') : 'undo',
-    remainingMs: trial?.id === id ? Math.max(0, trial.deadlineWallMs - nowMs) : null,
+    remainingMs: trial?.id === id ? trialLeftMs(trial, clock) : null,
   };
 }

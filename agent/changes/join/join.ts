@@ -97,7 +97,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
       await services.start('pmxcfs');
       say('started');
     });
-    const begun = node.clock.now();
+    const begun = node.clock.monotonic();
     await procedure.step('member', async (say) => {
       const ring = await waitFor(node, watcher.signal, JOIN_DEADLINE_MS, 'this node did not become a member', () =>
         lookForMembership(node, ticket.nodeId),
@@ -105,7 +105,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
       say(`member of ring ${ring}`);
     });
     await procedure.step('sync', async (say) => {
-      const left = Math.max(JOIN_DEADLINE_MS - (node.clock.now() - begun), 10_000);
+      const left = Math.max(JOIN_DEADLINE_MS - (node.clock.monotonic() - begun), 10_000);
       const entries = await waitFor(node, watcher.signal, left, 'the tree was not in sync', async () => {
         const tree = await node.tree.status();
         if (tree === null) return { missing: 'pmxcfs does not answer' };

@@ -183,12 +183,12 @@ async function untilSeen({ clock, member, onlookers, onStep }: JoinPorts, nodes:
   const output: string[] = [];
   const say = (state: Step['state']): void => onStep(member.name, { ...step, state, output: [...output] });
   say('running');
-  const end = clock.now() + VISIBLE_MS * nodes.length;
+  const end = clock.monotonic() + VISIBLE_MS * nodes.length;
   const blind: string[] = [];
   await Promise.all(
     onlookers.map(async ({ name, voters }) => {
       let missing = nodes;
-      for (; missing.length > 0 && clock.now() < end; await clock.sleep(POLL_MS)) {
+      for (; missing.length > 0 && clock.monotonic() < end; await clock.sleep(POLL_MS)) {
         const seen = await voters();
         if (seen === null) break;
         missing = nodes.filter(({ nodeId }) => !seen.includes(nodeId));

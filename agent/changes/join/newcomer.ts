@@ -7,14 +7,11 @@ import type { News } from '../../rollout/news/news.ts';
 import { COME_MS } from '../../this-node/join-note.ts';
 import { SYNC_MS } from '../../rollout/joining.ts';
 import { isOpen, joiningOf, type Rollout } from '../../rollout/record.ts';
+import { timeLeft, type Instant, type StoredDeadline } from '../../node/stored-deadline.ts';
 
-export interface JoinUnderWay {
+/** The host goes back at the deadline, unless it has told the cluster before that it arrived. */
+export interface JoinUnderWay extends StoredDeadline {
   readonly nodeId: number;
-  /**
-   * The host goes back at this time, unless it has told the cluster before that it arrived. Milliseconds since 1970, by this
-   * host's clock.
-   */
-  readonly deadlineWallMs: number;
   /**
    * The host may have told the cluster that it arrived. From then on the cluster may have kept the file, and only the cluster
    * knows.
@@ -36,8 +33,8 @@ export interface SeenByNewcomer {
 }
 
 /** `waitedMs`: the age of this process, for a host whose clock was reset by a power cut. */
-export const lateBy = ({ deadlineWallMs }: JoinUnderWay, nowMs: number, waitedMs: number): number =>
-  Math.max(nowMs - deadlineWallMs, waitedMs - COME_MS);
+export const lateBy = (join: JoinUnderWay, now: Instant, waitedMs: number): number =>
+  Math.max(-timeLeft(join, now), waitedMs - COME_MS);
 
 export function newcomersStep(
   join: Pick<JoinUnderWay, 'hasTold' | 'nodeId'>,

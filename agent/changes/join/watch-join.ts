@@ -11,6 +11,7 @@ import { readOrNull } from '../../this-node/tree/tree-files.ts';
 import type { JoinDisk } from '../../this-node/join-note.ts';
 import { lateBy, newcomersStep } from './newcomer.ts';
 import { lastRollout } from '../../rollout/store.ts';
+import type { Instant } from '../../node/stored-deadline.ts';
 
 export interface JoinWatchPorts {
   readonly disk: JoinDisk;
@@ -20,7 +21,7 @@ export interface JoinWatchPorts {
   ask(): Promise<readonly News[]>;
   /** Stops the engine and starts pmxcfs anew, which puts the host's own files back. */
   startAnew(): Promise<void>;
-  now(): number;
+  instant(): Instant;
   /** Milliseconds since this process began. */
   waitedMs(): number;
   log(severity: 'notice' | 'warning', message: string): void;
@@ -30,8 +31,8 @@ export interface JoinWatchPorts {
 export async function lookAfterJoin({
   ask,
   disk,
+  instant,
   log,
-  now,
   startAnew,
   status,
   tree,
@@ -41,7 +42,7 @@ export async function lookAfterJoin({
   if (join === null || isLiving(join.process)) return;
   const state = await tree.status();
   const isCurrent = state?.mode === 'cluster' && state.synced && state.writability.kind === 'writable';
-  const lateMs = lateBy(join, now(), waitedMs());
+  const lateMs = lateBy(join, instant(), waitedMs());
   const step = newcomersStep(join, {
     ...{ isCurrent, lateMs },
     isMet: status().members.some(({ local, state: ring }) => !local && ring === 'member'),

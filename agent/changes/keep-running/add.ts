@@ -155,7 +155,7 @@ async function create(
   });
   node.log('notice', `Pacemaker keeps ${items.map(itemName).join(', ')} running`);
   const { clock } = node;
-  for (const last = clock.now() + RUNNING_MS; ; await clock.sleep(LOOK_MS, signal)) {
+  for (const last = clock.monotonic() + RUNNING_MS; ; await clock.sleep(LOOK_MS, signal)) {
     throwIfCancelled(signal);
     const { resources } = await lookAtPacemaker();
     const own = items.map((item) => ({ item, seen: resources.find(({ id }) => id === item.id) }));
@@ -168,7 +168,7 @@ async function create(
       for (const { item, seen } of own) say(`${itemName(item)} runs on ${seen?.nodes.join(', ') ?? ''}`);
       return;
     }
-    if (clock.now() > last) throw new Error('Pacemaker has not started all of it yet: see pvecm ha status');
+    if (clock.monotonic() > last) throw new Error('Pacemaker has not started all of it yet: see pvecm ha status');
   }
 }
 

@@ -94,10 +94,11 @@ export function nodePart(node: Node, say: Say): HaNodePart {
     restartEngine: (author) => restartEngine(node, author, UNWATCHED),
     startPacemaker: async () => {
       await services.start('pacemaker');
-      for (const last = clock.now() + READY_MS; ; await clock.sleep(LOOK_MS)) {
+      for (const last = clock.monotonic() + READY_MS; ; await clock.sleep(LOOK_MS)) {
         const seen = await lookAtPacemaker().catch(() => null);
         if (seen?.nodes.find(({ name }) => name === hostname)?.state === 'online') return;
-        if (clock.now() > last) throw new Error(`Pacemaker does not answer on ${hostname}: see /var/log/pacemaker`);
+        if (clock.monotonic() > last)
+          throw new Error(`Pacemaker does not answer on ${hostname}: see /var/log/pacemaker`);
       }
     },
     leavePacemaker: async () => {

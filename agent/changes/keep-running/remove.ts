@@ -55,10 +55,10 @@ async function forget(node: Node, configuration: Configuration, resources: reado
     }
     for (const id of ids) await refreshResource(id);
     const { clock } = node;
-    for (const last = clock.now() + FORGOTTEN_MS; ; await clock.sleep(LOOK_MS)) {
+    for (const last = clock.monotonic() + FORGOTTEN_MS; ; await clock.sleep(LOOK_MS)) {
       const left = await storedHistory();
       if (!ids.some((id) => left.has(id))) return;
-      if (clock.now() > last) throw new Error(`Pacemaker does not forget ${ids.join(', ')}: try again`);
+      if (clock.monotonic() > last) throw new Error(`Pacemaker does not forget ${ids.join(', ')}: try again`);
     }
   } finally {
     await setProperty(KEEPS_ORPHANS, before);

@@ -12,6 +12,7 @@ import { deviceId, deviceXml, notOnItsOwnNode, type WrittenDevice } from '../../
 import type { Say } from '../../procedure.ts';
 import type { FenceOrder } from './ha-orders.ts';
 import type { ReachedNode } from './reach-nodes.ts';
+import { monotonicMs } from '../../node/monotonic.ts';
 
 /** Ask this many devices at a time, because a management controller takes few connections. */
 const MOST_ASKING = 3;
@@ -123,8 +124,8 @@ export async function useWatchdogs(reached: readonly ReachedNode[], author: stri
 }
 
 async function until(otherwise: string, look: () => Promise<boolean>): Promise<void> {
-  for (const last = Date.now() + WORKS_MS; !(await look());) {
-    if (Date.now() > last) throw new Error(otherwise);
+  for (const last = monotonicMs() + WORKS_MS; !(await look());) {
+    if (monotonicMs() > last) throw new Error(otherwise);
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
   }
 }

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { connect } from 'node:net';
 import { throwIfCancelled, type Say } from '../../procedure.ts';
+import { monotonicMs } from '../../node/monotonic.ts';
 
 /** Watch a host for this long: one that reboots answers again within this time. Milliseconds. */
 const WATCH_MS = 8_000;
@@ -20,7 +21,7 @@ export async function whoAnswers(
   say: Say,
 ): Promise<Answering | null> {
   say(`looking for ${WATCH_MS / 1000} s whether ${addresses.join(', ')} answers to ping or SSH`);
-  for (const end = Date.now() + WATCH_MS; Date.now() < end;) {
+  for (const end = monotonicMs() + WATCH_MS; monotonicMs() < end;) {
     throwIfCancelled(signal);
     const answers = await Promise.all(
       addresses.flatMap((address) => [

@@ -144,7 +144,7 @@ async function untilOneKey({ clock, engine, tree }: Node, signal: AbortSignal): 
 
 /** Resolves to the names of nodes that still need the old key. */
 async function untilForgotten({ clock, engine, tree }: Node, digest: string, signal: AbortSignal): Promise<string[]> {
-  for (const end = clock.now() + FORGET_MS; ; await clock.sleep(POLL_MS, signal)) {
+  for (const end = clock.monotonic() + FORGET_MS; ; await clock.sleep(POLL_MS, signal)) {
     throwIfCancelled(signal);
     const facts = await allFacts(tree);
     const late = (engine.status()?.members ?? []).filter(({ nodeId }) => {
@@ -153,7 +153,7 @@ async function untilForgotten({ clock, engine, tree }: Node, digest: string, sig
     });
     if (late.length === 0) return [];
     const away = late.filter(({ state }) => state === 'absent');
-    if (away.length > 0 || clock.now() > end) return (away.length > 0 ? away : late).map(nameOf);
+    if (away.length > 0 || clock.monotonic() > end) return (away.length > 0 ? away : late).map(nameOf);
   }
 }
 

@@ -33,6 +33,7 @@ import { VOTE_FLAG, type QuorumRing, type VoteInfo } from './library-quorum.ts';
 import { reloadReport } from './reload-report.ts';
 import { tieNodeOf, votesByConf } from './votes-by-conf.ts';
 import { witnessStatus } from './witness.ts';
+import { monotonicMs } from '../../node/monotonic.ts';
 
 /** Milliseconds between attempts to connect. Corosync's sockets have abstract names, so no file shows that it started. */
 const RETRY_MS = 250;
@@ -132,7 +133,7 @@ class CorosyncEngine implements GroupEngine {
     const [started, loaded] = [this.#started, this.#loaded];
     let code = await corosync.reload();
     // "Overload, tell library to retry": exec/ipc_glue.c of Corosync. It also answers this while its ring is changing.
-    for (const end = Date.now() + RELOAD_MS; code === CS.tryAgain && Date.now() < end;) {
+    for (const end = monotonicMs() + RELOAD_MS; code === CS.tryAgain && monotonicMs() < end;) {
       await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
       code = await corosync.reload();
     }

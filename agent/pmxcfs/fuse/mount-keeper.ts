@@ -16,6 +16,7 @@ import { hasOpenFiles } from './callers.ts';
 import { wasUnmounted } from './device.ts';
 import { FORMAT, removeHandedOver, writeHandedOver } from './handover.ts';
 import { mountAbove, type MountedDevice } from './mountpoint.ts';
+import { monotonicMs } from '../../node/monotonic.ts';
 
 type Run = Pick<NodeLayout, 'run'>;
 
@@ -56,7 +57,7 @@ export class MountKeeper {
   /** To be called when the former pmxcfs has ended. Resolves when the next one has the mount, or at the latest after `withinMs`. */
   async passed(withinMs: number): Promise<void> {
     this.#passOn();
-    for (const end = Date.now() + withinMs; this.#fd !== null && Date.now() < end;) await pause(POLL_MS);
+    for (const end = monotonicMs() + withinMs; this.#fd !== null && monotonicMs() < end;) await pause(POLL_MS);
   }
 
   close(): void {
@@ -79,7 +80,7 @@ export class MountKeeper {
     this.#above = above;
     this.#fd = above.fd;
     // All that were on their way below it have opened their files after the first pause.
-    for (const end = Date.now() + FINISH_MS; Date.now() < end;) {
+    for (const end = monotonicMs() + FINISH_MS; monotonicMs() < end;) {
       await pause(LOOK_MS);
       if (!hasOpenFiles(this.#layout.mountPoint)) return;
     }
@@ -111,7 +112,7 @@ export const leaveToKeeper = (layout: Run, fd: number): boolean => passDescripto
 export async function takeFromKeeper(layout: Run): Promise<number | null> {
   const inbox = new DescriptorInbox(nextOf(layout));
   try {
-    for (const end = Date.now() + TAKE_MS; Date.now() < end; await pause(POLL_MS)) {
+    for (const end = monotonicMs() + TAKE_MS; monotonicMs() < end; await pause(POLL_MS)) {
       const fd = inbox.take();
       if (fd !== null) return fd;
     }

@@ -5,8 +5,8 @@
 import { constants, gunzip, gzip } from 'node:zlib';
 import { promisify } from 'node:util';
 import { appendFile, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
-import { join } from 'node:path';
-import { fileStamp, isMissing } from '../../node/durable-file.ts';
+import { basename, join } from 'node:path';
+import { isMissing, nextFileStamp } from '../../node/durable-file.ts';
 import type { FormerVersion, KeptVersion } from './version.ts';
 
 const [pack, unpack] = [promisify(gzip), promisify(gunzip)];
@@ -22,6 +22,8 @@ const DAY_MS = 86_400_000;
 export const MOST_AGE_MS = 400 * DAY_MS;
 /** A file ends after this time, so that old versions can be deleted with it. */
 const FILE_MS = 30 * DAY_MS;
+/** A longer time between two files may be a jump of the clock, and makes no version older. The limit of bytes holds all the same. */
+const LONGEST_GAP_MS = 2 * FILE_MS;
 
 /** Number of the stored format: raised when an older agent would misread a version. The first release wrote none. */
 const FORMAT = 1;
@@ -45,10 +47,15 @@ export class HistoryArchive {
       versions.map((version) => `${JSON.stringify({ format: FORMAT, ...version })}\n`).join(''),
       { level: 6 },
     );
-    if (this.#file === null || this.#file.bytes > FILE_BYTES || nowMs - this.#file.begunMs > FILE_MS) {
+    if (this.#file === null || this.#file.bytes > FILE_BYTES || Math.abs(nowMs - this.#file.begunMs) > FILE_MS) {
       await mkdir(this.#folder, { recursive: true, mode: 0o700 });
       await this.#removeOldest(nowMs);
-      this.#file = { path: join(this.#folder, `${fileStamp(new Date(nowMs))}.gz`), begunMs: nowMs, bytes: 0 };
+      const names = (await filesIn(this.#folder)).map((path) => basename(path));
+      this.#file = {
+        path: join(this.#folder, `${nextFileStamp(new Date(nowMs), names)}.gz`),
+        begunMs: nowMs,
+        bytes: 0,
+      };
     }
     await appendFile(this.#file.path, packed, { mode: 0o600 });
     this.#file.bytes += packed.length;
@@ -56,10 +63,15 @@ export class HistoryArchive {
 
   async #removeOldest(nowMs: number): Promise<void> {
     let bytes = FILE_BYTES;
+    let ageMs = 0;
+    let laterMs = nowMs;
     for (const path of (await filesIn(this.#folder)).toReversed()) {
       const { size, mtimeMs } = await stat(path);
       bytes += size;
-      if (bytes > MOST_BYTES || nowMs - mtimeMs > MOST_AGE_MS) await rm(path, { force: true });
+      const gapMs = laterMs - mtimeMs;
+      if (Math.abs(gapMs) <= LONGEST_GAP_MS) ageMs += gapMs;
+      laterMs = mtimeMs;
+      if (bytes > MOST_BYTES || ageMs > MOST_AGE_MS) await rm(path, { force: true });
     }
   }
 }

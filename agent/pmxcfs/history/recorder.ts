@@ -162,7 +162,7 @@ export class HistoryRecorder {
     // An empty file has nothing that could be brought back. Programs create files empty before they write to them.
     if (node.data.length === 0 || (next !== null && Buffer.compare(node.data, next.data) === 0)) return;
     // sed(1) and editors write a file under another name first: it goes on under its own.
-    if (ended.end === 'renamed' && ended.endedMs - node.mtimeS * 1000 < TEMPORARY_MS) return;
+    if (ended.end === 'renamed' && Math.abs(ended.endedMs - node.mtimeS * 1000) < TEMPORARY_MS) return;
     const leftOut = this.#allowance(path, ended.endedMs);
     if (leftOut === null) return;
     this.#waiting.push({ path, node, ended, leftOut });

@@ -6,7 +6,7 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { backup, type DatabaseSync } from 'node:sqlite';
-import { fileStamp, moveFile, syncDirectory, syncFile } from '../../node/durable-file.ts';
+import { moveFile, nextFileStamp, syncDirectory, syncFile } from '../../node/durable-file.ts';
 
 export const DATABASE = 'config.db';
 
@@ -60,12 +60,14 @@ export async function makeBackup(
 ): Promise<string | null> {
   const folder = backupsDirectory(directory);
   mkdirSync(folder, { recursive: true, mode: 0o700 });
-  const present = filesIn(folder, (name) => BACKUP_NAME.test(name)).sort(newestFirst);
+  // The names have the order in which the backups were made. Their times have not, after a jump of the clock.
+  const present = filesIn(folder, (name) => BACKUP_NAME.test(name)).sort((a, b) => (a.file < b.file ? 1 : -1));
   const last = present[0]?.madeMs ?? -Infinity;
   // A clock that was set back leaves backups of the future.
   if (Math.abs(now.getTime() - last) < MIN_INTERVAL_MS) return null;
   for (const name of readdirSync(folder)) if (UNFINISHED.test(name)) rmSync(join(folder, name), { force: true });
-  const file = join(folder, `config-${fileStamp(now)}.db`);
+  const names = present.map(({ file }) => basename(file));
+  const file = join(folder, `config-${nextFileStamp(now, names)}.db`);
   await store.backUp(file);
   for (const { file: old } of present.slice(MOST_BACKUPS - 1)) rmSync(old, { force: true });
   return file;
@@ -100,10 +102,9 @@ const MOST_ASIDE = 5;
 
 /** A free name. */
 export function asideName(directory: string, reason: string): string {
-  const base = join(directory, `${DATABASE}.${reason}-${fileStamp(new Date())}`);
-  let file = base;
-  for (let count = 2; existsSync(file); count += 1) file = `${base}-${count}`;
-  return file;
+  const series = `${DATABASE}.${reason}-`;
+  const names = filesIn(directory, (name) => name.startsWith(series)).map(({ file }) => basename(file));
+  return join(directory, `${series}${nextFileStamp(new Date(), names)}`);
 }
 
 /** Moves the present database aside with its write-ahead log; null when there is none. */

@@ -14,6 +14,7 @@
 import { model, parse, plannedChanges } from '../../conf/index.ts';
 import { couldBothHaveQuorum } from '../../quorum/two-quorums.ts';
 import type { ConfRecord, ProvenConf, RefusedConf } from '../../this-node/conf-record.ts';
+import { deadlineIn, timeLeft, type Instant } from '../../node/stored-deadline.ts';
 
 /** Why an engine cannot run with a file. */
 export type Fault = Pick<RefusedConf, 'kind' | 'reason' | 'line'>;
@@ -67,10 +68,13 @@ export const refusal = (text: string, { kind, reason, line }: Fault, sinceMs: nu
 });
 
 /** The record of a node that is about to start with an older file, because this one brings no ring. */
-export const giveUp = (record: ConfRecord, text: string, fault: Fault, nowMs: number): ConfRecord => ({
+export const giveUp = (record: ConfRecord, text: string, fault: Fault, now: Instant): ConfRecord => ({
   ...record,
   proven: record.proven.filter((one) => one.text !== text),
-  refused: { ...refusal(text, fault, nowMs), ...(isConfirmed(record, text) ? { again: true } : {}) },
+  refused: {
+    ...refusal(text, fault, now.wallMs),
+    ...(isConfirmed(record, text) && { again: true, steady: deadlineIn(ONCE_MORE_MS, now).steady }),
+  },
 });
 
 export const olderThan = <T extends { readonly text: string }>(text: string, proven: readonly T[]): readonly T[] =>
@@ -143,9 +147,10 @@ const ONCE_MORE_MS = 60_000;
  * Why a node does not install a file again that it once gave up, or null. `isRunning`: another node in the ring runs it,
  * so this node would not be alone with it.
  */
-export function whyNotAgain({ refused }: ConfRecord, text: string, isRunning: boolean, nowMs: number): Fault | null {
+export function whyNotAgain({ refused }: ConfRecord, text: string, isRunning: boolean, now: Instant): Fault | null {
   if (refused === null || !hasGivenUp({ refused }, text)) return null;
-  const isOnceMore = refused.again === true && nowMs - refused.sinceMs >= ONCE_MORE_MS;
+  const due = { deadlineWallMs: refused.sinceMs + ONCE_MORE_MS, steady: refused.steady };
+  const isOnceMore = refused.again === true && timeLeft(due, now) <= 0;
   return isOnceMore || (refused.kind === 'alone' && isRunning) ? null : refused;
 }
 

@@ -12,6 +12,7 @@ import type { KeptRecord } from '../../this-node/conf-record.ts';
 import { fruitlessConf, whyReturn, type Fruitless } from './fruitless.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
 import type { Calm } from '../../node/calm.ts';
+import type { Instant } from '../../node/stored-deadline.ts';
 
 const LOOK_MS = 1_000;
 /** A file counts as proven after this time with quorum: at a reload the old ring may still have quorum for a moment. */
@@ -35,9 +36,9 @@ export interface LastGoodPorts {
   isAwaited(text: string): Promise<boolean>;
   /** The answers of the other nodes, at their addresses in this file. */
   ask(older: string): Promise<readonly News[]>;
-  /** `monotonic`: milliseconds of a clock that never goes back. `now`: milliseconds since 1970. */
+  /** Milliseconds of a clock that never goes back. */
   monotonic(): number;
-  now(): number;
+  instant(): Instant;
   log(severity: EventSeverity, message: string): void;
 }
 
@@ -105,8 +106,8 @@ export class LastGood {
   }
 
   async #giveUp(text: string, fault: Fault): Promise<void> {
-    const { now, record, restartEngine } = this.#ports;
-    await record.change((one) => giveUp(one, text, fault, now()));
+    const { instant, record, restartEngine } = this.#ports;
+    await record.change((one) => giveUp(one, text, fault, instant()));
     this.#say('error', `${fault.reason}: the engine starts anew with the last corosync.conf that worked`);
     this.#state = null;
     // The start chooses the file (prepare-engine.ts).

@@ -47,7 +47,7 @@ async function takeNews(layout: NodeLayout, conf: string, log: Log): Promise<voi
 }
 
 async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
-  const overdue = putBackOverdue(layout, Date.now());
+  const overdue = putBackOverdue(layout);
   if (overdue !== null) log('warning', overdue);
   // A file on trial is rolled back by its own clock.
   if (trialOn(layout)?.undone === false) return;

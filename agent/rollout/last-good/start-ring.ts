@@ -8,6 +8,7 @@ import { faultWords, whyNotAgain } from './choose-conf.ts';
 import { readConfRecord, writeConfRecord } from '../../this-node/conf-record.ts';
 import { prepareEngine } from './prepare-engine.ts';
 import { startFault } from './start-check.ts';
+import { instantOn } from '../../node/boot-id.ts';
 
 /** Null when this node has left its cluster. Rejects with ConfRefused, AddressNotLocal or a sentence. */
 export async function startRing(
@@ -23,7 +24,7 @@ export async function startRing(
     announcedOnTrial: () => announcedOnTrial(layout),
     whyNotTake: async (conf) => {
       const fault =
-        whyNotAgain(readConfRecord(layout), conf, true, Date.now()) ?? (await startFault(layout, conf, 'totem'));
+        whyNotAgain(readConfRecord(layout), conf, true, instantOn(layout)) ?? (await startFault(layout, conf, 'totem'));
       if (fault !== null) return faultWords(fault);
       const record = readConfRecord(layout);
       // Forget earlier failures of this file, or the next start would set it aside for them.

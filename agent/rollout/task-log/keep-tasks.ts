@@ -10,6 +10,7 @@ import { endedRollouts, lastRollout } from '../store.ts';
 import { FOLDER, errnoOf, makeFolder, namesIn, readOrNull, toBase64 } from '../../this-node/tree/tree-files.ts';
 import { taskOfRollout } from './rollout-task.ts';
 import { isOver, latest, readTask, type Task } from '../../this-node/task-log/task.ts';
+import { idIn, nameAtEnd, nameByTime, oldestFirst } from '../record-names.ts';
 
 /** Tasks that stay in the tree: a node that was away takes them from there. */
 const SHARED = 500;
@@ -47,6 +48,8 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
   const kept = new Map<string, boolean>();
   /** The outcome of each task of this node that the tree has. */
   const shared = new Map<string, string>();
+  /** The tasks that this node had begun before the first look; null until then. The tree has never had a later one. */
+  let earlier: ReadonlySet<string> | null = null;
   let size = -1;
   let own: Task[] = [];
   let isChanged = true;
@@ -67,7 +70,9 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
     const begunHere = new Set(lines.flatMap((task) => (task.process === undefined ? [] : task.id)));
     const tasks = latest(lines);
     for (const task of tasks) kept.set(task.id, isOver(task));
-    own = tasks.filter(({ id }) => begunHere.has(id)).slice(0, BROUGHT);
+    const past = (earlier ??= begunHere);
+    // After the clock was set back, a new task is not among the latest.
+    own = tasks.filter(({ id }) => begunHere.has(id)).filter(({ id }, index) => index < BROUGHT || !past.has(id));
   }
 
   /** A program that was killed has not written how its task ended. */
@@ -86,11 +91,11 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
     if (due.length === 0) return;
     const status = await tree.status();
     if (status?.writability.kind !== 'writable') return;
-    const names = await namesIn(tree, TASKS);
+    const names = oldestFirst(await namesIn(tree, TASKS));
     for (const { process: _, ...task } of due.toReversed()) {
-      const name = nameOf(task);
+      const name = earlier?.has(task.id) === true ? nameByTime(task, names) : nameAtEnd(task, names);
       // The tree had it once, and has made room for newer ones.
-      const isPast = names.length >= SHARED && name < (names[0] ?? '');
+      const isPast = names.length >= SHARED && !names.includes(name) && oldestFirst([...names, name])[0] === name;
       const present = readTask((await readOrNull(tree, `${TASKS}/${name}`)) ?? '');
       if (!isPast && present?.outcome !== task.outcome) {
         for (const folder of [FOLDER, TASKS]) await makeFolder(tree, folder);
@@ -98,7 +103,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
       }
       shared.set(task.id, task.outcome);
     }
-    for (const name of (await namesIn(tree, TASKS)).slice(0, -SHARED))
+    for (const name of oldestFirst(await namesIn(tree, TASKS)).slice(0, -SHARED))
       await tree.remove(`${TASKS}/${name}`).catch(() => undefined);
   }
 
@@ -148,7 +153,3 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
     close: end,
   };
 }
-
-/** Names sort by time. */
-const nameOf = ({ id, startedMs }: Pick<Task, 'id' | 'startedMs'>): string => `${startedMs}-${id}.json`;
-const idIn = (name: string): string => name.replace(/^\d+-|\.json$/g, '');

@@ -16,6 +16,7 @@ import { nodeId } from '../../../agent/totem/ids.ts';
 import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
 import type { Chance } from '../chance.ts';
 import type { EngineKind } from '../../../agent/node/engine-preference.ts';
+import { instantAt } from '../../unit/instants.ts';
 
 /** The fault of the newer file. */
 export type Trouble = 'none' | 'some-cannot-start' | 'some-crash' | 'nobody-heard' | 'no-quorum';
@@ -132,7 +133,7 @@ export async function run({ engine, trouble, nodes: count, chance }: Start, seco
         isAwaited: () => Promise.resolve(false),
         ask: () => Promise.resolve([]),
         monotonic: () => now * 1000,
-        now: () => now * 1000,
+        instant: () => instantAt(now * 1000),
         log: () => undefined,
       }),
       ...{
@@ -173,7 +174,10 @@ export async function run({ engine, trouble, nodes: count, chance }: Start, seco
       if (node.runs === newer || node.isWithoutVersion || node.quorate || trouble === 'nobody-heard') continue;
       if (!up.some((other) => other.runs === newer && !other.isWithoutVersion)) continue;
       // A newer version is on the network. The bundled engine fetches that file; Corosync ends, restarts without a version and gets it.
-      if (whyNotAgain(node.record, newer, true, now) !== null || checked(node, newer).fault?.kind === 'cannot-start')
+      if (
+        whyNotAgain(node.record, newer, true, instantAt(now)) !== null ||
+        checked(node, newer).fault?.kind === 'cannot-start'
+      )
         continue;
       node.runs = newer;
       if (engine === 'totem') put(node, newer);
@@ -191,7 +195,8 @@ export async function run({ engine, trouble, nodes: count, chance }: Start, seco
     const canTake = (node: Node, { ring }: Node): boolean => {
       const isRunning = ring.some((other) => other !== node && other.text === newer && other.runs === newer);
       return (
-        node.text === newer || (whyNotAgain(node.record, newer, isRunning, now) === null && !isCannot(node, newer))
+        node.text === newer ||
+        (whyNotAgain(node.record, newer, isRunning, instantAt(now)) === null && !isCannot(node, newer))
       );
     };
     const willing = up.filter((one) => one.quorate && one.ring.every((node) => canTake(node, one)));

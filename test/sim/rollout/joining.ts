@@ -7,6 +7,7 @@ import { COME_MS } from '../../../agent/this-node/join-note.ts';
 import { lateBy, newcomersStep, type JoinUnderWay } from '../../../agent/changes/join/newcomer.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import { heardBy } from './leaving.ts';
+import { instantAt } from '../../unit/instants.ts';
 
 type Leaver = Parameters<typeof heardBy>[0];
 
@@ -76,7 +77,7 @@ export function watchJoin(host: Newcomer, process: { readonly alive: boolean }):
     const { join } = host;
     if (join === null) return;
     const isCurrent = host.cluster.isQuorate(host);
-    const lateMs = lateBy(join, schedule.now, schedule.now - began);
+    const lateMs = lateBy(join, instantAt(schedule.now), schedule.now - began);
     const step = newcomersStep(join, {
       ...{ isCurrent, lateMs, treeConf: host.treeConf(), rollout: await lastRollout(tree) },
       isMet: host.status().members.some(({ local, state }) => !local && state === 'member'),

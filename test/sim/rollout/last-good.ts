@@ -20,6 +20,7 @@ import { isOfConf, isOpen, readRollout, type Rollout, type Trial } from '../../.
 import type { AnyOperation } from '../../../agent/tree/types.ts';
 import { heardBy } from './leaving.ts';
 import type { Options } from './options.ts';
+import { instantAt } from '../../unit/instants.ts';
 
 const CANNOT: Fault = { kind: 'cannot-start', reason: 'it cannot be used here', line: 1 };
 
@@ -86,7 +87,7 @@ export function watchConf(machine: Keeper, { process, log, change, restart }: Po
     restartEngine: restart,
     isAwaited: async () => false,
     ask: () => answersTo(machine),
-    ...{ monotonic: () => schedule.now, now: () => schedule.now },
+    ...{ monotonic: () => schedule.now, instant: () => instantAt(schedule.now) },
   });
   machine.lastGood = lastGood;
   const again = (): void => {
@@ -111,7 +112,9 @@ export const confPorts = (
   const { options, schedule } = machine.cluster;
   return {
     startFault: async (text, _engine, isRunning = false) =>
-      options.refuses?.(id, text) === true ? CANNOT : whyNotAgain(machine.knownConfs, text, isRunning, schedule.now),
+      options.refuses?.(id, text) === true
+        ? CANNOT
+        : whyNotAgain(machine.knownConfs, text, isRunning, instantAt(schedule.now)),
     refusal: () => machine.knownConfs.refused,
     refused: (refused) => {
       const known = machine.knownConfs.refused;

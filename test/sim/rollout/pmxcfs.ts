@@ -12,6 +12,7 @@ import { confPorts, watchConf } from './last-good.ts';
 import { leavingParts } from './leaving.ts';
 import type { Machine } from './machine.ts';
 import { ENGINE_MS, PROCESS_MS } from './options.ts';
+import { instantAt } from '../../unit/instants.ts';
 
 const never = new Promise<never>(() => undefined);
 
@@ -53,6 +54,7 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
       },
     },
     ...{ self, tree, clock, monotonic: clock.now, log, digest: (text: string) => digest(text) },
+    instant: () => instantAt(schedule.now),
     sealingKey: () => null,
     holdWrites: () => undefined,
     ...confPorts(machine, change),
