@@ -2,6 +2,7 @@
 import { type NodeLayout, nodeLayout } from '../node/layout.ts';
 import { agentVersion } from '../node/program.ts';
 import { complain } from './terminal.ts';
+import { ignoreWriteErrors } from '../node/daemon-output.ts';
 
 interface Command {
   /** Runs the command and resolves to its exit code. */
@@ -33,6 +34,9 @@ const commands: Readonly<Record<string, () => Promise<Command>>> = {
   version: () => Promise.resolve({ run: printVersion }),
 };
 
+/** Their standard output is a log. For the others it is the answer, and its loss is a failure. */
+const LOGGING = new Set(['pmxcfs', 'engine', 'supervise', 'prepare', 'guests', 'install']);
+
 function printVersion(): Promise<number> {
   process.stdout.write(`${agentVersion()}\n`);
   return Promise.resolve(0);
@@ -46,6 +50,8 @@ async function main(): Promise<void> {
     process.exitCode = 2;
     return;
   }
+  ignoreWriteErrors(process.stderr);
+  if (LOGGING.has(name)) ignoreWriteErrors(process.stdout);
   try {
     const command = await load();
     const code = await command.run(args, nodeLayout());

@@ -3,6 +3,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import type { EventSeverity } from '../node/event-log.ts';
 import type { ServiceState } from '../rpc/api.ts';
 import { monotonicMs } from '../node/monotonic.ts';
+import { messageOf } from '../result.ts';
 
 /** The command to run, or why there is none. */
 export type ServiceCommand =
@@ -90,7 +91,14 @@ export class ServiceKeeper {
   }
 
   #spawn(): void {
-    const next = this.#command(this.#lastExit);
+    let next: ServiceCommand;
+    try {
+      next = this.#command(this.#lastExit);
+    } catch (error) {
+      // Preparing a start may write to a disk that is full. That must not end the supervisor and its other services.
+      [this.#idle, this.#lastErrors] = [null, ''];
+      return this.#ended(`could not be started: ${messageOf(error)}`);
+    }
     this.#lastExit = null;
     this.#idle = next.kind === 'idle' ? next.reason : null;
     if (next.kind === 'idle') return;
@@ -122,7 +130,7 @@ export class ServiceKeeper {
   }
 
   #ended(how: string): void {
-    const ranMs = monotonicMs() - (this.#child?.startedMs ?? 0);
+    const ranMs = this.#child === null ? 0 : monotonicMs() - this.#child.startedMs;
     this.#child = null;
     if (!this.#wanted) return;
     const message = this.#lastErrors.trim().split('\n').at(-1) ?? '';

@@ -3,7 +3,7 @@
  * the supervisor's socket. There is one per node.
  */
 import { spawn } from 'node:child_process';
-import { closeSync, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { createBirpc } from 'birpc';
@@ -27,6 +27,7 @@ import { hasPacemakerNote, PACEMAKER_COMMAND } from '../node/pacemaker-note.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { type ServiceCommand, ServiceKeeper, USUAL_TIMES } from './service-keeper.ts';
 import { monotonicMs } from '../node/monotonic.ts';
+import { supervisorLog, withSupervisorLog } from '../node/daemon-output.ts';
 
 /** How long `--detach` waits for the supervisor to answer. */
 const DETACH_DEADLINE_MS = 10_000;
@@ -65,12 +66,10 @@ export async function startDetached(
   layout: NodeLayout,
   command: readonly string[] = ownCommand('supervise'),
 ): Promise<number> {
-  mkdirSync(layout.log, { recursive: true });
-  const logFile = join(layout.log, 'supervisor.log');
-  const log = openSync(logFile, 'a', 0o640);
   const [program = '', ...args] = command;
-  const child = spawn(program, args, { detached: true, stdio: ['ignore', log, log], cwd: '/' });
-  closeSync(log);
+  const child = withSupervisorLog(layout, (log) =>
+    spawn(program, args, { detached: true, stdio: ['ignore', log, log], cwd: '/' }),
+  );
   let ended: string | null = null;
   child.once('exit', (code) => (ended = `it ended with exit code ${code ?? 'unknown'}`));
   child.once('error', (error) => (ended = error.message));
@@ -80,7 +79,9 @@ export async function startDetached(
     if ((await greet(layout)) !== null) return 0;
     await new Promise((resolve) => setTimeout(resolve, 50));
   }
-  process.stderr.write(`supervise: the supervisor did not start: ${ended ?? 'no answer'}. See ${logFile}.\n`);
+  process.stderr.write(
+    `supervise: the supervisor did not start: ${ended ?? 'no answer'}. See ${supervisorLog(layout)}.\n`,
+  );
   return 1;
 }
 

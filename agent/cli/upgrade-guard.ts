@@ -3,7 +3,7 @@
  * does not work and nobody else repairs it.
  */
 import { spawn } from 'node:child_process';
-import { closeSync, constants, existsSync, mkdirSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeLayout } from '../node/layout.ts';
 import { isLiving, processMark } from '../node/process-state.ts';
@@ -12,6 +12,7 @@ import { systemctl, systemdRun, underSystemd } from '../node/services.ts';
 import { connectSocket } from '../node/socket-client.ts';
 import type { FileSystemControl } from '../pmxcfs/control.ts';
 import { messageOf } from '../result.ts';
+import { withSupervisorLog } from '../node/daemon-output.ts';
 
 const UNIT = 'ringmaster-upgrade-guard.service';
 const ANSWER_MS = 2_000;
@@ -71,13 +72,12 @@ async function start(layout: NodeLayout, command: readonly string[]): Promise<st
     await systemdRun(UNIT, 'Returns to the former agent of Ringmaster if the new one does not serve', command);
     return null;
   }
-  mkdirSync(layout.log, { recursive: true });
-  const log = openSync(join(layout.log, 'supervisor.log'), 'a', 0o640);
   const [program = '', ...args] = command;
   // Remove the login from the environment: the log must not name this person for what the guard does later.
   const env = { ...process.env, SSH_CONNECTION: undefined, SUDO_USER: undefined };
-  const child = spawn(program, args, { detached: true, stdio: ['ignore', log, log], cwd: '/', env });
-  closeSync(log);
+  const child = withSupervisorLog(layout, (log) =>
+    spawn(program, args, { detached: true, stdio: ['ignore', log, log], cwd: '/', env }),
+  );
   child.once('error', () => undefined);
   child.unref();
   return child.pid === undefined ? null : processMark(child.pid);

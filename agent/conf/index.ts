@@ -56,7 +56,7 @@ export { isManualPage, MANUAL, type ManualPage } from './manual.ts';
 export { mergeConf } from './merge.ts';
 export { linksOf, model, type ConfNode, type CorosyncConf, type QuorumDevice } from './model.ts';
 export { isOldDialect, rrpToKnet, type Converted } from './rings-to-links.ts';
-export { namesToResolve, pathsToLookAt } from './rules/environment.ts';
+export { logFolderOf, namesToResolve, pathsToLookAt } from './rules/environment.ts';
 export { LIMITS } from './rules/limits.ts';
 export type { Diagnostic, Dialect, Environment, PathFact } from './rules/report.ts';
 export { remembered } from './remembered.ts';

@@ -14,11 +14,12 @@ export function notePacemaker(layout: Pick<NodeLayout, 'home'>, runs: boolean): 
   else rmSync(fileIn(layout), { force: true });
 }
 
-/** On other machines the package and systemd make these folders. */
+/** On other machines the package and systemd make these folders. Pacemaker runs without its log too. */
 const PREPARE = `set -e
 data=/var/lib/pacemaker
-mkdir -p /run/crm /run/resource-agents /var/log/pacemaker $data/blackbox $data/cib $data/cores $data/pengine
-chown hacluster:haclient /run/crm /var/log/pacemaker $data/blackbox $data/cib $data/cores $data/pengine
+mkdir -p /run/crm /run/resource-agents $data/blackbox $data/cib $data/cores $data/pengine
+chown hacluster:haclient /run/crm $data/blackbox $data/cib $data/cores $data/pengine
+mkdir -p /var/log/pacemaker && chown hacluster:haclient /var/log/pacemaker || :
 exec pacemakerd`;
 
 export const PACEMAKER_COMMAND: readonly string[] = ['/bin/sh', '-c', PREPARE];

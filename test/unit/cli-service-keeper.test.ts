@@ -15,6 +15,17 @@ async function until(what: string, holds: () => boolean): Promise<void> {
 }
 
 describe('a kept service', () => {
+  test('is tried again when its start cannot be prepared', async () => {
+    let isFull = true;
+    const command = (): ServiceCommand => (isFull ? assert.fail('no space left') : script('exec sleep 60'));
+    const keeper = new ServiceKeeper('engine', command, () => undefined, times);
+    keeper.start();
+    assert.deepEqual([keeper.state().state, keeper.state().reason], ['failed', 'could not be started: no space left']);
+    isFull = false;
+    await until('it runs', () => keeper.state().state === 'running');
+    await keeper.stop();
+  });
+
   test('runs until it is stopped, and then stays stopped', async () => {
     const keeper = new ServiceKeeper(
       'engine',

@@ -1,6 +1,6 @@
 /** With which corosync.conf a node starts, and when it goes back to the last one that worked. */
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, test } from 'node:test';
@@ -22,6 +22,7 @@ import { nodeLayout } from '../../agent/node/layout.ts';
 import { localConf } from '../../agent/node/local-conf.ts';
 import { couldBothHaveQuorum } from '../../agent/quorum/two-quorums.ts';
 import { instantAt } from './instants.ts';
+import { preferEngine } from '../../agent/node/engine-preference.ts';
 
 const conf = (version: number, names = ['pve1', 'pve2', 'pve3'], votes = 1): string =>
   setConfigVersion(
@@ -180,6 +181,16 @@ describe('before the engine starts', () => {
     writeConfRecord(layout, worked);
     await start();
     assert.equal(file.read(), V4, 'nobody has confirmed it');
+  });
+
+  test('Corosync gets the folder of its log again, which a confirmed file names', async () => {
+    const { layout, start, file } = node();
+    const text = setValue(V5, 'logging', 'logfile', '/var/log/corosync/corosync.log');
+    preferEngine(layout, 'corosync');
+    writeConfRecord(layout, prove(NOTHING, { text, engine: 'corosync', started: true }));
+    file.replace(text);
+    await start();
+    assert.ok(existsSync(join(root, 'var/log/corosync')));
   });
 
   test('a confirmed file stays where its address is not there yet', async () => {

@@ -188,11 +188,16 @@ const logFileOf = (document: ConfDocument): Entry | null => {
 };
 const stateOf = (document: ConfDocument): Entry | null => entryAt(document, 'system', 'state_dir');
 
+/** The folder of Corosync's log file; null when it has none. */
+export function logFolderOf(document: ConfDocument): string | null {
+  const logFile = logFileOf(document);
+  return logFile === null ? null : folderOf(logFile.value);
+}
+
 /** The paths that checkPaths needs to know about. */
 export function pathsToLookAt(document: ConfDocument): string[] {
-  const logFile = logFileOf(document);
-  const named = [keyFileOf(document)?.path, stateOf(document)?.value].flatMap((path) => path || []);
-  return [...new Set([...named, ...(logFile === null ? [] : [folderOf(logFile.value)])])];
+  const named = [keyFileOf(document)?.path, stateOf(document)?.value, logFolderOf(document)];
+  return [...new Set(named.flatMap((path) => path || []))];
 }
 
 /** Corosync does not start when a file or folder is missing that corosync.conf names (each seen). */

@@ -3,6 +3,9 @@
  * is still a member. If the present corosync.conf cannot work on this node, it installs the last one that did, so that no
  * file keeps a node from starting.
  */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { logFolderOf, parse } from '../../conf/index.ts';
 import { preferredEngine } from '../../node/engine-preference.ts';
 import type { EventSeverity } from '../../node/event-log.ts';
 import { readFileOrNull } from '../../node/durable-file.ts';
@@ -19,6 +22,7 @@ import { versionOf } from '../../this-node/conf-write.ts';
 import { faultOfStarts, faultWords, isKept, startWith, type Candidate } from './choose-conf.ts';
 import { readConfRecord, writeConfRecord } from '../../this-node/conf-record.ts';
 import { startFault } from './start-check.ts';
+import { messageOf } from '../../result.ts';
 
 type Log = (severity: EventSeverity, message: string) => void;
 
@@ -58,7 +62,7 @@ async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
   const conf = localConf(layout);
   const record = readConfRecord(layout);
   const engine = preferredEngine(layout);
-  if (isKept(record, text)) return;
+  if (isKept(record, text)) return engine === 'corosync' ? makeLogFolder(layout, text, log) : undefined;
   const candidate = async (one: string): Promise<Candidate> => ({
     text: one,
     fault: faultOfStarts(record, one) ?? (await startFault(layout, one, engine)),
@@ -78,6 +82,16 @@ async function prepareConf(layout: NodeLayout, log: Log): Promise<void> {
     `this node starts with version ${versionOf(start.text) ?? 'unknown'} of corosync.conf, the last one that worked. ` +
       `Version ${versionOf(text) ?? 'unknown'} is in the way: ${words}`,
   );
+}
+
+/** Corosync does not start without the folder of its log, which is gone after each boot where /var/log is in memory. */
+function makeLogFolder({ root }: NodeLayout, text: string, log: Log): void {
+  const folder = logFolderOf(parse(text));
+  try {
+    if (folder !== null) mkdirSync(join(root, folder), { recursive: true });
+  } catch (error) {
+    log('error', `the folder of Corosync's log cannot be made: ${messageOf(error)}`);
+  }
 }
 
 /**

@@ -192,7 +192,10 @@ if [ -x "$agent" ]; then "$agent" supervise --detach < /dev/null & fi
 if [ -f /etc/corosync/qnetd/nssdb/qnetd-cacert.crt ]; then mkdir /run/corosync-qnetd; corosync-qnetd < /dev/null; fi
 
 while :; do
-  /usr/sbin/sshd -D -e < /dev/null >> /var/log/sshd.log 2>&1 &
+  # A node whose log cannot be opened must still be reached.
+  log=/var/log/sshd.log
+  true >> $log || log=/dev/null
+  /usr/sbin/sshd -D -e < /dev/null >> $log 2>&1 &
   wait $! || :
   sleep 1
 done
