@@ -32,7 +32,7 @@ import { followKeys, type KeyFollower } from '../this-node/ssh/follow-keys.ts';
 import { localAddresses } from '../this-node/network.ts';
 import { nodeFiles } from '../this-node/node-files.ts';
 import { whyNotInTree } from '../changes/edit-conf/conf-refusal.ts';
-import { knownConfs } from '../rollout/trial-disk.ts';
+import { knownConfs, openTrial } from '../rollout/trial-disk.ts';
 import { connectSocket } from '../node/socket-client.ts';
 import { NO_ENGINE } from '../node/engine-in-pmxcfs.ts';
 import { preferEngine, preferredEngine } from '../node/engine-preference.ts';
@@ -56,6 +56,7 @@ import { engineOfPmxcfs } from './pmxcfs-engine.ts';
 import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-program.ts';
 import { checkFile, restore } from './pmxcfs-store.ts';
 import { monotonicMs } from '../node/monotonic.ts';
+import { machineFaults } from '../trouble/machine.ts';
 
 const STDERR = 2;
 /** How long the command waits for the process in the background to serve. */
@@ -126,6 +127,12 @@ function takeName(): void {
   }
 }
 
+/** The machine may have changed while the node was off. The node starts all the same. */
+async function logMachineFaults(layout: NodeLayout, conf: string, log: ReturnType<typeof eventLog>): Promise<void> {
+  const faults = await machineFaults(layout, conf);
+  for (const fault of [...faults.own, ...faults.conf]) log('warning', fault);
+}
+
 async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<number> {
   takeName();
   const log = eventLog(layout, 'pmxcfs');
@@ -139,7 +146,9 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       .catch(() => undefined);
     setClusterFilesAside(layout);
   }
-  const clustered = options.local !== true && restoreMissingConf(layout, log) !== null;
+  const conf = options.local === true ? null : restoreMissingConf(layout, log);
+  const clustered = conf !== null;
+  if (clustered && openTrial(layout) === null) void logMachineFaults(layout, conf, log);
   if (!clustered && options.local !== true)
     await removeFirewall(layout).catch((error: unknown) => log('error', messageOf(error)));
   let engine: SwitchableEngine | null = null;

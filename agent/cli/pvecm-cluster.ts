@@ -59,6 +59,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
   manual(show, {
     Notes: [
       'On a node that is not in the ring it says why, and what helps: no key, another program on the port, an address that is gone, a process that does not answer. The app shows the same sentence, and with --json it is in "trouble".',
+      'It also checks the machine, as a change of the cluster does: that it has the name of its node, that the names in corosync.conf resolve, that it has its addresses, and that no disk with its files or logs is full or read-only. A node may be in the ring with such a fault; "trouble" then has the part "machine". The log of the node has the same sentences after each start.',
       'Ends with 1 while the engine of this node does not run or does not answer; with --json the document is printed then too.',
     ],
   });

@@ -73,7 +73,7 @@ export const troubleWords = ({ reason, sinceMs }: NodeTrouble): string =>
 export const formatWaiting = (sentence: string | null): string =>
   sentence === null ? '' : `\n${heading('Guests on this node')}${visibleLine(sentence)}\n`;
 
-/** Added to the status and to the list of nodes: why this node does not take part, although its engine runs. */
+/** Added to the status and to the list of nodes: what is wrong on this node, although its engine runs. */
 export const formatTrouble = (trouble: NodeTrouble | null): string =>
   trouble === null ? '' : `\n${heading('Trouble on this node')}${troubleWords(trouble)}\n`;
 

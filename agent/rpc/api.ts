@@ -104,7 +104,10 @@ export interface NodeReport {
   readonly leftCluster: LeftCluster | null;
   /** A newer corosync.conf that this node does not run, or null. */
   readonly rejectedConf: RejectedConf | null;
-  /** Why this node does not take part in its cluster; null while it does. Missing from older agents and on hosts without an agent. */
+  /**
+   * Why this node does not take part in its cluster, or what is wrong with its machine; else null. Missing from older agents and on
+   * hosts without an agent.
+   */
   readonly trouble?: NodeTrouble | null;
   /** The open apply of corosync.conf, or null. */
   readonly apply: OpenApply | null;

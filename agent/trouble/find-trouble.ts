@@ -4,7 +4,7 @@ import { STANDS_STILL } from '../engine/corosync/corosync-engine.ts';
 import { readKeys } from '../engine/totem/cipher.ts';
 import { readEvents } from '../node/event-log.ts';
 import { engineState, lastTurnOfPmxcfs, SILENT_PMXCFS, WITHOUT_PMXCFS } from '../node/engine-in-pmxcfs.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { presentHostname, type NodeLayout } from '../node/layout.ts';
 import { processState } from '../node/process-state.ts';
 import type { ServiceState } from '../node/supervisor-control.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
@@ -12,7 +12,8 @@ import { startFault } from '../rollout/last-good/start-check.ts';
 import { messageOf } from '../result.ts';
 import type { Node } from '../this-node/node.ts';
 import { whyAlone, whyNoAddress, whyNoPort } from './alone.ts';
-import { troubleOf, type NodeTrouble, type SeenProcess } from './trouble.ts';
+import { troubleOf, withMachine, type NodeTrouble, type SeenProcess } from './trouble.ts';
+import { machineFaults, type MachineFaults } from './machine.ts';
 
 /** pmxcfs renews its sign of life once a second. */
 const LATE_MS = 3_500;
@@ -21,6 +22,9 @@ const KEPT_MS = 6_000;
 /** A program that ends at each start is started again within this time. */
 const RECENT_MS = 40_000;
 const MOST_EVENTS = 50;
+/** A node without any trouble looks at its machine too, and should stay idle. */
+const MACHINE_KEPT_MS = 20_000;
+const NO_FAULTS: MachineFaults = { own: [], conf: [] };
 
 interface Look {
   readonly status: EngineStatus | null;
@@ -33,7 +37,7 @@ export type FindTrouble = (look: Look) => Promise<NodeTrouble | null>;
 
 /** The returned function never rejects. It may be called every second. */
 export function troubleFinder(layout: NodeLayout, node: Node): FindTrouble {
-  const keep = keeper();
+  const [keep, keepLong] = [keeper(KEPT_MS), keeper(MACHINE_KEPT_MS)];
   const find = async ({ status, services, fileSystem }: Look): Promise<NodeTrouble | null> => {
     if (status === null) return null;
     const isOwn = status.engine === 'totem';
@@ -57,7 +61,18 @@ export function troubleFinder(layout: NodeLayout, node: Node): FindTrouble {
       },
     );
   };
-  return (look) => find(look).catch(() => null);
+  const lookAtMachine = async (): Promise<MachineFaults> => {
+    const conf = node.files.readConf();
+    // A change on trial renames the machine and its node one after the other, and has its own checks.
+    if (conf === null || node.onTrial() !== null) return NO_FAULTS;
+    const hostname = presentHostname();
+    return keepLong('machine', `${hostname} ${startsWith(node)}`, () => machineFaults({ ...layout, hostname }, conf));
+  };
+  return async (look) => {
+    if (look.status === null) return null;
+    const [trouble, faults] = await Promise.all([find(look).catch(() => null), lookAtMachine().catch(() => NO_FAULTS)]);
+    return withMachine(trouble, faults);
+  };
 }
 
 const stateOf = (service: ServiceState | null): SeenProcess['process'] =>
@@ -106,12 +121,12 @@ const startsWith = ({ files, network }: Node): string => {
 };
 
 /** Repeats a former answer for some seconds. `about`: what the answer depends on. */
-function keeper(): <T>(name: string, about: string, work: () => Promise<T>) => Promise<T> {
+function keeper(keptMs: number): <T>(name: string, about: string, work: () => Promise<T>) => Promise<T> {
   const kept = new Map<string, { readonly atMs: number; readonly about: string; readonly answer: Promise<unknown> }>();
   return <T>(name: string, about: string, work: () => Promise<T>): Promise<T> => {
     const before = kept.get(name);
     const now = performance.now();
-    if (before?.about === about && now - before.atMs < KEPT_MS) return before.answer as Promise<T>;
+    if (before?.about === about && now - before.atMs < keptMs) return before.answer as Promise<T>;
     const answer = work();
     kept.set(name, { atMs: now, about, answer });
     return answer;

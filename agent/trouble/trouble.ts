@@ -7,13 +7,14 @@ import type { ServiceVerb } from '../node/engine-in-pmxcfs.ts';
 import type { ProcessState } from '../node/process-state.ts';
 import type { ServiceName, ServiceState } from '../node/supervisor-control.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
+import type { MachineFaults } from './machine.ts';
 
 export interface NodeTrouble {
   /**
    * `engine`: it does not run, or does not answer. `ring`: it runs, and does not meet a majority. `files`: only /etc/pve is not
-   * served.
+   * served. `machine`: the node takes part, but its name, an address or a disk is not as it needs them.
    */
-  readonly part: 'engine' | 'ring' | 'files';
+  readonly part: 'engine' | 'ring' | 'files' | 'machine';
   /** The cause and, after a colon, the step that helps, without a full stop. */
   readonly reason: string;
   /** Milliseconds since 1970, by this node's clock; null when unknown. */
@@ -71,6 +72,13 @@ export async function troubleOf(seen: Seen, questions: Questions): Promise<NodeT
   if (alone !== null) return { part: 'ring', reason: alone, sinceMs: null };
   const reason = whyNoFiles(seen, questions);
   return reason === null ? null : { part: 'files', reason, sinceMs: null };
+}
+
+/** Adds the faults of the machine to the trouble of a node. They may be its cause, or its only trouble. */
+export function withMachine(trouble: NodeTrouble | null, { conf, own }: MachineFaults): NodeTrouble | null {
+  const faults = trouble === null ? [...own, ...conf] : [trouble.reason, ...own];
+  if (faults.length === 0) return null;
+  return { part: 'machine', sinceMs: null, ...trouble, reason: faults.join('. Also, ') };
 }
 
 /** Why /etc/pve is not served although the engine works. Null when it is served. */

@@ -88,6 +88,9 @@ const report = computed(() => fleet.reportOf(member.hostId));
         texts.isDownOnThisNode(member.trouble.part === 'engine' ? texts.engineTitle : '/etc/pve', member.trouble.reason)
       }}
     </Banner>
+    <Banner v-if="member.machineFault !== undefined" tone="warn" data-testid="node-machine-fault">
+      {{ texts.onThisMachine(member.machineFault) }}
+    </Banner>
 
     <div class="actions">
       <Button

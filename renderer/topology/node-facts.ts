@@ -96,7 +96,7 @@ export const downLabel = (down: MemberDown, trouble: ClusterMember['trouble']): 
 
 /** The most important fact about a node. */
 function stateOf(
-  { changing, down, trouble, runningVersion, maintenanceMs }: ClusterMember,
+  { changing, down, trouble, machineFault, runningVersion, maintenanceMs }: ClusterMember,
   { configVersion }: ClusterView,
   links: readonly number[],
 ): Pick<NodeFacts, 'tone' | 'label' | 'words' | 'brief'> {
@@ -122,6 +122,8 @@ function stateOf(
     const words = sentence(`${names} ${links.length === 1 ? 'is' : 'are'} down`);
     return fact('warn', texts.linkDown, words);
   }
+  if (machineFault !== undefined)
+    return fact('warn', texts.machineFault, sentence(machineFault), sentence(causeIn(machineFault)));
   if (maintenanceMs !== null) return fact('quiet', texts.maintenance, texts.inMaintenance);
   return fact('good', texts.good, texts.inRing);
 }

@@ -61,6 +61,9 @@ export function troubleWords(cluster: ClusterView, hosts: readonly HostView[]): 
       .slice(0, 1)
       .map(({ trouble }) => `/etc/pve does not work on ${nameList(deadFiles)}: ${trouble?.reason}`),
     ...brokenLinkWords(cluster),
+    ...members
+      .flatMap(({ machineFault, name }) => (machineFault === undefined ? [] : `${name}: ${machineFault}.`))
+      .slice(0, MOST_NAMED),
     ...waitingWords(cluster, hosts),
   ].join(' ');
 }
@@ -131,7 +134,9 @@ export function rejectedConfWords({ nodes, version, runs, reason, line }: NonNul
 
 /** The node to look at, if one explains the trouble. */
 export function culprit({ members }: ClusterView): ClusterMember | null {
-  const bad = members.filter(({ down, trouble }) => down !== null || trouble !== null);
+  const bad = members.filter(
+    ({ down, machineFault, trouble }) => down !== null || trouble !== null || machineFault !== undefined,
+  );
   return bad.length === 1 ? (bad[0] ?? null) : null;
 }
 

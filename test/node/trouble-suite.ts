@@ -101,4 +101,30 @@ function causes(engine: EngineKind): void {
     restart();
     await inRing();
   });
+
+  test('it boots with another name and a full /var/log: it takes part, and names both faults', async () => {
+    const boot = [
+      '#!/bin/sh',
+      'rm /etc/rc.local',
+      'printf web01 > /proc/sys/kernel/hostname',
+      'mount -t tmpfs -o size=1m tmpfs /var/log',
+      'cat /dev/zero > /var/log/audit.log || :',
+    ];
+    lab.run(
+      'pve3',
+      `printf '%s\\n' ${boot.map((line) => `'${line}'`).join(' ')} > /etc/rc.local; chmod +x /etc/rc.local`,
+    );
+    lab.good('kill', 'pve3');
+    lab.good('start', 'pve3');
+    await inRing();
+    await says(/called web01, but its node is pve3.*hostnamectl set-hostname pve3.*\/var\/log\S* is full/, 'machine');
+    lab.run('pve3', 'echo here > /etc/pve/without-logs');
+    await lab.shows('pve1', 'cat /etc/pve/without-logs', 'here\n');
+    // With room again the same processes write their logs.
+    lab.run('pve3', 'rm /var/log/audit.log; printf pve3 > /proc/sys/kernel/hostname');
+    restart();
+    await until('a log', SAID_MS, () => lab.on('pve3', 'test -s /var/log/ringmaster/supervisor.log').code === 0);
+    await inRing();
+    await until('no trouble', SAID_MS, () => lab.on('pve3', 'pvecm status --json').out.includes('"trouble":null'));
+  });
 }

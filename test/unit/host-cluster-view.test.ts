@@ -252,6 +252,15 @@ describe('the picture of a cluster', () => {
     assert.deepEqual(seen.members[0]?.trouble, { part: 'engine', reason: `${trouble.reason}.` });
     assert.equal(seen.summary, 'Quorate: 2 of 3 votes, 2 needed.');
   });
+  test('a member whose machine has a fault works, and asks for attention', () => {
+    const trouble = { part: 'machine', reason: 'the disk of /var/log is full', sinceMs: null } as const;
+    const one = witness({ local: 1 });
+    const seen = view({ ...one, report: { ...one.report, trouble } }, witness({ local: 2 }));
+    const [member] = seen.members;
+    assert.deepEqual([member?.machineFault, member?.trouble, member?.down], [trouble.reason, null, null]);
+    assert.equal(seen.health.level, 'notice');
+    assert.match(seen.health.headline, /^The name, an address or a disk needs attention on 1 node: /);
+  });
   test('a node that runs alone tells why; without a cause only what is known is shown', () => {
     const alone = witness({ local: 1, ring: [1] });
     const majority = witness({ local: 2, ring: [2, 3] });

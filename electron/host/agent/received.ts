@@ -148,7 +148,7 @@ const report = z.looseObject({
     })
     .nullable(),
   trouble: z
-    .object({ part: z.enum(['engine', 'ring', 'files']), reason: sentence, sinceMs: time.nullable() })
+    .object({ part: z.enum(['engine', 'ring', 'files', 'machine']), reason: sentence, sinceMs: time.nullable() })
     .nullable()
     .optional()
     // A newer agent may know more parts than this app.

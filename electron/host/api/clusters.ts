@@ -77,6 +77,8 @@ export interface ClusterMember {
   readonly diskVersion: number | null;
   /** Its engine or /etc/pve is down although the agent answers, and why. */
   readonly trouble: { readonly part: 'engine' | 'files'; readonly reason: string } | null;
+  /** A clause on what is wrong with its name, addresses or disks while it takes part; missing when nothing is. */
+  readonly machineFault?: string;
   /** The number of its virtual machines and containers, also while it is down; null when unknown. */
   readonly guests: number | null;
   /** The votes and quorum if it failed now; null when it is absent. */

@@ -112,6 +112,7 @@ export function clusterView(
       runningVersion: runs ? answering.engine.configVersion : null,
       diskVersion: answering?.localConfigVersion ?? null,
       trouble,
+      ...(answering?.trouble?.part === 'machine' && { machineFault: answering.trouble.reason }),
       guests: guests === null ? null : (guests.find(({ node }) => node === one.name)?.guests ?? 0),
       ifItFailed: live && state === 'member' ? afterFailure(one.nodeId, engine) : null,
     };
@@ -168,7 +169,8 @@ function newestRejected(seen: readonly EngineReport[]): ClusterView['rejectedCon
  * /etc/pve.
  */
 function troubleOf({ engine, fileSystem, services, trouble }: EngineReport['report']): ClusterMember['trouble'] {
-  if (trouble && trouble.part !== 'ring') return { part: trouble.part, reason: sentence(trouble.reason) };
+  if (trouble?.part === 'engine' || trouble?.part === 'files')
+    return { part: trouble.part, reason: sentence(trouble.reason) };
   if (trouble !== undefined && engine.state.kind !== 'down') return null;
   // Agents of earlier versions, and hosts without an agent, report no trouble: the app finds it in the rest of their report.
   if (engine.state.kind === 'down') return { part: 'engine', reason: sentence(engine.state.reason) };

@@ -13,7 +13,7 @@ interface ClusterState {
   readonly quorum: QuorumStatus;
   readonly members: readonly Pick<
     ClusterMember,
-    'changing' | 'down' | 'ifItFailed' | 'maintenanceMs' | 'nodeId' | 'state' | 'trouble' | 'votes'
+    'changing' | 'down' | 'ifItFailed' | 'machineFault' | 'maintenanceMs' | 'nodeId' | 'state' | 'trouble' | 'votes'
   >[];
   /** A member is reachable. */
   readonly live: boolean;
@@ -58,13 +58,19 @@ export function healthOf(cluster: ClusterState): ClusterHealth {
         ? awayWords(changing.length, away.length)
         : deadFiles > 0
           ? words.filesDownOn(deadFiles)
-          : (detour ?? (linkDown ? words.linkIsDown : witnessIsAway(quorum) ? words.witnessIsAway : null));
+          : (detour ??
+            (linkDown ? words.linkIsDown : witnessIsAway(quorum) ? words.witnessIsAway : machineWords(members)));
   if (fault === null) {
     const fragile = survives === 0 && members.length > 1;
     return { level: 'good', survives, headline: fragile ? words.allNodesWorkNow(halts) : words.allNodesWork };
   }
   const most = survives === 0 ? words.oneFailure(halts) : words.survives(survives);
   return { level: 'notice', survives, headline: `${fault}: ${most}.` };
+}
+
+function machineWords(members: ClusterState['members']): string | null {
+  const faulty = members.filter(({ machineFault }) => machineFault !== undefined).length;
+  return faulty === 0 ? null : words.machineFaultOn(faulty);
 }
 
 const witnessIsAway = ({ witness }: QuorumStatus): boolean =>
@@ -126,8 +132,8 @@ export function whyDown(member: AbsentMember): MemberDown {
 }
 
 function reasonOf({ left, connection, agentFailed, engine, trouble }: AbsentMember): string {
-  // Trouble with its /etc/pve does not explain why a node is absent from the ring.
-  if (trouble !== null && trouble.part !== 'files') return trouble.reason;
+  // Trouble with its /etc/pve or its machine does not explain why a node is absent from the ring.
+  if (trouble?.part === 'engine' || trouble?.part === 'ring') return trouble.reason;
   switch (engine?.state.kind) {
     case 'down':
       return engine.state.reason;

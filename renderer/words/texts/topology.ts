@@ -214,6 +214,8 @@ export const texts = {
   failedOnce: 'failed once',
   cutOffTitle: 'Cut off',
   downTitle: 'Down',
+  machineFault: 'Attention',
+  onThisMachine: (fault: string) => `The node takes part, but ${fault}.`,
   noFiles: 'No files',
   etcPveIsDown: '/etc/pve does not work.',
   noEngine: 'No engine',
