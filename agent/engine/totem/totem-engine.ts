@@ -412,6 +412,7 @@ export class TotemEngine {
   // --- status, configuration ---
 
   #status(): EngineStatus {
+    // eslint-disable-next-line no-restricted-syntax -- It turns monotonic times into those that people read, and measures nothing.
     const links = linkStatuses(this.#wire.status(), Date.now() - performance.now());
     const state = this.#state();
     const witness = this.#witness.status(this.#members);
