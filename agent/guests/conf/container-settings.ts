@@ -42,6 +42,8 @@ export interface ContainerSettings {
   readonly mounts: readonly MountPoint[];
   readonly networks: readonly ContainerNetwork[];
   readonly arch: string;
+  /** debian, alpine, unmanaged and so on; null when the file does not say it. */
+  readonly osType: string | null;
   /** The container's root is an unprivileged user of the node. */
   readonly isUnprivileged: boolean;
   readonly onBoot: boolean;
@@ -92,6 +94,7 @@ export function containerSettings({ options, raw }: GuestConf): Result<Container
     cores: cores === 0 ? null : cores,
     mounts: mounts.filter((one) => one !== root),
     arch: options.get('arch') ?? 'amd64',
+    osType: options.get('ostype') ?? null,
     isUnprivileged: isOn(options.get('unprivileged')),
     onBoot: isOn(options.get('onboot')),
     isTemplate: isOn(options.get('template')),
