@@ -1,99 +1,141 @@
 /**
- * The times of Proxmox VE's schedules, which are those of systemd.time(7) without seconds: `sat 18:15`, `mon..fri 02:00`, `0/15`,
- * `*-*-1 03:00`, `daily`. In the node's own time zone. Pure.
+ * The times of Proxmox VE's schedules, which are close to those of systemd.time(7): `sat 18:15`, `mon..fri 02:00`, `0/15`,
+ * `*-*-1 03:00`, `daily`. They are in the node's own time zone, unless they end in `UTC`. Pure.
  */
 import { err, ok, type Result } from '../../result.ts';
 
+/** Each list is sorted, and none is empty. */
 export interface CalendarEvent {
   /** 0 is Sunday. */
-  readonly weekdays: ReadonlySet<number>;
-  readonly years: ReadonlySet<number> | null;
-  readonly months: ReadonlySet<number>;
-  readonly days: ReadonlySet<number>;
+  readonly weekdays: readonly number[];
+  /** Null for every year. */
+  readonly years: readonly number[] | null;
+  readonly months: readonly number[];
+  readonly days: readonly number[];
   readonly hours: readonly number[];
   readonly minutes: readonly number[];
+  readonly seconds: readonly number[];
+  readonly isUtc: boolean;
 }
 
-const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'];
+const WEEKDAYS = ['sunday', 'monday', 'tuesday', 'wednesday', 'thursday', 'friday', 'saturday'];
 
-const SHORT: Readonly<Record<string, string>> = {
-  ...{ minutely: '*:*', hourly: '*:00', daily: '00:00', weekly: 'mon 00:00', monthly: '*-*-1 00:00' },
-  ...{ yearly: '*-1-1 00:00', annually: '*-1-1 00:00', quarterly: '*-1,4,7,10-1 00:00' },
-  ...{ semiannually: '*-1,7-1 00:00', 'semi-annually': '*-1,7-1 00:00' },
-};
+const SHORT: ReadonlyMap<string, string> = new Map([
+  ['minutely', '*:*'],
+  ['hourly', '*:00'],
+  ['daily', '00:00'],
+  ['weekly', 'mon 00:00'],
+  ['monthly', '*-*-1 00:00'],
+  ['yearly', '*-1-1 00:00'],
+  ['annually', '*-1-1 00:00'],
+  ['quarterly', '*-1,4,7,10-1 00:00'],
+  ['semiannually', '*-1,7-1 00:00'],
+  ['semi-annually', '*-1,7-1 00:00'],
+]);
 
 export function readCalendarEvent(text: string): Result<CalendarEvent, string> {
-  const parts = (SHORT[text.trim().toLowerCase()] ?? text).trim().toLowerCase().split(/\s+/);
-  const weekday = /^[a-z]/.test(parts[0] ?? '') ? weekdaysIn(parts.shift() ?? '') : allOf(0, 6);
-  const [day, month, year] = parts[0]?.includes('-') === true ? (parts.shift() ?? '').split('-').reverse() : ['*', '*'];
-  const [first = '0', second] = (parts.shift() ?? '00:00').split(':');
+  const words = text.trim().toLowerCase().split(/\s+/);
+  const isUtc = words.length > 1 && words.at(-1) === 'utc';
+  if (isUtc) words.pop();
+  const parts = SHORT.get(words.join(' '))?.split(' ') ?? words;
+  const weekdays = weekdaysIn(/^[a-z]/.test(parts[0] ?? '') ? (parts.shift() ?? '') : 'sun..sat');
+  const date = parts[0]?.includes('-') === true ? (parts.shift() ?? '').split('-') : [];
+  const time = (parts.shift() ?? '00:00').split(':');
+  const [day = '*', month = '*', year = '*'] = date.toReversed();
   // A single number means minutes.
-  const [hours, minutes] = second === undefined ? ['*', first] : [first, second];
-  const found = {
-    weekdays: weekday,
-    years: year === undefined || year === '*' ? null : numbersIn(year, 1970, 2200),
-    months: numbersIn(month ?? '', 1, 12),
-    days: numbersIn(day ?? '', 1, 31),
-    hours: numbersIn(hours, 0, 23),
-    minutes: numbersIn(minutes, 0, 59),
+  const [hour = '', minute = '', second = '0'] = time.length === 1 ? ['*', ...time] : time;
+  const lists = {
+    weekdays,
+    years: year === '*' ? null : numbersIn(year, 1900, 2200),
+    months: numbersIn(month, 1, 12),
+    days: numbersIn(day, 1, 31),
+    hours: numbersIn(hour, 0, 23),
+    minutes: numbersIn(minute, 0, 59),
+    seconds: numbersIn(second, 0, 59),
   };
-  const sets = [found.weekdays, found.months, found.days, found.hours, found.minutes, found.years ?? allOf(0, 0)];
-  if (parts.length > 0 || sets.some((set) => set.size === 0))
+  if (parts.length > 0 || date.length > 3 || time.length > 3 || Object.values(lists).some((one) => one?.length === 0))
     return err(`"${text}" is not a time like "sat 18:15", "mon..fri 02:00", "0/15" or "daily"`);
-  const sorted = (set: ReadonlySet<number>): number[] => [...set].sort((a, b) => a - b);
-  return ok({ ...found, hours: sorted(found.hours), minutes: sorted(found.minutes) });
+  return ok({ ...lists, isUtc });
 }
 
-const allOf = (least: number, most: number): Set<number> =>
-  new Set(Array.from({ length: most - least + 1 }, (_, index) => least + index));
+const sorted = (numbers: ReadonlySet<number>): number[] => [...numbers].sort((a, b) => a - b);
 
-/** Empty when a part cannot be read. */
-function weekdaysIn(text: string): Set<number> {
-  const days = text.split(',').flatMap((part) => {
-    const [from = '', to = from] = part.split('..');
-    const [first, last] = [WEEKDAYS.indexOf(from.slice(0, 3)), WEEKDAYS.indexOf(to.slice(0, 3))];
-    if (first === -1 || last === -1) return [Number.NaN];
-    return Array.from({ length: ((last - first + 7) % 7) + 1 }, (_, index) => (first + index) % 7);
-  });
-  return days.some(Number.isNaN) ? new Set() : new Set(days);
+/** `mon`, `monday`, `fri..mon`, and lists of them. Empty when a part cannot be read. */
+function weekdaysIn(text: string): number[] {
+  const found = new Set<number>();
+  for (const part of text.split(',')) {
+    const ends = part.split('..').map((name) => WEEKDAYS.findIndex((day) => name.length >= 3 && day.startsWith(name)));
+    const [first = -1, last = first] = ends;
+    if (ends.length > 2 || ends.includes(-1)) return [];
+    for (let index = 0; index <= (last - first + 7) % 7; index++) found.add((first + index) % 7);
+  }
+  return sorted(found);
 }
 
 /** `*`, `5`, `1..7`, `0/15`, and lists of them. Empty when a part cannot be read. */
-function numbersIn(text: string, least: number, most: number): Set<number> {
+function numbersIn(text: string, least: number, most: number): number[] {
   const found = new Set<number>();
   for (const part of text.split(',')) {
-    const [, from = '', to, step] = /^(\*|[0-9]+)(?:\.\.([0-9]+))?(?:\/([1-9][0-9]*))?$/.exec(part) ?? [];
+    const [, from = '', to, every] = /^(\*|[0-9]+)(?:\.\.([0-9]+))?(?:\/([1-9][0-9]*))?$/.exec(part) ?? [];
     const first = from === '*' ? least : Number(from);
-    const last = to !== undefined ? Number(to) : from === '*' || step !== undefined ? most : first;
-    if (from === '' || first < least || last > most || last < first) return new Set();
-    for (let value = first; value <= last; value += Number(step ?? 1)) found.add(value);
+    const last = to !== undefined ? Number(to) : from === '*' || every !== undefined ? most : first;
+    const step = Number(every ?? 1);
+    if (from === '' || first < least || last > most || last < first) return [];
+    // The count begins anew in each hour, so "0/90" would run every 60 minutes and not every 90.
+    if (step > most - least + 1) return [];
+    for (let value = first; value <= last; value += step) found.add(value);
   }
-  return found;
+  return sorted(found);
 }
 
-/** A leap day comes again after eight years at the latest. */
-const MOST_DAYS = 8 * 366 + 1;
+/** A leap day falls on the same weekday again after 40 years at the latest. */
+const MOST_YEARS = 40;
 
 /**
- * The first time of the event after `sinceMs`; null when there is none. In an hour that daylight saving time skips, the event
- * happens at the beginning of the next hour.
+ * The first time of the event after `sinceMs`; null when there is none. A time that daylight saving time skips happens an hour
+ * later.
  */
 export function nextEvent(event: CalendarEvent, sinceMs: number): number | null {
   const since = new Date(sinceMs);
-  for (let index = 0; index < MOST_DAYS; index++) {
-    const day = new Date(since.getFullYear(), since.getMonth(), since.getDate() + index);
-    const [year, month, date] = [day.getFullYear(), day.getMonth(), day.getDate()];
-    const isWanted =
-      event.weekdays.has(day.getDay()) &&
-      event.months.has(month + 1) &&
-      event.days.has(date) &&
-      (event.years?.has(year) ?? true);
-    if (!isWanted) continue;
-    for (const hour of event.hours)
-      for (const minute of event.minutes) {
-        const at = new Date(year, month, date, hour, minute).getTime();
-        if (at > sinceMs) return at;
+  const [thisYear, thisMonth, today] = event.isUtc
+    ? [since.getUTCFullYear(), since.getUTCMonth() + 1, since.getUTCDate()]
+    : [since.getFullYear(), since.getMonth() + 1, since.getDate()];
+  const years = event.years ?? Array.from({ length: MOST_YEARS + 1 }, (_, index) => thisYear + index);
+  for (const year of years) {
+    if (year < thisYear) continue;
+    for (const month of event.months) {
+      if (year === thisYear && month < thisMonth) continue;
+      const firstDay = year === thisYear && month === thisMonth ? today : 1;
+      const lastDay = daysOf(year, month);
+      for (const day of event.days) {
+        if (day < firstDay || day > lastDay) continue;
+        if (!event.weekdays.includes(new Date(Date.UTC(year, month - 1, day)).getUTCDay())) continue;
+        const at = nextOnDay(event, [year, month, day], sinceMs);
+        if (at !== null) return at;
       }
+    }
   }
   return null;
+}
+
+function daysOf(year: number, month: number): number {
+  if (month !== 2) return [4, 6, 9, 11].includes(month) ? 30 : 31;
+  return year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0) ? 29 : 28;
+}
+
+function nextOnDay(
+  { hours, isUtc, minutes, seconds }: CalendarEvent,
+  [year, month, day]: readonly [number, number, number],
+  sinceMs: number,
+): number | null {
+  const at = (hour: number, minute = minutes.at(-1), second = seconds.at(-1)): number =>
+    isUtc
+      ? Date.UTC(year, month - 1, day, hour, minute, second)
+      : new Date(year, month - 1, day, hour, minute, second).getTime();
+  // The last time of an hour or a minute tells whether any of its times is still to come.
+  const hour = hours.find((one) => at(one) > sinceMs);
+  if (hour === undefined) return null;
+  const minute = minutes.find((one) => at(hour, one) > sinceMs);
+  const second = seconds.find((one) => at(hour, minute, one) > sinceMs);
+  return at(hour, minute, second);
 }
