@@ -9,7 +9,7 @@ import { keptFirewall, type FirewallTrial } from '../changes/firewall/kept-rules
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
 import type { FirewallState, FirewallText, NodeFirewall } from '../changes/firewall/state.ts';
-import { diagnoseFirewall } from '../firewall/conf/index.ts';
+import { diagnoseFirewall, MOST_RULES } from '../firewall/conf/index.ts';
 import { nodeLayout } from '../node/layout.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { readOrNull } from '../this-node/tree/tree-files.ts';
@@ -74,6 +74,9 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       if (found.some(({ severity }) => severity === 'error')) context.exitCode = 1;
     });
   manual(check, {
+    Notes: [
+      `A file may have ${MOST_RULES} rules. A group or a macro counts with all of its rules at each use. A set counts nothing, however many addresses it has.`,
+    ],
     'Exit codes': [
       ['0', 'There is no error.'],
       ['1', 'There is one.'],

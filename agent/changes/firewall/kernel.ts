@@ -1,7 +1,7 @@
 /** Loads the rules into the kernel through nft(8). */
 import { spawn } from 'node:child_process';
 import * as z from 'zod/mini';
-import { nftText, TABLE } from '../../firewall/rules/nft-text.ts';
+import { loggedInSetName, nftText, TABLE } from '../../firewall/rules/nft-text.ts';
 import type { Login } from '../../firewall/rules/surroundings.ts';
 import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
 
@@ -40,8 +40,11 @@ export const nftKernel: Kernel & { remove(): Promise<void> } = {
   // Lists the shortest chain, because the others may have thousands of rules.
   isLoaded: async () => (await nft(['list', 'chain', ...TABLE.split(' '), 'refuse'])).code === 0,
   loggedIn: async () => {
-    const { code, printed } = await nft(['-j', 'list', 'sets', 'table', ...TABLE.split(' ')]);
-    return code === 0 ? loginsIn(printed) : [];
+    // Asks for these sets by name, because the other sets of the table may have many thousands of addresses.
+    const answers = await Promise.all(
+      ([4, 6] as const).map((family) => nft(['-j', 'list', 'set', ...TABLE.split(' '), loggedInSetName(family)])),
+    );
+    return answers.flatMap(({ code, printed }) => (code === 0 ? loginsIn(printed) : []));
   },
 };
 
@@ -57,7 +60,7 @@ const listed = z.object({
   ),
 });
 
-/** The elements of all sets with a name, which are those of administrators. */
+/** Reads what nft(8) lists of the sets of administrators. */
 export function loginsIn(json: string): Login[] {
   return listed
     .parse(JSON.parse(json))

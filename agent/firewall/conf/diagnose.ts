@@ -4,7 +4,7 @@ import type { Range } from '../../conf/syntax.ts';
 import { readRange } from './addresses.ts';
 import { CLUSTER_OPTIONS, HOST_OPTIONS, LOG_LEVELS, readLogLimit, type OptionFact } from './options.ts';
 import { parseFirewall, type FirewallFile, type Rule, type Word } from './parse.ts';
-import { aliasOf, resolveRule, type Match, type Names } from './resolve.ts';
+import { aliasOf, resolveGroup, resolveRule, type AddressMatch, type Match, type Names } from './resolve.ts';
 
 export interface FirewallSubject {
   readonly file: Match['file'];
@@ -59,12 +59,14 @@ function misplaced({ sections }: FirewallFile, file: Match['file']): Diagnostic[
 
 function options({ options: written }: FirewallFile, file: Match['file']): Diagnostic[] {
   const facts = file === 'cluster.fw' ? CLUSTER_OPTIONS : HOST_OPTIONS;
-  return written.flatMap(({ key, value }, index) => {
+  const seen = new Set<string>();
+  return written.flatMap(({ key, value }) => {
     const fact = facts.find(({ name }) => name === key.text);
     if (fact === undefined)
       return finding('error', 'unknown-option', key, `${file} has no option "${key.text}".`, NOTHING_CHANGES);
-    if (written.slice(0, index).some((earlier) => earlier.key.text === key.text))
+    if (seen.has(key.text))
       return finding('warning', 'option-twice', key, `${key.text} stands here twice.`, 'The last one counts.');
+    seen.add(key.text);
     const wrong = wrongValue(fact, value.text);
     if (wrong !== null) return finding('error', 'wrong-value', value.text === '' ? key : value, wrong, NOTHING_CHANGES);
     if (fact.isIgnored !== true) return [];
@@ -90,8 +92,10 @@ function wrongValue({ name, values }: OptionFact, value: string): string | null 
 const listed = (words: readonly string[]): string => `${words.slice(0, -1).join(', ')} or ${words.at(-1)}`;
 
 function aliases({ aliases: written }: FirewallFile): Diagnostic[] {
-  return written.flatMap(({ address, name }, index) => {
-    const isTaken = written.slice(0, index).some((one) => one.name.text.toLowerCase() === name.text.toLowerCase());
+  const seen = new Set<string>();
+  return written.flatMap(({ address, name }) => {
+    const isTaken = seen.has(name.text.toLowerCase());
+    seen.add(name.text.toLowerCase());
     if (isTaken)
       return finding('error', 'alias-twice', name, `There is another alias "${name.text}".`, NOTHING_CHANGES);
     if (readRange(address.text) !== null) return [];
@@ -121,9 +125,13 @@ function sets({ sets: written }: FirewallFile, names: Names): Diagnostic[] {
   );
 }
 
+/** Each use of a group repeats its rules, so a small file can ask for more rules than a node has memory for. */
+export const MOST_RULES = 100_000;
+
 function rules({ groups, rules: written }: FirewallFile, names: Names, file: Match['file']): Diagnostic[] {
   const inGroups = groups.flatMap((group) => group.rules.map((rule) => ({ rule, outer: { iface: null } })));
   const all = [...inGroups, ...written.map((rule) => ({ rule, outer: null }))];
+  let count = 0;
   const wrong = all.flatMap(({ rule, outer }) => {
     const log = rule.options.get('log');
     if (log !== undefined && !LOG_LEVELS.some((level) => level === log.text))
@@ -134,8 +142,13 @@ function rules({ groups, rules: written }: FirewallFile, names: Names, file: Mat
         `"${log.text}" is no level: ${listed(LOG_LEVELS)}.`,
         NOTHING_CHANGES,
       );
-    const found = resolveRule(names, file, rule, outer);
-    if (found.ok) return mixedFamilies(rule, found.value);
+    const found =
+      rule.group !== null && outer === null ? resolveGroup(names, rule.group) : resolveRule(names, file, rule, outer);
+    if (found.ok) {
+      const before = count;
+      if (rule.isOn && outer === null) count += found.value.length;
+      return before <= MOST_RULES && count > MOST_RULES ? tooMany(rule) : mixedFamilies(rule, found.value);
+    }
     // A rule that is switched off may use names that do not exist yet.
     const severity = rule.isOn ? 'error' : 'info';
     return finding(severity, found.error.rule, found.error.at, found.error.message, NOTHING_CHANGES);
@@ -143,18 +156,35 @@ function rules({ groups, rules: written }: FirewallFile, names: Names, file: Mat
   return [...wrong, ...neverAsked(written, names, file)];
 }
 
+const tooMany = (rule: Rule): Diagnostic =>
+  finding(
+    'error',
+    'too-many-rules',
+    rule,
+    `This line passes the limit of ${MOST_RULES} rules in a file. A group or a macro counts with all of its rules at each use.`,
+    NOTHING_CHANGES,
+  );
+
+/** Remember the answers for sets and groups, because a thousand lines may use the same large one. */
+const knownFamilies = new WeakMap<AddressMatch, ReadonlySet<4 | 6>>();
+const knownMixed = new WeakMap<readonly Match[], boolean>();
+
+function familiesOf(side: AddressMatch): ReadonlySet<4 | 6> {
+  const found = knownFamilies.get(side) ?? new Set(side.within.map(({ family }) => family));
+  knownFamilies.set(side, found);
+  return found;
+}
+
+function isMixed({ source, target }: Match): boolean {
+  if (source === null || target === null) return false;
+  const [from, to] = [familiesOf(source), familiesOf(target)];
+  return from.size > 0 && to.size > 0 && ![...from].some((family) => to.has(family));
+}
+
 /** Finds rules from an IPv4 address to an IPv6 address, or the reverse: no packet matches them. */
 function mixedFamilies(rule: Rule, matches: readonly Match[]): Diagnostic[] {
-  const isImpossible = matches.some(({ source, target }) => {
-    const [from, to] = [source, target].map((side) => new Set(side?.within.map(({ family }) => family)));
-    return (
-      from !== undefined &&
-      to !== undefined &&
-      from.size > 0 &&
-      to.size > 0 &&
-      ![...from].some((family) => to.has(family))
-    );
-  });
+  const isImpossible = knownMixed.get(matches) ?? matches.some(isMixed);
+  knownMixed.set(matches, isImpossible);
   const why = 'No packet goes from an IPv4 address to an IPv6 address.';
   return isImpossible ? [finding('warning', 'mixed-families', rule, 'This rule never matches.', why)] : [];
 }

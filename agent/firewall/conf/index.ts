@@ -1,6 +1,6 @@
 /** The language of cluster.fw and host.fw. Pure: the same code runs on a node, in the app and in the page. */
 export { isWithin, readRange, type AddressRange } from './addresses.ts';
-export { diagnoseFirewall, type FirewallSubject } from './diagnose.ts';
+export { diagnoseFirewall, MOST_RULES, type FirewallSubject } from './diagnose.ts';
 export { firewallCompletions, firewallHover, firewallOutline } from './editor.ts';
 export { MACROS, macroTraffic } from './macros.ts';
 export { readLogLimit, type LogLimit } from './options.ts';

@@ -156,11 +156,11 @@ function sectionOf(whole: string, line: number): Omit<Section, 'endLine'> | null
 }
 
 function optionOf(whole: string, line: number): Option | null {
-  const match = /^(\s*)([A-Za-z_]+)(\s*:\s*)([^#]*?)\s*(?:#.*)?$/.exec(whole);
+  const match = /^(\s*)([A-Za-z_]+)(\s*:\s*)([^#]*)/.exec(whole);
   if (match === null) return null;
   const [, indent = '', key = '', colon = '', value = ''] = match;
   const valueAt = indent.length + key.length + colon.length;
-  return { key: wordAt(line, indent.length, key), value: wordAt(line, valueAt, value) };
+  return { key: wordAt(line, indent.length, key), value: wordAt(line, valueAt, value.trimEnd()) };
 }
 
 /** `10.0.0.1`, `! 10.0.0.1` and `!10.0.0.1` */

@@ -5,7 +5,7 @@
 import { err, ok, type Result } from '../../result.ts';
 import { readRange, type AddressRange } from './addresses.ts';
 import { macroTraffic, type Traffic } from './macros.ts';
-import type { FirewallFile, Rule, Word } from './parse.ts';
+import type { Alias, FirewallFile, Group, IpSet, Rule, Word } from './parse.ts';
 import { ICMP, ICMPV6, readIcmpType, readPorts, readProtocol, WITH_PORTS } from './protocols.ts';
 
 export const ACTIONS = ['ACCEPT', 'DROP', 'REJECT'] as const;
@@ -52,9 +52,31 @@ export interface Names {
   readonly localNetwork: readonly AddressRange[];
 }
 
+/** What a file defines, by names in lower case. A search for each use would take time in the square of the file's size. */
+interface Definitions {
+  readonly aliases: ReadonlyMap<string, readonly Alias[]>;
+  readonly sets: ReadonlyMap<string, readonly IpSet[]>;
+  readonly groups: ReadonlyMap<string, readonly Group[]>;
+}
+
+const knownDefinitions = new WeakMap<FirewallFile, Definitions>();
+
+function definitionsOf(cluster: FirewallFile): Definitions {
+  const byName = <T extends { readonly name: Word }>(all: readonly T[]): Map<string, T[]> =>
+    Map.groupBy(all, ({ name }) => name.text.toLowerCase());
+  const { aliases, groups, sets } = cluster;
+  const found = knownDefinitions.get(cluster) ?? {
+    aliases: byName(aliases),
+    sets: byName(sets),
+    groups: byName(groups),
+  };
+  knownDefinitions.set(cluster, found);
+  return found;
+}
+
 export function aliasOf({ cluster, localNetwork }: Names, name: string): readonly AddressRange[] | null {
   const plain = name.replace(/^dc\//, '').toLowerCase();
-  const found = cluster.aliases.find((alias) => alias.name.text.toLowerCase() === plain);
+  const found = definitionsOf(cluster).aliases.get(plain)?.[0];
   const range = found === undefined ? null : readRange(found.address.text);
   if (range !== null) return [range];
   return plain === 'local_network' || plain === 'cluster_network' ? localNetwork : null;
@@ -73,8 +95,8 @@ export function membersOf(names: Names, name: string): AddressMatch | null {
 }
 
 function readMembers(names: Names, plain: string): AddressMatch | null {
-  const found = names.cluster.sets.filter((set) => set.name.text.toLowerCase() === plain);
-  if (found.length === 0) return null;
+  const found = definitionsOf(names.cluster).sets.get(plain);
+  if (found === undefined) return null;
   const ranges = (isExcluded: boolean): AddressRange[] =>
     found.flatMap(({ members }) =>
       members
@@ -98,6 +120,29 @@ export function readAddresses(names: Names, word: Word): Result<AddressMatch, Un
   return ok({ within, except: [] });
 }
 
+/** Remembers the groups that were read, because a thousand lines may use the same large one. */
+const knownGroups = new WeakMap<Names, Map<string, Result<readonly Match[], Unknown>>>();
+
+/** The matches of a group, before a GROUP line gives them its interface. */
+export function resolveGroup(names: Names, group: Word): Result<readonly Match[], Unknown> {
+  const plain = group.text.toLowerCase();
+  const found = definitionsOf(names.cluster).groups.get(plain);
+  if (found === undefined) return unknown(group, 'unknown-group', `There is no [group ${group.text}] in cluster.fw.`);
+  const known = knownGroups.get(names) ?? new Map<string, Result<readonly Match[], Unknown>>();
+  knownGroups.set(names, known);
+  const matches = known.get(plain) ?? readGroup(names, found);
+  known.set(plain, matches);
+  return matches;
+}
+
+function readGroup(names: Names, sections: readonly Group[]): Result<readonly Match[], Unknown> {
+  const all = sections
+    .flatMap(({ rules }) => rules)
+    .filter(({ isOn }) => isOn)
+    .map((inner) => resolveRule(names, 'cluster.fw', inner, { iface: null }));
+  return all.find((one) => !one.ok) ?? ok(all.flatMap((one) => (one.ok ? one.value : [])));
+}
+
 /** All matches of a line: a macro has several, and a group those of its rules. */
 export function resolveRule(
   names: Names,
@@ -110,14 +155,8 @@ export function resolveRule(
   if (rule.group !== null) {
     const { group } = rule;
     if (outer !== null) return unknown(group, 'nested-group', 'A group has no other groups in it.');
-    const found = names.cluster.groups.filter((one) => one.name.text.toLowerCase() === group.text.toLowerCase());
-    if (found.length === 0) return unknown(group, 'unknown-group', `There is no [group ${group.text}] in cluster.fw.`);
-    const all = found
-      .flatMap(({ rules }) => rules)
-      .filter(({ isOn }) => isOn)
-      .map((inner) => resolveRule(names, 'cluster.fw', inner, { iface }));
-    const wrong = all.find((one) => !one.ok);
-    return wrong ?? ok(all.flatMap((one) => (one.ok ? one.value : [])));
+    const found = resolveGroup(names, group);
+    return found.ok ? ok(found.value.map((match) => ({ ...match, iface: match.iface ?? iface }))) : found;
   }
   const direction = DIRECTIONS.find((one) => one === rule.direction.text.toLowerCase());
   if (direction === undefined)

@@ -4,8 +4,9 @@
  */
 import { ICMP, ICMPV6, readRange, type Action, type Direction, type Match } from '../conf/index.ts';
 import { LOGGED_IN } from './given.ts';
+import { NamedSets } from './named-sets.ts';
 import type { FirewallPlan } from './plan.ts';
-import { addressElements, portElements } from './ranges.ts';
+import { addressElements } from './ranges.ts';
 import { REMEMBERED_S, type Login } from './surroundings.ts';
 
 export const TABLE = 'inet ringmaster';
@@ -18,22 +19,27 @@ const VERDICTS = { ACCEPT: 'accept', DROP: 'drop', REJECT: 'goto refuse' } as co
 
 export function nftText(plan: FirewallPlan | 'off'): string {
   if (plan === 'off') return `${REMOVE.join('\n')}\n`;
-  const lines = [
-    ...REMOVE,
-    `table ${TABLE} {`,
-    ...([4, 6] as const).flatMap((family) => loggedInSet(family)),
+  const sets = new NamedSets();
+  const chains = [
     '  chain refuse {',
     '    meta l4proto tcp reject with tcp reset',
     '    reject with icmpx admin-prohibited',
     '  }',
-    ...chain(plan, 'in', [
+    ...chain(plan, sets, 'in', [
       'iifname "lo" accept',
       ...(plan.dropsInvalid ? ['ct state invalid drop'] : []),
       ...(plan.dropsSmurfs ? ['fib saddr type broadcast drop', 'ip saddr 224.0.0.0/4 drop'] : []),
       ...(plan.dropsBadFlags ? BAD_FLAGS.map((flags) => `tcp flags ${flags} drop`) : []),
     ]),
-    ...chain(plan, 'out', ['oifname "lo" accept']),
-    ...chain(plan, 'forward', []),
+    ...chain(plan, sets, 'out', ['oifname "lo" accept']),
+    ...chain(plan, sets, 'forward', []),
+  ];
+  const lines = [
+    ...REMOVE,
+    `table ${TABLE} {`,
+    ...([4, 6] as const).flatMap((family) => loggedInSet(family)),
+    ...sets.declarations(),
+    ...chains,
     '}',
   ];
   return `${lines.join('\n')}\n`;
@@ -47,13 +53,13 @@ const BAD_FLAGS = [
   '& (fin | syn) == (fin | syn)',
 ];
 
-const setName = (family: 4 | 6): string => `logged-in-${family}`;
+export const loggedInSetName = (family: 4 | 6): string => `logged-in-${family}`;
 
 /**
  * The set of addresses from which people have logged in. The kernel renews an entry with each new connection from there.
  */
 const loggedInSet = (family: 4 | 6): string[] => [
-  `  set ${setName(family)} {`,
+  `  set ${loggedInSetName(family)} {`,
   `    type ipv${family}_addr; flags dynamic,timeout; timeout ${REMEMBERED_S}s; size 65535`,
   '  }',
 ];
@@ -67,12 +73,12 @@ export function loginsText(logins: readonly Login[]): string {
     const range = readRange(from);
     if (range === null) return [];
     const element = addressElements({ within: [range], except: [] }, range.family);
-    return `add element ${TABLE} ${setName(range.family)} { ${element} expires ${Math.max(1, Math.round(leftS))}s }\n`;
+    return `add element ${TABLE} ${loggedInSetName(range.family)} { ${element} expires ${Math.max(1, Math.round(leftS))}s }\n`;
   });
   return lines.join('');
 }
 
-function chain(plan: FirewallPlan, direction: Direction, first: readonly string[]): string[] {
+function chain(plan: FirewallPlan, sets: NamedSets, direction: Direction, first: readonly string[]): string[] {
   const policy = plan.policy[direction];
   const level = policy === 'ACCEPT' ? null : plan.log[direction];
   return [
@@ -81,7 +87,7 @@ function chain(plan: FirewallPlan, direction: Direction, first: readonly string[
     ...[
       'ct state established,related accept',
       ...first,
-      ...plan.matches.filter((match) => match.direction === direction).flatMap((match) => ruleLines(plan, match)),
+      ...plan.matches.filter((match) => match.direction === direction).flatMap((match) => ruleLines(plan, sets, match)),
       ...(level === null ? [] : [logOf(plan, direction, policy, level)]),
       ...(policy === 'REJECT' ? [VERDICTS.REJECT] : []),
     ].map((line) => `    ${line}`),
@@ -89,25 +95,25 @@ function chain(plan: FirewallPlan, direction: Direction, first: readonly string[
   ];
 }
 
-function ruleLines(plan: FirewallPlan, match: Match): string[] {
+function ruleLines(plan: FirewallPlan, sets: NamedSets, match: Match): string[] {
   const { action, direction, file, line, log, why } = match;
   const comment = `comment "${why === undefined ? `${file} line ${line}` : why.replaceAll('"', '')}"`;
   if (why === LOGGED_IN)
     return ([4, 6] as const).map((family) => {
       const sender = family === 4 ? 'ip saddr' : 'ip6 saddr';
-      return `${trafficText(match)}${sender} @${setName(family)} update @${setName(family)} { ${sender} } accept ${comment}`;
+      return `${trafficText(sets, match)}${sender} @${loggedInSetName(family)} update @${loggedInSetName(family)} { ${sender} } accept ${comment}`;
     });
-  return conditions(match).flatMap((condition) => [
+  return conditions(sets, match).flatMap((condition) => [
     ...(log === null || log === 'nolog' ? [] : [`${condition}${logOf(plan, direction, action, log)}`]),
     `${condition}${VERDICTS[action]} ${comment}`,
   ]);
 }
 
 /** Returns one condition for each address family of the rule. Each is empty or ends in a space. */
-function conditions(match: Match): string[] {
+function conditions(sets: NamedSets, match: Match): string[] {
   const { direction, iface, source, target } = match;
   const first = iface === null ? '' : `${direction === 'out' ? 'oifname' : 'iifname'} "${iface}" `;
-  const last = trafficText(match);
+  const last = trafficText(sets, match);
   if (source === null && target === null) return [`${first}${last}`];
   return ([4, 6] as const).flatMap((family) => {
     const sides = (
@@ -117,8 +123,8 @@ function conditions(match: Match): string[] {
       ] as const
     ).map(([side, name]) => {
       if (side === null) return '';
-      const elements = addressElements(side, family);
-      return elements === null ? null : `${family === 4 ? 'ip' : 'ip6'} ${name} { ${elements} } `;
+      const elements = sets.addresses(side, family);
+      return elements === null ? null : `${family === 4 ? 'ip' : 'ip6'} ${name} ${elements} `;
     });
     return sides.includes(null) ? [] : [`${first}${sides.join('')}${last}`];
   });
@@ -127,15 +133,15 @@ function conditions(match: Match): string[] {
 /** Protocols whose ports nft(8) names. */
 const PORTS_OF: Readonly<Record<number, string>> = { 6: 'tcp', 17: 'udp', 33: 'dccp', 132: 'sctp', 136: 'udplite' };
 
-function trafficText({ traffic }: Match): string {
+function trafficText(sets: NamedSets, { traffic }: Match): string {
   if (traffic === null) return '';
   const { fromPorts, icmpType, protocol, toPorts } = traffic;
   if (icmpType !== null && (protocol === ICMP || protocol === ICMPV6))
     return `${protocol === ICMP ? 'icmp' : 'icmpv6'} type ${icmpType} `;
   const name = PORTS_OF[protocol];
   if (name === undefined || (toPorts === null && fromPorts === null)) return `meta l4proto ${protocol} `;
-  const from = fromPorts === null ? '' : `${name} sport { ${portElements(fromPorts)} } `;
-  return `${from}${toPorts === null ? '' : `${name} dport { ${portElements(toPorts)} } `}`;
+  const from = fromPorts === null ? '' : `${name} sport ${sets.ports(fromPorts)} `;
+  return `${from}${toPorts === null ? '' : `${name} dport ${sets.ports(toPorts)} `}`;
 }
 
 /** `warning` is `warn` in nft(8). */

@@ -63,7 +63,7 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
     for (const rule of rules.filter(({ isOn }) => isOn)) {
       const found = resolveRule(names, file, rule);
       if (!found.ok) return err({ file, line: rule.line, message: found.error.message });
-      matches.push(...found.value);
+      for (const match of found.value) matches.push(match);
     }
   }
   const isSet = (name: string, otherwise: boolean): boolean =>

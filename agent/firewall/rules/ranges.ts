@@ -9,7 +9,7 @@ interface Bits {
 /** The addresses of one family that match, as elements of a set; null when the match has none of this family. */
 export function addressElements({ within, except }: AddressMatch, family: 4 | 6): string | null {
   const of = (ranges: readonly AddressRange[]): Bits[] => joined(ranges.filter((range) => range.family === family));
-  const left = of(except).reduce((rest, hole) => rest.flatMap((range) => without(range, hole)), of(within));
+  const left = without(of(within), of(except));
   if (left.length === 0) return null;
   const text = (bits: bigint): string => (family === 4 ? ipv4(bits) : ipv6(bits));
   return left.map(({ first, last }) => (first === last ? text(first) : `${text(first)}-${text(last)}`)).join(', ');
@@ -30,12 +30,21 @@ function joined(ranges: readonly Bits[]): Bits[] {
   return found;
 }
 
-function without(range: Bits, hole: Bits): Bits[] {
-  if (hole.last < range.first || hole.first > range.last) return [range];
-  return [
-    { first: range.first, last: hole.first - 1n },
-    { first: hole.last + 1n, last: range.last },
-  ].filter(({ first, last }) => first <= last);
+/** Both lists are sorted and have no overlaps, so one walk through them is enough. */
+function without(ranges: readonly Bits[], holes: readonly Bits[]): Bits[] {
+  const left: Bits[] = [];
+  let index = 0;
+  for (const { first, last } of ranges) {
+    let from = first;
+    for (let hole = holes[index]; hole !== undefined && hole.first <= last; hole = holes[++index]) {
+      if (hole.first > from) left.push({ first: from, last: hole.first - 1n });
+      if (hole.last >= from) from = hole.last + 1n;
+      // This hole may reach into the next range too.
+      if (hole.last > last) break;
+    }
+    if (from <= last) left.push({ first: from, last });
+  }
+  return left;
 }
 
 const parts = (bits: bigint, count: number, width: bigint): bigint[] =>
