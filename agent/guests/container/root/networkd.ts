@@ -1,0 +1,69 @@
+/** Writes a file of systemd.network(5) for each card. */
+import { cidrOf, staticsOf, type Card } from './cards.ts';
+import { MARK, textOf } from './marks.ts';
+import type { Dns } from './names.ts';
+import { withRemovals, type NetworkOrder, type NetworkPlan, type NetworkSystem } from './network-system.ts';
+import type { RootFiles } from './root-files.ts';
+import { isEnabled } from './services.ts';
+
+const FOLDER = '/etc/systemd/network';
+const SERVICE = 'systemd-networkd';
+
+export const networkd: NetworkSystem = {
+  name: SERVICE,
+  service: SERVICE,
+  hasDns: true,
+  startsAtBoot: (files) => isEnabled(files, SERVICE),
+  plan,
+};
+
+function plan({ cards, dns, files, isNew }: NetworkOrder): NetworkPlan {
+  const all = cards.map((card) => ({ path: `${FOLDER}/${card.name}.network`, text: unitText(card, dns) }));
+  const owners = all.filter(({ path }) => !isNew && files.obstacle(path) === null && isOwners(files.read(path)));
+  return {
+    wanted: withRemovals(files, FOLDER, all).filter(({ path }) => !owners.some((one) => one.path === path)),
+    notes: [
+      ...owners.map(
+        ({ path }) => `the container has its own ${path}: delete that file to let the node set up the card`,
+      ),
+      ...cards.flatMap(({ name }) =>
+        netplanFilesOf(files, name).map((path) => `${path} in the container sets up ${name} instead: remove it there`),
+      ),
+    ],
+    isTakenOver: owners.length > 0 || cards.some(({ name }) => netplanFilesOf(files, name).length > 0),
+  };
+}
+
+/** Proxmox VE signs its files in their description. */
+const isOwners = (text: string | null): boolean =>
+  text !== null && !text.startsWith(MARK) && !text.includes('autoconfigured by PVE');
+
+/** netplan(5) makes files whose names sort before ours, and the first file that matches a card wins. */
+const netplanFilesOf = (files: RootFiles, card: string): string[] =>
+  files
+    .list('/etc/netplan')
+    .map((name) => `/etc/netplan/${name}`)
+    .filter((path) => path.endsWith('.yaml') && files.read(path)?.includes(` ${card}:`) === true);
+
+function unitText(card: Card, { domains, servers }: Dns): string {
+  const { name, v4, v6 } = card;
+  const dynamic = [v4, v6].flatMap((one) => (one?.method === 'dhcp' ? `ipv${one.family}` : []));
+  const statics = staticsOf(card);
+  return textOf([
+    MARK,
+    '[Match]',
+    `Name = ${name}`,
+    '',
+    '[Network]',
+    `DHCP = ${dynamic.length === 2 ? 'yes' : (dynamic[0] ?? 'no')}`,
+    `IPv6AcceptRA = ${v6?.method === 'auto' || v6?.method === 'dhcp'}`,
+    ...statics.map((one) => `Address = ${cidrOf(one)}`),
+    ...servers.map((server) => `DNS = ${server}`),
+    ...(domains.length === 0 ? [] : [`Domains = ${domains.join(' ')}`]),
+    ...statics.flatMap(({ gateway, isGatewayOutside }) =>
+      gateway === null
+        ? []
+        : ['', '[Route]', `Gateway = ${gateway}`, ...(isGatewayOutside ? ['GatewayOnLink = yes'] : [])],
+    ),
+  ]);
+}
