@@ -15,12 +15,16 @@ export interface JobOptions {
 
 const PREPARATION = 'packages, agent and page';
 const DEBIAN = 'Debian for the hosts';
+const REAL_GUESTS = 'Debian for the guests';
 
 /** Every test file takes less: a file that hangs fails, and does not hold up the CI. */
 const FILE_DEADLINE_MS = 10 * 60_000;
 
 const needsPreparation = (file: string): boolean => /^test\/(node|hosts|e2e)\//.test(file);
-const needsDebian = (file: string): boolean => file.startsWith('test/hosts/');
+const needsRealGuests = (file: string): boolean => file.startsWith('test/node/real-');
+const needsDebian = (file: string): boolean => file.startsWith('test/hosts/') || needsRealGuests(file);
+const lastNeedOf = (file: string): string =>
+  needsRealGuests(file) ? REAL_GUESTS : needsDebian(file) ? DEBIAN : PREPARATION;
 /** These fetch packages from npm or Debian. */
 const needsRegistry = (file: string): boolean => /^test\/(hosts\/|node\/npm-|e2e\/window\.)/.test(file);
 
@@ -32,9 +36,11 @@ export const checkJobs = (options: JobOptions): Job[] =>
 /** The jobs that must come before those of these files. */
 export function preparingJobs(files: readonly string[], options: JobOptions): Job[] {
   const debian = commandJob(DEBIAN, [process.execPath, 'test/hosts/lab/prepare.ts'], false, options);
+  const guests = commandJob(REAL_GUESTS, [process.execPath, 'test/node/prepare-real-guests.ts'], false, options);
   return [
     ...(files.some(needsPreparation) ? [preparation(files.some((file) => file.endsWith('.long.test.ts')))] : []),
     ...(files.some(needsDebian) ? [{ ...debian, after: PREPARATION }] : []),
+    ...(files.some(needsRealGuests) ? [{ ...guests, after: DEBIAN }] : []),
   ];
 }
 
@@ -43,7 +49,7 @@ export function fileJob(file: string, { env, runEnds }: JobOptions): Job {
   return {
     name: file,
     inBackground,
-    ...(needsPreparation(file) && { after: needsDebian(file) ? DEBIAN : PREPARATION }),
+    ...(needsPreparation(file) && { after: lastNeedOf(file) }),
     run: () =>
       runFile(file, {
         env,
