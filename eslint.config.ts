@@ -105,8 +105,26 @@ const config: Linter.Config[] = [
     },
   },
   {
+    files: [
+      'agent/changes/guests/**',
+      'agent/guests/{backup,conf,disks}/**',
+      'agent/guests/move/{arrival,end-move,move-guest}.ts',
+    ],
+    // It removes the folder of its own socket.
+    ignores: ['agent/guests/disks/write-image.ts'],
+    rules: {
+      'no-restricted-imports': [
+        'error',
+        ...['node:fs', 'node:fs/promises'].map((name) => ({
+          name,
+          importNames: ['rm', 'rmSync', 'unlink', 'unlinkSync'],
+          message: 'Only agent/guests/deletion/delete.ts deletes volumes and backups.',
+        })),
+      ],
+    },
+  },
+  {
     files: ['agent/**/*.ts'],
-    ignores: ['agent/guests/**', 'agent/changes/guests/**', 'agent/cli/{guest*,qm*,pct,vzdump,kept-guest}.ts'],
     rules: {
       'no-restricted-syntax': [
         'error',

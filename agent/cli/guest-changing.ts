@@ -1,42 +1,47 @@
 /** The commands of qm and pct that change guests and their disks. */
+import { createHash } from 'node:crypto';
 import { Option, type Command } from 'commander';
 import { changeGuestOptions } from '../changes/guests/change-options.ts';
 import { destroyGuest } from '../changes/guests/destroy-guest.ts';
 import { editGuest, needWrites } from '../changes/guests/edit-file.ts';
 import { resizeDisk } from '../changes/guests/resize-disk.ts';
 import { changeGuest } from '../guests/conf/guest-conf.ts';
-import { namesOf, OPTIONS, type GuestOption } from '../guests/conf/guest-options.ts';
-import { namesInList } from '../guests/conf/typed-options.ts';
+import { typedEntries } from '../guests/conf/guest-options.ts';
+import { wordsOf } from '../guests/conf/tables/checks.ts';
 import type { GuestKind } from '../guests/guest-files.ts';
 import { flag, notes, type GuestContext } from './guest-context.ts';
 import { skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
 
-/** Adds --net0, --net1 and so on. The help shows only the first of each kind. */
+/** Adds --net0, --net1 and so on. The help shows the first of each kind, and only options that have an effect. */
 export function addGuestOptions(command: Command, kind: GuestKind): Command {
-  for (const option of OPTIONS[kind])
-    for (const [index, name] of namesOf(option).entries())
-      command.addOption(
-        new Option(`--${name} <${option.value}>`, meaningOf(option)).hideHelp(index > 0 || option.meaning === ''),
-      );
+  const shown = new Set<object>();
+  for (const [name, entry] of typedEntries(kind)) {
+    const { count, handling, meaning, value = 'value' } = entry;
+    const stem = name.replace(/[0-9]+$/, '');
+    const more = count === undefined ? '' : `; also ${stem}1 to ${stem}${count - 1}`;
+    const isHidden = shown.has(entry) || handling === 'named' || handling === 'refused';
+    command.addOption(new Option(`--${name} <${value}>`, `${meaning}${more}`).hideHelp(isHidden));
+    shown.add(entry);
+  }
   return command;
 }
 
-const meaningOf = ({ count, meaning, name }: GuestOption): string =>
-  count === undefined ? meaning : `${meaning}; also ${name}1 to ${name}${count - 1}`;
-
-/**
- * The options of the guest that a person has typed. commander stores them under their own names, because none has a dash.
- */
+/** The options of the guest that a person has typed. */
 export function typedIn(command: Command, kind: GuestKind): Readonly<Record<string, string>> {
-  const typed = command.opts<Readonly<Record<string, string>>>();
-  const names = OPTIONS[kind].flatMap(namesOf);
-  return Object.fromEntries(names.flatMap((name) => (typed[name] === undefined ? [] : [[name, typed[name]]])));
+  const [typed, known] = [command.opts<Readonly<Record<string, string>>>(), typedEntries(kind)];
+  return Object.fromEntries(
+    command.options.flatMap((option) => {
+      const value = typed[option.attributeName()];
+      return value === undefined || !known.has(option.name()) ? [] : [[option.name(), value]];
+    }),
+  );
 }
 
 export function addChangingCommands(program: Command, context: GuestContext, kind: GuestKind): void {
   const { node, ports, watcher } = context;
   interface SetTyped extends LockOption {
     readonly delete?: string;
+    readonly digest?: string;
   }
   const set = program
     .command('set')
@@ -44,11 +49,13 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
     .addArgument(vmidArgument())
     .option('--delete <options>', 'names of options to remove; the disk of a removed drive stays as unused0')
     .addOption(flag('force', 'for scripts that have it; it changes nothing').hideHelp())
-    .option('--digest <digest>', 'for scripts that have it; it changes nothing')
+    .option('--digest <digest>', 'change nothing unless the file has this SHA-1 sum')
     .addOption(skipLock())
-    .action(async (vmid: number, { delete: names = '', skiplock = false }: SetTyped) => {
+    .action(async (vmid: number, { delete: names = '', digest, skiplock = false }: SetTyped) => {
       const guest = await context.own(kind, vmid);
-      const change = { set: typedIn(set, kind), remove: namesInList(names), skipLock: skiplock };
+      const isSeen = digest === createHash('sha1').update(guest.text).digest('hex');
+      const seen = digest === undefined ? {} : { seen: isSeen ? guest.text : '' };
+      const change = { set: typedIn(set, kind), remove: wordsOf(names), skipLock: skiplock, ...seen };
       if (Object.keys(change.set).length + change.remove.length === 0) throw new Error('no options specified');
       notes(await changeGuestOptions(node, ports, guest, change, watcher));
     });
@@ -68,7 +75,9 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
     .addOption(skipLock())
     .action(async (vmid: number, { destroyUnreferencedDisks, force, purge, skiplock }: DestroyTyped) => {
       const order = {
-        ...{ purge: purge === true, force: force === true, skipLock: skiplock === true },
+        purge: purge === true,
+        force: force === true,
+        skipLock: skiplock === true,
         unreferenced: destroyUnreferencedDisks === true,
       };
       await destroyGuest(node, ports, await context.own(kind, vmid), order, watcher);

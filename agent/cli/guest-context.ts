@@ -41,10 +41,14 @@ const ANSWER_MS = 3_000;
 export function openGuestContext(layout: NodeLayout, signal: AbortSignal): GuestContext {
   const engine = new NodeEngine(layout);
   const tree = new TreeClient(layout);
-  const node = thisNode(layout, engine, tree, { onTrial: () => openTrial(layout) });
+  const node = thisNode(layout, engine, tree, { isQuiet: true, onTrial: () => openTrial(layout) });
   const ports = openGuests(layout, node);
   return {
-    ...{ layout, node, ports, signal, exitCode: 0 },
+    layout,
+    node,
+    ports,
+    signal,
+    exitCode: 0,
     watcher: {
       signal,
       onStep: ({ output, state }) => {
@@ -79,6 +83,9 @@ export async function runGuestProgram(
 ): Promise<number> {
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
+  // A lost console must not end the command in the middle: it has a guest to thaw, and files to remove.
+  process.on('SIGHUP', () => interrupted.abort());
+  for (const stream of [process.stdout, process.stderr]) stream.on('error', () => undefined);
   const context = openGuestContext(layout, interrupted.signal);
   try {
     const command = program(context);

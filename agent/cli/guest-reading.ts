@@ -1,6 +1,8 @@
 /** The commands of qm and pct that print settings and states, and change nothing. */
 import type { Option } from 'commander';
 import { Argument, type Command } from 'commander';
+import { readGuest } from '../guests/conf/guest-conf.ts';
+import { pendingOptions, pendingText } from '../guests/conf/pending.ts';
 import { guestFiles, type GuestKind } from '../guests/guest-files.ts';
 import type { LocalGuest } from '../guests/guest-runner.ts';
 import { answerIn, flag, formatOption, guestNumber, type FormatOption, type GuestContext } from './guest-context.ts';
@@ -46,17 +48,16 @@ export function addReadingCommands(program: Command, context: GuestContext, kind
     });
   program
     .command('pending')
-    .description('print the options of a guest; changes of a running one have their effect at its next start')
+    .description('print the options in force (cur), and what the next start changes (new, del)')
     .addArgument(vmidArgument())
     .addOption(formatOption())
     .action(async (vmid: number, options: FormatOption) => {
       const guest = await context.own(kind, vmid);
-      const values = [...guest.conf.options].sort(([a], [b]) => (a < b ? -1 : 1));
-      answerIn(
-        options,
-        values.map(([key, value]) => ({ key, value })),
-        values.map(([key, value]) => `cur ${key}: ${value}\n`).join(''),
-      );
+      const started = (await localGuests(context, kind)).has(vmid)
+        ? await context.ports.runners[kind].startedFile(vmid)
+        : null;
+      const values = pendingOptions(guest.conf, started === null ? null : readGuest(started));
+      answerIn(options, values, pendingText(values));
     });
   program
     .command('status')

@@ -31,6 +31,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
       ),
     );
   const timeout = (): Option => new Option('--timeout <seconds>', 'wait at most so long').argParser(wholeNumberFrom(0));
+  const keepActive = (): Option => flag('keepActive', 'storages always stay mounted').hideHelp();
   interface StopTyped extends LockOption {
     readonly timeout?: number;
     readonly forceStop?: boolean;
@@ -41,6 +42,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .addArgument(vmidArgument())
     .addOption(timeout())
     .addOption(flag('forceStop', 'end it when that time is over'))
+    .addOption(keepActive())
     .addOption(skipLock())
     .action((vmid: number, { forceStop = false, timeout: withinS }: StopTyped) =>
       task('Shut down', vmid, (guest) =>
@@ -53,6 +55,8 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .addArgument(vmidArgument())
     .addOption(timeout())
     .addOption(skipLock())
+    .addOption(keepActive())
+    .addOption(flag('overrule-shutdown', 'a stop always overrules a shutdown').hideHelp())
     .action((vmid: number) => task('Stop', vmid, (guest) => stopAsAsked(ports, guest, { atOnce: true })));
   program
     .command('reboot')
@@ -85,6 +89,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     readonly online?: boolean;
     readonly restart?: boolean;
     readonly targetstorage?: string;
+    readonly targetStorage?: string;
   }
   program
     .command('migrate')
@@ -95,11 +100,20 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
       kind === 'vm' ? flag('online', 'it runs on meanwhile') : flag('restart', 'stop it here and start it there'),
     )
     .option('--targetstorage <storage>', 'a storage of the other node for the disks')
-    .action(async (vmid: number, target: string, { online = false, restart = false, targetstorage }: MoveTyped) => {
+    .addOption(new Option('--target-storage <storage>', 'the same, as pct of Proxmox VE has it').hideHelp())
+    .addOption(flag('with-local-disks', 'local disks are always copied'))
+    .addOption(
+      new Option('--migration_type <type>', 'a migration always goes through SSH').choices(['secure']).hideHelp(),
+    )
+    .addOption(new Option('--bwlimit <kib>', 'a migration has no limit of speed').choices(['0']).hideHelp())
+    .action(async (vmid: number, target: string, typed: MoveTyped) => {
+      const { online = false, restart = false, targetstorage = typed.targetStorage } = typed;
       const guest = await context.own(kind, vmid);
-      const isRunning = (await localGuests(context, kind)).get(vmid)?.state === 'running';
+      const isRunning = (await localGuests(context, kind)).has(vmid);
       if (kind === 'container' && isRunning && !restart)
         throw new Error(`${nameOf(guest)} runs, and a container cannot move while it does: use --restart`);
-      await moveAsAsked(ports, guest, { target, online, storage: targetstorage ?? null }, watcher);
+      // "1" means the storages of the same names (qm(1)).
+      const storage = targetstorage === undefined || targetstorage === '1' ? null : targetstorage;
+      await moveAsAsked(ports, guest, { target, online, storage }, watcher);
     });
 }

@@ -4,6 +4,8 @@
  * machine shuts down.
  */
 import { backupSchedule } from '../changes/guests/scheduled-backups.ts';
+import { releaseAbandonedFiles } from '../guests/container/container-files.ts';
+import { thawAbandoned } from '../guests/frozen-guests.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { lookAfterMoves } from '../guests/move/look-after-moves.ts';
 import { GuestCare } from '../guests/service/look-after-guests.ts';
@@ -80,6 +82,8 @@ async function serve(layout: NodeLayout, ports: GuestPorts, engine: NodeEngine, 
   const stops = [
     returnSpareMemory(),
     repeat('guests', ports, () => care.look()),
+    repeat('thawing', ports, () => thawAbandoned(ports)),
+    repeat('mounts', ports, releaseAbandonedFiles),
     repeat('moves', ports, () => lookAfterMoves(ports)),
     repeat('backups', ports, backupSchedule(ports, layout.home), BACKUPS_MS),
   ];

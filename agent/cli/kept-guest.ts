@@ -33,7 +33,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const ports: KeptPorts = {
     ...openGuests(layout, node),
     look: lookAtPacemaker,
-    deadlineMs: node.clock.now() + timeoutMs - MARGIN_MS,
+    deadlineMs: node.clock.monotonic() + timeoutMs - MARGIN_MS,
   };
   try {
     await engine.settled(ANSWER_MS);

@@ -6,13 +6,14 @@ import { constants } from 'node:os';
 import type { Command } from 'commander';
 import { createGuest } from '../changes/guests/create-guest.ts';
 import { restoreGuest } from '../changes/guests/restore-guest.ts';
+import { TABLES } from '../guests/conf/guest-options.ts';
 import { attachCommand, lxcCommand } from '../guests/container/container-runner.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { SYSTEM_PATH } from '../this-node/packages/node-packages.ts';
 import { addChangingCommands, addGuestOptions, addUnsupported, typedIn } from './guest-changing.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
-import { EXIT_CODES, GUEST_FILES } from './guest-manual.ts';
+import { EXIT_CODES, GUEST_FILES, tableBlocks } from './guest-manual.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
 import { manual } from './manual.ts';
@@ -52,7 +53,14 @@ export function pctProgram(context: GuestContext): Command {
     ],
     ...['pull', 'push', 'remote-migrate', 'rescan', 'rollback', 'snapshot', 'template', 'unmount'],
   ]);
-  manual(program, EXIT_CODES, GUEST_FILES);
+  manual(program, EXIT_CODES, {
+    'Options in its file': tableBlocks(TABLES.container),
+    'What the node writes into it': [
+      'At each start the node writes the host name, /etc/hosts, the name servers and the network files. It knows ifupdown (Debian, Devuan, Alpine), systemd-networkd (Ubuntu, Fedora, Arch), network scripts (RHEL and its relatives up to 9), NetworkManager (from 10) and wicked (openSUSE, SLES). For other systems pct says what it could not set up. Only Debian was booted with these files.',
+      'An empty .pve-ignore.NAME beside a file protects it. With "ostype: unmanaged" the node writes nothing. A new container gets its own SSH host keys and machine-id.',
+    ],
+    ...GUEST_FILES,
+  });
   return program;
 }
 

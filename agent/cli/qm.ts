@@ -3,14 +3,15 @@ import type { Command } from 'commander';
 import { Option } from 'commander';
 import { createGuest } from '../changes/guests/create-guest.ts';
 import { restoreGuest } from '../changes/guests/restore-guest.ts';
-import { runProgram } from '../guests/run-program.ts';
+import { TABLES } from '../guests/conf/guest-options.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
 import { domainName, serialSocket } from '../guests/vm/domain-xml.ts';
+import { virsh } from '../guests/vm/virsh.ts';
 import { socketFolder } from '../guests/vm/vm-runner.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { addGuestOptions, addChangingCommands, addUnsupported, typedIn } from './guest-changing.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
-import { EXIT_CODES, GUEST_FILES } from './guest-manual.ts';
+import { EXIT_CODES, GUEST_FILES, tableBlocks } from './guest-manual.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
 import { manual } from './manual.ts';
@@ -66,7 +67,7 @@ export function qmProgram(context: GuestContext): Command {
       const guest = await context.own('vm', vmid);
       if (!(await localGuests(context, 'vm')).has(vmid)) throw new Error(`${nameOf(guest)} not running`);
       await node.tasks.record({ kind: 'reset-guest', title: `Reset ${nameOf(guest)}` }, watcher, () =>
-        runProgram('virsh', ['-c', 'qemu:///system', '-q', 'reset', domainName(vmid)]),
+        virsh('reset', domainName(vmid)),
       );
     });
   program
@@ -76,9 +77,9 @@ export function qmProgram(context: GuestContext): Command {
     .addOption(new Option('--timeout <seconds>', 'at most so long').argParser(wholeNumberFrom(1)))
     .action(async (vmid: number, { timeout = Infinity }: { readonly timeout?: number }) => {
       await context.own('vm', vmid);
-      const end = node.clock.now() + timeout * 1000;
+      const end = node.clock.monotonic() + timeout * 1000;
       while ((await localGuests(context, 'vm')).has(vmid)) {
-        if (node.clock.now() >= end) throw new Error('wait failed - got timeout');
+        if (node.clock.monotonic() >= end) throw new Error('wait failed - got timeout');
         await node.clock.sleep(500, context.signal);
         if (context.signal.aborted) return;
       }
@@ -109,6 +110,10 @@ export function qmProgram(context: GuestContext): Command {
     ],
     ...['showcmd', 'snapshot', 'template', 'unlink', 'vncproxy'],
   ]);
-  manual(program, EXIT_CODES, GUEST_FILES);
+  manual(program, EXIT_CODES, {
+    'Options in its file': tableBlocks(TABLES.vm),
+    Untried: ['KVM on any processor, a migration under AppArmor, NFS and VLANs were never tried on a real machine.'],
+    ...GUEST_FILES,
+  });
   return program;
 }

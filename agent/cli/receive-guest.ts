@@ -3,6 +3,7 @@
  * input and output.
  */
 import { createBirpc } from 'birpc';
+import { installGuestPrograms } from '../guests/install-programs.ts';
 import { receiver } from '../guests/move/receive-guest.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { ensureGuestService } from '../guests/service/ensure-service.ts';
@@ -21,7 +22,10 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     await new Promise<void>((resolve) => {
       for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(signal, resolve);
       const channel = jsonLines(process.stdin, process.stdout, () => resolve());
-      const calls = receiver(openGuests(layout, context.node), () => ensureGuestService(context.node));
+      const calls = receiver(openGuests(layout, context.node), {
+        install: (guest) => installGuestPrograms(context.node, guest, () => undefined, null),
+        startService: () => ensureGuestService(context.node),
+      });
       createBirpc(calls, { ...channel, timeout: -1 });
     });
     return 0;

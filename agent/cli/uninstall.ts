@@ -12,6 +12,7 @@ import { removeFirewall } from '../changes/firewall/open-firewall.ts';
 import { unmountAllOfOurs } from '../pmxcfs/fuse/mountpoint.ts';
 import { TASKS } from '../this-node/task-log/task-files.ts';
 import { removeResourceAgent } from '../guests/kept/resource-agent.ts';
+import { removeMigrationRule } from '../guests/vm/apparmor.ts';
 import { removeStartHook } from '../guests/vm/start-hook.ts';
 import { removeFormer } from '../pmxcfs/store/take-over.ts';
 import { restoreSshFiles } from '../this-node/ssh/own-ssh.ts';
@@ -62,6 +63,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   await removeFirewall(layout);
   if (layout.root === '') {
     removeStartHook();
+    removeMigrationRule();
     removeResourceAgent();
   }
   unmountAllOfOurs(layout.mountPoint);

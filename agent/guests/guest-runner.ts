@@ -3,10 +3,12 @@ import type { GuestFile } from './guest-files.ts';
 
 export interface LocalGuest {
   readonly vmid: number;
-  /** `off`: the guest is defined here and does not run. */
+  /** `off`: the guest is defined here, and nothing on this node holds its disks: no process, no mount, no loop device. */
   readonly state: 'running' | 'paused' | 'off';
   /** Process id of the machine, or of the container's first process; null while it does not run. */
   readonly pid: number | null;
+  /** Why the disks of a guest that has ended are still held. It counts as running until they are free. */
+  readonly heldBy?: string;
 }
 
 export interface GuestUsage {
@@ -26,6 +28,8 @@ export interface GuestRunner {
   usage(): Promise<readonly GuestUsage[]>;
   /** Resolves when it runs, to sentences about settings that have no effect here. */
   start(guest: GuestFile): Promise<readonly string[]>;
+  /** The text of the file with which a running guest was started; null when that is not known. */
+  startedFile(vmid: number): Promise<string | null>;
   /** Asks the guest to shut down, and does not wait for that. */
   shutdown(vmid: number): Promise<void>;
   /** Ends it at once, as if its power were cut. Does nothing when it does not run. */
@@ -35,3 +39,5 @@ export interface GuestRunner {
   /** Removes its definition from this node. Its disks stay. */
   forget(vmid: number): Promise<void>;
 }
+
+export const withoutEffect = (ignored: string): string => `${ignored} has no effect here: it stays in the file`;

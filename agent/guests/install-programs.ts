@@ -1,30 +1,30 @@
-/** Installs the programs that run guests of a kind, with the packages of the distribution. */
+/** Installs what a guest needs on this node, with the packages of the distribution. */
 import type { Say } from '../procedure.ts';
 import { installByApt } from '../this-node/packages/apt-get.ts';
 import type { Node } from '../this-node/node.ts';
-import type { GuestKind } from './guest-files.ts';
-import { canRun, GUEST_PACKAGES } from './programs.ts';
+import { storagesOf } from './guest-files.ts';
+import { missingPackages, type GuestNeeds } from './needs.ts';
 import { prepareLibvirt } from './vm/libvirt-daemon.ts';
 
-const WHAT: Readonly<Record<GuestKind, string>> = { vm: 'libvirt and QEMU', container: 'lxc' };
-
-/** Installs the programs unless they are there. Rejects with a sentence. `signal` cancels the download. */
+/** Installs the packages that are missing. Rejects with a sentence. `signal` cancels the download. */
 export async function installGuestPrograms(
-  { hostname, log, packages }: Pick<Node, 'hostname' | 'log' | 'packages'>,
-  kind: GuestKind,
+  { hostname, log, packages, tree }: Pick<Node, 'hostname' | 'log' | 'packages' | 'tree'>,
+  guest: GuestNeeds,
   say: Say,
   signal: AbortSignal | null,
 ): Promise<void> {
-  const [what, names] = [WHAT[kind], GUEST_PACKAGES[kind]];
-  if (!canRun(kind)) {
+  const storages = await storagesOf(tree);
+  const names = missingPackages(guest, storages);
+  const what = names.join(', ');
+  if (names.length > 0) {
     if (!packages.hasProgram('apt-get'))
       throw new Error(
-        `${what} cannot be installed automatically on ${packages.osName()}: install by hand what Debian has in ${names.join(', ')}`,
+        `packages cannot be installed automatically on ${packages.osName()}: install by hand what Debian has in ${what}`,
       );
     await installByApt(packages, { names, what }, say, signal);
-    if (!canRun(kind))
-      throw new Error(`the packages ${names.join(', ')} are installed, but their programs are missing`);
+    if (missingPackages(guest, storages).length > 0)
+      throw new Error(`the packages ${what} are installed, but their programs are missing`);
     log('notice', `${what}: installed on ${hostname} from the packages of ${packages.osName()}`);
   }
-  if (kind === 'vm') await prepareLibvirt();
+  if (guest.kind === 'vm') await prepareLibvirt();
 }

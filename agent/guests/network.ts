@@ -15,20 +15,25 @@ export interface GuestLink {
 
 const DEVICES = '/sys/class/net';
 const isBridge = (name: string): boolean => existsSync(`${DEVICES}/${name}/bridge`);
-const keepsVlansApart = (bridge: string): boolean =>
+export const keepsVlansApart = (bridge: string): boolean =>
   readFileOrNull(`${DEVICES}/${bridge}/bridge/vlan_filtering`)?.toString().trim() === '1';
 const ip = (...args: string[]): Promise<string> => runProgram('ip', args);
 
+/** Null when this node has all the bridges. */
+export function whyNoBridge(links: readonly GuestLink[]): string | null {
+  const link = links.find(({ bridge }) => bridge !== null && !isBridge(bridge));
+  if (link === undefined) return null;
+  const others = readdirSync(DEVICES).filter(isBridge);
+  return `${link.slot}: bridge '${link.bridge}' does not exist: this node has ${others.length === 0 ? 'none' : others.join(', ')}`;
+}
+
 /** The bridge of each slot that has one. Rejects with a sentence when this node lacks it. */
 export async function bridgesFor(links: readonly GuestLink[]): Promise<ReadonlyMap<string, string>> {
+  const missing = whyNoBridge(links);
+  if (missing !== null) throw new Error(missing);
   const found = new Map<string, string>();
   for (const { bridge, slot, vlan } of links) {
     if (bridge === null) continue;
-    if (!isBridge(bridge)) {
-      const others = readdirSync(DEVICES).filter(isBridge);
-      const there = others.length === 0 ? 'has none' : `has ${others.join(', ')}`;
-      throw new Error(`${slot}: bridge '${bridge}' does not exist: this node ${there}`);
-    }
     found.set(slot, vlan === null || keepsVlansApart(bridge) ? bridge : await vlanBridge(bridge, vlan));
   }
   return found;

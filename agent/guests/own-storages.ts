@@ -3,8 +3,8 @@
  */
 import { readGuest, type GuestConf } from './conf/guest-conf.ts';
 import { readStorages, type Storage } from './conf/storage-conf.ts';
+import { namedVolumes } from './conf/named-volumes.ts';
 import type { GuestKind } from './guest-files.ts';
-import { namedVolumes } from './move/moving-volumes.ts';
 
 /** Names the storages, and the paths outside of any storage, once each. */
 export function ownStorages(conf: GuestConf, kind: GuestKind, storages: readonly Storage[]): string[] {

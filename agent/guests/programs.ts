@@ -14,3 +14,6 @@ const FILES: Readonly<Record<GuestKind, readonly string[]>> = {
 };
 
 export const canRun = (kind: GuestKind): boolean => FILES[kind].every((file) => existsSync(file));
+
+export const whyNoPrograms = (kind: GuestKind, node: string): string =>
+  `${kind === 'vm' ? 'libvirt and QEMU are' : 'lxc is'} not installed on ${node}: "apt-get install ${GUEST_PACKAGES[kind].join(' ')}"`;

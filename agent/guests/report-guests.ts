@@ -5,6 +5,7 @@ import { messageOf } from '../result.ts';
 import { containerSettings } from './conf/container-settings.ts';
 import { isOn } from './conf/properties.ts';
 import { vmSettings } from './conf/vm-settings.ts';
+import { isProtected } from './deletion/may-delete.ts';
 import { guestFiles, storagesOf, type GuestFile, type GuestKind } from './guest-files.ts';
 import type { GuestRunner, GuestUsage, LocalGuest } from './guest-runner.ts';
 import { ownStorages } from './own-storages.ts';
@@ -61,7 +62,7 @@ export function settingsOf({ conf, kind }: Pick<GuestFile, 'conf' | 'kind'>): Se
     startup: options.get('startup') ?? null,
     lock: options.get('lock') ?? null,
     isTemplate: isOn(options.get('template')),
-    isProtected: isOn(options.get('protection')),
+    isProtected: isProtected(conf),
   };
 }
 
@@ -74,7 +75,7 @@ interface Look {
   readonly faults: ReadonlyMap<GuestKind, string>;
 }
 
-const NOTHING: Look = { atMs: 0, local: new Map(), usage: new Map(), faults: new Map() };
+const NOTHING: Look = { atMs: -Infinity, local: new Map(), usage: new Map(), faults: new Map() };
 /** Look at most this often, because several desktops may ask and each look starts programs. Milliseconds. */
 const LOOK_EVERY_MS = 1_500;
 
@@ -117,7 +118,7 @@ export class GuestReporter {
     const { cores, memory } = settingsOf({ conf, kind });
     const used = this.#last.usage.get(vmid)?.memory ?? 0;
     return {
-      ...{ state: here.state, detail: null },
+      ...{ state: here.state, detail: here.heldBy ?? null },
       // A container without cgroups has no measurement, and QEMU itself takes a little more memory than the machine has.
       memoryUsed: used === 0 ? null : Math.min(used, memory),
       cpu: cpuBetween(this.#before, this.#last, vmid, cores),
@@ -126,7 +127,7 @@ export class GuestReporter {
   }
 
   async #look(kinds: ReadonlySet<GuestKind>): Promise<void> {
-    if (this.#ports.clock.now() - this.#last.atMs < LOOK_EVERY_MS) return;
+    if (this.#ports.clock.monotonic() - this.#last.atMs < LOOK_EVERY_MS) return;
     this.#looking ??= this.#lookNow(kinds).finally(() => (this.#looking = null));
     await this.#looking;
   }
@@ -148,7 +149,7 @@ export class GuestReporter {
     );
     this.#before = this.#last;
     this.#last = {
-      ...{ atMs: this.#ports.clock.now(), faults },
+      ...{ atMs: this.#ports.clock.monotonic(), faults },
       local: new Map(found.flatMap(({ local }) => local.map((one) => [one.vmid, one] as const))),
       usage: new Map(found.flatMap(({ usage }) => usage.map((one) => [one.vmid, one] as const))),
     };

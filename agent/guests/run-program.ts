@@ -13,15 +13,17 @@ export interface ProgramLimits {
   /** 0 sets no time limit. */
   readonly timeoutMs?: number;
   readonly signal?: AbortSignal;
+  /** Added to the environment. */
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** Resolves to what it prints. Rejects with the last line that it wrote to standard error. */
 export async function runProgram(
   program: string,
   args: readonly string[],
-  { signal, timeoutMs = USUAL_MS }: ProgramLimits = {},
+  { env: added = {}, signal, timeoutMs = USUAL_MS }: ProgramLimits = {},
 ): Promise<string> {
-  const env = { ...process.env, PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8' };
+  const env = { ...process.env, PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8', ...added };
   try {
     const { stdout } = await run(program, [...args], { env, signal, timeout: timeoutMs, maxBuffer: MOST_OUTPUT });
     return stdout;

@@ -1,35 +1,44 @@
 /** Makes the storage of the cluster usable on this node. */
-import { existsSync, mkdirSync } from 'node:fs';
-import { readFileOrNull } from '../node/durable-file.ts';
+import { existsSync, mkdirSync, realpathSync } from 'node:fs';
+import { messageOf } from '../result.ts';
 import { findVolume, type Storage } from './conf/storage-conf.ts';
+import { isMounted } from './mounts.ts';
 import { runProgram } from './run-program.ts';
 
 /** Give up after this time, so that a dead server does not delay a guest for minutes. */
 const MOUNT_MS = 30_000;
 
-/** Mounts an NFS storage unless it is mounted. Rejects with a sentence. */
-export async function activate({ id, nfs, path }: Storage): Promise<void> {
-  if (path === null || nfs === null || isMounted(path)) return;
+export const canMountNfs = (): boolean => ['/sbin/mount.nfs', '/usr/sbin/mount.nfs'].some((file) => existsSync(file));
+
+/** Mounts an NFS storage unless it is mounted. Rejects with a sentence when files would land on another disk than the storage's. */
+export async function activate(storage: Storage): Promise<void> {
+  const { id, makesFolder, mountPoint, path } = storage;
+  if (path === null) return;
+  await mountNfs(storage, path);
+  if (mountPoint !== null && !hasMount(mountPoint))
+    throw new Error(
+      `the storage ${id} is not available: nothing is mounted at ${mountPoint}, which storage.cfg expects (is_mountpoint)`,
+    );
+  if (!makesFolder && !existsSync(path)) throw new Error(`the storage ${id} is not available: ${path} does not exist`);
+}
+
+const hasMount = (path: string): boolean => existsSync(path) && isMounted(realpathSync(path));
+
+async function mountNfs({ id, nfs }: Storage, path: string): Promise<void> {
+  // The list of mounts first, because a look at the folder hangs while its server is down.
+  if (nfs === null || isMounted(path) || hasMount(path)) return;
+  if (!canMountNfs()) throw new Error(`the storage ${id} needs the package nfs-common: "apt-get install nfs-common"`);
   mkdirSync(path, { recursive: true });
   const options = nfs.options === null ? [] : ['-o', nfs.options];
   const source = `${nfs.server.includes(':') ? `[${nfs.server}]` : nfs.server}:${nfs.export}`;
   try {
     await runProgram('mount', ['-t', 'nfs', ...options, source, path], { timeoutMs: MOUNT_MS });
   } catch (error) {
-    throw new Error(`the storage ${id} cannot be mounted: ${(error as Error).message}`, { cause: error });
+    throw new Error(`the storage ${id} cannot be mounted: ${messageOf(error)}`, { cause: error });
   }
 }
 
-/** /proc/self/mountinfo writes spaces and the like in octal (proc(5)). */
-export const isMounted = (path: string): boolean => {
-  const written = path.replace(/[\s\\]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`);
-  const mounts = readFileOrNull('/proc/self/mountinfo')?.toString('utf8') ?? '';
-  return mounts.split('\n').some((line) => line.split(' ')[4] === written);
-};
-
-/**
- * Finds the paths of volumes. Rejects with a sentence that names the slot, because the errors of QEMU and lxc do not.
- */
+/** Finds the paths of volumes. Rejects with a sentence that names the slot, because the errors of QEMU and lxc do not. */
 export async function pathsOf(
   storages: readonly Storage[],
   node: string,

@@ -2,7 +2,14 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { usableStorage, type FolderStorage, type Storage } from './conf/storage-conf.ts';
+import {
+  folderOf,
+  storageNotes,
+  usableStorage,
+  type Content,
+  type FolderStorage,
+  type Storage,
+} from './conf/storage-conf.ts';
 import { activate } from './storage.ts';
 
 /** `iso`: a disc to install from. `disk`: the disk of a machine, ready to run. `template`: the root of a container. */
@@ -35,28 +42,26 @@ export interface GuestMaterial {
   readonly volumes: readonly FoundVolume[];
   /** Bridges for the network of guests. */
   readonly bridges: readonly string[];
-  /** A sentence for each storage that cannot be read now. */
+  /** A sentence for each storage that cannot be read now, and for what storage.cfg says in vain. */
   readonly missing: readonly string[];
 }
 
 interface Place {
-  /** The name of this content in volumes, and the folder that a storage has for it. */
-  readonly name: string;
-  readonly folder: string;
+  readonly name: Content;
   readonly kindOf: (file: string) => VolumeKind | null;
 }
 
 const PLACES: readonly Place[] = [
   {
-    ...{ name: 'iso', folder: 'template/iso' },
+    name: 'iso',
     kindOf: (file) => (/\.iso$/i.test(file) ? 'iso' : /\.(?:img|qcow2|raw|vmdk)$/i.test(file) ? 'disk' : null),
   },
   {
-    ...{ name: 'vztmpl', folder: 'template/cache' },
+    name: 'vztmpl',
     kindOf: (file) => (/\.tar(?:\.(?:gz|xz|zst|bz2))?$/.test(file) ? 'template' : null),
   },
   {
-    ...{ name: 'backup', folder: 'dump' },
+    name: 'backup',
     kindOf: (file) => (/^vzdump-(?:qemu|lxc)-.*\.(?:tar|vma)(?:\.(?:gz|zst|lzo))?$/.test(file) ? 'backup' : null),
   },
 ];
@@ -73,7 +78,7 @@ export async function guestMaterial(storages: readonly Storage[], node: string):
   return {
     storages: read.flatMap((one) => ('storage' in one ? [one.storage] : [])),
     volumes: read.flatMap((one) => ('storage' in one ? one.volumes : [])),
-    missing: read.flatMap((one) => ('missing' in one ? [one.missing] : [])),
+    missing: [...read.flatMap((one) => ('missing' in one ? [one.missing] : [])), ...storageNotes(storages)],
     bridges: bridges(),
   };
 }
@@ -85,7 +90,7 @@ async function contentsOf(storage: FolderStorage): Promise<Read> {
   try {
     await activate(storage);
     const volumes = await Promise.all(PLACES.map((place) => volumesIn(storage, place)));
-    const facts = { id, isShared, content, ...(await spaceIn(path)), isoFolder: join(path, 'template/iso') };
+    const facts = { id, isShared, content, ...(await spaceIn(path)), isoFolder: folderOf(storage, 'iso') };
     return { storage: facts, volumes: volumes.flat() };
   } catch (error) {
     return { missing: `The storage ${id} cannot be read: ${(error as Error).message}` };
@@ -97,8 +102,8 @@ const tooLate = ({ id }: Storage): Promise<Read> =>
     setTimeout(() => resolve({ missing: `The storage ${id} does not answer.` }), ANSWERS_WITHIN_MS).unref();
   });
 
-async function volumesIn({ id, path }: FolderStorage, { folder, kindOf, name }: Place): Promise<FoundVolume[]> {
-  const at = join(path, folder);
+async function volumesIn(storage: FolderStorage, { kindOf, name }: Place): Promise<FoundVolume[]> {
+  const [id, at] = [storage.id, folderOf(storage, name)];
   const files = (await unlessMissing(readdir(at))) ?? [];
   const found = await Promise.all(
     files.sort().map(async (file): Promise<FoundVolume[]> => {

@@ -67,12 +67,19 @@ export function setAside(layout: NodeLayout): void {
   }
 }
 
-/** Returns a function that records an event. It never throws: a full disk must not stop a daemon. */
-export function eventLog(layout: NodeLayout, source: EventSource): (severity: EventSeverity, message: string) => void {
+/**
+ * Returns a function that records an event. It never throws: a full disk must not stop a daemon. `isQuiet`: for a command that
+ * prints its results itself; only warnings reach standard error.
+ */
+export function eventLog(
+  layout: NodeLayout,
+  source: EventSource,
+  isQuiet = false,
+): (severity: EventSeverity, message: string) => void {
   const file = eventFile(layout);
   return (severity, message) => {
     const event: LoggedEvent = { timeMs: Date.now(), severity, source, message };
-    process.stderr.write(visibleText(`${source}: ${severity}: ${message}\n`));
+    if (!isQuiet || severity === 'warning') process.stderr.write(visibleText(`${source}: ${severity}: ${message}\n`));
     try {
       mkdirSync(layout.log, { recursive: true });
       if ((statSync(file, { throwIfNoEntry: false })?.size ?? 0) > ROTATE_AT) setAside(layout);

@@ -22,9 +22,9 @@ export function thisNode(
   layout: NodeLayout,
   engine: NodeEngine,
   tree: TreeClient,
-  { onTrial }: Pick<Node, 'onTrial'>,
+  { isQuiet = false, onTrial }: Pick<Node, 'onTrial'> & { readonly isQuiet?: boolean },
 ): Node {
-  const [log, login] = [eventLog(layout, 'cluster'), loginOf(process.pid)];
+  const [log, login] = [eventLog(layout, 'cluster', isQuiet), loginOf(process.pid)];
   return {
     hostname: layout.hostname,
     rootless: layout.root !== '',

@@ -2,17 +2,19 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { withChange } from '../../agent/changes/guests/change-options.ts';
-import { checkOptions } from '../../agent/changes/guests/create-guest.ts';
-import { volumesIn } from '../../agent/changes/guests/destroy-guest.ts';
+import { checkOptions } from '../../agent/changes/guests/check-options.ts';
 import { asLongOptions } from '../../agent/cli/guest-context.ts';
+import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
+import { namedVolumes, snapshotVolumes } from '../../agent/guests/conf/named-volumes.ts';
 import { newDisk } from '../../agent/guests/conf/new-disk.ts';
 import { aboutSize, GIB, readSize, writeSize } from '../../agent/guests/conf/sizes.ts';
 import { typedOptions } from '../../agent/guests/conf/typed-options.ts';
+import { withChange } from '../../agent/guests/conf/unused-disks.ts';
 import type { GuestKind } from '../../agent/guests/guest-files.ts';
 import { Command } from 'commander';
 
 const dice = (bytes: number): Uint8Array => new Uint8Array(bytes).fill(0xab);
+const node = { memory: 4096, whyNoBridge: () => null };
 const typed = (
   kind: GuestKind,
   options: Record<string, string>,
@@ -59,13 +61,28 @@ describe('typed options', () => {
       assert.match(String(typed('vm', { ...options })), error));
 
   test('options that a guest cannot do without are refused, others are named', () => {
-    const options = new Map([
-      ['hostpci0', '00:02.0'],
-      ['balloon', '512'],
+    const options = 'hostpci0: 00:02.0\nballoon: 512\n';
+    assert.throws(() => checkOptions('vm', options, ['hostpci0'], node), /^Error: hostpci0 is not supported here/);
+    assert.deepEqual(checkOptions('vm', options, ['balloon'], node), [
+      'balloon has no effect here: it stays in the file',
     ]);
-    assert.throws(() => checkOptions('vm', options, ['hostpci0']), /^Error: hostpci0 is not supported here/);
-    assert.deepEqual(checkOptions('vm', options, ['balloon']), ['balloon has no effect here: it stays in the file']);
-    assert.throws(() => checkOptions('vm', new Map([['scsi31', 'local:8']]), []), /only scsi0 to scsi30/);
+    assert.throws(() => checkOptions('vm', 'scsi31: local:8\n', [], node), /only scsi0 to scsi30/);
+  });
+
+  test('what the node cannot give is said when it is set', () => {
+    assert.throws(
+      () => checkOptions('vm', 'memory: 999999\n', ['memory'], node),
+      /more than the 4096 MiB that this node has/,
+    );
+    assert.deepEqual(checkOptions('vm', 'memory: 999999\nonboot: 1\n', ['onboot'], node), []);
+    const container = 'memory: 999999\nrootfs: local:4\n';
+    assert.match(checkOptions('container', container, ['memory'], node).join(), /so this limit has no effect/);
+  });
+
+  test('a part of an option is named like an option, and a misspelt one is refused', () => {
+    const set = (value: string): string[] => checkOptions('vm', `net0: virtio,bridge=vmbr0,${value}\n`, ['net0'], node);
+    assert.deepEqual(set('rate=10'), ['net0.rate has no effect here: it stays in the file']);
+    assert.throws(() => set('link-down=1'), /there is no part "link-down"/);
   });
 
   test('one dash is enough for an option, and other words stay', () => {
@@ -113,9 +130,12 @@ describe('disks', () => {
     assert.deepEqual(withChange(vm, text, new Map(), ['unused0']).freed, ['local:100/vm-100-disk-1.raw']);
     const snapshot = `${text}\n[before]\nscsi1: local:100/vm-100-disk-1.raw\n`;
     assert.deepEqual(withChange(vm, snapshot, new Map(), ['unused0']).freed, []);
-    assert.deepEqual(volumesIn(`${snapshot}ide2: local:iso/a.iso,media=cdrom\n`), [
-      ...['local:100/vm-100-disk-0.raw', 'local:100/vm-100-disk-1.raw'],
-    ]);
+    const conf = readGuest(`${snapshot}ide2: local:iso/a.iso,media=cdrom\n`);
+    const disks = [...namedVolumes(conf, 'vm'), ...snapshotVolumes(conf, 'vm')].filter(({ isCdrom }) => !isCdrom);
+    assert.deepEqual(
+      [...new Set(disks.map(({ volume }) => volume))],
+      ['local:100/vm-100-disk-0.raw', 'local:100/vm-100-disk-1.raw'],
+    );
   });
 
   test('sizes survive being written and read', () => {

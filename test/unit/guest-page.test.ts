@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { checkOptions } from '../../agent/changes/guests/create-guest.ts';
+import { checkOptions } from '../../agent/changes/guests/check-options.ts';
+import { newGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { typedOptions } from '../../agent/guests/conf/typed-options.ts';
 import type { ClusterMember, GuestView, OperationView } from '../../electron/host/api.ts';
 import { changedOptions, formOf } from '../../renderer/guests/changed-options.ts';
@@ -77,7 +78,11 @@ test('the agent accepts the options of every new guest, and none is without effe
       const { ostemplate: _, ...rest } = options;
       const typed = typedOptions(guest, rest, new Map(), randomBytes);
       assert.ok(typed.ok, typed.ok ? '' : typed.error);
-      assert.deepEqual(checkOptions(guest, typed.value, Object.keys(rest)), [], image.kind);
+      assert.deepEqual(
+        checkOptions(guest, newGuest(typed.value), Object.keys(rest), { memory: Infinity, whyNoBridge: () => null }),
+        [],
+        image.kind,
+      );
     }
 });
 

@@ -3,20 +3,18 @@ import { confForArchive } from '../../guests/conf/archived-conf.ts';
 import { containerSettings } from '../../guests/conf/container-settings.ts';
 import { withContainerFiles } from '../../guests/container/container-files.ts';
 import { packRoot } from '../../guests/container/root-archive.ts';
+import { thawingAfter } from '../../guests/frozen-guests.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
-
-import { whileOff } from '../../guests/kept/as-asked.ts';
-import { stopGuest } from '../../guests/start/stop-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
 import { messageOf } from '../../result.ts';
 import type { ArchiveWork } from './archive-work.ts';
-import { startPresent } from './edit-file.ts';
+import { whileStopped } from './while-stopped.ts';
 
 export async function archiveContainer(work: ArchiveWork): Promise<void> {
-  const { firewall, guest, mode, ports, say, signal, store } = work;
+  const { excludedPaths, firewall, guest, mode, ports, reach, say, signal, store } = work;
   const settings = containerSettings(guest.conf);
   if (!settings.ok) throw new Error(`${guest.path}: ${settings.error}`);
-  const { isUnprivileged, mounts, root: rootPoint } = settings.value;
+  const { idMap, mounts, root: rootPoint } = settings.value;
   const [included, excluded] = [true, false].map((wanted) => mounts.filter(({ backup }) => backup === wanted));
   for (const { at, slot } of excluded ?? []) say(`excluding mount point ${slot} ('${at}') from backup`);
   const about = new Map([
@@ -27,7 +25,10 @@ export async function archiveContainer(work: ArchiveWork): Promise<void> {
     store(
       packRoot(
         {
-          ...{ about, root, isUnprivileged },
+          about,
+          root,
+          idMap,
+          excludedPaths,
           included: (included ?? []).map(({ at }) => at),
           excluded: (excluded ?? []).map(({ at }) => at),
         },
@@ -42,29 +43,22 @@ export async function archiveContainer(work: ArchiveWork): Promise<void> {
     const volumes = points.map(({ at, volume }) => ({ at, path: paths.get(volume) ?? volume }));
     await withContainerFiles(guest.vmid, volumes, pack);
   };
-  if (local === undefined || local.state === 'off' || local.pid === null) return packStopped();
-  if (mode === 'stop') {
-    return whileOff(ports, guest, async () => {
-      await stopGuest(ports, guest);
-      try {
-        await packStopped();
-      } finally {
-        await startPresent(ports, guest, { skipLock: true });
-      }
-    });
-  }
+  if (local === undefined || local.state === 'off') return packStopped();
+  if (local.pid === null) throw new Error(local.heldBy ?? 'it is starting or stopping: try again');
+  if (mode === 'stop') return whileStopped(work, packStopped);
   // A folder has no snapshots. Proxmox VE uses the mode "suspend" there too.
   if (mode === 'snapshot')
     say("its storage has no snapshots: the container is paused while it is backed up ('suspend' mode)");
-  const isPaused =
-    local.state === 'running' &&
-    (await runner.pause(guest.vmid).then(
-      () => true,
-      (error: unknown) => (say(`it runs on meanwhile, because it cannot be paused: ${messageOf(error)}`), false),
-    ));
-  try {
-    await pack(`/proc/${local.pid}/root`);
-  } finally {
-    if (isPaused) await runner.resume(guest.vmid);
-  }
+  const root = `/proc/${local.pid}/root`;
+  // One that a person has paused stays paused.
+  if (local.state === 'paused') return pack(root);
+  await reach('pre-stop');
+  await thawingAfter(ports, guest, 'paused', async () => {
+    await runner
+      .pause(guest.vmid)
+      .catch((error: unknown) => say(`it runs on meanwhile, because it cannot be paused: ${messageOf(error)}`));
+    await pack(root);
+    await reach('pre-restart');
+  });
+  await reach('post-restart');
 }

@@ -4,35 +4,38 @@ import { join } from 'node:path';
 import { writeVma, type ArchivedDisk } from '../../guests/backup/write-vma.ts';
 import { CLUSTER } from '../../guests/backup/vma-format.ts';
 import { confForArchive, type ArchivedPlace } from '../../guests/conf/archived-conf.ts';
+import { namedVolumes } from '../../guests/conf/named-volumes.ts';
+import type { ImageFormat } from '../../guests/conf/vm-disks.ts';
 import { vmSettings } from '../../guests/conf/vm-settings.ts';
 import { imageInfo } from '../../guests/disks/make-disk.ts';
 import { mapOf, piecesOf } from '../../guests/disks/read-image.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
 import { runProgram } from '../../guests/run-program.ts';
-
-import { whileOff } from '../../guests/kept/as-asked.ts';
-import { stopGuest } from '../../guests/start/stop-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
-import { formatOf } from '../../guests/vm/domain-xml.ts';
 import { copyRunning } from '../../guests/vm/copy-running.ts';
 import type { ArchiveWork } from './archive-work.ts';
-import { runs } from './change-options.ts';
-import { startPresent } from './edit-file.ts';
+import { whileStopped } from './while-stopped.ts';
 
 interface Source {
   readonly slot: string;
   readonly volume: string;
   readonly path: string;
+  readonly format: ImageFormat;
   readonly size: number;
 }
 
 export async function archiveVm(work: ArchiveWork): Promise<void> {
   const { firewall, folder, guest, mode, ports, say, signal, store } = work;
+  const settings = vmSettings(guest.conf);
+  if (!settings.ok) throw new Error(`${guest.path}: ${settings.error}`);
   const sources = await sourcesOf(work);
-  const isRunning = await runs(ports, guest);
+  const runner = ports.runners.vm;
+  const state =
+    (runner.whyNot() === null ? await runner.list() : []).find(({ vmid }) => vmid === guest.vmid)?.state ?? 'off';
+  const isRunning = state !== 'off';
   // The firmware's variables are not copied live: the running machine does not have them as a disk, and they change only when
   // somebody changes the firmware's settings.
-  const live = isRunning && mode !== 'stop' ? sources.filter(({ slot }) => slot !== 'efidisk0') : [];
+  const live = isRunning && mode !== 'stop' ? sources.filter(({ slot }) => !/^(?:efidisk|tpmstate)0$/.test(slot)) : [];
   const write = async (copies: ReadonlyMap<string, string>): Promise<void> => {
     const disks = await Promise.all(sources.map((source) => readable(source, copies.get(source.slot) ?? null, work)));
     const files = new Map([['qemu-server.conf', confForArchive(guest.text, sources.map(placeOf))]]);
@@ -41,56 +44,52 @@ export async function archiveVm(work: ArchiveWork): Promise<void> {
   };
   if (live.length > 0) {
     const { vmid } = guest;
-    const hasAgent = /^(?:enabled=)?1/.test(guest.conf.options.get('agent') ?? '');
+    const hasAgent = settings.value.hasAgent && settings.value.freezes && state === 'running';
     const disks = new Map(live.map((one) => [one.slot, one]));
-    return write(await copyRunning({ vmid, disks, folder, hasAgent, pauses: mode === 'suspend', signal }, say));
+    return write(
+      await copyRunning(
+        ports,
+        { vmid, disks, folder, hasAgent, pauses: mode === 'suspend' && state === 'running', signal },
+        say,
+      ),
+    );
   }
-  if (!isRunning) return write(new Map());
-  await whileOff(ports, guest, async () => {
-    await stopGuest(ports, guest);
-    try {
-      await write(new Map());
-    } finally {
-      await startPresent(ports, guest, { skipLock: true });
-    }
-  });
+  await (isRunning && mode === 'stop' ? whileStopped(work, () => write(new Map())) : write(new Map()));
 }
 
 async function sourcesOf({ guest, ports, say }: ArchiveWork): Promise<Source[]> {
-  const settings = vmSettings(guest.conf);
-  if (!settings.ok) throw new Error(`${guest.path}: ${settings.error}`);
-  const { disks, efiDisk } = settings.value;
-  const wanted = disks.flatMap(({ backup, isCdrom, slot, volume }) => {
-    if (!backup && !isCdrom) say(`exclude disk '${slot}' (backup=no)`);
-    return backup && volume !== null ? [{ slot, volume }] : [];
-  });
-  const all = [...wanted, ...(efiDisk === null ? [] : [{ slot: 'efidisk0', volume: efiDisk }])];
-  const paths = await pathsOf(await storagesOf(ports.tree), ports.node, all);
+  const named = namedVolumes(guest.conf, 'vm').filter(({ isCdrom }) => !isCdrom);
+  for (const { isBackedUp, slot } of named)
+    if (!isBackedUp) say(`exclude disk '${slot}' (${/^unused|^vmstate/.test(slot) ? 'not attached' : 'backup=no'})`);
+  const wanted = named.filter(({ isBackedUp }) => isBackedUp);
+  const paths = await pathsOf(await storagesOf(ports.tree), ports.node, wanted);
   return Promise.all(
-    all.map(async ({ slot, volume }) => {
+    wanted.map(async ({ format, slot, volume }) => {
       const path = paths.get(volume) ?? volume;
-      return { slot, volume, path, size: (await imageInfo(path)).size };
+      return { slot, volume, path, format, size: (await imageInfo(path, format)).size };
     }),
   );
 }
 
-const placeOf = ({ path, slot, volume }: Source): ArchivedPlace => ({
-  ...{ slot, device: `drive-${slot}`, format: formatOf(path) },
+const placeOf = ({ format, slot, volume }: Source): ArchivedPlace => ({
+  slot,
+  format,
+  device: `drive-${slot}`,
   storage: volume.startsWith('/') ? '' : (volume.split(':')[0] ?? ''),
 });
 
 /** `copy`: a raw image with the contents of the running guest's disk. */
 async function readable(
-  { path, size, slot }: Source,
+  { format, path, size, slot }: Source,
   copy: string | null,
   { folder, signal }: ArchiveWork,
 ): Promise<ArchivedDisk> {
   let from = copy ?? path;
-  let map = await mapOf(from);
+  let map = await mapOf(from, copy === null ? format : 'raw');
   if (map === null) {
     from = join(folder, `${slot}.raw`);
-    await runProgram('qemu-img', ['convert', '-f', formatOf(path), '-O', 'raw', path, from], { timeoutMs: 0, signal });
-    map = await mapOf(from);
+    await runProgram('qemu-img', ['convert', '-f', format, '-O', 'raw', path, from], { timeoutMs: 0, signal });
+    map = await mapOf(from, 'raw');
   }
   const extents = map ?? [];
   return { name: `drive-${slot}`, size, clusters: () => piecesOf(from, extents, size, CLUSTER) };

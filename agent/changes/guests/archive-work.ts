@@ -9,6 +9,9 @@ import type { Say } from '../../procedure.ts';
  */
 export type BackupMode = 'snapshot' | 'suspend' | 'stop';
 
+/** The moments of one guest's backup at which vzdump(1) calls its `script`. */
+export type BackupPhase = 'backup-start' | 'pre-stop' | 'pre-restart' | 'post-restart' | 'backup-end' | 'backup-abort';
+
 export interface ArchiveWork {
   readonly ports: GuestPorts;
   readonly guest: GuestFile;
@@ -17,6 +20,9 @@ export interface ArchiveWork {
   readonly firewall: string | null;
   /** An empty folder on the storage of the backup. Every user may enter it. */
   readonly folder: string;
+  /** Patterns of a container's files that stay out. */
+  readonly excludedPaths: readonly string[];
+  reach(phase: BackupPhase): Promise<void>;
   readonly signal: AbortSignal;
   readonly say: Say;
   /** Writes the whole archive to the storage. */

@@ -1,23 +1,16 @@
 /** Backs a guest of this node up into one file (vzdump), in the form that Proxmox VE writes and reads. */
-import {
-  createWriteStream,
-  existsSync,
-  mkdirSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { open } from 'node:fs/promises';
-import { join } from 'node:path';
+import { createWriteStream, existsSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { compressor, type Compression } from '../../guests/backup/compression.ts';
 import { archiveEnding, backupStem, readBackupName } from '../../guests/conf/backup-names.ts';
-import { readRetention, superfluous, type Retention } from '../../guests/conf/retention.ts';
+import { readRetention, type Retention } from '../../guests/conf/retention.ts';
 import { aboutSize } from '../../guests/conf/sizes.ts';
-import { openStorage } from '../../guests/disks/make-disk.ts';
+import { folderOf, storageNotes } from '../../guests/conf/storage-conf.ts';
+import { deleteTemporary, pruneBackups } from '../../guests/deletion/delete.ts';
+import { whyUnreadable } from '../../guests/deletion/may-delete.ts';
+import { flushDisk, openStorage } from '../../guests/disks/make-disk.ts';
 import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Cancelled, Procedure, type Say, type Watcher } from '../../procedure.ts';
@@ -25,7 +18,7 @@ import type { Node } from '../../this-node/node.ts';
 import { readOrNull } from '../../this-node/tree/tree-files.ts';
 import { archiveContainer } from './archive-container.ts';
 import { archiveVm } from './archive-vm.ts';
-import type { ArchiveWork, BackupMode } from './archive-work.ts';
+import type { ArchiveWork, BackupMode, BackupPhase } from './archive-work.ts';
 import { needWrites, whileLocked } from './edit-file.ts';
 
 export interface BackupOrder {
@@ -35,6 +28,10 @@ export interface BackupOrder {
   readonly compress: Compression;
   /** `keep-last=3,keep-daily=7`: older backups of this guest are removed afterwards. Null for what the storage says. */
   readonly prune: string | null;
+  /** No pruning removes this backup. */
+  readonly isProtected?: boolean;
+  /** Patterns of a container's files that stay out. */
+  readonly excludedPaths?: readonly string[];
   /** Written beside the backup. */
   readonly notes?: string | null;
   readonly by?: string | undefined;
@@ -48,6 +45,9 @@ export interface Backup {
   readonly removed: readonly string[];
 }
 
+/** The backup fails when it rejects. `target`: the path of the backup. */
+export type BackupHook = (phase: BackupPhase, target: string) => Promise<void>;
+
 /** Rejects with a sentence; no half file is left then, and a guest that ran runs. */
 export function backUpGuest(
   self: Node,
@@ -55,14 +55,21 @@ export function backUpGuest(
   guest: GuestFile,
   order: BackupOrder,
   watcher: Watcher,
+  hook: BackupHook = () => Promise.resolve(),
 ): Promise<Backup> {
   const title = `Back ${nameOf(guest)} up to ${order.to}`;
   return self.tasks.record({ kind: 'back-up-guest', title, by: order.by }, watcher, (watched) =>
-    backUp(ports, guest, order, watched),
+    backUp(ports, guest, order, watched, hook),
   );
 }
 
-async function backUp(ports: GuestPorts, guest: GuestFile, order: BackupOrder, watcher: Watcher): Promise<Backup> {
+async function backUp(
+  ports: GuestPorts,
+  guest: GuestFile,
+  order: BackupOrder,
+  watcher: Watcher,
+  hook: BackupHook,
+): Promise<Backup> {
   const { clock, tree } = ports;
   const { kind, vmid } = guest;
   const procedure = new Procedure(
@@ -73,51 +80,63 @@ async function backUp(ports: GuestPorts, guest: GuestFile, order: BackupOrder, w
     ],
     watcher,
   );
-  const { folder, retention } = await procedure.step('check', async () => {
+  const { folder, retention } = await procedure.step('check', async (say) => {
     await needWrites(tree);
-    return placeOf(ports, order);
+    return placeOf(ports, order, say);
   });
   const stem = join(folder, backupStem(kind, vmid, clock.now()));
   const path = `${stem}${archiveEnding(kind, order.compress)}`;
   const [partial, own] = [`${stem}.dat`, `${stem}.tmp`];
-  await procedure.step('archive', async (say) => {
-    if (existsSync(path) || existsSync(partial)) throw new Error(`${path} is being written already`);
-    mkdirSync(own, { mode: 0o711 });
-    try {
-      await whileLocked(tree, guest, 'backup', async () => {
-        removeLeftovers(folder, guest, [partial, own]);
+  const reach = (phase: BackupPhase): Promise<void> => hook(phase, path);
+  await procedure.step('archive', (say) =>
+    whileLocked(tree, guest, 'backup', async () => {
+      if (existsSync(path)) throw new Error(`${path} exists already`);
+      // The lock of the guest keeps other backups from writing temporary files, so these are of a backup that was killed.
+      deleteTemporary(folder, guest);
+      mkdirSync(own, { mode: 0o711 });
+      try {
+        await reach('backup-start');
         const work: ArchiveWork = {
-          ...{ ports, guest, say, mode: order.mode, folder: own, signal: watcher.signal },
+          ports,
+          guest,
+          say,
+          reach,
+          mode: order.mode,
+          folder: own,
+          signal: watcher.signal,
+          excludedPaths: order.excludedPaths ?? [],
           firewall: await readOrNull(tree, `firewall/${vmid}.fw`),
           store: (archive) => store(archive, partial, order.compress, watcher.signal),
         };
         await (kind === 'vm' ? archiveVm(work) : archiveContainer(work));
-      });
-      renameSync(partial, path);
-      if (order.notes !== null && order.notes !== undefined) writeFileSync(`${path}.notes`, order.notes);
-      say(`archive '${path}' has ${aboutSize(statSync(path).size)}`);
-    } finally {
-      rmSync(partial, { force: true });
-      rmSync(own, { recursive: true, force: true });
-    }
-  });
-  const removed = await procedure.step('prune', (say) => prune(folder, guest, retention, say));
-  return { path, size: statSync(path).size, removed };
-}
-
-/**
- * Removes the temporary files of backups that were killed. The lock of the guest keeps other backups from writing new ones.
- */
-function removeLeftovers(folder: string, { kind, vmid }: GuestFile, own: readonly string[]): void {
-  const begin = backupStem(kind, vmid, 0).replace(/\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d$/, '');
-  for (const name of readdirSync(folder))
-    if (name.startsWith(begin) && /\.(?:dat|tmp)$/.test(name) && !own.includes(join(folder, name)))
-      rmSync(join(folder, name), { recursive: true, force: true });
+        if (order.isProtected === true) writeFileSync(`${path}.protected`, '');
+        if (order.notes !== null && order.notes !== undefined) writeFileSync(`${path}.notes`, order.notes);
+        await flushDisk({ path: partial });
+        renameSync(partial, path);
+        // Older backups are pruned next, so a power cut must not lose this one.
+        await flushDisk({ path });
+        say(`archive '${path}' has ${aboutSize(statSync(path).size)}`);
+      } catch (error) {
+        await reach('backup-abort').catch(() => undefined);
+        throw error;
+      } finally {
+        deleteTemporary(folder, guest);
+      }
+    }),
+  );
+  const { size } = statSync(path);
+  const made = readBackupName(basename(path));
+  const removed = await procedure.step('prune', (say) =>
+    made === null ? [] : pruneBackups(ports, folder, made, retention, say),
+  );
+  await reach('backup-end');
+  return { path, size, removed };
 }
 
 async function placeOf(
   { node, tree }: GuestPorts,
   { prune: wanted, to }: BackupOrder,
+  say: Say,
 ): Promise<{ readonly folder: string; readonly retention: Retention }> {
   const read = (text: string): Retention => {
     const retention = readRetention(text);
@@ -129,11 +148,14 @@ async function placeOf(
       throw new Error(`dumpdir '${to}' does not exist`);
     return { folder: to, retention: wanted === null ? null : read(wanted) };
   }
-  const storage = await openStorage(await storagesOf(tree), to, node, 'backup');
-  const folder = join(storage.path, 'dump');
+  const storages = await storagesOf(tree);
+  const storage = await openStorage(storages, to, node, 'backup');
+  for (const sentence of storageNotes([storage])) say(sentence);
+  const folder = folderOf(storage, 'backup');
   mkdirSync(folder, { recursive: true });
   const rules = wanted ?? storage.pruneBackups;
-  return { folder, retention: rules === null ? null : read(rules) };
+  const retention = rules === null ? null : read(rules);
+  return { folder, retention: whyUnreadable(null, storages) === null ? retention : null };
 }
 
 async function store(
@@ -150,22 +172,4 @@ async function store(
   } catch (error) {
     throw signal.aborted ? new Cancelled() : error;
   }
-  const written = await open(path, 'r+');
-  await written.sync().finally(() => written.close());
-}
-
-/** Removes older backups. Protected ones stay, and do not count. */
-function prune(folder: string, { kind, vmid }: GuestFile, retention: Retention, say: Say): string[] {
-  const backups = readdirSync(folder).flatMap((name) => {
-    const backup = readBackupName(name);
-    const isOther = backup === null || backup.kind !== kind || backup.vmid !== vmid;
-    return isOther || existsSync(join(folder, `${name}.protected`)) ? [] : [backup];
-  });
-  return superfluous(backups, retention).map(({ name }) => {
-    const path = join(folder, name);
-    for (const file of [path, `${path}.notes`, path.replace(/\.(?:vma|tar)[.a-z]*$/, '.log')])
-      rmSync(file, { force: true });
-    say(`${path} was removed`);
-    return path;
-  });
 }

@@ -1,18 +1,26 @@
 /** Changes options of a guest of this node. */
 import { randomBytes } from 'node:crypto';
 import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
-import { isOn, readProperties } from '../../guests/conf/properties.ts';
-import { findVolume } from '../../guests/conf/storage-conf.ts';
+import { takesEffectAtOnce } from '../../guests/conf/pending.ts';
+import { ownersOf } from '../../guests/conf/id-map.ts';
+import { isUnusedSlot } from '../../guests/conf/named-volumes.ts';
+import { isOn } from '../../guests/conf/properties.ts';
+import { findVolume, type Storage } from '../../guests/conf/storage-conf.ts';
 import { typedOptions } from '../../guests/conf/typed-options.ts';
-import { isOwnDisk, removeDisk } from '../../guests/disks/make-disk.ts';
+import { withChange } from '../../guests/conf/unused-disks.ts';
+import { deleteVolumes } from '../../guests/deletion/delete.ts';
+import { isProtected, whyUnreadable } from '../../guests/deletion/may-delete.ts';
 import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { installGuestPrograms } from '../../guests/install-programs.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { activate } from '../../guests/storage.ts';
+import { changeDiscs } from '../../guests/vm/change-disc.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../this-node/node.ts';
 import { checkVolumes } from './check-volumes.ts';
-import { checkOptions } from './create-guest.ts';
+import { checkOptions, nodeFacts } from './check-options.ts';
 import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
-import { firstPart, isDiskSlot, makeDisks, removeMade, type DiskPlace } from './new-disks.ts';
+import { deleteMade, isDiskSlot, makeDisks, type DiskPlace } from './new-disks.ts';
 
 export interface OptionChange {
   /** New values, in the form of `qm set`: `scsi1: 'local:8'` makes a disk. */
@@ -60,7 +68,7 @@ async function carryOut(
     ],
     watcher,
   );
-  const { isRunning, notes, options, place } = await procedure.step('check', async () => {
+  const { isRunning, notes, options, place } = await procedure.step('check', async (say) => {
     await needWrites(tree);
     refuseChanged(guest.text, guest, change);
     const read = typedOptions(kind, change.set, guest.conf.options, randomBytes);
@@ -68,20 +76,29 @@ async function carryOut(
     const missing = change.remove.find((name) => !guest.conf.options.has(name) && name !== 'description');
     if (missing !== undefined) throw new Error(`cannot delete '${missing}' - not set in current configuration!`);
     const options = read.value;
-    const result = new Map([...guest.conf.options, ...options]);
-    for (const name of change.remove) result.delete(name);
-    const notes = checkOptions(kind, result, [...options.keys()]);
+    const both = change.remove.find((name) => options.has(name));
+    if (both !== undefined) throw new Error(`you can't use '-${both}' and '-delete ${both}' at the same time`);
+    const result = changeGuest(
+      guest.text,
+      new Map([...options, ...change.remove.map((name) => [name, null] as const)]),
+    );
+    const notes = checkOptions(kind, result, [...options.keys()], nodeFacts());
     const storages = await storagesOf(tree);
     await checkVolumes({ kind, node, storages }, options);
     const isRunning = await runs(ports, guest);
-    const isUnprivileged = isOn(guest.conf.options.get('unprivileged'));
-    const place: DiskPlace = { kind, vmid, node, storages, isUnprivileged, signal: watcher.signal, made: [] };
+    const conf = readGuest(result);
+    const place: DiskPlace = { kind, vmid, node, storages, idMap: ownersOf(conf), signal: watcher.signal, made: [] };
     refuseUsedDisks(guest, change.remove, isRunning);
+    refuseOtherOwners(guest, options, change.remove);
+    await reachUnused(guest, change.remove, storages);
+    if (options.has('bios') || options.has('efidisk0'))
+      await installGuestPrograms(self, { kind, conf }, say, watcher.signal);
     return { isRunning, notes, options, place };
   });
   let freed: readonly string[] = [];
+  let written = options;
   try {
-    const written = await procedure.step('disks', (say) => makeDisks(place, options, say));
+    written = await procedure.step('disks', (say) => makeDisks(place, options, say));
     await procedure.step('write', () =>
       editGuest(tree, guest, (text) => {
         refuseChanged(text, guest, change);
@@ -91,26 +108,22 @@ async function carryOut(
       }),
     );
   } catch (error) {
-    await removeMade(place);
+    await deleteMade(ports, place);
     throw error;
   }
-  await procedure.step('delete', async (say) => {
-    for (const volume of freed) {
-      const found = findVolume(place.storages, volume, self.hostname);
-      if (!found.ok || !isOwnDisk(found.value.path, vmid)) say(`${volume} stays: it is not a disk of ${nameOf(guest)}`);
-      else await removeDisk(found.value.path);
-    }
+  await procedure.step('delete', (say) => {
+    const paths = freed.flatMap((volume) => {
+      const found = findVolume(place.storages, volume, node);
+      if (!found.ok) say(`${volume} stays: ${found.error}`);
+      return found.ok ? [found.value.path] : [];
+    });
+    return deleteVolumes(ports, { vmid, paths, cause: 'removed' }, say);
   });
-  return isRunning &&
-    Object.keys(change.set)
-      .concat(change.remove)
-      .some((name) => !AT_ONCE.test(name))
-    ? [...notes, `${nameOf(guest)} runs: the change has its effect at the next start`]
-    : notes;
+  if (!isRunning) return notes;
+  const done = kind === 'vm' ? await changeDiscs(vmid, written, place.storages, node) : [];
+  const waits = [...options.keys(), ...change.remove].some((name) => !takesEffectAtOnce(name) && !done.includes(name));
+  return waits ? [...notes, `${nameOf(guest)} runs: the change has its effect at the next start`] : notes;
 }
-
-/** Options that take effect at once, because the running guest does not use them. */
-const AT_ONCE = /^(?:onboot|startup|description|tags|protection|lock|unused[0-9]+)$/;
 
 export async function runs(
   { runners }: Pick<GuestPorts, 'runners'>,
@@ -130,35 +143,26 @@ function refuseChanged(text: string, guest: GuestFile, { seen, skipLock = false 
 function refuseUsedDisks(guest: GuestFile, remove: readonly string[], isRunning: boolean): void {
   const disk = remove.find((name) => name.startsWith('unused') || isDiskSlot(guest.kind, name));
   if (disk === undefined) return;
-  if (isOn(guest.conf.options.get('protection'))) throw new Error(`can't remove ${disk} - protection mode enabled`);
+  if (isProtected(guest.conf)) throw new Error(`can't remove ${disk} - protection mode enabled`);
   if (isRunning && disk.startsWith('unused'))
     throw new Error(`${nameOf(guest)} runs and may still have ${disk}: shut it down first`);
 }
 
-/** `freed`: volumes that the guest no longer uses. */
-export function withChange(
-  { kind }: Pick<GuestFile, 'kind'>,
-  text: string,
-  set: ReadonlyMap<string, string>,
-  remove: readonly string[],
-): { readonly text: string; readonly freed: readonly string[] } {
-  const { options } = readGuest(text);
-  const changes = new Map<string, string | null>(set);
-  for (const name of remove) changes.set(name, null);
-  const volumeOf = (name: string, value: string | undefined): string | undefined =>
-    value === undefined || /(?:^|,)media=cdrom/.test(value) || !isDiskSlot(kind, name)
-      ? undefined
-      : readProperties(value, firstPart(kind)).get(firstPart(kind));
-  const isFree = (name: string): boolean => !options.has(name) && !changes.has(name);
-  for (const [name, value] of [...changes]) {
-    const volume = volumeOf(name, options.get(name));
-    if (volume === undefined || volume.startsWith('/') || volume === volumeOf(name, value ?? undefined)) continue;
-    let index = 0;
-    while (!isFree(`unused${index}`)) index++;
-    changes.set(`unused${index}`, volume);
+/** The files of a container keep their owners, so it would lose access to all of them. Proxmox VE refuses this too. */
+function refuseOtherOwners({ conf }: GuestFile, set: ReadonlyMap<string, string>, remove: readonly string[]): void {
+  const wanted = remove.includes('unprivileged') ? '0' : set.get('unprivileged');
+  if (wanted !== undefined && isOn(wanted) !== isOn(conf.options.get('unprivileged')))
+    throw new Error(
+      `unable to modify read-only option: 'unprivileged'. Restore a backup with --unprivileged ${wanted}`,
+    );
+}
+
+/** Rejects when the disks that are to be deleted cannot be reached, because the file would forget them. */
+async function reachUnused(guest: GuestFile, remove: readonly string[], storages: readonly Storage[]): Promise<void> {
+  for (const slot of remove.filter(isUnusedSlot)) {
+    const unreadable = whyUnreadable(guest, storages);
+    if (unreadable !== null) throw new Error(unreadable);
+    const found = findVolume(storages, guest.conf.options.get(slot) ?? '', guest.node);
+    if (found.ok && found.value.storage !== null) await activate(found.value.storage);
   }
-  const deleted = remove.filter((name) => name.startsWith('unused')).flatMap((name) => options.get(name) ?? []);
-  const next = changeGuest(text, changes);
-  // A snapshot, or another drive, may have the same disk.
-  return { text: next, freed: deleted.filter((volume) => !next.includes(volume)) };
 }

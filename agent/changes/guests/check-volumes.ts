@@ -1,9 +1,10 @@
 /** Checks, before anything is changed, that the volumes named in the options exist. */
 import { existsSync } from 'node:fs';
+import { firstPart } from '../../guests/conf/named-volumes.ts';
 import { readProperties } from '../../guests/conf/properties.ts';
 import { findVolume, usableStorage } from '../../guests/conf/storage-conf.ts';
 import { activate } from '../../guests/storage.ts';
-import { firstPart, isDiskSlot, wantedDisk, type DiskPlace } from './new-disks.ts';
+import { isDiskSlot, wantedDisk, type DiskPlace } from './new-disks.ts';
 
 /** Rejects with a sentence that names the slot. */
 export async function checkVolumes(
@@ -17,6 +18,7 @@ export async function checkVolumes(
     if (disk !== null) {
       const storage = usableStorage(storages, disk.storage, node);
       if (!storage.ok) throw new Error(`${slot}: ${storage.error}`);
+      await activate(storage.value);
     }
     if (volume === null || volume === undefined || volume === 'none' || volume === 'cdrom') continue;
     if (volume.endsWith(':cloudinit')) throw new Error(`${slot}: cloud-init drives are not supported here`);

@@ -1,18 +1,17 @@
 /** Creates a virtual machine or a container on this node, with its disks. */
 import { randomBytes } from 'node:crypto';
-import { containerSettings } from '../../guests/conf/container-settings.ts';
-import { changeGuest, newGuest, readGuest } from '../../guests/conf/guest-conf.ts';
-import { unsupported } from '../../guests/conf/guest-options.ts';
+import { newGuest, readGuest } from '../../guests/conf/guest-conf.ts';
+import { ownersOf } from '../../guests/conf/id-map.ts';
 import { newUuid, typedOptions } from '../../guests/conf/typed-options.ts';
-import { vmSettings } from '../../guests/conf/vm-settings.ts';
 import { guestPath, storagesOf, type GuestKind } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Node, TreeAccess } from '../../this-node/node.ts';
+import { checkOptions, nodeFacts } from './check-options.ts';
 import { needWrites, putNewGuest, startPresent } from './edit-file.ts';
 import { fillRoot, findTemplate } from './new-container.ts';
-import { firstPart, makeDisks, removeMade, wantedDisk, type DiskPlace } from './new-disks.ts';
+import { deleteMade, makeDisks, type DiskPlace } from './new-disks.ts';
 import { prepareNode } from './prepare-node.ts';
 import { checkVolumes } from './check-volumes.ts';
 
@@ -89,28 +88,31 @@ async function create(
     await needWrites(tree);
     const storages = await storagesOf(tree);
     const options = optionsOf(guest, typed);
-    const notes = checkOptions(kind, options, Object.keys(typed));
+    const notes = checkOptions(kind, newGuest(options), Object.keys(typed), nodeFacts());
     await checkVolumes({ kind, node, storages }, options);
     return { notes, options, storages, template: kind === 'vm' ? null : findTemplate(storages, node, ostemplate) };
   });
-  await procedure.step('install', (say) => prepareNode(self, ports, kind, say, watcher.signal));
-  const isUnprivileged = options.get('unprivileged') === '1';
-  const place: DiskPlace = { kind, vmid, node, storages, isUnprivileged, signal: watcher.signal, made: [] };
+  const conf = readGuest(newGuest(options));
+  await procedure.step('install', (say) => prepareNode(self, ports, { kind, conf }, say, watcher.signal));
+  const place: DiskPlace = { kind, vmid, node, storages, idMap: ownersOf(conf), signal: watcher.signal, made: [] };
   try {
     await putNewGuest(tree, { kind, vmid, path }, null, async () => {
       const written = await procedure.step('disks', (say) => makeDisks(place, options, say));
       if (template !== null)
-        await procedure.step('unpack', () =>
-          fillRoot(self, place, written, { archive: template, isNew: true, keys, password }),
+        notes.push(
+          ...(await procedure.step('unpack', () =>
+            fillRoot(place, newGuest(written), { archive: template, isNew: true, keys, password }),
+          )),
         );
       return newGuest(written);
     });
   } catch (error) {
-    await removeMade(place);
+    await deleteMade(ports, place);
     throw error;
   }
   if (!start) return { vmid, notes };
-  return { vmid, notes: [...notes, ...(await procedure.step('start', () => startPresent(ports, { kind, vmid })))] };
+  const started = await procedure.step('start', () => startPresent(ports, { kind, vmid }));
+  return { vmid, notes: [...new Set([...notes, ...started])] };
 }
 
 function optionsOf({ kind, storage }: NewGuest, typed: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
@@ -124,25 +126,4 @@ function optionsOf({ kind, storage }: NewGuest, typed: Readonly<Record<string, s
   // Proxmox VE too makes a root of 4 GiB, on the named storage or on local.
   if (!options.has('rootfs')) options.set('rootfs', `${storage ?? 'local'}:4`);
   return options;
-}
-
-/**
- * Reads the options as the start of the guest will read them. `set`: the options that a person sets now. Returns sentences
- * about options that have no effect; throws a sentence about one that the guest needs and cannot get.
- */
-export function checkOptions(kind: GuestKind, options: ReadonlyMap<string, string>, set: readonly string[]): string[] {
-  // A new disk has no volume yet, so this check gives it a made-up name.
-  const later = [...options].flatMap(([slot, value]) => {
-    const disk = wantedDisk(kind, slot, value);
-    const parts = disk === null ? [] : [...disk.parts].map(([key, part]) => `${key}=${part}`);
-    return disk === null ? [] : [[slot, [`${firstPart(kind)}=${disk.storage}:0/new`, ...parts].join(',')] as const];
-  });
-  const conf = readGuest(changeGuest(newGuest(options), new Map(later)));
-  const read = kind === 'vm' ? vmSettings(conf) : containerSettings(conf);
-  if (!read.ok) throw new Error(read.error);
-  const [missing] = unsupported(read.value.ignored, set);
-  if (missing !== undefined) throw new Error(`${missing} is not supported here, and nothing was changed`);
-  return read.value.ignored
-    .filter((key) => set.includes(key))
-    .map((key) => `${key} has no effect here: it stays in the file`);
 }

@@ -1,14 +1,17 @@
 /** Destroys a guest of this node, with its disks. */
-import { existsSync } from 'node:fs';
 import { withoutGuest } from '../../guests/conf/backup-jobs.ts';
 import { changeGuest } from '../../guests/conf/guest-conf.ts';
-import { isOn, readProperties } from '../../guests/conf/properties.ts';
-import { findVolume, usableStorage } from '../../guests/conf/storage-conf.ts';
-import { disksOf, isOwnDisk, removeDisk } from '../../guests/disks/make-disk.ts';
+import { listed } from '../../guests/conf/lines.ts';
+import { namedVolumes, snapshotVolumes } from '../../guests/conf/named-volumes.ts';
+import { findVolume, usableStorage, type Storage } from '../../guests/conf/storage-conf.ts';
+import { deleteVolumes, deletionView } from '../../guests/deletion/delete.ts';
+import { isOwnDisk, isProtected, usersOf, whyUnreadable } from '../../guests/deletion/may-delete.ts';
+import { disksOf } from '../../guests/disks/make-disk.ts';
 import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
 import { keptGuest } from '../../guests/kept/kept-guests.ts';
 import { nameOf, withGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { stopGuest } from '../../guests/start/stop-guest.ts';
+import { activate } from '../../guests/storage.ts';
 import { tell } from '../../guests/told-guests.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../this-node/node.ts';
@@ -57,37 +60,29 @@ async function destroy(
     ],
     watcher,
   );
-  await procedure.step('check', async () => {
+  const { left, paths } = await procedure.step('check', async () => {
     await needWrites(tree);
     if (keptGuest(vmid) !== null)
       throw new Error(
         `can't remove ${nameOf(guest)} - Pacemaker keeps it running: "pvecm ha remove ${vmid}" ends that`,
       );
-    if (isOn(guest.conf.options.get('protection')))
-      throw new Error(`can't remove ${nameOf(guest)} - protection mode enabled`);
+    if (isProtected(guest.conf)) throw new Error(`can't remove ${nameOf(guest)} - protection mode enabled`);
     // An interrupted destruction leaves the lock "destroyed", which must not stop the next one.
     if (!skipLock && guest.conf.options.get('lock') !== 'destroyed') refuseLocked(guest);
+    const storages = await storagesOf(tree);
+    const unreadable = whyUnreadable(guest, storages);
+    if (unreadable !== null) throw new Error(unreadable);
+    const disks = await disksToDelete(guest, storages, unreferenced);
+    await refuseBase(ports, guest, disks.paths);
     if (force) await stopGuest(ports, guest, { atOnce: true });
     else if (await runs(ports, guest)) throw new Error(`${nameOf(guest)} is running - destroy failed`);
     await editGuest(tree, guest, (text) => changeGuest(text, new Map([['lock', 'destroyed']])));
     if (runners[kind].whyNot() === null) await runners[kind].forget(vmid);
+    return disks;
   });
-  const removed = await procedure.step('disks', async (say) => {
-    const storages = await storagesOf(tree);
-    const named = volumesIn(guest.text).flatMap((volume) => {
-      const found = findVolume(storages, volume, node);
-      return found.ok ? [found.value.path] : [];
-    });
-    const others = storages.flatMap(({ id }) => {
-      const storage = usableStorage(storages, id, node);
-      return unreferenced && storage.ok ? disksOf(storage.value, vmid).map(({ path }) => path) : [];
-    });
-    const own = [...new Set([...named, ...others])].filter((path) => isOwnDisk(path, vmid) && existsSync(path));
-    for (const path of own) {
-      await removeDisk(path);
-      say(path);
-    }
-    return own;
+  const removed = await procedure.step('disks', (say) => {
+    for (const sentence of left) say(sentence);
+    return deleteVolumes(ports, { vmid, paths, cause: 'destroyed' }, say);
   });
   await procedure.step('file', async () => {
     await tree.remove(guest.path);
@@ -99,15 +94,37 @@ async function destroy(
   return removed;
 }
 
-/** Every volume that the file names, in its snapshots too. */
-export const volumesIn = (text: string): string[] => [
-  ...new Set(
-    text.split(/\r?\n/).flatMap((line) => {
-      const [, value] =
-        /^(?:(?:scsi|virtio|sata|ide|unused|mp)[0-9]+|rootfs|efidisk0|tpmstate0|vmstate):\s*(.*?)\s*$/.exec(line) ?? [];
-      const part = readProperties(value ?? '', 'volume');
-      const volume = part.get('volume') ?? part.get('file');
-      return volume === undefined || part.get('media') === 'cdrom' || !volume.includes(':') ? [] : [volume];
-    }),
-  ),
-];
+/** `left`: sentences about its disks on storages that this node cannot use. Rejects when a storage is not mounted. */
+async function disksToDelete(
+  { conf, kind, node, vmid }: GuestFile,
+  storages: readonly Storage[],
+  unreferenced: boolean,
+): Promise<{ readonly paths: readonly string[]; readonly left: readonly string[] }> {
+  const [paths, left]: [string[], string[]] = [[], []];
+  for (const { isCdrom, volume } of [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)]) {
+    if (isCdrom || volume.startsWith('/')) continue;
+    const found = findVolume(storages, volume, node);
+    if (!found.ok) left.push(`${volume} stays: ${found.error}`);
+    else if (found.value.storage !== null) {
+      await activate(found.value.storage);
+      paths.push(found.value.path);
+    }
+  }
+  for (const { id } of unreferenced ? storages : []) {
+    const storage = usableStorage(storages, id, node);
+    if (storage.ok) paths.push(...disksOf(storage.value, vmid));
+  }
+  return { paths, left: [...new Set(left)] };
+}
+
+async function refuseBase(ports: GuestPorts, guest: GuestFile, paths: readonly string[]): Promise<void> {
+  const view = await deletionView(ports);
+  const users = paths.filter((path) => isOwnDisk(path, guest.vmid)).flatMap((path) => usersOf(view, path));
+  const clones = new Set(
+    users.filter(({ isClone, vmid }) => isClone && vmid !== guest.vmid).map(({ vmid }) => String(vmid)),
+  );
+  if (clones.size > 0)
+    throw new Error(
+      `can't remove ${nameOf(guest)} - its base volume is still in use by linked clones: ${listed([...clones])}`,
+    );
+}

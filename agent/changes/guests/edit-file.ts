@@ -1,5 +1,5 @@
 /** Changes the file of a guest in the tree, and keeps the changes that others make at the same moment. */
-import { changeGuest } from '../../guests/conf/guest-conf.ts';
+import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { findGuest, ownGuest, type GuestFile, type GuestKind } from '../../guests/guest-files.ts';
 import { withLock, withoutLock } from '../../guests/old-locks.ts';
 import { nameOf, startGuest, whyReadOnly, type GuestPorts, type StartOptions } from '../../guests/start/start-guest.ts';
@@ -62,9 +62,7 @@ export async function whileLocked<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   refuseLocked(guest);
-  const entry = { vmid: guest.vmid, word, process: processMark(process.pid) ?? '' };
-  await tell(tree, guest.node, withLock(entry));
-  try {
+  return whileTold(tree, guest, word, async () => {
     await editGuest(tree, guest, (text) => {
       refuseLocked({ ...guest, text });
       return changeGuest(text, new Map([['lock', word]]));
@@ -74,6 +72,15 @@ export async function whileLocked<T>(
     } finally {
       await editGuest(tree, guest, (text) => changeGuest(text, new Map([['lock', null]]))).catch(() => '');
     }
+  });
+}
+
+/** Tells the cluster which process has the lock. */
+async function whileTold<T>(tree: TreeAccess, guest: GuestFile, word: string, work: () => Promise<T>): Promise<T> {
+  const entry = { vmid: guest.vmid, word, process: processMark(process.pid) ?? '' };
+  await tell(tree, guest.node, withLock(entry));
+  try {
+    return await work();
   } finally {
     await tell(tree, guest.node, withoutLock(entry)).catch(() => false);
   }
@@ -83,7 +90,7 @@ const RESERVED = 'lock: create\n';
 
 /**
  * Writes the file of a new guest, with the text that `work` resolves to. A locked file holds the number until then. `former`:
- * the guest of this node that is replaced; it stays as it was when `work` fails.
+ * the guest of this node that is replaced; it stays as it was when `work` fails, or this process ends.
  */
 export async function putNewGuest(
   tree: TreeAccess,
@@ -91,7 +98,16 @@ export async function putNewGuest(
   former: GuestFile | null,
   work: () => Promise<string>,
 ): Promise<void> {
-  const { kind, path, vmid } = guest;
+  const put = (): Promise<void> => replaceFile(tree, guest, former, work);
+  await (former === null ? put() : whileTold(tree, former, 'create', put));
+}
+
+async function replaceFile(
+  tree: TreeAccess,
+  { kind, path, vmid }: Pick<GuestFile, 'kind' | 'vmid' | 'path'>,
+  former: GuestFile | null,
+  work: () => Promise<string>,
+): Promise<void> {
   const held = former === null ? RESERVED : changeGuest(former.text, new Map([['lock', 'create']]));
   if (former === null) await takeNumber(tree, path, held, kind, vmid);
   else await exchange(tree, path, former.text, held);
@@ -122,9 +138,7 @@ export async function startPresent(
   return startGuest(ports, own.value, options);
 }
 
-const LOCK = /^lock:\s*(\S+)/m;
-
 export function refuseLocked({ kind, text, vmid }: Pick<GuestFile, 'kind' | 'text' | 'vmid'>): void {
-  const lock = LOCK.exec(text.split(/^\[/m)[0] ?? '')?.[1];
+  const lock = readGuest(text).options.get('lock');
   if (lock !== undefined) throw new Error(`${nameOf({ kind, vmid })} is locked (${lock})`);
 }

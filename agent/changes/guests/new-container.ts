@@ -1,14 +1,13 @@
 /** Fills the file systems of a new container from a template, or from a backup. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { containerSettings } from '../../guests/conf/container-settings.ts';
-import { newGuest, readGuest } from '../../guests/conf/guest-conf.ts';
+import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { findVolume, type Storage } from '../../guests/conf/storage-conf.ts';
 import { withContainerFiles } from '../../guests/container/container-files.ts';
 import { unpackRoot } from '../../guests/container/root-archive.ts';
 import { decompressed } from '../../guests/backup/compression.ts';
 import { addLoginKeys, setRootPassword, setUpRoot } from '../../guests/container/set-up-root.ts';
 import { pathsOf } from '../../guests/storage.ts';
-import type { Node } from '../../this-node/node.ts';
 import type { DiskPlace } from './new-disks.ts';
 
 /** `name`: local:vztmpl/FILE, or a path. Returns the path. */
@@ -30,24 +29,26 @@ export interface RootOrder {
   readonly password: string | null;
 }
 
-/** `options`: as in the guest's file. */
+/** `text`: the guest's file. Only the new file systems are filled. Resolves to sentences about what could not be set up. */
 export async function fillRoot(
-  self: Pick<Node, 'hostname'>,
-  { isUnprivileged, signal, storages, vmid }: DiskPlace,
-  options: ReadonlyMap<string, string>,
+  { made, node, signal, storages, vmid }: DiskPlace,
+  text: string,
   { archive, isNew, keys, password }: RootOrder,
-): Promise<void> {
-  const settings = containerSettings(readGuest(newGuest(options)));
+): Promise<string[]> {
+  const settings = containerSettings(readGuest(text));
   if (!settings.ok) throw new Error(settings.error);
-  const { mounts, root } = settings.value;
-  // Leave out folders of the node that are mounted into the container: they must not be filled.
-  const points = [root, ...mounts.filter(({ volume }) => !volume.startsWith('/'))];
-  const paths = await pathsOf(storages, self.hostname, points);
+  const { idMap, mounts, root } = settings.value;
+  const isMade = ({ volume }: { readonly volume: string }): boolean => made.some((one) => one.volume === volume);
+  const points = [root, ...mounts.filter(isMade)];
+  const paths = await pathsOf(storages, node, points);
   const volumes = points.map(({ at, volume }) => ({ at, path: paths.get(volume) ?? volume }));
-  await withContainerFiles(vmid, volumes, async (folder) => {
-    await unpackRoot(decompressed(archive), folder, isUnprivileged, signal);
-    setUpRoot(folder, settings.value, isNew);
+  return withContainerFiles(vmid, volumes, async (folder) => {
+    if (!isMade(root) && readdirSync(folder).some((name) => name !== 'lost+found'))
+      throw new Error(`rootfs: ${root.volume} has files, which would be overwritten: ask for a new one, as in local:8`);
+    await unpackRoot(decompressed(archive), folder, idMap, signal);
+    const notes = setUpRoot(folder, settings.value, isNew);
     if (keys !== null) addLoginKeys(folder, keys);
     if (password !== null) setRootPassword(folder, password);
+    return notes;
   });
 }

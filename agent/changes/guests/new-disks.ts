@@ -1,20 +1,25 @@
-/** Makes the disks that options ask for, and removes them again when the rest fails. */
-import { diskValue, newDisk, type NewDisk } from '../../guests/conf/new-disk.ts';
-import { readProperties, writeProperties } from '../../guests/conf/properties.ts';
-import { findVolume, type Storage } from '../../guests/conf/storage-conf.ts';
+/** Makes the disks that options ask for, and deletes them again when the rest fails. */
+import { statSync } from 'node:fs';
+import type { IdMap } from '../../guests/conf/id-map.ts';
+import { firstPart } from '../../guests/conf/named-volumes.ts';
+import { DISK_FORMATS, diskValue, newDisk, type DiskFormat, type NewDisk } from '../../guests/conf/new-disk.ts';
+import { isOn, readProperties, writeProperties } from '../../guests/conf/properties.ts';
 import { writeSize } from '../../guests/conf/sizes.ts';
+import { findVolume, type Storage } from '../../guests/conf/storage-conf.ts';
+import { formatOf } from '../../guests/conf/vm-disks.ts';
+import { deleteUnfinished, type DeletionPorts } from '../../guests/deletion/delete.ts';
+import { makeFileSystem } from '../../guests/disks/file-system.ts';
 import {
   imageInfo,
   importImage,
   makeFirmwareDisk,
   makeImage,
   openStorage,
-  removeDisk,
   reserveDisk,
   type MadeDisk,
 } from '../../guests/disks/make-disk.ts';
-import { makeFileSystem } from '../../guests/disks/file-system.ts';
 import type { GuestKind } from '../../guests/guest-files.ts';
+import { SMALL_VARIABLES, variablesFile } from '../../guests/vm/firmware.ts';
 import type { Say } from '../../procedure.ts';
 
 export interface DiskPlace {
@@ -22,8 +27,8 @@ export interface DiskPlace {
   readonly vmid: number;
   readonly node: string;
   readonly storages: readonly Storage[];
-  /** The container's root is an unprivileged user of the node. */
-  readonly isUnprivileged: boolean;
+  /** Says who owns the file systems of a container. */
+  readonly idMap: IdMap;
   readonly signal: AbortSignal;
   /** The disks made so far. */
   readonly made: MadeDisk[];
@@ -34,8 +39,6 @@ const SLOT: Readonly<Record<GuestKind, RegExp>> = {
   container: /^rootfs$|^mp[0-9]+$/,
 };
 export const isDiskSlot = (kind: GuestKind, slot: string): boolean => SLOT[kind].test(slot);
-
-export const firstPart = (kind: GuestKind): 'file' | 'volume' => (kind === 'vm' ? 'file' : 'volume');
 
 /** Throws a sentence. Null for a value that names a volume, or is no disk. */
 export function wantedDisk(kind: GuestKind, slot: string, value: string): NewDisk | null {
@@ -64,7 +67,7 @@ export async function makeDisks(
   for (const [slot, value] of options) {
     const disk = wantedDisk(place.kind, slot, value);
     if (disk !== null) written.set(slot, await makeDisk(place, disk, say));
-    else if (isDiskSlot(place.kind, slot)) written.set(slot, await withSize(place, value));
+    else if (isDiskSlot(place.kind, slot)) written.set(slot, await withSize(place, slot, value));
   }
   return written;
 }
@@ -72,20 +75,25 @@ export async function makeDisks(
 async function makeDisk(place: DiskPlace, disk: NewDisk, say: Say): Promise<string> {
   const { kind, made, node, signal, storages, vmid } = place;
   const storage = await openStorage(storages, disk.storage, node, kind === 'vm' ? 'images' : 'rootdir');
-  const isFirmware = disk.slot === 'efidisk0';
-  const usual = kind === 'container' ? (disk.size === 0 ? 'subvol' : 'raw') : isFirmware ? 'raw' : 'qcow2';
-  const own = reserveDisk(storage, vmid, disk.format ?? usual);
+  const own = reserveDisk(storage, vmid, disk.format ?? usualFormat(kind, disk, storage));
   made.push(own);
-  if (isFirmware) makeFirmwareDisk(own);
-  else if (disk.importFrom !== null) await importImage(own, sourceOf(place, disk.importFrom), disk.size, signal);
+  const parts = new Map(disk.parts);
+  if (disk.importFrom !== null)
+    await importImage(own, sourceOf(place, disk.importFrom), disk.slot === 'efidisk0' ? 0 : disk.size, signal);
+  else if (disk.slot === 'efidisk0')
+    makeFirmwareDisk(own, variablesFile(parts.get('efitype') === '2m', isOn(parts.get('pre-enrolled-keys'))));
   else if (kind === 'vm') await makeImage(own, disk.size);
-  else {
-    const { isUnprivileged } = place;
-    await makeFileSystem({ path: own.path, bytes: disk.size, isUnprivileged, isShared: storage.isShared });
-  }
+  else await makeFileSystem({ path: own.path, bytes: disk.size, idMap: place.idMap, isShared: storage.isShared });
   say(`${disk.slot}: ${own.path}`);
-  const size = kind === 'vm' ? (await imageInfo(own.path)).size : disk.size;
-  return diskValue(disk, firstPart(kind), own.volume, size === 0 ? null : writeSize(size));
+  const size = kind === 'vm' ? (await imageInfo(own.path, formatOf(own.path))).size : disk.size;
+  if (disk.slot === 'efidisk0') parts.set('efitype', size > SMALL_VARIABLES ? '4m' : '2m');
+  return diskValue({ parts }, firstPart(kind), own.volume, size === 0 ? null : writeSize(size));
+}
+
+function usualFormat(kind: GuestKind, { size, slot }: NewDisk, storage: Storage): DiskFormat {
+  if (kind === 'container') return size === 0 ? 'subvol' : 'raw';
+  if (slot === 'efidisk0') return 'raw';
+  return DISK_FORMATS.find((format) => format === storage.format && format !== 'subvol') ?? 'qcow2';
 }
 
 function sourceOf({ node, storages }: DiskPlace, source: string): string {
@@ -95,16 +103,27 @@ function sourceOf({ node, storages }: DiskPlace, source: string): string {
 }
 
 /** Adds the size of an image that exists, which lists show. */
-async function withSize({ kind, node, storages }: DiskPlace, value: string): Promise<string> {
+async function withSize({ kind, node, storages }: DiskPlace, slot: string, value: string): Promise<string> {
   const parts = new Map(readProperties(value, firstPart(kind)));
   const volume = parts.get(firstPart(kind));
-  if (kind === 'container' || volume === undefined || volume === 'none' || parts.has('size')) return value;
+  if (kind === 'container' || volume === undefined || volume === 'none') return value;
   const found = findVolume(storages, volume, node);
   if (!found.ok) throw new Error(found.error);
-  const { size } = await imageInfo(found.value.path);
-  return writeProperties(parts.set('size', writeSize(size)), firstPart(kind));
+  const { path } = found.value;
+  const format = formatOf(volume, parts.get('format'));
+  // A guest that gets a qcow2 image as a raw one overwrites its header.
+  if (format === 'raw' && !parts.has('format') && !path.endsWith('.raw') && statSync(path).isFile()) {
+    const { format: seen } = await imageInfo(path, null);
+    if (seen !== 'raw')
+      throw new Error(`${slot}: ${path} looks like a ${seen} image: say format=${seen}, or format=raw`);
+  }
+  const { size } = await imageInfo(path, format);
+  return parts.has('size') ? value : writeProperties(parts.set('size', writeSize(size)), firstPart(kind));
 }
 
-export async function removeMade({ made }: Pick<DiskPlace, 'made'>): Promise<void> {
-  for (const { path } of made.splice(0)) await removeDisk(path);
-}
+export const deleteMade = (ports: DeletionPorts, { made, vmid }: DiskPlace): Promise<void> =>
+  deleteUnfinished(
+    ports,
+    vmid,
+    made.splice(0).map(({ path }) => path),
+  );

@@ -1,20 +1,23 @@
 /** Enlarges a disk of a guest of this node. */
 import { statSync } from 'node:fs';
 import { changeGuest } from '../../guests/conf/guest-conf.ts';
+import { firstPart } from '../../guests/conf/named-volumes.ts';
+import { formatOf } from '../../guests/conf/vm-disks.ts';
 import { readProperties, writeProperties } from '../../guests/conf/properties.ts';
 import { readSize, writeSize } from '../../guests/conf/sizes.ts';
+import { releaseContainerFiles } from '../../guests/container/container-files.ts';
 import { enlargeFileSystem } from '../../guests/disks/file-system.ts';
 import { enlargeImage, imageInfo } from '../../guests/disks/make-disk.ts';
 import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
-import { runProgram } from '../../guests/run-program.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
 import { domainName } from '../../guests/vm/domain-xml.ts';
+import { virsh } from '../../guests/vm/virsh.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../this-node/node.ts';
 import { runs } from './change-options.ts';
 import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
-import { firstPart, isDiskSlot } from './new-disks.ts';
+import { isDiskSlot } from './new-disks.ts';
 
 export interface ResizeOrder {
   /** scsi0, rootfs */
@@ -59,16 +62,16 @@ async function resize(
   const path = (await pathsOf(await storagesOf(tree), node, [{ slot, volume }])).get(volume) ?? volume;
   const facts = statSync(path);
   if (facts.isDirectory()) throw new Error(`${slot} is a folder: it has no size, and takes what ${path} has`);
-  const present = kind === 'vm' ? (await imageInfo(path)).size : facts.size;
+  const format = formatOf(volume, parts.get('format'));
+  const present = kind === 'vm' ? (await imageInfo(path, format)).size : facts.size;
   const bytes = size.startsWith('+') ? present + wanted : wanted;
   if (bytes < present) throw new Error(`shrinking disks is not supported: ${slot} has ${writeSize(present)}`);
   if (bytes > present) {
     const isRunning = await runs(ports, guest);
-    if (kind === 'vm' && isRunning)
-      await runProgram('virsh', ['-c', 'qemu:///system', 'blockresize', domainName(vmid), path, `${bytes}B`]);
-    else if (kind === 'vm') await enlargeImage(path, bytes);
+    if (kind === 'vm' && isRunning) await virsh('blockresize', domainName(vmid), path, `${bytes}B`);
+    else if (kind === 'vm') await enlargeImage(path, format, bytes);
     else if (isRunning) throw new Error(`${nameOf(guest)} runs: shut it down to enlarge its file system`);
-    else await enlargeFileSystem(path, bytes);
+    else await releaseContainerFiles(vmid).then(() => enlargeFileSystem(path, bytes));
   }
   const value = writeProperties(parts.set('size', writeSize(bytes)), first);
   await editGuest(tree, guest, (text) => changeGuest(text, new Map([[slot, value]])));

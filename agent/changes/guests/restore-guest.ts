@@ -3,21 +3,26 @@ import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readBackupName } from '../../guests/conf/backup-names.ts';
 import { readGuest } from '../../guests/conf/guest-conf.ts';
+import { isOn } from '../../guests/conf/properties.ts';
 import { findVolume, type Storage } from '../../guests/conf/storage-conf.ts';
-import { isOwnDisk, removeDisk } from '../../guests/disks/make-disk.ts';
+import { overFormer } from '../../guests/conf/unused-disks.ts';
+import { deleteVolumes } from '../../guests/deletion/delete.ts';
+import { isProtected, whyUnreadable } from '../../guests/deletion/may-delete.ts';
+import { flushDisk } from '../../guests/disks/make-disk.ts';
 import { findGuest, guestPath, storagesOf, type GuestFile, type GuestKind } from '../../guests/guest-files.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
-import { Procedure, type Say, type Watcher } from '../../procedure.ts';
+import { activate } from '../../guests/storage.ts';
+import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../this-node/node.ts';
+import { makeFoldersAbove, toBase64 } from '../../this-node/tree/tree-files.ts';
 import { runs } from './change-options.ts';
 import { isGuestNumber, nextNumber, type MadeGuest } from './create-guest.ts';
-import { volumesIn } from './destroy-guest.ts';
 import { needWrites, putNewGuest, refuseLocked, startPresent } from './edit-file.ts';
-import { removeMade, type DiskPlace } from './new-disks.ts';
+import { deleteMade, type DiskPlace } from './new-disks.ts';
 import { prepareNode } from './prepare-node.ts';
 import { unpackContainer } from './unpack-container.ts';
 import { unpackVm } from './unpack-vm.ts';
-import type { RestoreOrder } from './unpacking.ts';
+import type { RestoreOrder, Unpacked, Unpacking } from './unpacking.ts';
 
 export type { RestoreOrder } from './unpacking.ts';
 
@@ -65,59 +70,84 @@ async function restore(
     await needWrites(tree);
     const storages = await storagesOf(tree);
     const former = await findGuest(tree, vmid);
-    if (former !== null) await refuseReplacing(ports, former, kind, order.force === true);
-    return { former, path: archivePath(storages, node, order.archive), storages };
+    if (former !== null) await refuseReplacing(ports, former, kind, order.force === true, storages);
+    return { former, path: await archivePath(storages, node, order.archive), storages };
   });
-  await procedure.step('install', (say) => prepareNode(self, ports, kind, say, watcher.signal));
-  const isUnprivileged = false;
-  const place: DiskPlace = { kind, vmid, node, storages, isUnprivileged, signal: watcher.signal, made: [] };
-  const notes = await procedure.step('unpack', async (say) => {
-    let found: readonly string[] = [];
-    const unpack = kind === 'vm' ? unpackVm : unpackContainer;
-    try {
-      await putNewGuest(tree, { kind, vmid, path: guestPath(node, kind, vmid) }, former, async () => {
-        const unpacked = await unpack({ self, ports, order, path, place, say });
-        found = unpacked.notes;
-        return unpacked.text;
-      });
-    } catch (error) {
-      await removeMade(place);
-      throw error;
-    }
-    if (former !== null) await removeFormerDisks(storages, former, place, say);
-    return found;
-  });
+  await procedure.step('install', (say) =>
+    prepareNode(self, ports, { kind, conf: readGuest('') }, say, watcher.signal),
+  );
+  const place: DiskPlace = { kind, vmid, node, storages, idMap: [], signal: watcher.signal, made: [] };
+  const notes = await procedure.step('unpack', (say) =>
+    putInPlace({ self, ports, order, path, place, say, former: former?.text ?? null }, former),
+  );
   if (!start) return { vmid, notes };
-  return { vmid, notes: [...notes, ...(await procedure.step('start', () => startPresent(ports, { kind, vmid })))] };
+  const started = await procedure.step('start', () => startPresent(ports, { kind, vmid }));
+  return { vmid, notes: [...new Set([...notes, ...started])] };
 }
 
-async function refuseReplacing(ports: GuestPorts, former: GuestFile, kind: GuestKind, force: boolean): Promise<void> {
+/** The former guest loses nothing until the new disks are flushed and the tree has the new file. Resolves to sentences. */
+async function putInPlace(unpacking: Unpacking, former: GuestFile | null): Promise<string[]> {
+  const { place, ports, say, self } = unpacking;
+  const { kind, node, storages, vmid } = place;
+  const notes: string[] = [];
+  let [firewall, replaced]: [string, readonly string[]] = ['', []];
+  try {
+    await putNewGuest(ports.tree, { kind, vmid, path: guestPath(node, kind, vmid) }, former, async () => {
+      const unpacked = await (kind === 'vm' ? unpackVm : unpackContainer)(unpacking);
+      await prepareNode(self, ports, { kind, conf: readGuest(unpacked.text) }, say, place.signal);
+      for (const disk of place.made) await flushDisk(disk);
+      const over = overFormer(kind, former?.text ?? '', unpacked);
+      notes.push(
+        ...unpacked.notes,
+        ...twinNotes(unpacked, vmid),
+        ...over.kept.map((volume) => `${volume} stays: the backup has not replaced it`),
+      );
+      [firewall, replaced] = [unpacked.firewall, over.replaced];
+      return over.text;
+    });
+  } catch (error) {
+    await deleteMade(ports, place);
+    throw error;
+  }
+  if (firewall !== '') {
+    await makeFoldersAbove(ports.tree, `firewall/${vmid}.fw`);
+    await ports.tree.write(`firewall/${vmid}.fw`, toBase64(firewall));
+  }
+  const paths = replaced
+    .map((volume) => findVolume(storages, volume, node))
+    .flatMap((found) => (found.ok ? [found.value.path] : []));
+  await deleteVolumes(ports, { vmid, paths, cause: 'restored' }, say);
+  return notes;
+}
+
+function twinNotes({ sources, text }: Unpacked, vmid: number): string[] {
+  const isOriginal = sources.size > 0 && [...sources.values()].every((volume) => volume.includes(`-${vmid}-`));
+  return isOriginal || !isOn(readGuest(text).options.get('onboot'))
+    ? []
+    : ['it starts with its node, as the guest in the backup does: set --onboot 0 unless both are to run'];
+}
+
+async function refuseReplacing(
+  ports: GuestPorts,
+  former: GuestFile,
+  kind: GuestKind,
+  force: boolean,
+  storages: readonly Storage[],
+): Promise<void> {
   const name = nameOf(former);
   if (!force || former.node !== ports.node || former.kind !== kind)
     throw new Error(`unable to restore ${name} - ${name} already exists on node '${former.node}'`);
   refuseLocked(former);
-  if (readGuest(former.text).options.get('protection') === '1')
-    throw new Error(`unable to restore ${name} - protection mode enabled`);
+  if (isProtected(former.conf)) throw new Error(`unable to restore ${name} - protection mode enabled`);
   if (await runs(ports, former)) throw new Error(`unable to restore ${name} - it is running`);
+  const unreadable = whyUnreadable(former, storages);
+  if (unreadable !== null) throw new Error(unreadable);
 }
 
-function archivePath(storages: readonly Storage[], node: string, archive: string): string {
+async function archivePath(storages: readonly Storage[], node: string, archive: string): Promise<string> {
   const found = findVolume(storages, archive, node);
   if (!found.ok) throw new Error(`archive: ${found.error}`);
+  if (found.value.storage !== null) await activate(found.value.storage);
   if (!existsSync(found.value.path)) throw new Error(`archive: ${found.value.path} does not exist on ${node}`);
   return found.value.path;
-}
-
-async function removeFormerDisks(
-  storages: readonly Storage[],
-  { node, text, vmid }: GuestFile,
-  { made }: DiskPlace,
-  say: Say,
-): Promise<void> {
-  for (const volume of volumesIn(text)) {
-    const found = findVolume(storages, volume, node);
-    if (!found.ok || !isOwnDisk(found.value.path, vmid) || made.some(({ path }) => path === found.value.path)) continue;
-    await removeDisk(found.value.path);
-    say(`${found.value.path} was replaced`);
-  }
 }

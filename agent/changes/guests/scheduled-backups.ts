@@ -2,10 +2,14 @@
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { commandOf, dueJobs, readJobs, type JobMemory } from '../../guests/conf/backup-jobs.ts';
+import { commandOf, dueJobs, readJobs, unreadJobs, type JobMemory } from '../../guests/conf/backup-jobs.ts';
+import { readSections } from '../../guests/conf/sections.ts';
+import { storageNotes } from '../../guests/conf/storage-conf.ts';
+import { storagesOf } from '../../guests/guest-files.ts';
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
 import { ownCommand } from '../../node/program.ts';
+import { UNWATCHED } from '../../procedure.ts';
 import { readOrNull } from '../../this-node/tree/tree-files.ts';
 
 /** Raised when an older agent would misread the file. */
@@ -16,7 +20,7 @@ const memory = z.object({
 });
 
 /** `home`: the agent's folder, which survives a restart. */
-export function backupSchedule({ clock, log, node, tree }: GuestPorts, home: string): () => Promise<void> {
+export function backupSchedule({ clock, log, node, tasks, tree }: GuestPorts, home: string): () => Promise<void> {
   let isFirst = true;
   let said = '';
   return async () => {
@@ -26,10 +30,23 @@ export function backupSchedule({ clock, log, node, tree }: GuestPorts, home: str
     isFirst = false;
     if (JSON.stringify(found.memory) !== JSON.stringify(before))
       replaceFile(memoryFile(home), `${JSON.stringify({ format: FORMAT, jobs: found.memory })}\n`);
-    const faults = found.faults.join('; ');
+    const { unread } = readSections(text);
+    const all = [
+      ...(unread === null ? [] : [unreadJobs(unread)]),
+      ...found.faults,
+      ...storageNotes(await storagesOf(tree)),
+    ];
+    const faults = [...new Set(all)].join('; ');
     if (faults !== '' && faults !== said) log('warning', faults);
     said = faults;
     for (const job of found.due) {
+      if (job.fault !== null) {
+        const task = { kind: 'back-up-guest', title: `Run the backup job ${job.id}` };
+        await tasks
+          .record(task, UNWATCHED, () => Promise.reject(new Error(`jobs.cfg: ${job.fault}`)))
+          .catch(() => undefined);
+        continue;
+      }
       log('notice', `the backup "${job.id}" of jobs.cfg begins`);
       const [program = '', ...args] = ownCommand('vzdump', ...commandOf(job));
       const child = spawn(program, args, { detached: true, stdio: 'ignore' });

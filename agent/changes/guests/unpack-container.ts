@@ -8,13 +8,15 @@ import { readProperties, writeProperties } from '../../guests/conf/properties.ts
 import { GIB, readSize } from '../../guests/conf/sizes.ts';
 import { usableStorage } from '../../guests/conf/storage-conf.ts';
 import { newMac, typedOptions } from '../../guests/conf/typed-options.ts';
+import { withoutData } from '../../guests/conf/unused-disks.ts';
 import { readFromArchive } from '../../guests/container/root-archive.ts';
-import { checkOptions } from './create-guest.ts';
+import { checkOptions, nodeFacts } from './check-options.ts';
+import { checkVolumes } from './check-volumes.ts';
 import { fillRoot } from './new-container.ts';
 import { makeDisks, type DiskPlace } from './new-disks.ts';
 import type { RestoreOrder, Unpacked, Unpacking } from './unpacking.ts';
 
-export async function unpackContainer({ order, path, place, say, self }: Unpacking): Promise<Unpacked> {
+export async function unpackContainer({ former, order, path, place, say }: Unpacking): Promise<Unpacked> {
   const conf = await readFromArchive(decompressed(path), './etc/vzdump/pct.conf');
   if (conf === null) throw new Error('the archive has no etc/vzdump/pct.conf: a template is for "pct create"');
   const { text } = readArchivedConf(conf);
@@ -24,24 +26,38 @@ export async function unpackContainer({ order, path, place, say, self }: Unpacki
   const given = typed.value;
   const settings = containerSettings(readGuest(changeGuest(text, withoutDisks(given))));
   if (!settings.ok) throw new Error(settings.error);
-  const { isUnprivileged, mounts, root } = settings.value;
-  const notes: string[] = [];
+  const { idMap, mounts, root } = settings.value;
   const changes = new Map<string, string | null>(given);
-  for (const point of [root, ...mounts]) {
-    if (given.has(point.slot) || point.volume.startsWith('/')) continue;
-    changes.set(point.slot, point.backup ? newVolume(point, text, order, place) : null);
-    if (!point.backup) notes.push(`${point.slot} (${point.at}) is not in the backup`);
-  }
+  const archived = [root, ...mounts].filter(({ backup, volume }) => backup && !volume.startsWith('/'));
+  // The files of a root are in every backup, also when the root was a folder of the node.
+  const filled = [...new Set([root, ...archived])].filter(({ slot }) => !given.has(slot));
+  for (const point of filled) changes.set(point.slot, newVolume(point, text, order, place));
+  const lost = withoutData('container', text, [...changes.keys()], former);
+  for (const { slot } of lost) changes.set(slot, null);
+  await checkVolumes(place, given);
   if (order.unique === true)
     for (const [slot, value] of readGuest(text).options)
       if (/^net[0-9]+$/.test(slot) && !given.has(slot))
         changes.set(slot, value.replace(/[0-9A-F]{2}(?::[0-9A-F]{2}){5}/i, newMac(randomBytes)));
-  const wanted = readGuest(changeGuest(text, changes)).options;
-  const own = { ...place, isUnprivileged };
-  const written = await makeDisks(own, wanted, say);
-  await fillRoot(self, own, written, { archive: path, isNew: false, keys, password });
-  const whole = changeGuest(changeGuest(text, changes), written);
-  return { text: whole, notes: [...notes, ...checkOptions('container', written, [...given.keys()])] };
+  const wanted = changeGuest(text, changes);
+  const checked = checkOptions('container', wanted, [...given.keys()], nodeFacts());
+  const own = { ...place, idMap };
+  const whole = changeGuest(wanted, await makeDisks(own, readGuest(wanted).options, say));
+  const setUp = await fillRoot(own, whole, { archive: path, isNew: false, keys, password });
+  const isFilled = ({ slot }: MountPoint): boolean =>
+    place.made.some(({ volume }) => readGuest(whole).options.get(slot)?.split(',').includes(volume));
+  return {
+    text: whole,
+    sources: new Map(archived.filter(isFilled).map(({ slot, volume }) => [slot, volume])),
+    firewall: (await readFromArchive(decompressed(path), './etc/vzdump/pct.fw')) ?? '',
+    notes: [
+      ...mounts
+        .filter(({ slot }) => lost.some((one) => one.slot === slot))
+        .map(({ at, slot }) => `${slot} (${at}) is not in the backup`),
+      ...checked,
+      ...setUp,
+    ],
+  };
 }
 
 const withoutDisks = (options: ReadonlyMap<string, string>): ReadonlyMap<string, string> =>

@@ -8,14 +8,17 @@ import { readProperties, writeProperties } from '../../guests/conf/properties.ts
 import { writeSize } from '../../guests/conf/sizes.ts';
 import { usableStorage } from '../../guests/conf/storage-conf.ts';
 import { newMac, newUuid, typedOptions } from '../../guests/conf/typed-options.ts';
+import { withoutData } from '../../guests/conf/unused-disks.ts';
 import { makeImage, openStorage, reserveDisk, type MadeDisk } from '../../guests/disks/make-disk.ts';
 import { withImage, type WriteAt } from '../../guests/disks/write-image.ts';
 import { guestFiles } from '../../guests/guest-files.ts';
 import { throwIfCancelled } from '../../procedure.ts';
-import { checkOptions } from './create-guest.ts';
+import { checkOptions, nodeFacts } from './check-options.ts';
+import { checkVolumes } from './check-volumes.ts';
+import { makeDisks } from './new-disks.ts';
 import type { Unpacked, Unpacking } from './unpacking.ts';
 
-export async function unpackVm({ order, path, place, ports, say }: Unpacking): Promise<Unpacked> {
+export async function unpackVm({ former: replaced, order, path, place, ports, say }: Unpacking): Promise<Unpacked> {
   const source = decompressed(path);
   try {
     const archive = await openVma(source as AsyncIterable<Buffer>);
@@ -25,12 +28,15 @@ export async function unpackVm({ order, path, place, ports, say }: Unpacking): P
     const changes = new Map<string, string | null>();
     const { options } = readGuest(text);
     const made = new Map<StoredDisk, MadeDisk>();
+    const sources = new Map<string, string>();
     for (const disk of archive.disks) {
       const former = places.find(({ device }) => device === disk.name);
       const slot = former?.slot ?? disk.name.replace(/^drive-/, '');
-      const own = await newDiskFor(disk, former, { order, place });
+      const own = await newDiskFor(disk, slot, former, { order, place });
       made.set(disk, own);
-      const parts = new Map(readProperties(options.get(slot) ?? '', 'file')).set('file', own.volume);
+      const parts = new Map(readProperties(options.get(slot) ?? '', 'file'));
+      sources.set(slot, parts.get('file') ?? '');
+      parts.set('file', own.volume).delete('format');
       changes.set(slot, writeProperties(parts.set('size', writeSize(disk.size)), 'file'));
       say(`${slot}: ${own.path}`);
     }
@@ -42,7 +48,12 @@ export async function unpackVm({ order, path, place, ports, say }: Unpacking): P
     });
     const typed = typedOptions('vm', order.options ?? {}, options, randomBytes);
     if (!typed.ok) throw new Error(typed.error);
-    for (const [name, value] of typed.value) changes.set(name, value);
+    const lost = withoutData('vm', text, [...sources.keys(), ...typed.value.keys()], replaced);
+    for (const { slot } of lost) changes.set(slot, null);
+    const taken = [...typed.value.keys()].find((slot) => sources.has(slot));
+    if (taken !== undefined) throw new Error(`${taken}: the backup has this disk; change it after the restore`);
+    await checkVolumes(place, typed.value);
+    for (const [name, value] of await makeDisks(place, typed.value, say)) changes.set(name, value);
     const others = (await guestFiles(ports.tree, null)).filter(({ vmid }) => vmid !== place.vmid);
     const next = changeGuest(text, changes);
     const identity = ownIdentity(
@@ -53,7 +64,15 @@ export async function unpackVm({ order, path, place, ports, say }: Unpacking): P
     const whole = changeGuest(next, identity.changes);
     return {
       text: whole,
-      notes: [...checkOptions('vm', readGuest(whole).options, [...typed.value.keys()]), ...identity.notes],
+      sources,
+      firewall: archive.files.get('qemu-server.fw') ?? '',
+      notes: [
+        ...lost.map(
+          ({ slot, volume }) => `${slot} (${volume}) is not in the backup: the restored guest does not have it`,
+        ),
+        ...checkOptions('vm', whole, [...typed.value.keys()], nodeFacts()),
+        ...identity.notes,
+      ],
     };
   } finally {
     source.destroy();
@@ -62,13 +81,14 @@ export async function unpackVm({ order, path, place, ports, say }: Unpacking): P
 
 async function newDiskFor(
   { size }: StoredDisk,
+  slot: string,
   former: ArchivedPlace | undefined,
   { order, place }: Pick<Unpacking, 'order' | 'place'>,
 ): Promise<MadeDisk> {
   const { made, node, storages, vmid } = place;
   const isThere = former !== undefined && usableStorage(storages, former.storage, node).ok;
   const storage = await openStorage(storages, order.storage ?? (isThere ? former.storage : 'local'), node, 'images');
-  const format = former?.slot === 'efidisk0' || former?.format === 'raw' ? 'raw' : 'qcow2';
+  const format = slot === 'efidisk0' || former?.format === 'raw' ? 'raw' : 'qcow2';
   const own = reserveDisk(storage, vmid, format);
   made.push(own);
   await makeImage(own, size);
@@ -100,6 +120,8 @@ function ownIdentity(
   const uuid = smbios.get('uuid');
   if (uuid === undefined || isUnique || others.includes(uuid))
     changes.set('smbios1', writeProperties(smbios.set('uuid', newUuid(randomBytes)), ''));
+  // A new generation tells the guest that it went back in time (qm.conf(5), vmgenid).
+  if (options.get('vmgenid')?.includes('-') === true) changes.set('vmgenid', newUuid(randomBytes));
   for (const [slot, value] of options) {
     const mac = /^net[0-9]+$/.test(slot) ? /[0-9A-F]{2}(?::[0-9A-F]{2}){5}/i.exec(value)?.[0] : undefined;
     if (mac === undefined) continue;

@@ -1,4 +1,5 @@
 /** The input and the result of unpacking a backup, for virtual machines and containers. Types only. */
+import type { Restored } from '../../guests/conf/unused-disks.ts';
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import type { Say } from '../../procedure.ts';
 import type { Node } from '../../this-node/node.ts';
@@ -28,10 +29,13 @@ export interface Unpacking {
   /** The path of the archive. */
   readonly path: string;
   readonly place: DiskPlace;
+  /** The file of the guest that is replaced; null without one. */
+  readonly former: string | null;
   readonly say: Say;
 }
 
-export interface Unpacked {
-  readonly text: string;
+export interface Unpacked extends Restored {
+  /** The guest's firewall file; empty when it had none. */
+  readonly firewall: string;
   readonly notes: readonly string[];
 }

@@ -48,9 +48,10 @@ async function plan(node: Node, order: HaOrder, reached: readonly ReachedNode[])
   const status = node.engine.status();
   if (status === null) throw new Error('this node belongs to no cluster');
   const services = names.flatMap((name) => (name.kind === 'service' ? [name.unit] : []));
+  const vmids = names.flatMap((name) => (name.kind === 'guest' ? [name.vmid] : []));
   const answers = await Promise.all(
     reached.map(({ name, part }) =>
-      part.facts(services).then(
+      part.facts(services, vmids).then(
         (facts) => ({ facts, unreached: null }),
         (error: unknown) => ({ facts: null, unreached: { node: name, why: messageOf(error) } }),
       ),
@@ -145,6 +146,13 @@ async function create(
   const running: string[] = [];
   if (services.length > 0)
     for (const { part } of reached) running.push(...(await part.releaseServices(services, running)));
+  for (const { name, part } of reached) {
+    const vmids = items.flatMap((item) =>
+      item.kind === 'guest' && (item.nodes?.includes(name) ?? true) ? [item.guest.vmid] : [],
+    );
+    // An older agent has no such call, and does not say which guests it cannot start either.
+    if (vmids.length > 0 && (await part.facts([])).cannotStart !== undefined) await part.installForGuests(vmids);
+  }
   const members = items.map((item) => (item.kind === 'service' ? serviceXml(item.unit) : guestXml(keptGuest(item))));
   const group = items.length > 1 ? `group-${items[0]?.id ?? ''}` : null;
   await putIntoConfiguration({

@@ -3,6 +3,10 @@
  */
 import { existsSync } from 'node:fs';
 import { restartEngine } from '../engine/restart-engine.ts';
+import { guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { installGuestPrograms } from '../../guests/install-programs.ts';
+import { whyNotHere } from '../../guests/needs.ts';
+import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import { installResourceAgent } from '../../guests/kept/resource-agent.ts';
 import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
 import { systemctl } from '../../node/services.ts';
@@ -25,10 +29,14 @@ export interface HaNodeFacts {
   readonly fenceAgents: readonly string[];
   /** Services that were asked for and that systemd of this node does not have. */
   readonly missingServices: readonly string[];
+  /** Why this node could not start a guest that was asked for, by its number. An older agent does not say. */
+  readonly cannotStart?: Readonly<Record<number, string>>;
 }
 
 export interface HaNodePart {
-  facts(services: readonly string[]): Promise<HaNodeFacts>;
+  facts(services: readonly string[], guests?: readonly number[]): Promise<HaNodeFacts>;
+  /** Installs the packages that these guests need. */
+  installForGuests(guests: readonly number[]): Promise<void>;
   installCorosync(): Promise<void>;
   installPacemaker(): Promise<void>;
   installFenceAgent(agent: string): Promise<void>;
@@ -60,14 +68,19 @@ const LOOK_MS = 500;
 export function nodePart(node: Node, say: Say): HaNodePart {
   const { clock, hostname, log, packages, services } = node;
   return {
-    facts: async (wanted) => ({
+    facts: async (wanted, vmids = []) => ({
       ...{ node: hostname, hasPacemaker: isInstalled(), hasWatchdog: existsSync('/dev/watchdog') },
       ...{ supervision: services.supervision, fenceAgents: fenceAgents() },
       whyByHand: packages.hasProgram('apt-get')
         ? null
         : `Pacemaker is not installed automatically on ${packages.osName()}: install its packages by hand`,
       missingServices: services.supervision === 'systemd' ? await missing(wanted) : wanted,
+      cannotStart: await whyNotEach(node, vmids),
     }),
+    installForGuests: async (vmids) => {
+      for (const guest of await guestsAmong(node, vmids)) await installGuestPrograms(node, guest, say, null);
+      await ensureGuestService(node);
+    },
     installCorosync: () => installCorosync(node, say, new AbortController().signal),
     installPacemaker: async () => {
       if (!isInstalled()) {
@@ -123,6 +136,18 @@ export function nodePart(node: Node, say: Say): HaNodePart {
     askDevice,
     ownController,
   };
+}
+
+const guestsAmong = async ({ tree }: Node, vmids: readonly number[]): Promise<GuestFile[]> =>
+  (await guestFiles(tree, null)).filter(({ vmid }) => vmids.includes(vmid));
+
+async function whyNotEach(node: Node, vmids: readonly number[]): Promise<Record<number, string>> {
+  const found: Record<number, string> = {};
+  for (const guest of await guestsAmong(node, vmids)) {
+    const why = await whyNotHere(guest, await storagesOf(node.tree));
+    if (why !== null) found[guest.vmid] = why;
+  }
+  return found;
 }
 
 async function missing(wanted: readonly string[]): Promise<string[]> {

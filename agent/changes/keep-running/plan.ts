@@ -3,6 +3,7 @@
  * do first. Pure.
  */
 import type { EngineStatus } from '../../engine/engine.ts';
+import { isOn } from '../../guests/conf/properties.ts';
 import type { Storage } from '../../guests/conf/storage-conf.ts';
 import type { GuestFile } from '../../guests/guest-files.ts';
 import { possibleNodes } from '../../guests/kept/where-it-can-run.ts';
@@ -210,7 +211,7 @@ function judgeService({ configuration, nodes }: HaKnown, unit: string): Judged {
 }
 
 function judgeGuest(
-  { configuration, guests, status, storages }: HaKnown,
+  { configuration, guests, nodes: facts, status, storages }: HaKnown,
   { type, vmid }: Extract<KeptName, { kind: 'guest' }>,
 ): Judged {
   const guest = guests.find((one) => one.vmid === vmid);
@@ -225,10 +226,13 @@ function judgeGuest(
     };
   if (configuration?.primitives.some((one) => guestOf(one)?.vmid === vmid) === true)
     return { check: pass(id, title, 'Pacemaker keeps it running already.'), item: null };
-  if (guest.conf.options.get('template') === '1')
+  if (isOn(guest.conf.options.get('template')))
     return { check: fail(id, title, 'It is a template, which does not run.'), item: null };
   const all = status.members.flatMap(({ name }) => name ?? []);
   const { nodes, why } = possibleNodes(guest, storages, all);
+  const unable = facts.find(({ cannotStart, node }) => nodes.includes(node) && cannotStart?.[vmid] !== undefined);
+  if (unable !== undefined)
+    return { check: fail(id, title, `${unable.node} could not start it: ${unable.cannotStart?.[vmid]}.`), item: null };
   if (why === null)
     return {
       check: pass(id, title, 'All nodes have its disks: it starts on another one when its node fails.'),

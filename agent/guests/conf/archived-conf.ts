@@ -1,5 +1,6 @@
 /** Converts a guest's file for a backup, and back when the guest is restored. Pure. */
-import { changeGuest, readGuest } from './guest-conf.ts';
+import { changeGuest, readGuest, withoutSections } from './guest-conf.ts';
+import { linesOf } from './lines.ts';
 
 /** Where a disk was: Proxmox VE writes that as a comment, #qmdump#map:scsi0:drive-scsi0:local:qcow2: */
 export interface ArchivedPlace {
@@ -11,21 +12,24 @@ export interface ArchivedPlace {
 
 const MAP = /^#qmdump#map:([^:]*):([^:]*):([^:]*):([^:]*):/;
 
-/** Returns the guest's file without snapshots, locks and disks that are not in the backup. */
+/** The file without what a backup does not hold: snapshots, locks and unused disks. */
+function withoutState(text: string): string {
+  const own = withoutSections(text);
+  const left = [...readGuest(own).options.keys()].filter((key) => /^(?:lock|parent|unused[0-9]+)$/.test(key));
+  return changeGuest(own, new Map(left.map((key) => [key, null])));
+}
+
 export function confForArchive(text: string, places: readonly ArchivedPlace[]): string {
-  const own = text.split(/^\[/m)[0] ?? '';
-  const { options } = readGuest(own);
-  const left = ['lock', 'parent', ...[...options.keys()].filter((key) => /^unused[0-9]+$/.test(key))];
   const maps = places.map(
     ({ device, format, slot, storage }) => `#qmdump#map:${slot}:${device}:${storage}:${format}:\n`,
   );
-  return `${changeGuest(own, new Map(left.map((key) => [key, null])))}${maps.join('')}`;
+  return `${withoutState(text)}${maps.join('')}`;
 }
 
 export function readArchivedConf(text: string): { readonly text: string; readonly places: readonly ArchivedPlace[] } {
-  const lines = text.split(/\r?\n/);
+  const lines = linesOf(text);
   return {
-    text: lines.filter((line) => !/^#(?:qmdump|vzdump)#/.test(line)).join('\n'),
+    text: withoutState(lines.filter((line) => !/^#(?:qmdump|vzdump)#/.test(line)).join('\n')),
     places: lines.flatMap((line) => {
       const [, slot, device = '', storage = '', format = ''] = MAP.exec(line) ?? [];
       return slot === undefined ? [] : [{ slot, device, storage, format }];

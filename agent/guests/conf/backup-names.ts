@@ -31,7 +31,7 @@ export const archiveEnding = (kind: GuestKind, compress: keyof typeof ENDINGS): 
 /** Null for a file that is no backup of a guest. */
 export function readBackupName(name: string): BackupName | null {
   const [, word, vmid, ...time] =
-    /^vzdump-(qemu|lxc)-([1-9][0-9]{2,8})-(\d{4})_(\d\d)_(\d\d)-(\d\d)_(\d\d)_(\d\d)\.(?:vma|tar)(?:\.(?:gz|lzo|zst))?$/.exec(
+    /^vzdump-(qemu|lxc)-([1-9][0-9]{2,8})-(\d{4})_(\d\d)_(\d\d)-(\d\d)_(\d\d)_(\d\d)\.(?:tgz|(?:vma|tar)(?:\.(?:gz|lzo|zst|bz2))?)$/.exec(
       name,
     ) ?? [];
   if (word === undefined) return null;

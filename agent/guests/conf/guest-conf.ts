@@ -2,43 +2,71 @@
  * The file of a guest in the tree, as Proxmox VE writes it (qm.conf(5), pct.conf(5)): options, a description in lines that begin
  * with #, and below them a section for each snapshot. A change leaves every other line as it is.
  */
+import { lineName, linesOf, withoutComment } from './lines.ts';
+
+type Option = readonly [key: string, value: string];
 
 export interface GuestConf {
   /** The options above the first section. */
   readonly options: ReadonlyMap<string, string>;
   /** Settings that are passed to lxc unchanged; a key may occur several times. */
-  readonly raw: readonly (readonly [key: string, value: string])[];
+  readonly raw: readonly Option[];
   readonly description: string | null;
   readonly snapshots: readonly string[];
+  /** The options of all sections. */
+  readonly inSections: readonly Option[];
+  /** Names the lines that cannot be read, and those that a later one overrules. Nothing is deleted while there is one. */
+  readonly unread: readonly string[];
 }
 
-const OPTION = /^([a-z][a-z0-9_-]*):\s*(.*?)\s*$/;
-const RAW = /^(lxc\.[a-z0-9_.-]+)\s*[:=]\s*(.*?)\s*$/;
-const SECTION = /^\[([^\]]+)\]\s*$/;
+/** These match a line without the spaces around it. */
+const OPTION = /^([a-z][a-z0-9_-]*)[ \t]*:(.*)$/s;
+const RAW = /^(lxc\.[a-z0-9_.-]+)[ \t]*[:=](.*)$/s;
+const SECTION = /^\[([^\]]+)\]$/;
 /** Sections of Proxmox VE that are no snapshots. */
 const SPECIAL = /^(?:pending$|special:)/i;
 
-const linesOf = (text: string): string[] => text.replace(/^\uFEFF/, '').split(/\r?\n/);
+const sectionOf = (line: string): string | null => SECTION.exec(withoutComment(line.trim()))?.[1] ?? null;
 
 export function readGuest(text: string): GuestConf {
   const lines = linesOf(text);
-  const above = lines.slice(0, endOfOptions(lines));
+  const end = endOfOptions(lines);
   const options = new Map<string, string>();
-  const raw: (readonly [string, string])[] = [];
-  const notes: string[] = [];
-  for (const line of above) {
+  const lineOfOption = new Map<string, string>();
+  const [raw, inSections]: [Option[], Option[]] = [[], []];
+  const [notes, unread]: [string[], string[]] = [[], []];
+  for (const [index, whole] of lines.entries()) {
+    const line = whole.trim();
     const [, key, value = ''] = OPTION.exec(line) ?? [];
     const [, rawKey, rawValue = ''] = RAW.exec(line) ?? [];
-    if (line.startsWith('#')) notes.push(decoded(line.slice(1)));
-    else if (rawKey !== undefined) raw.push([rawKey, rawValue]);
-    else if (key === 'description') notes.push(decoded(value));
-    else if (key !== undefined) options.set(key, value);
+    const isNote = line.startsWith('#');
+    if (line === '' || sectionOf(line) !== null) continue;
+    if (!isNote && key === undefined && rawKey === undefined) unread.push(lineName(index, line));
+    else if (index >= end) inSections.push([key ?? rawKey ?? 'description', withoutComment(value || rawValue).trim()]);
+    else if (isNote) notes.push(decoded(whole.trimStart().slice(1)));
+    else if (rawKey !== undefined) raw.push([rawKey, rawValue.trim()]);
+    else if (key === 'description') notes.push(decoded(value.trim()));
+    else if (key !== undefined) {
+      const plain = withoutComment(value).trim();
+      if ((options.get(key) ?? plain) !== plain) unread.push(lineOfOption.get(key) ?? key);
+      options.set(key, plain);
+      lineOfOption.set(key, lineName(index, line));
+    }
   }
-  const sections = lines.flatMap((line) => SECTION.exec(line)?.[1] ?? []);
   return {
-    ...{ options, raw, snapshots: sections.filter((name) => !SPECIAL.test(name)) },
+    options,
+    raw,
+    inSections,
+    unread,
+    snapshots: lines.flatMap((line) => sectionOf(line) ?? []).filter((name) => !SPECIAL.test(name)),
     description: notes.length === 0 ? null : notes.join('\n').trimEnd(),
   };
+}
+
+/** The text above the first section. */
+export function withoutSections(text: string): string {
+  const lines = linesOf(text);
+  return lines.slice(0, endOfOptions(lines)).join('\n');
 }
 
 /** Sets options, and removes those that are null. */
@@ -47,7 +75,7 @@ export function changeGuest(text: string, changes: ReadonlyMap<string, string | 
   const end = endOfOptions(lines);
   const left = new Map(changes);
   const above = lines.slice(0, end).flatMap((line) => {
-    const key = keyOf(line);
+    const key = keyOf(line.trim());
     const value = key === null ? undefined : changes.get(key);
     if (key === null || value === undefined) return [line];
     // An old description has several lines: the new one replaces the first, and the others go.
@@ -67,7 +95,7 @@ export const newGuest = (options: ReadonlyMap<string, string>): string =>
   changeGuest('', new Map([...options].sort(([a], [b]) => (a < b ? -1 : 1))));
 
 function endOfOptions(lines: readonly string[]): number {
-  const first = lines.findIndex((line) => SECTION.test(line));
+  const first = lines.findIndex((line) => sectionOf(line) !== null);
   return first === -1 ? lines.length : first;
 }
 

@@ -6,13 +6,14 @@
 export type Properties = ReadonlyMap<string, string>;
 
 /** `first`: the key of a part without one. */
-export function readProperties(text: string, first: string): Properties {
-  const found = new Map<string, string>();
-  for (const part of text.split(',')) {
+export const readProperties = (text: string, first: string): Properties => new Map(partsOf(text, first));
+
+/** The parts in their order, also those whose key is repeated. */
+export function partsOf(text: string, first: string): (readonly [key: string, value: string])[] {
+  return text.split(',').flatMap((part) => {
     const [, key = first, value = ''] = /^(?:([A-Za-z0-9_-]+)=)?(.*)$/s.exec(part.trim()) ?? [];
-    if (value !== '' || part.includes('=')) found.set(key, value.trim());
-  }
-  return found;
+    return value !== '' || part.includes('=') ? [[key, value.trim()] as const] : [];
+  });
 }
 
 export function writeProperties(properties: Properties, first: string): string {
@@ -23,3 +24,4 @@ export function writeProperties(properties: Properties, first: string): string {
 
 /** 1, on, yes and true, as Proxmox VE reads them. */
 export const isOn = (value: string | undefined): boolean => /^(?:1|on|yes|true)$/i.test(value ?? '');
+export const isOff = (value: string | undefined): boolean => /^(?:0|off|no|false)$/i.test(value ?? '');

@@ -1,5 +1,6 @@
 /** Decides which backups of a guest stay, by rules like `keep-last=3,keep-daily=7`, as Proxmox VE does. Pure. */
 import { err, ok, type Result } from '../../result.ts';
+import { quoted } from './lines.ts';
 import { readProperties } from './properties.ts';
 
 const KEYS = ['keep-last', 'keep-hourly', 'keep-daily', 'keep-weekly', 'keep-monthly', 'keep-yearly'] as const;
@@ -14,7 +15,7 @@ export function readRetention(text: string): Result<Retention, string> {
   for (const [name, value] of parts) {
     const key = KEYS.find((one) => one === name);
     if (!/^[0-9]+$/.test(value) || (key === undefined && name !== 'keep-all'))
-      return err(`prune-backups: "${text}" is not of the form keep-last=3,keep-daily=7`);
+      return err(`prune-backups: ${quoted(text)} is not of the form keep-last=3,keep-daily=7`);
     if (key !== undefined) found.set(key, Number(value));
   }
   const keepsAll = Number(parts.get('keep-all') ?? 0) > 0;
@@ -61,4 +62,18 @@ export function superfluous<T extends { readonly atMs: number }>(backups: readon
     }
   }
   return newestFirst.filter((backup) => !kept.has(backup));
+}
+
+/**
+ * The backups to remove after one was made at `nowMs`. `made` is that one, which always stays; null when it does not count. Backups
+ * that are dated later stay and do not count either: the clock was wrong when they were made, or is wrong now.
+ */
+export function superseded<T extends { readonly atMs: number }>(
+  others: readonly T[],
+  made: T | null,
+  nowMs: number,
+  retention: Retention,
+): T[] {
+  const past = others.filter(({ atMs }) => atMs < nowMs);
+  return superfluous(made === null ? past : [made, ...past], retention).filter((backup) => backup !== made);
 }

@@ -1,6 +1,8 @@
 /** The option "startup" of a guest: `order=1,up=30,down=60`. */
 import { err, ok, type Result } from '../../result.ts';
-import { readProperties } from './properties.ts';
+import { quoted } from './lines.ts';
+import { GUEST_TABLE } from './tables/guest-table.ts';
+import { Reading } from './tables/table.ts';
 
 export interface Startup {
   /** Guests with a lower order start first, and stop last. Those with null start after all others. */
@@ -11,16 +13,15 @@ export interface Startup {
   readonly down: number | null;
 }
 
-export function readStartup(text: string | undefined): Result<Startup, string> {
-  const part = readProperties(text ?? '', 'order');
-  const number = (key: string): number | null => {
-    const value = part.get(key);
-    return value === undefined ? null : /^[0-9]+$/.test(value) ? Number(value) : Number.NaN;
-  };
-  const [order, up, down] = [number('order'), number('up'), number('down')];
-  return [order, up, down].some((value) => Number.isNaN(value)) || [...part.keys()].some((key) => !KEYS.includes(key))
-    ? err(`startup: "${text ?? ''}" is not of the form order=1,up=30,down=60`)
-    : ok({ order, up: up ?? 0, down });
+export function startupIn(reading: Reading): Startup {
+  const part = reading.parts('startup');
+  return { order: part.number('order'), up: part.number('up') ?? 0, down: part.number('down') };
 }
 
-const KEYS: readonly string[] = ['order', 'up', 'down'];
+export function readStartup(text: string | undefined): Result<Startup, string> {
+  const reading = new Reading(GUEST_TABLE, new Map([['startup', text ?? '']]));
+  const startup = startupIn(reading);
+  return reading.faults.length + reading.unused().length > 0
+    ? err(`startup: ${quoted(text ?? '')} is not of the form order=1,up=30,down=60`)
+    : ok(startup);
+}

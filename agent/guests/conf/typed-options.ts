@@ -1,22 +1,16 @@
 /** Turns options as people type them into the values of a guest's file. Pure. */
 import { err, ok, type Result } from '../../result.ts';
 import type { GuestKind } from '../guest-files.ts';
-import { namesOf, OPTIONS } from './guest-options.ts';
+import { typedEntries } from './guest-options.ts';
+import { quoted, withoutComment } from './lines.ts';
 import { isOn, readProperties, writeProperties } from './properties.ts';
+import { onOff } from './tables/checks.ts';
 
 /** Returns that many random bytes. */
 export type Dice = (bytes: number) => Uint8Array;
 
 /** host.example.org, as Proxmox VE wants the names of guests. */
 const NAME = /^[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?(?:\.[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?)*$/;
-const OFF = /^(?:0|off|no|false)$/i;
-
-const known = new Map(
-  (['vm', 'container'] as const).map((kind) => [
-    kind,
-    new Map(OPTIONS[kind].flatMap((one) => namesOf(one).map((name) => [name, one] as const))),
-  ]),
-);
 
 /**
  * Gives network cards an address where they have none, and turns `cdrom` into `ide2`. `present`: the options before the change,
@@ -29,20 +23,25 @@ export function typedOptions(
   dice: Dice,
 ): Result<ReadonlyMap<string, string>, string> {
   const options = new Map<string, string>();
+  const known = typedEntries(kind);
   for (const [name, text] of Object.entries(typed)) {
-    const option = known.get(kind)?.get(name);
+    const option = known.get(name);
     const value = text.trim();
     if (option === undefined) return err(`Unknown option: ${name}`);
     // eslint-disable-next-line no-control-regex -- they are what is looked for
     if (name !== 'description' && /[\u0000-\u001f\u007f]/.test(value)) return err(`${name}: it must be one line`);
     if (value === '' && name !== 'description') return err(`${name}: it has no value; --delete ${name} removes it`);
-    if (option.value === '0|1' && !isOn(value) && !OFF.test(value))
-      return err(`${name}: "${value}" is neither 0 nor 1`);
+    if (name !== 'description' && withoutComment(` ${value}`) !== ` ${value}`)
+      return err(`${name}: ${quoted(value)} has a # that the file would take for the beginning of a comment`);
+    const isSwitch = option.check === onOff && !/[0-9]$/.test(name);
+    if (isSwitch && onOff(value) !== null) return err(`${name}: ${quoted(value)} ${onOff(value)}`);
     if ((name === 'name' || name === 'hostname') && (!NAME.test(value) || value.length > 253))
       return err(`${name}: "${value}" is not a host name: letters, digits and dashes, with dots between its parts`);
-    if (option.value === '0|1') options.set(name, isOn(value) ? '1' : '0');
+    if (isSwitch) options.set(name, isOn(value) ? '1' : '0');
     else if (name === 'cdrom') options.set('ide2', value.includes('media=') ? value : `${value},media=cdrom`);
-    else if (option.name === 'net') options.set(name, withAddress(kind, value, present.get(name) ?? '', dice));
+    else if (kind === 'vm' && value === 'none' && /^(?:ide|sata|scsi)[0-9]+$/.test(name))
+      options.set(name, 'none,media=cdrom');
+    else if (/^net[0-9]+$/.test(name)) options.set(name, withAddress(kind, value, present.get(name) ?? '', dice));
     else options.set(name, name === 'description' ? text : value);
   }
   return ok(options);
@@ -75,6 +74,3 @@ export function newUuid(dice: Dice): string {
   const hex = bytes.map((byte) => byte.toString(16).padStart(2, '0')).join('');
   return [hex.slice(0, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20)].join('-');
 }
-
-/** Names in lists of options that are removed: `net1,scsi2` or `net1 scsi2`. */
-export const namesInList = (text: string): string[] => text.split(/[\s,;]+/).filter((one) => one !== '');

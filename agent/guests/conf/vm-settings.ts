@@ -1,197 +1,232 @@
-/** Reads the settings in a virtual machine's file (qm.conf(5)) that libvirt and QEMU can carry out here. */
-import { err, ok, type Result } from '../../result.ts';
+/** Reads the settings in a virtual machine's file that libvirt and QEMU carry out here. tables/vm-table.ts lists them all. Pure. */
+import type { Result } from '../../result.ts';
 import type { GuestConf } from './guest-conf.ts';
-import { isOn, readProperties, type Properties } from './properties.ts';
-import { readStartup, type Startup } from './startup.ts';
-
-const BUSES = ['scsi', 'virtio', 'sata', 'ide'] as const;
-export type DiskBus = (typeof BUSES)[number];
-/** How many disks a bus takes, as in Proxmox VE. */
-const MOST: Readonly<Record<DiskBus, number>> = { scsi: 31, virtio: 16, sata: 6, ide: 4 };
-
-export interface VmDisk {
-  /** scsi0 */
-  readonly slot: string;
-  readonly bus: DiskBus;
-  readonly index: number;
-  readonly isCdrom: boolean;
-  /** local:100/vm-100-disk-0.qcow2, or a path; null for a drive without a disc. */
-  readonly volume: string | null;
-  /** The size as the file has it, for people: 32G. */
-  readonly size: string | null;
-  readonly cache: string | null;
-  readonly discard: boolean;
-  readonly isReadOnly: boolean;
-  /** Backups contain this disk. */
-  readonly backup: boolean;
-}
-
-const MODELS = ['virtio', 'e1000', 'e1000e', 'rtl8139', 'vmxnet3', 'ne2k_pci', 'pcnet'] as const;
+import { withGuestSettings, type GuestSettings } from './guest-settings.ts';
+import { isOff } from './properties.ts';
+import { Reading } from './tables/table.ts';
+import { CARD_MODELS, VM_TABLE } from './tables/vm-table.ts';
+import { disksIn, formatOf, type VmDisk } from './vm-disks.ts';
 
 export interface VmNetwork {
   readonly slot: string;
   readonly index: number;
-  readonly model: (typeof MODELS)[number];
+  readonly model: (typeof CARD_MODELS)[number];
   /** Null when nobody has given an address: the first start then makes one. */
   readonly mac: string | null;
   readonly bridge: string | null;
   readonly vlan: number | null;
   readonly isDown: boolean;
+  /** Null for that of the bridge. */
   readonly mtu: number | null;
 }
 
-export interface VmSettings {
+export interface VmProcessor {
+  /** "host", or the name of a model. */
+  readonly model: string | null;
+  /** Features that are switched on or off, by their names. */
+  readonly flags: Readonly<Record<string, boolean>>;
+  readonly hidesKvm: boolean;
+}
+
+export interface VmSettings extends GuestSettings {
   readonly name: string | null;
   /** Mebibytes. */
   readonly memory: number;
+  readonly hasBalloon: boolean;
   readonly cores: number;
   readonly sockets: number;
-  /** "host", or the name of a model. */
-  readonly cpu: string | null;
+  readonly cpu: VmProcessor;
+  /** False when the file asks for an emulated processor. */
+  readonly wantsKvm: boolean;
   readonly hasAcpi: boolean;
+  readonly hasTablet: boolean;
   readonly isUefi: boolean;
   readonly isQ35: boolean;
-  readonly scsiController: 'virtio-scsi' | 'lsilogic';
+  /** The type of machine with the version that the file pins: pc-q35-7.2. Null for the newest. */
+  readonly pinnedMachine: string | null;
+  readonly scsiController: (typeof CONTROLLERS)[keyof typeof CONTROLLERS];
   readonly disks: readonly VmDisk[];
   /** The disk on which UEFI firmware keeps its settings; null when the guest has none. */
   readonly efiDisk: string | null;
+  /** The firmware of 2 MiB that older guests of Proxmox VE have. */
+  readonly hasSmallFirmware: boolean;
+  readonly hasSecureBoot: boolean;
   readonly networks: readonly VmNetwork[];
   /** Slots in the order in which the firmware tries them. */
   readonly bootOrder: readonly string[];
-  readonly onBoot: boolean;
-  readonly startup: Startup;
   /** The QEMU guest agent runs in the guest. */
   readonly hasAgent: boolean;
+  /** A backup asks that agent to freeze the file systems. */
+  readonly freezes: boolean;
   readonly uuid: string | null;
+  /** The generation id; '' for a new one at each start, null for none. */
+  readonly generation: string | null;
   readonly hasLocalClock: boolean;
-  readonly isTemplate: boolean;
-  readonly isProtected: boolean;
-  /** The operation that has locked the guest: migrate, backup and the like. */
-  readonly lock: string | null;
-  /** Options that stay in the file and have no effect here. */
-  readonly ignored: readonly string[];
+  /** Windows from Vista on, which runs faster with the interfaces of Hyper-V. */
+  readonly usesHyperV: boolean;
 }
 
-/** Options that have an effect here, or are only for people. */
-const KNOWN =
-  /^(?:name|memory|cores|sockets|cpu|acpi|bios|machine|scsihw|(?:scsi|virtio|sata|ide|net|unused|serial)[0-9]+|efidisk0|boot|bootdisk|onboot|startup|agent|smbios1|localtime|template|protection|lock|ostype|tags|description|meta|digest|parent|vmgenid)$/;
+/** The names that libvirt has for the controllers of Proxmox VE. */
+const CONTROLLERS = {
+  lsi: 'lsilogic',
+  'virtio-scsi-pci': 'virtio-scsi',
+  'virtio-scsi-single': 'virtio-scsi',
+  megasas: 'lsisas1078',
+  pvscsi: 'vmpvscsi',
+} as const;
 
-/** Options that have no effect when they have this value. */
-const WITHOUT_EFFECT: Readonly<Record<string, string>> = {
-  balloon: '0',
-  numa: '0',
-  kvm: '1',
-  tablet: '1',
-  hotplug: '0',
-};
+/** The flags of qm.conf(5) that are features of the processor. */
+const FLAGS = [
+  'aes',
+  'amd-no-ssb',
+  'amd-ssbd',
+  'ibpb',
+  'md-clear',
+  'pcid',
+  'pdpe1gb',
+  'spec-ctrl',
+  'ssbd',
+  'virt-ssbd',
+];
 
-/** Rejects with a sentence that names the option. */
-export function vmSettings({ options }: GuestConf): Result<VmSettings, string> {
-  const number = (key: string, otherwise: number): number => {
-    const text = readProperties(options.get(key) ?? '', 'current').get('current');
-    return text === undefined ? otherwise : /^[0-9]+$/.test(text) ? Number(text) : Number.NaN;
+/** More need an IOMMU in the guest. */
+const MAX_PROCESSORS = 255;
+
+/** Fails with a sentence that names the option. */
+export function vmSettings(conf: GuestConf): Result<VmSettings, string> {
+  const reading = new Reading(VM_TABLE, conf.options);
+  const [cores, sockets] = [reading.number('cores') ?? 1, reading.number('sockets') ?? 1];
+  if (cores * sockets > MAX_PROCESSORS)
+    reading.fault(`cores: a machine has at most ${MAX_PROCESSORS} in all its sockets`);
+  const disks = disksIn(reading);
+  const networks = reading.numbered('net').map(({ index, slot }) => networkOf(slot, index, reading.parts(slot)));
+  const machine = machineIn(reading.parts('machine'));
+  const system = reading.text('ostype') ?? '';
+  const agent = reading.parts('agent');
+  const balloon = reading.text('balloon');
+  if (balloon !== null && balloon !== '0') reading.drop('balloon');
+  // Every machine has this one port.
+  if (conf.options.get('serial0') === 'socket') reading.text('serial0');
+  const own = {
+    ...machine,
+    ...firmwareIn(reading, machine.isQ35),
+    cores,
+    sockets,
+    disks,
+    networks,
+    name: reading.text('name'),
+    memory: reading.parts('memory').number('current') ?? 512,
+    hasBalloon: balloon !== '0',
+    cpu: processorIn(reading.parts('cpu')),
+    wantsKvm: reading.isOn('kvm', true),
+    hasAcpi: reading.isOn('acpi', true),
+    hasTablet: reading.isOn('tablet', true),
+    scsiController: controllerIn(reading),
+    bootOrder: bootOrder(conf, reading, disks, networks),
+    hasAgent: agent.isOn('enabled'),
+    freezes: agent.isOn('freeze-fs', agent.isOn('freeze-fs-on-backup', true)),
+    uuid: reading.parts('smbios1').text('uuid'),
+    generation: generationOf(reading.text('vmgenid')),
+    hasLocalClock: reading.isOn('localtime', system.startsWith('w')),
+    usesHyperV: /^(?:win|wvista|w2k8)/.test(system),
   };
-  const [memory, cores, sockets] = [number('memory', 512), number('cores', 1), number('sockets', 1)];
-  if (!(memory >= 1)) return err(`memory: "${options.get('memory') ?? ''}" is not a number of MiB`);
-  if (!(cores >= 1 && cores <= 512)) return err(`cores: "${options.get('cores') ?? ''}" is not a number from 1 to 512`);
-  if (!(sockets >= 1 && sockets <= 4))
-    return err(`sockets: "${options.get('sockets') ?? ''}" is not a number from 1 to 4`);
-  const disks = allOf(options, /^(scsi|virtio|sata|ide)([0-9]+)$/, readDisk);
-  if (!disks.ok) return disks;
-  const networks = allOf(options, /^(net)([0-9]+)$/, readNetwork);
-  if (!networks.ok) return networks;
-  const startup = readStartup(options.get('startup'));
-  if (!startup.ok) return startup;
-  const efiDisk = readProperties(options.get('efidisk0') ?? '', 'file').get('file') ?? null;
-  return ok({
-    ...{ memory, cores, sockets, efiDisk, disks: disks.value, networks: networks.value, startup: startup.value },
-    name: options.get('name') ?? null,
-    cpu: readProperties(options.get('cpu') ?? '', 'cputype').get('cputype') ?? null,
-    hasAcpi: !options.has('acpi') || isOn(options.get('acpi')),
-    isUefi: options.get('bios') === 'ovmf',
-    isQ35: /^(?:type=)?(?:pc-)?q35/.test(options.get('machine') ?? ''),
-    scsiController: options.get('scsihw')?.startsWith('virtio') === true ? 'virtio-scsi' : 'lsilogic',
-    bootOrder: bootOrder(options, disks.value, networks.value),
-    onBoot: isOn(options.get('onboot')),
-    hasAgent: isOn(readProperties(options.get('agent') ?? '', 'enabled').get('enabled')),
-    uuid: readProperties(options.get('smbios1') ?? '', 'uuid').get('uuid') ?? null,
-    hasLocalClock: isOn(options.get('localtime')),
-    isTemplate: isOn(options.get('template')),
-    isProtected: isOn(options.get('protection')),
-    lock: options.get('lock') ?? null,
-    ignored: [...options.keys()].filter((key) => !KNOWN.test(key) && WITHOUT_EFFECT[key] !== options.get(key)),
-  });
+  if (own.isUefi && !own.hasAcpi) reading.fault('acpi: UEFI needs it');
+  const settings = withGuestSettings(own, reading, conf);
+  if (!settings.ok || conf.raw.length === 0) return settings;
+  return {
+    ok: true,
+    value: { ...settings.value, ignored: [...settings.value.ignored, ...conf.raw.map(([key]) => key)] },
+  };
 }
 
-type Read<T> = (slot: string, bus: string, index: number, value: string) => Result<T, string>;
+const generationOf = (text: string | null): string | null =>
+  text === null || isOff(text) ? null : text.includes('-') ? text : '';
 
-function allOf<T>(options: GuestConf['options'], slots: RegExp, read: Read<T>): Result<T[], string> {
-  const found: { readonly slot: string; readonly index: number; readonly one: T }[] = [];
-  for (const [slot, value] of options) {
-    const [, bus = '', digits = ''] = slots.exec(slot) ?? [];
-    if (digits === '') continue;
-    const one = read(slot, bus, Number(digits), value);
-    if (!one.ok) return err(`${slot}: ${one.error}`);
-    found.push({ slot: bus, index: Number(digits), one: one.value });
-  }
-  const place = (bus: string): number => BUSES.findIndex((one) => one === bus);
-  return ok(found.sort((a, b) => place(a.slot) - place(b.slot) || a.index - b.index).map(({ one }) => one));
+function controllerIn(reading: Reading): VmSettings['scsiController'] {
+  const wanted = reading.text('scsihw') ?? 'lsi';
+  const [, model] = Object.entries(CONTROLLERS).find(([name]) => name === wanted) ?? [];
+  if (model === undefined) reading.drop('scsihw');
+  return model ?? CONTROLLERS.lsi;
 }
 
-const readDisk: Read<VmDisk> = (slot, name, index, value) => {
-  const bus = name as DiskBus;
-  if (index >= MOST[bus]) return err(`there are only ${bus}0 to ${bus}${MOST[bus] - 1}`);
-  const part = readProperties(value, 'file');
-  const file = part.get('file') ?? '';
-  const isCdrom = part.get('media') === 'cdrom' || file === 'none';
-  if (file === 'cdrom')
-    return err('the disc drive of the machine itself cannot be used here: name an ISO file, or none');
-  if (file === '' || (file === 'none' && !isCdrom)) return err('it names no disk');
-  return ok({
-    ...{ slot, bus, index, isCdrom, volume: file === 'none' ? null : file, size: part.get('size') ?? null },
-    cache: part.get('cache') ?? null,
-    discard: part.get('discard') === 'on',
-    isReadOnly: isCdrom || isOn(part.get('ro')),
-    backup: !isCdrom && part.get('backup') !== '0',
-  });
-};
+function machineIn(part: Reading): Pick<VmSettings, 'isQ35' | 'pinnedMachine'> {
+  const whole = part.text('type') ?? 'pc';
+  const type = whole.replace(/(?:\+pve\d+)?(?:\.pxe)?$/, '').replace(/^pc-(?=\d)/, 'pc-i440fx-');
+  if (/\+pve[1-9]|\.pxe$|^virt/.test(whole)) part.drop('type');
+  return { isQ35: type.includes('q35'), pinnedMachine: type.startsWith('pc-') ? type : null };
+}
 
-const readNetwork: Read<VmNetwork> = (slot, _bus, index, value) => {
-  const part = readProperties(value, 'model');
-  const model = MODELS.find((one) => part.has(one) || part.get('model') === one);
-  if (model === undefined) return err(`it names none of the models ${MODELS.join(', ')}`);
-  const mac = part.get(model) ?? part.get('macaddr') ?? '';
-  if (mac !== '' && !/^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$/i.test(mac)) return err(`"${mac}" is not a MAC address`);
-  const vlan = wholeIn(part, 'tag', 1, 4094);
-  const mtu = wholeIn(part, 'mtu', 1, 65_520);
-  if (!vlan.ok) return vlan;
-  if (!mtu.ok) return mtu;
-  return ok({
-    ...{ slot, index, model, mac: mac === '' ? null : mac.toUpperCase(), vlan: vlan.value, mtu: mtu.value },
-    bridge: part.get('bridge') ?? null,
-    isDown: isOn(part.get('link_down')),
-  });
-};
+function processorIn(part: Reading): VmProcessor {
+  const model = part.text('cputype');
+  // Custom models are in a file of Proxmox VE that is not read here.
+  const isCustom = model?.startsWith('custom-') === true;
+  const flags = (part.text('flags')?.split(';') ?? []).map((flag) => [flag.slice(1), flag.startsWith('+')] as const);
+  const known = flags.filter(([name]) => FLAGS.includes(name));
+  if (isCustom) part.drop('cputype');
+  for (const [name] of flags) if (!FLAGS.includes(name)) part.drop(`flags.${name}`);
+  return { model: isCustom ? null : model, flags: Object.fromEntries(known), hidesKvm: part.isOn('hidden') };
+}
 
-function wholeIn(part: Properties, key: string, least: number, most: number): Result<number | null, string> {
-  const text = part.get(key);
-  if (text === undefined) return ok(null);
-  const value = /^[0-9]+$/.test(text) ? Number(text) : Number.NaN;
-  return value >= least && value <= most ? ok(value) : err(`${key} "${text}" is not a number from ${least} to ${most}`);
+type Firmware = Pick<VmSettings, 'isUefi' | 'efiDisk' | 'hasSmallFirmware' | 'hasSecureBoot'>;
+
+function firmwareIn(reading: Reading, isQ35: boolean): Firmware {
+  if (reading.text('bios') !== 'ovmf')
+    return { isUefi: false, efiDisk: null, hasSmallFirmware: false, hasSecureBoot: false };
+  const part = reading.parts('efidisk0');
+  const efiDisk = part.text('file');
+  // libvirt opens it as a raw image before version 9.2, and the firmware would overwrite its header.
+  if (efiDisk !== null && formatOf(efiDisk, part.text('format')) !== 'raw')
+    part.fault(`UEFI needs a raw image here: "qm set VMID --efidisk0 STORAGE:0,import-from=${efiDisk}" makes one`);
+  // Release 4ab355c8 made disks of the large kind without saying so.
+  const hasSmallFirmware =
+    efiDisk !== null && (part.text('efitype') ?? (part.text('size') === '528K' ? '4m' : '2m')) === '2m';
+  return {
+    isUefi: true,
+    efiDisk,
+    hasSmallFirmware,
+    hasSecureBoot: isQ35 && !hasSmallFirmware && part.isOn('pre-enrolled-keys'),
+  };
+}
+
+function networkOf(slot: string, index: number, part: Reading): VmNetwork {
+  const named = part.text('model');
+  const model = CARD_MODELS.find((one) => one === named || part.text(one) !== null);
+  if (model === undefined && part.faults.length === 0)
+    part.fault(`it names none of the models ${CARD_MODELS.join(', ')}`);
+  const mac = part.text(model ?? 'macaddr') || part.text('macaddr');
+  const bridge = part.text('bridge');
+  const mtu = bridge === null ? null : part.number('mtu');
+  return {
+    slot,
+    index,
+    bridge,
+    model: model ?? 'virtio',
+    mac: mac?.toUpperCase() ?? null,
+    vlan: bridge === null ? null : part.number('tag'),
+    mtu: mtu === 1 ? null : mtu,
+    isDown: part.isOn('link_down'),
+  };
 }
 
 /** `boot: order=scsi0;net0`, and `boot: cdn` with `bootdisk` as older releases wrote it. Without either: disk, disc, network. */
-function bootOrder(options: GuestConf['options'], disks: readonly VmDisk[], networks: readonly VmNetwork[]): string[] {
+function bootOrder(
+  { options }: GuestConf,
+  reading: Reading,
+  disks: readonly VmDisk[],
+  networks: readonly VmNetwork[],
+): string[] {
   const slots = new Set([...disks, ...networks].map(({ slot }) => slot));
-  const part = readProperties(options.get('boot') ?? 'cdn', 'legacy');
-  const order = part.get('order');
-  if (order !== undefined) return order.split(';').filter((slot) => slots.has(slot));
-  const wanted = options.get('bootdisk');
+  const part = reading.parts('boot');
+  const wanted = reading.text('bootdisk');
+  const order = part.text('order')?.split(';');
+  for (const slot of order ?? []) if (slot !== '' && !slots.has(slot)) part.drop(`order.${slot}`);
+  if (order !== undefined) return [...new Set(order.filter((slot) => slots.has(slot)))];
   const hard = disks.filter(({ isCdrom }) => !isCdrom).map(({ slot }) => slot);
   const groups: Readonly<Record<string, readonly string[]>> = {
     c: hard.filter((slot) => slot === (wanted ?? hard[0])),
     d: disks.filter(({ isCdrom }) => isCdrom).map(({ slot }) => slot),
     n: networks.map(({ slot }) => slot),
   };
-  return [...(part.get('legacy') ?? 'cdn')].flatMap((letter) => groups[letter] ?? []);
+  const letters = part.text('legacy') ?? (options.has('boot') ? '' : 'cdn');
+  return [...new Set(letters)].flatMap((letter) => groups[letter] ?? []);
 }

@@ -11,13 +11,20 @@ export interface ContainerPlace {
   readonly bridges: ReadonlyMap<string, string>;
   /** The machine has cgroups that lxc can use. */
   readonly hasCgroups: boolean;
+  /** The slots whose bridge keeps VLANs apart by itself. */
+  readonly tagged?: ReadonlySet<string>;
+  /** The container gives addresses to its cards itself, and would fail on one that has its address already. */
+  readonly setsAddresses?: boolean;
 }
 
 /** The name that Proxmox VE gives to this network card on the node. */
 export const vethName = (vmid: number, index: number): string => `veth${vmid}i${index}`;
 
-/** Debian's containers are nested in nothing: root there is user 100000 here. */
-const ID_MAP = ['lxc.idmap = u 0 100000 65536', 'lxc.idmap = g 0 100000 65536'];
+const ARCHITECTURES = new Map([
+  ['amd64', 'x86_64'],
+  ['i386', 'i686'],
+  ['arm64', 'aarch64'],
+]);
 
 const NO_DEVICE_RULES = ['cgroup', 'cgroup2'].flatMap((key) => [
   `lxc.${key}.devices.deny =`,
@@ -25,8 +32,8 @@ const NO_DEVICE_RULES = ['cgroup', 'cgroup2'].flatMap((key) => [
 ]);
 
 export function containerConf(settings: ContainerSettings, place: ContainerPlace): string {
-  const { cores, isUnprivileged, memory, mounts, networks, swap } = settings;
-  const architecture = { amd64: 'x86_64', i386: 'i686', arm64: 'aarch64' }[settings.arch] ?? settings.arch;
+  const { cores, idMap, memory, mounts, networks, root, swap, terminals } = settings;
+  const architecture = ARCHITECTURES.get(settings.arch) ?? settings.arch;
   const limits = [
     `lxc.cgroup2.memory.max = ${memory}M`,
     `lxc.cgroup2.memory.swap.max = ${swap}M`,
@@ -34,10 +41,13 @@ export function containerConf(settings: ContainerSettings, place: ContainerPlace
   ];
   return [
     'lxc.include = /usr/share/lxc/config/common.conf',
-    ...(isUnprivileged ? ['lxc.include = /usr/share/lxc/config/userns.conf', ...ID_MAP] : []),
+    ...(idMap.length > 0 ? ['lxc.include = /usr/share/lxc/config/userns.conf'] : []),
+    ...idMap.map(({ count, inside, kind, outside }) => `lxc.idmap = ${kind} ${inside} ${outside} ${count}`),
     `lxc.arch = ${architecture}`,
     `lxc.uts.name = ${settings.name ?? `CT${place.vmid}`}`,
     `lxc.rootfs.path = dir:${place.root}`,
+    ...(bindOptions(root).length === 0 ? [] : [`lxc.rootfs.options = ${bindOptions(root).join()}`]),
+    ...(terminals === null ? [] : [`lxc.tty.max = ${terminals}`]),
     ...mounts.flatMap((mount) => mountLine(mount, place)),
     ...networks.flatMap((network) => networkLines(network, place)),
     // common.conf has rules for devices, which need cgroups. An empty value removes them.
@@ -47,26 +57,41 @@ export function containerConf(settings: ContainerSettings, place: ContainerPlace
   ].join('\n');
 }
 
-function mountLine({ at, isReadOnly, slot }: MountPoint, { mounts }: ContainerPlace): string[] {
+/** `lazytime` and `discard` belong to the file system, and are given when its image is mounted. */
+const bindOptions = ({ isReadOnly, options }: MountPoint): string[] => [
+  ...(isReadOnly ? ['ro'] : []),
+  ...options.filter((option) => option.startsWith('no')),
+];
+
+function mountLine(point: MountPoint, { mounts }: ContainerPlace): string[] {
+  const { at, slot } = point;
   const source = mounts.get(slot);
   const field = (text: string): string =>
     text.replaceAll('\\', '\\134').replaceAll(' ', '\\040').replaceAll('\t', '\\011');
-  const options = `bind,create=dir${isReadOnly ? ',ro' : ''}`;
+  const options = ['bind', 'create=dir', ...bindOptions(point)].join();
   return source === undefined ? [] : [`lxc.mount.entry = ${field(source)} ${field(at.slice(1))} none ${options} 0 0`];
 }
 
-function networkLines(network: ContainerNetwork, { bridges, vmid }: ContainerPlace): string[] {
-  const { gateway, gateway6, index, ip, ip6, mac, name, slot } = network;
-  const bridge = bridges.get(slot);
-  const set = (key: string, value: string): string => `lxc.net.${index}.${key} = ${value}`;
-  const isAddress = (text: string | null): text is string => text?.includes('/') === true;
-  return [
-    ...[set('type', 'veth'), set('name', name), set('flags', 'up'), set('veth.pair', vethName(vmid, index))],
-    ...(bridge === undefined ? [] : [set('link', bridge)]),
-    ...(mac === null ? [] : [set('hwaddr', mac)]),
-    ...(isAddress(ip) ? [set('ipv4.address', ip)] : []),
-    ...(isAddress(ip) && gateway !== null ? [set('ipv4.gateway', gateway)] : []),
-    ...(isAddress(ip6) ? [set('ipv6.address', ip6)] : []),
-    ...(isAddress(ip6) && gateway6 !== null ? [set('ipv6.gateway', gateway6)] : []),
-  ];
+function networkLines(network: ContainerNetwork, { bridges, setsAddresses, tagged, vmid }: ContainerPlace): string[] {
+  const { gateway, gateway6, index, ip, ip6, isDown, mac, mtu, name, slot, vlan } = network;
+  const isAddress = (text: string | null): boolean => text?.includes('/') === true && !isDown && setsAddresses !== true;
+  const values = {
+    type: 'veth',
+    name,
+    'veth.pair': vethName(vmid, index),
+    hwaddr: mac,
+    mtu,
+    // A card that is on no bridge stays cut off when the container brings it up, or restarts.
+    flags: isDown ? null : 'up',
+    link: isDown ? null : (bridges.get(slot) ?? null),
+    // lxc sets the VLAN at each boot of the container, also when the container restarts by itself.
+    'veth.vlan.id': !isDown && tagged?.has(slot) === true ? vlan : null,
+    'ipv4.address': isAddress(ip) ? ip : null,
+    'ipv4.gateway': isAddress(ip) ? gateway : null,
+    'ipv6.address': isAddress(ip6) ? ip6 : null,
+    'ipv6.gateway': isAddress(ip6) ? gateway6 : null,
+  };
+  return Object.entries(values).flatMap(([key, value]) =>
+    value === null ? [] : [`lxc.net.${index}.${key} = ${value}`],
+  );
 }

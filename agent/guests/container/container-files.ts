@@ -1,8 +1,8 @@
 /** Mounts the file systems of a stopped container in one folder, as the container itself would see them. */
-import { lchownSync, mkdirSync, realpathSync, rmdirSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { runProgram } from '../run-program.ts';
-import { isMounted } from '../storage.ts';
+import { existsSync, mkdirSync, readdirSync, rmdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { tryLock, withProcessLock } from '../process-lock.ts';
+import { isHeld, mountPointIn, mountVolume, unmountAll } from './container-mounts.ts';
 
 export interface PlacedVolume {
   /** A folder, or the image of a file system. */
@@ -12,40 +12,41 @@ export interface PlacedVolume {
 }
 
 /** The file systems of containers are mounted below this folder: nobody may delete it with its contents. */
-const HERE = '/run/ringmaster/container-files';
+const HOME = '/run/ringmaster/container-files';
+const folderOf = (vmid: number): string => join(HOME, String(vmid));
+const lockOf = (vmid: number): string => `container-files-${vmid}`;
 
 /** Mounts the volumes, calls `work`, and unmounts them. Missing mount points are made in the root. */
-export async function withContainerFiles<T>(
+export const withContainerFiles = <T>(
   vmid: number,
   volumes: readonly PlacedVolume[],
   work: (root: string) => Promise<T>,
-): Promise<T> {
-  const folder = join(HERE, String(vmid));
-  // A process that was killed has left its mounts.
-  if (isMounted(folder)) await runProgram('umount', ['-R', folder]);
-  mkdirSync(folder, { recursive: true, mode: 0o700 });
-  try {
-    for (const { at, path } of volumes) {
-      const place = at === '/' ? folder : placeIn(folder, at);
-      await runProgram('mount', [...(statSync(path).isDirectory() ? ['--bind'] : ['-o', 'loop']), path, place]);
+): Promise<T> =>
+  withProcessLock(lockOf(vmid), `the files of CT ${vmid}`, async () => {
+    const folder = folderOf(vmid);
+    await unmountAll(folder);
+    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    try {
+      for (const { at, path } of volumes) await mountVolume(path, at === '/' ? folder : mountPointIn(folder, at));
+      return await work(folder);
+    } finally {
+      await unmountAll(folder);
+      rmdirSync(folder);
     }
-    return await work(folder);
-  } finally {
-    if (isMounted(folder)) await runProgram('umount', ['-R', folder]);
-    rmdirSync(folder);
-  }
+  });
+
+/** Unmounts what a killed backup or restore has left. Rejects while one still runs. */
+export async function releaseContainerFiles(vmid: number): Promise<void> {
+  if (!isHeld(folderOf(vmid))) return;
+  const unlock = await tryLock(lockOf(vmid));
+  if (unlock === null) throw new Error(`a backup or a restore has mounted the disks of CT ${vmid}`);
+  await unmountAll(folderOf(vmid)).finally(unlock);
 }
 
-/**
- * Finds the folder for a mount point. A link in the container could lead to a folder of the node, so it is refused. New folders
- * belong to the container's root, who may be an unprivileged user here.
- */
-function placeIn(root: string, at: string): string {
-  const place = join(root, at);
-  const { gid, uid } = statSync(root);
-  const first = mkdirSync(place, { recursive: true });
-  for (let made = place; first !== undefined && made.startsWith(first); made = dirname(made))
-    lchownSync(made, uid, gid);
-  if (realpathSync(place) !== place) throw new Error(`${at} is a link in the container, and cannot be a mount point`);
-  return place;
+/** For the node's service: does the same for all containers, and leaves running backups and restores alone. */
+export async function releaseAbandonedFiles(): Promise<void> {
+  for (const vmid of existsSync(HOME) ? readdirSync(HOME).map(Number).filter(Number.isInteger) : []) {
+    const unlock = isHeld(folderOf(vmid)) ? await tryLock(lockOf(vmid)) : null;
+    if (unlock !== null) await unmountAll(folderOf(vmid)).finally(unlock);
+  }
 }

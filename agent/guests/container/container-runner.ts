@@ -1,17 +1,25 @@
 /** Runs containers with lxc's own tools, in a folder of our own. Containers of other people are never touched. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { readFileOrNull } from '../../node/durable-file.ts';
+import { monotonicMs } from '../../node/monotonic.ts';
 import { messageOf } from '../../result.ts';
-import { containerSettings, type ContainerSettings } from '../conf/container-settings.ts';
-import type { GuestRunner, LocalGuest } from '../guest-runner.ts';
-import { bridgesFor, putIntoVlan } from '../network.ts';
-import { canRun } from '../programs.ts';
+import { containerSettings, type MountPoint } from '../conf/container-settings.ts';
+import type { GuestFile } from '../guest-files.ts';
+import { withoutEffect, type GuestRunner, type LocalGuest } from '../guest-runner.ts';
+import { bridgesFor, keepsVlansApart } from '../network.ts';
+import { tryLock, withProcessLock } from '../process-lock.ts';
+import { canRun, whyNoPrograms } from '../programs.ts';
 import { runProgram } from '../run-program.ts';
-import { isMounted, pathsOf } from '../storage.ts';
+import { pathsOf } from '../storage.ts';
 import type { GuestHost } from '../vm/vm-runner.ts';
 import { containerConf, vethName } from './container-conf.ts';
-import { setUpRoot } from './set-up-root.ts';
+import { releaseContainerFiles } from './container-files.ts';
+import { isHeld, mountPointIn, mountVolume, unmountAll } from './container-mounts.ts';
+import { causeInLog } from './lxc-log.ts';
+import { setsUpNetwork, setUpRoot } from './set-up-root.ts';
+import { allowIds } from './subordinate-ids.ts';
 
 /** A container that does not come up within this time has failed. */
 const START_MS = 30_000;
@@ -40,86 +48,156 @@ export function containerRunner({ node, run, storages }: GuestHost): GuestRunner
         throw new Error(messageOf(error).replace(/lxc-\w+: \S+: \S+\.c: \w+: \d+ /, ''), { cause: error });
       },
     );
-  const look = async (vmid: number): Promise<LocalGuest> => {
+  /** A start mounts the images before the container runs. The lock keeps others from unmounting them then. */
+  const lockOf = (vmid: number): string => `container-${vmid}`;
+  const exclusively = <T>(vmid: number, work: () => Promise<T>): Promise<T> =>
+    withProcessLock(lockOf(vmid), `CT ${vmid}`, work);
+
+  /** Null when lxc has no process of the container. */
+  const running = async (vmid: number): Promise<LocalGuest | null> => {
     const text = await lxc('info', vmid, '-s', '-p').catch(() => '');
-    const state = /^State:\s+(\w+)/m.exec(text)?.[1];
+    const state = /^State:\s+(\w+)/m.exec(text)?.[1] ?? 'STOPPED';
     const pid = /^PID:\s+(\d+)/m.exec(text)?.[1];
-    const isOff = state === undefined || state === 'STOPPED';
-    return {
-      vmid,
-      state: isOff ? 'off' : state === 'FROZEN' ? 'paused' : 'running',
-      pid: pid === undefined ? null : Number(pid),
-    };
+    // lxc-info also says STOPPED in the middle of a restart, and nothing when it fails.
+    if (state === 'STOPPED' && !hasMonitor(home, vmid)) return null;
+    return { vmid, state: state === 'FROZEN' ? 'paused' : 'running', pid: pid === undefined ? null : Number(pid) };
+  };
+
+  /** A container that has ended in any way is off only when its images are unmounted. So this unmounts them. */
+  const look = async (vmid: number): Promise<LocalGuest> => {
+    const off: LocalGuest = { vmid, state: 'off', pid: null };
+    const found = await running(vmid);
+    if (found !== null || !isHeld(folder(vmid))) return found ?? off;
+    const unlock = await tryLock(lockOf(vmid));
+    if (unlock === null) return { ...off, state: 'running' };
+    try {
+      return (await running(vmid)) ?? (await unmountAll(folder(vmid)), off);
+    } catch (error) {
+      return { ...off, state: 'running', heldBy: messageOf(error) };
+    } finally {
+      await unlock();
+    }
   };
   const list = (): Promise<LocalGuest[]> => {
     const names = existsSync(home) ? readdirSync(home).filter((name) => /^[1-9][0-9]*$/.test(name)) : [];
     return Promise.all(names.map((name) => look(Number(name))));
   };
-  const mounted = (vmid: number): string => join(folder(vmid), 'root');
+
+  /** Call it with the lock. Rejects while the container runs, or something else holds its disks. */
   const release = async (vmid: number): Promise<void> => {
-    // A failed umount must not go unnoticed: whoever then deletes the folder would delete the container's files.
-    if (isMounted(mounted(vmid))) await runProgram('umount', ['-R', mounted(vmid)]);
+    for (const end = monotonicMs() + START_MS; (await running(vmid)) !== null; await pause(50))
+      if (monotonicMs() > end) throw new Error(`CT ${vmid} does not end`);
+    await unmountAll(folder(vmid));
   };
+
+  const start = async ({ conf, path, text, vmid }: GuestFile): Promise<string[]> => {
+    const read = containerSettings(conf);
+    if (!read.ok) throw new Error(`${path}: ${read.error}`);
+    const settings = read.value;
+    const { networks } = settings;
+    const paths = await pathsOf(await storages(), node, [settings.root, ...settings.mounts]);
+    const bridges = await bridgesFor(networks);
+    const folderOf = async ({ options, slot, volume }: MountPoint): Promise<string> => {
+      const [source, at] = [paths.get(volume) ?? volume, join(folder(vmid), slot === 'rootfs' ? 'root' : slot)];
+      if (statSync(source).isDirectory()) return source;
+      mkdirSync(at, { recursive: true });
+      await mountVolume(source, at, options);
+      return at;
+    };
+    const root = await folderOf(settings.root);
+    const mounts = new Map<string, string>();
+    for (const point of settings.mounts) {
+      // lxc could not make the folder in a root that is read-only.
+      if (settings.root.isReadOnly) mountPointIn(root, point.at);
+      mounts.set(point.slot, await folderOf(point));
+    }
+    const notes = setUpRoot(root, settings, false);
+    allowIds(settings.idMap);
+    const tagged = new Set(
+      networks.filter(({ bridge }) => bridge !== null && keepsVlansApart(bridge)).map(({ slot }) => slot),
+    );
+    const place = {
+      vmid,
+      root,
+      mounts,
+      bridges,
+      tagged,
+      hasCgroups: hasCgroups(),
+      setsAddresses: setsUpNetwork(root, settings),
+    };
+    const [file, log] = [join(folder(vmid), 'config'), join(folder(vmid), 'log')];
+    writeFileSync(file, containerConf(settings, place));
+    writeFileSync(join(folder(vmid), 'started.conf'), text, { mode: 0o600 });
+    rmSync(log, { force: true });
+    await lxc('start', vmid, '-f', file, '-d', '-o', log, '-l', 'ERROR').catch((error: unknown) => {
+      throw new Error(causeInLog(readFileOrNull(log)?.toString('utf8') ?? '') ?? messageOf(error), { cause: error });
+    });
+    for (const { index, isDown } of networks)
+      if (isDown) await runProgram('ip', ['link', 'set', vethName(vmid, index), 'down']);
+    const unlimited = place.hasCgroups ? [] : [`${node} has no cgroups: memory, swap and cores have no effect`];
+    return [...settings.ignored.map(withoutEffect), ...notes, ...unlimited];
+  };
+
   return {
-    whyNot: () => (canRun('container') ? null : `lxc is not installed on ${node}: "pct create" installs it`),
+    whyNot: () => (canRun('container') ? null : whyNoPrograms('container', node)),
     list,
     usage: async () => (await list()).flatMap(({ pid, vmid }) => (pid === null ? [] : [{ vmid, ...usageOf(pid) }])),
-    start: async (guest) => {
-      const read = containerSettings(guest.conf);
-      if (!read.ok) throw new Error(`${guest.path}: ${read.error}`);
-      const settings = read.value;
-      const paths = await pathsOf(await storages(), node, [settings.root, ...settings.mounts]);
-      const bridges = await bridgesFor(settings.networks);
-      mkdirSync(folder(guest.vmid), { recursive: true, mode: 0o755 });
-      await release(guest.vmid);
-      const root = await rootFolder(paths.get(settings.root.volume) ?? '', mounted(guest.vmid));
-      setUpRoot(root, settings, false);
-      const mounts = new Map(settings.mounts.map(({ slot, volume }) => [slot, paths.get(volume) ?? volume]));
-      const place = { vmid: guest.vmid, root, mounts, bridges, hasCgroups: hasCgroups() };
-      const conf = join(folder(guest.vmid), 'config');
-      writeFileSync(conf, containerConf(settings, place));
-      const log = join(folder(guest.vmid), 'log');
-      rmSync(log, { force: true });
-      await lxc('start', guest.vmid, '-f', conf, '-d', '-o', log, '-l', 'ERROR').catch((error: unknown) => {
-        throw new Error(firstError(log) ?? messageOf(error), { cause: error });
-      });
-      for (const network of settings.networks) await putIntoVlan(vethName(guest.vmid, network.index), network);
-      return notes(settings, node);
+    start: (guest) =>
+      exclusively(guest.vmid, async () => {
+        const { vmid } = guest;
+        if ((await running(vmid)) !== null) throw new Error(`CT ${vmid} already running`);
+        await unmountAll(folder(vmid));
+        await releaseContainerFiles(vmid);
+        mkdirSync(folder(vmid), { recursive: true, mode: 0o755 });
+        return start(guest).catch(async (error: unknown) => {
+          // When this fails too, the next look at the container says so.
+          await release(vmid).catch(() => undefined);
+          throw error;
+        });
+      }),
+    startedFile: (vmid) =>
+      Promise.resolve(readFileOrNull(join(folder(vmid), 'started.conf'))?.toString('utf8') ?? null),
+    shutdown: async (vmid) => {
+      const found = await running(vmid);
+      // A frozen container would not hear the request.
+      if (found?.state === 'paused') await lxc('unfreeze', vmid);
+      if (found !== null) await lxc('stop', vmid, '--nokill', '--nowait');
     },
-    shutdown: async (vmid) => void (await lxc('stop', vmid, '--nokill', '--nowait')),
-    stop: async (vmid) => {
-      await lxc('stop', vmid, '-k').catch(async (error: unknown) => {
-        if ((await look(vmid)).state !== 'off') throw error;
-      });
-      await release(vmid);
-    },
+    stop: (vmid) =>
+      exclusively(vmid, async () => {
+        // It fails for a container that has just ended. One that goes on makes `release` fail.
+        await lxc('stop', vmid, '-k').catch(() => '');
+        await release(vmid);
+      }),
     pause: async (vmid) => void (await lxc('freeze', vmid)),
     resume: async (vmid) => void (await lxc('unfreeze', vmid)),
-    forget: async (vmid) => {
-      await release(vmid);
-      // Deletes only an empty folder. While the container's root is still mounted there, this fails, and protects its files.
-      if (existsSync(mounted(vmid))) rmdirSync(mounted(vmid));
-      rmSync(folder(vmid), { recursive: true, force: true });
-    },
+    forget: (vmid) =>
+      exclusively(vmid, async () => {
+        await release(vmid);
+        await releaseContainerFiles(vmid);
+        if (!existsSync(folder(vmid))) return;
+        // Never with its contents: rmdir(2) fails on a folder where the container's files are still mounted.
+        for (const entry of readdirSync(folder(vmid), { withFileTypes: true }))
+          (entry.isDirectory() ? rmdirSync : rmSync)(join(folder(vmid), entry.name));
+        rmdirSync(folder(vmid));
+      }),
   };
 }
 
-/** Finds the first error in lxc's log, which causes the others: lxc-start itself says only that it has failed. */
-function firstError(log: string): string | null {
-  const text = readFileOrNull(log)?.toString('utf8') ?? '';
-  const [, said] = /^lxc-start \S+ \S+ ERROR\s+\S+ - \S+:\S+:\d+ - (.+)$/m.exec(text) ?? [];
-  return said === undefined ? null : `lxc-start: ${said}`;
-}
-
-const notes = ({ ignored }: ContainerSettings, node: string): string[] =>
-  ignored.map((key) => `${key} has no effect on ${node}: it stays in the file`);
-
-/** Returns the folder with the container's root. An image is first mounted at `at`. */
-async function rootFolder(path: string, at: string): Promise<string> {
-  if (statSync(path).isDirectory()) return path;
-  mkdirSync(at, { recursive: true });
-  await runProgram('mount', ['-o', 'loop', path, at]);
-  return at;
+/** The process of lxc that watches a container lives as long as the container, and through its restarts. */
+function hasMonitor(home: string, vmid: number): boolean {
+  const title = `[lxc monitor] ${home} ${vmid}`;
+  return readdirSync('/proc').some((pid) => {
+    try {
+      return (
+        /^[0-9]+$/.test(pid) &&
+        readFileOrNull(`/proc/${pid}/cmdline`)?.toString('latin1').split('\0')[0]?.trim() === title
+      );
+    } catch {
+      // The process has ended during the read.
+      return false;
+    }
+  });
 }
 
 /** Looks for cgroups of version 2 or 1 (cgroups(7)). */

@@ -7,7 +7,8 @@ import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { Cancelled } from '../../procedure.ts';
 import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
-import { FIRST_ID, ID_COUNT } from '../disks/file-system.ts';
+import type { IdMap } from '../conf/id-map.ts';
+import { allowIds } from './subordinate-ids.ts';
 
 /** Options that keep owners as numbers, and all attributes of the files. */
 const WHOLE = [
@@ -16,9 +17,10 @@ const WHOLE = [
 ];
 
 /** Runs tar so that the container's root is user 0 in the archive, whichever user that is on the node. */
-const asContainer = (isUnprivileged: boolean, line: readonly string[]): [string, ...string[]] => {
-  const map = ['u', 'g'].flatMap((kind) => ['-m', `${kind}:0:${FIRST_ID}:${ID_COUNT}`]);
-  return [...(isUnprivileged ? ['lxc-usernsexec', ...map, '--'] : []), ...line] as [string, ...string[]];
+const asContainer = (idMap: IdMap, line: readonly string[]): [string, ...string[]] => {
+  allowIds(idMap);
+  const map = idMap.flatMap(({ count, inside, kind, outside }) => ['-m', `${kind}:${inside}:${outside}:${count}`]);
+  return [...(map.length > 0 ? ['lxc-usernsexec', ...map, '--'] : []), ...line] as [string, ...string[]];
 };
 
 /**
@@ -70,14 +72,9 @@ const lastLine = (text: string): string =>
     ?.replace(/^tar: /, '') ?? '';
 
 /** Unpacks into an empty root. Devices belong to the node that runs the container. */
-export async function unpackRoot(
-  archive: Readable,
-  root: string,
-  isUnprivileged: boolean,
-  signal: AbortSignal,
-): Promise<void> {
+export async function unpackRoot(archive: Readable, root: string, idMap: IdMap, signal: AbortSignal): Promise<void> {
   const line = ['tar', 'xpf', '-', ...WHOLE, '--anchored', '--exclude=./dev/*', '--exclude=./etc/vzdump'];
-  const { child, ended } = start(asContainer(isUnprivileged, line), root, 'pipe', signal);
+  const { child, ended } = start(asContainer(idMap, line), root, 'pipe', signal);
   if (child.stdin === null) throw new Error('tar has no input');
   // tar may stop reading early, at the end of the archive or because of an error. Its own error says more than that of the
   // pipe.
@@ -116,13 +113,15 @@ export interface PackOrder {
   /** Mount points, such as /srv, whose contents go into the archive (`included`) or stay out (`excluded`). */
   readonly included: readonly string[];
   readonly excluded: readonly string[];
-  readonly isUnprivileged: boolean;
+  readonly idMap: IdMap;
+  /** Patterns of other files that stay out. One that begins with a slash begins at the root. */
+  readonly excludedPaths: readonly string[];
 }
 
 /** The archive. It ends with an error when tar failed. */
 export async function* packRoot(order: PackOrder, signal: AbortSignal): AsyncGenerator<Buffer> {
   for (const [name, text] of order.about) yield* tarEntry(name, Buffer.from(text));
-  const { excluded, included, isUnprivileged, root } = order;
+  const { excluded, included, idMap, root } = order;
   // tar visits folders on the file system of the root by itself, so only the others are named.
   const others = included.filter((at) => statSync(join(root, at)).dev !== statSync(root).dev);
   const line = [
@@ -137,10 +136,13 @@ export async function* packRoot(order: PackOrder, signal: AbortSignal): AsyncGen
       '--warning=no-file-removed',
     ],
     ...['--no-anchored', '--exclude=lost+found', '--anchored', ...excluded.map((at) => `--exclude=.${globOf(at)}/?*`)],
+    ...order.excludedPaths.flatMap((path) =>
+      path.startsWith('/') ? [`--exclude=.${path}`] : ['--no-anchored', `--exclude=${path}`, '--anchored'],
+    ),
     ...['--exclude=./tmp/?*', '--exclude=./var/tmp/?*', '--exclude=./var/run/?*.pid', './'],
     ...others.map((at) => `.${at}`),
   ];
-  const { child, ended } = start(asContainer(isUnprivileged, line), root, 'ignore', signal, FILES_CHANGED);
+  const { child, ended } = start(asContainer(idMap, line), root, 'ignore', signal, FILES_CHANGED);
   ended.catch(() => undefined);
   if (child.stdout !== null) yield* child.stdout as AsyncIterable<Buffer>;
   await ended;

@@ -1,20 +1,18 @@
-/** Makes, enlarges and removes the disks of guests in folder storages, with the names that Proxmox VE gives them. */
-import { closeSync, copyFileSync, existsSync, mkdirSync, openSync, readdirSync, rmSync, statSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
-import { usableStorage, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
+/** Makes and enlarges the disks of guests in folder storages, with the names that Proxmox VE gives them. */
+import { closeSync, copyFileSync, existsSync, mkdirSync, openSync, readdirSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { folderOf, usableStorage, wrongContent, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
 import type { DiskFormat } from '../conf/new-disk.ts';
 import { runProgram, type ProgramLimits } from '../run-program.ts';
 import { activate } from '../storage.ts';
-import { formatOf } from '../vm/domain-xml.ts';
+import { formatOf, type ImageFormat } from '../conf/vm-disks.ts';
+import { isOwnDisk } from '../deletion/may-delete.ts';
 
 export interface MadeDisk {
   /** local:100/vm-100-disk-0.qcow2 */
   readonly volume: string;
   readonly path: string;
 }
-
-/** Debian's package ovmf. QEMU needs this size. */
-const FIRMWARE_VARIABLES = '/usr/share/OVMF/OVMF_VARS_4M.fd';
 
 /** Copies and conversions have no time limit. */
 const unlimited = (signal: AbortSignal): ProgramLimits => ({ timeoutMs: 0, signal });
@@ -29,17 +27,14 @@ export async function openStorage(
   const found = usableStorage(storages, id, node);
   if (!found.ok) throw new Error(found.error);
   const storage = found.value;
-  if (storage.content.length > 0 && !storage.content.includes(content))
-    throw new Error(
-      `storage '${id}' does not support content-type '${content}': storage.cfg has "content ${storage.content.join(',')}"`,
-    );
+  if (storage.content.length > 0 && !storage.content.includes(content)) throw new Error(wrongContent(storage, content));
   await activate(storage);
   return storage;
 }
 
 /** An empty file, or an empty folder for `subvol`, with a name that no other disk has. */
 export function reserveDisk(storage: FolderStorage, vmid: number, format: DiskFormat): MadeDisk {
-  const folder = join(storage.path, 'images', String(vmid));
+  const folder = join(folderOf(storage, 'images'), String(vmid));
   mkdirSync(folder, { recursive: true });
   for (let index = 0; ; index++) {
     const taken = new RegExp(`^(?:vm|subvol|base|basevol)-${vmid}-disk-${index}\\.`);
@@ -68,7 +63,7 @@ export async function importImage(
   atLeast: number,
   signal: AbortSignal,
 ): Promise<void> {
-  const info = await imageInfo(source);
+  const info = await imageInfo(source, null);
   // An image with a backing file would copy another file of this node into the guest.
   if (info.backing !== null)
     throw new Error(`${source} needs another image, ${info.backing}: convert it into a whole one first`);
@@ -77,16 +72,17 @@ export async function importImage(
     ['convert', '-f', info.format, '-O', formatOf(path), '-t', 'writeback', source, path],
     unlimited(signal),
   );
-  if (info.size < atLeast) await enlargeImage(path, atLeast);
+  if (info.size < atLeast) await enlargeImage(path, formatOf(path), atLeast);
 }
 
-export const makeFirmwareDisk = ({ path }: MadeDisk): void => {
-  if (!existsSync(FIRMWARE_VARIABLES)) throw new Error('UEFI needs the package ovmf: "apt-get install ovmf"');
-  copyFileSync(FIRMWARE_VARIABLES, path);
+/** `variables`: the file of ovmf with its first contents. */
+export const makeFirmwareDisk = ({ path }: MadeDisk, variables: string): void => {
+  if (!existsSync(variables)) throw new Error(`UEFI needs ${variables}: "apt-get install ovmf"`);
+  copyFileSync(variables, path);
 };
 
-export const enlargeImage = (path: string, bytes: number): Promise<string> =>
-  runProgram('qemu-img', ['resize', '-q', '-f', formatOf(path), path, String(bytes)]);
+export const enlargeImage = (path: string, format: ImageFormat, bytes: number): Promise<string> =>
+  runProgram('qemu-img', ['resize', '-q', '-f', format, path, String(bytes)]);
 
 export interface ImageInfo {
   /** Bytes that the guest sees. */
@@ -95,9 +91,18 @@ export interface ImageInfo {
   readonly backing: string | null;
 }
 
-/** Reads the facts of an image. `-U` allows that while a guest uses it. */
-export async function imageInfo(path: string): Promise<ImageInfo> {
-  const text = await runProgram('qemu-img', ['info', '-U', '--output=json', path]);
+/**
+ * Reads the facts of an image, also while a guest uses it. `format`: null lets QEMU guess, which is not for the disk of a guest: a raw
+ * one may begin with the header of another format.
+ */
+export async function imageInfo(path: string, format: ImageFormat | null): Promise<ImageInfo> {
+  const text = await runProgram('qemu-img', [
+    'info',
+    '-U',
+    '--output=json',
+    ...(format === null ? [] : ['-f', format]),
+    path,
+  ]);
   const info = JSON.parse(text) as Readonly<Record<string, unknown>>;
   const details = info['format-specific'] as { readonly data?: Readonly<Record<string, unknown>> } | undefined;
   const other = info['backing-filename'] ?? details?.data?.['data-file'] ?? null;
@@ -108,26 +113,15 @@ export async function imageInfo(path: string): Promise<ImageInfo> {
   };
 }
 
-/** Disks in images/VMID of a storage that carry the guest's number. */
-export function disksOf({ id, path }: FolderStorage, vmid: number): MadeDisk[] {
-  const folder = join(path, 'images', String(vmid));
-  const names = existsSync(folder) ? readdirSync(folder) : [];
-  return names
-    .filter((name) => new RegExp(`^(?:vm|subvol|base|basevol)-${vmid}-`).test(name))
-    .map((name) => ({ volume: `${id}:${vmid}/${name}`, path: join(folder, name) }));
+/** The paths of the disks in images/VMID of a storage that carry the guest's number. */
+export function disksOf(storage: FolderStorage, vmid: number): string[] {
+  const folder = join(folderOf(storage, 'images'), String(vmid));
+  const paths = (existsSync(folder) ? readdirSync(folder) : []).map((name) => join(folder, name));
+  return paths.filter((path) => isOwnDisk(path, vmid));
 }
 
-/**
- * Tells whether this is a disk of the guest itself, and not a disc, a folder of the node, or a disk of another guest.
- */
-export const isOwnDisk = (path: string, vmid: number): boolean =>
-  basename(dirname(path)) === String(vmid) && new RegExp(`^(?:vm|subvol|base|basevol)-${vmid}-`).test(basename(path));
-
-export async function removeDisk(path: string): Promise<void> {
-  const facts = statSync(path, { throwIfNoEntry: false });
-  // Leave mounted file systems inside the folder alone: they belong to others.
-  if (facts?.isDirectory() === true) await runProgram('rm', ['-rf', '--one-file-system', '--', path], { timeoutMs: 0 });
-  else rmSync(path, { force: true });
-  const folder = dirname(path);
-  if (existsSync(folder) && readdirSync(folder).length === 0) rmSync(folder, { recursive: true });
-}
+/** Resolves when a power cut loses nothing of a new disk or backup, nor its name. */
+export const flushDisk = ({ path }: Pick<MadeDisk, 'path'>): Promise<string> =>
+  runProgram('sync', [...(path.endsWith('.subvol') ? ['--file-system'] : []), '--', path, dirname(path)], {
+    timeoutMs: 0,
+  });

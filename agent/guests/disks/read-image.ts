@@ -1,7 +1,7 @@
 /** Reads a disk as its guest sees it, and skips the parts that have no data. */
 import { open } from 'node:fs/promises';
 import { runProgram } from '../run-program.ts';
-import { formatOf } from '../vm/domain-xml.ts';
+import type { ImageFormat } from '../conf/vm-disks.ts';
 
 interface Extent {
   readonly start: number;
@@ -15,8 +15,8 @@ interface Extent {
 }
 
 /** Where the data of an image lies in its file. Null when it must be converted first, for instance because it is compressed. */
-export async function mapOf(path: string): Promise<readonly Extent[] | null> {
-  const text = await runProgram('qemu-img', ['map', '-U', '--output=json', '-f', formatOf(path), path], {
+export async function mapOf(path: string, format: ImageFormat): Promise<readonly Extent[] | null> {
+  const text = await runProgram('qemu-img', ['map', '-U', '--output=json', '-f', format, path], {
     timeoutMs: 0,
   });
   const extents = JSON.parse(text) as readonly Extent[];

@@ -6,7 +6,8 @@ import { createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
-import { formatOf } from '../vm/domain-xml.ts';
+import { monotonicMs } from '../../node/monotonic.ts';
+import { formatOf } from '../conf/vm-disks.ts';
 
 export type WriteAt = (at: number, data: Buffer) => Promise<void>;
 
@@ -50,8 +51,8 @@ export async function withImage<T>(path: string, work: (write: WriteAt) => Promi
 }
 
 async function connect(path: string, hasEnded: () => boolean, reason: () => string): Promise<Socket> {
-  for (const end = Date.now() + START_MS; ; await new Promise((resolve) => setTimeout(resolve, 20))) {
-    if (hasEnded() || Date.now() > end) throw new Error(`qemu-nbd did not start: ${reason()}`);
+  for (const end = monotonicMs() + START_MS; ; await new Promise((resolve) => setTimeout(resolve, 20))) {
+    if (hasEnded() || monotonicMs() > end) throw new Error(`qemu-nbd did not start: ${reason()}`);
     if (!existsSync(path)) continue;
     const socket = createConnection(path);
     try {

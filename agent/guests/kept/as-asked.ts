@@ -48,7 +48,7 @@ export async function startAsAsked(
   // Pacemaker does not start a resource that has failed before, until the failure is forgotten.
   if (before.failures.length > 0) await refreshResource(id);
   const { clock, node } = ports;
-  const begunMs = clock.now();
+  const begunMs = clock.monotonic();
   for (; ; await clock.sleep(LOOK_MS)) {
     const { failures, nodes, state } = await lookAt(id);
     if (state === 'running') {
@@ -57,7 +57,8 @@ export async function startAsAsked(
     }
     if (state === 'failed' || state === 'blocked')
       throw new Error(`${nameOf(guest)} did not start: ${failures[0]?.reason ?? 'see pvecm ha status'}`);
-    if (clock.now() > begunMs + START_MS) throw new Error('Pacemaker has not started it yet: see pvecm ha status');
+    if (clock.monotonic() > begunMs + START_MS)
+      throw new Error('Pacemaker has not started it yet: see pvecm ha status');
   }
 }
 
@@ -68,10 +69,10 @@ export async function stopAsAsked(ports: GuestPorts, guest: GuestFile, options: 
   await setMeta(id, 'target-role', 'Stopped');
   if (options.atOnce === true) await stopGuest(ports, guest, options);
   const { clock } = ports;
-  const endMs = clock.now() + (options.withinS ?? DOWN_S) * 1000 + MARGIN_MS;
+  const endMs = clock.monotonic() + (options.withinS ?? DOWN_S) * 1000 + MARGIN_MS;
   for (; (await lookAt(id)).state !== 'stopped'; await clock.sleep(LOOK_MS, options.signal)) {
     if (options.signal !== undefined) throwIfCancelled(options.signal);
-    if (clock.now() > endMs) throw new Error(`${nameOf(guest)} does not end: see pvecm ha status`);
+    if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} does not end: see pvecm ha status`);
   }
 }
 
@@ -116,13 +117,13 @@ function moveThrough(
     await procedure.step('move', async () => {
       await moveResource(id, target);
       try {
-        for (const endMs = clock.now() + MOVE_MS; ; await clock.sleep(LOOK_MS)) {
+        for (const endMs = clock.monotonic() + MOVE_MS; ; await clock.sleep(LOOK_MS)) {
           const { failures, nodes, state } = await lookAt(id);
           if (state === 'running' && nodes.join() === target) return;
           const failure = failures.find(({ operation }) => operation !== 'monitor');
           if (failure !== undefined && state !== 'moving' && state !== 'starting')
             throw new Error(`${nameOf(guest)} did not move: ${failure.reason}`);
-          if (clock.now() > endMs) throw new Error(`${nameOf(guest)} has not arrived on ${target} yet`);
+          if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} has not arrived on ${target} yet`);
         }
       } finally {
         await clearMove(id);

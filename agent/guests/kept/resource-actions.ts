@@ -15,7 +15,7 @@ import { CannotRunHere, hasEndedMove, takeOver } from './take-over.ts';
 
 export interface KeptPorts extends GuestPorts {
   look(): Promise<Pick<SeenState, 'fencing' | 'nodes'>>;
-  /** The time at which the action must be over, by the clock of the ports. */
+  /** The time at which the action must be over, by the monotonic clock. */
   readonly deadlineMs: number;
 }
 
@@ -39,7 +39,7 @@ export async function startKept(ports: KeptPorts, named: Named): Promise<void> {
       await startGuest(ports, await takeOver(ports, guest, () => ports.look()));
       return;
     } catch (error) {
-      if (error instanceof CannotRunHere || clock.now() + AGAIN_MS >= deadlineMs) throw error;
+      if (error instanceof CannotRunHere || clock.monotonic() + AGAIN_MS >= deadlineMs) throw error;
       ports.log('info', `${nameOf(named)} does not start yet: ${messageOf(error)}`);
     }
     await clock.sleep(AGAIN_MS);
@@ -62,7 +62,7 @@ export async function stopKept(ports: KeptPorts, named: Named): Promise<void> {
   const guest = await findGuest(tree, named.vmid).catch(() => null);
   const startup = readStartup(guest?.conf.options.get('startup'));
   const wished = (startup.ok ? startup.value.down : null) ?? DOWN_S;
-  const withinS = Math.max(1, Math.min(wished, (deadlineMs - clock.now() - END_MS) / 1000));
+  const withinS = Math.max(1, Math.min(wished, (deadlineMs - clock.monotonic() - END_MS) / 1000));
   await stopGuest(ports, named, { withinS, force: true }).catch((error: unknown) => {
     ports.log('warning', `${nameOf(named)} is ended at once: ${messageOf(error)}`);
     return endForCertain(ports, named);
@@ -78,10 +78,10 @@ async function endForCertain({ clock, deadlineMs, runners }: KeptPorts, { kind, 
     try {
       const found = (await runners[kind].list()).find((one) => one.vmid === vmid);
       if (found === undefined || found.state === 'off') return;
-      if (clock.now() >= deadlineMs) throw new Error(`${nameOf({ kind, vmid })} does not end`);
+      if (clock.monotonic() >= deadlineMs) throw new Error(`${nameOf({ kind, vmid })} does not end`);
       await runners[kind].stop(vmid);
     } catch (error) {
-      if (clock.now() + AGAIN_MS >= deadlineMs) throw error;
+      if (clock.monotonic() + AGAIN_MS >= deadlineMs) throw error;
     }
   }
 }
@@ -97,6 +97,6 @@ export async function sendKept(ports: KeptPorts, { vmid }: Named, target: string
 export async function receiveKept(ports: KeptPorts, named: Named): Promise<void> {
   for (const { clock, deadlineMs, node } = ports; ; await clock.sleep(AGAIN_MS)) {
     if (await runsHere(ports, named)) return;
-    if (clock.now() + AGAIN_MS >= deadlineMs) throw new Error(`${nameOf(named)} has not arrived on ${node}`);
+    if (clock.monotonic() + AGAIN_MS >= deadlineMs) throw new Error(`${nameOf(named)} has not arrived on ${node}`);
   }
 }

@@ -52,7 +52,10 @@ watch_vm() {
 }
 watch_container() {
   state=$(lxc-info -P /run/ringmaster/containers -n "$id" -s -H 2> /dev/null)
-  case $state in RUNNING | FROZEN) ;; *) return $OCF_NOT_RUNNING ;; esac
+  case $state in RUNNING | FROZEN) return $OCF_SUCCESS ;; esac
+  # It has ended, and its images are still mounted: Pacemaker must stop it here before another node mounts them.
+  ! grep -qs " /run/ringmaster/containers/$id/" /proc/self/mountinfo || return $OCF_ERR_GENERIC
+  return $OCF_NOT_RUNNING
 }
 
 case $1 in meta-data) describe; exit $OCF_SUCCESS ;; esac

@@ -31,7 +31,7 @@ export const parseArrival = (value: unknown): Arrival => arrival.parse(value);
 
 /** The calls of `ringmaster-agent receive-guest`. Each may be repeated. Failed ones reject with a sentence. */
 export interface Receiver {
-  /** Checks whether the guest can come. Resolves to null, or to the reason why not. Leaves nothing behind. */
+  /** Checks whether the guest can come. Resolves to null, or to the reason why not. Installs missing packages, and leaves nothing else behind. */
   check(arrival: Arrival): Promise<string | null>;
   /** Notes the move, and makes room for the disks. */
   prepare(arrival: Arrival): Promise<void>;

@@ -1,10 +1,11 @@
 /** Ends a move on this node by the rules of move-steps.ts, after the copy or after any interruption. */
-import { existsSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { bootId } from '../../node/boot-id.ts';
 import { messageOf } from '../../result.ts';
 import { makeFoldersAbove, toBase64 } from '../../this-node/tree/tree-files.ts';
 import { readGuest } from '../conf/guest-conf.ts';
+import { deleteArrival, deleteVolumes, removeIfEmpty } from '../deletion/delete.ts';
 import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { nameOf, runningElsewhere, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
@@ -50,7 +51,7 @@ export async function endMove(ports: GuestPorts, vmid: number, calls: Receiver |
 }
 
 async function lookAt(ports: GuestPorts, journal: StoredMove, copy: SeenMove['copy']): Promise<Look> {
-  const { clock, node, tree } = ports;
+  const { node, tree } = ports;
   const status = await tree.status();
   const isCurrent = status?.synced === true && status.writability.kind === 'writable';
   const guest = isCurrent ? await findGuest(tree, journal.vmid) : null;
@@ -61,11 +62,15 @@ async function lookAt(ports: GuestPorts, journal: StoredMove, copy: SeenMove['co
       ...{ journal, self: node, isCurrent, owner: guest?.node ?? null, record: record?.state ?? null, copy },
       machine: isCurrent ? await machineOf(ports, journal) : 'unknown',
       isSameBoot: journal.boot === bootId(ports),
-      silentMs: journal.silentSinceMs === null ? 0 : clock.now() - journal.silentSinceMs,
+      silentMs: silenceOf(ports, journal),
       hasDisks: journal.disks.every((path) => existsSync(path)),
     },
   };
 }
+
+/** How long the target has not answered. After a boot of this node the count begins anew. */
+const silenceOf = (ports: GuestPorts, { silence }: StoredMove): number =>
+  silence?.boot === bootId(ports) ? ports.clock.monotonic() - silence.sinceMs : 0;
 
 export async function machineOf(
   { clock, runners }: GuestPorts,
@@ -91,10 +96,15 @@ async function askTarget(ports: GuestPorts, journal: StoredMove, calls: Receiver
   const target = calls === null ? reachTarget(ports, partner) : null;
   try {
     const copy = await (calls ?? target?.calls)?.settle(vmid, id);
-    writeJournal(ports, { ...journal, isWhole: copy === 'whole', silentSinceMs: null });
+    writeJournal(ports, { ...journal, isWhole: copy === 'whole', silentSinceMs: null, silence: undefined });
     return copy ?? null;
   } catch {
-    if (journal.silentSinceMs === null) writeJournal(ports, { ...journal, silentSinceMs: clock.now() });
+    if (journal.silence?.boot !== bootId(ports))
+      writeJournal(ports, {
+        ...journal,
+        silentSinceMs: clock.now(),
+        silence: { boot: bootId(ports), sinceMs: clock.monotonic() },
+      });
     return null;
   } finally {
     target?.close();
@@ -185,8 +195,7 @@ async function goOn(
       log('error', `${nameOf(guest)} ${words}, and did not start: ${messageOf(error)}`),
     );
   }
-  if (role === 'target')
-    for (const disk of journal.disks) rmSync(arrivalFolder(disk, journal.id), { recursive: true, force: true });
+  if (role === 'target') for (const disk of journal.disks) deleteArrival(arrivalFolder(disk, journal.id));
   forgetJournal(ports, vmid);
   log('notice', `${nameOf(guest)} ${words}`);
   return true;
@@ -201,9 +210,9 @@ async function clear(ports: GuestPorts, journal: StoredMove, { machine }: SeenMo
   const { seen } = await lookAt(ports, journal, null);
   if (!seen.isCurrent || !mayDelete(seen))
     throw new Error(`the disks of guest ${vmid} stay: ${node} cannot see who has it`);
+  await deleteVolumes(ports, { vmid, paths: disks, cause: 'migrated' });
   for (const path of disks) {
-    rmSync(path, { recursive: true, force: true });
-    rmSync(arrivalFolder(path, id), { recursive: true, force: true });
+    deleteArrival(arrivalFolder(path, id));
     removeIfEmpty(dirname(path));
   }
   if (role === 'source') await tell(tree, node, withGuest(vmid, null));
@@ -214,9 +223,4 @@ async function clear(ports: GuestPorts, journal: StoredMove, { machine }: SeenMo
     'notice',
     role === 'source' ? `${name} has moved to ${partner}` : `the copy of ${name} from ${partner} was removed`,
   );
-}
-
-/** The folder of the guest's disks. */
-function removeIfEmpty(folder: string): void {
-  if (existsSync(folder) && readdirSync(folder).length === 0) rmdirSync(folder);
 }

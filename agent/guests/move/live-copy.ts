@@ -6,15 +6,12 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
 import type { Clock } from '../../this-node/node.ts';
-import { runProgram } from '../run-program.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
+import { attachedDisks, virsh, VIRSH_OPTIONS, type AttachedDisk } from '../vm/virsh.ts';
 import { boundProgram } from './bound-program.ts';
 import { jobProgress, Progress } from './progress.ts';
 import type { MovingVolume } from './moving-volumes.ts';
-
-const URI = ['-c', 'qemu:///system', '-q'];
-const virsh = (...args: string[]): Promise<string> => runProgram('virsh', [...URI, ...args]);
 
 /** Where QEMU at the target takes the memory and the disks. */
 export const migrationSockets = (folder: string, vmid: number): readonly [memory: string, disks: string] => [
@@ -49,13 +46,20 @@ export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): P
   const { clock, copied, folder, trustsShared, vmid } = copy;
   const name = domainName(vmid);
   const attached = copied.filter(({ isAttached }) => isAttached);
-  const disks = targetsOf(await virsh('domblklist', name, '--details'), attached);
+  const disks = targetsOf(await attachedDisks(name), attached);
   const [memorySocket, diskSocket] = migrationSockets(folder, vmid);
   const files = await definitions(copy);
   // The calls above do not listen to the signal, so ask it now.
   throwIfCancelled(signal);
   const { child, ended } = boundProgram('virsh', [
-    ...[...URI, 'migrate', name, `qemu+unix:///system?socket=${libvirtSocket(folder, vmid)}`, '--live', '--suspend'],
+    ...[
+      ...VIRSH_OPTIONS,
+      'migrate',
+      name,
+      `qemu+unix:///system?socket=${libvirtSocket(folder, vmid)}`,
+      '--live',
+      '--suspend',
+    ],
     ...[
       '--persistent',
       '--undefinesource',
@@ -87,19 +91,18 @@ export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): P
 }
 
 async function watch(name: string, clock: Clock, say: Say, signal: AbortSignal): Promise<void> {
-  const progress = new Progress(clock.now());
+  const progress = new Progress(clock.monotonic());
   for (; !signal.aborted; await clock.sleep(LOOK_MS, signal)) {
     const found = jobProgress(await virsh('domjobinfo', name).catch(() => ''));
-    const line = found === null || signal.aborted ? null : progress.line(found.done, found.total, clock.now());
+    const line = found === null || signal.aborted ? null : progress.line(found.done, found.total, clock.monotonic());
     if (line !== null) say(line);
   }
 }
 
-/** The names by which the machine knows its disks (vda), from `virsh domblklist --details`. */
-function targetsOf(list: string, disks: readonly MovingVolume[]): string[] {
-  const rows = list.split('\n').map((line) => /^\s*file\s+\S+\s+(\S+)\s+(.*?)\s*$/.exec(line) ?? []);
+/** The names by which the machine knows its disks: vda. */
+function targetsOf(attached: readonly AttachedDisk[], disks: readonly MovingVolume[]): string[] {
   return disks.map(({ from, slot }) => {
-    const name = rows.find(([, , path]) => path === from)?.[1];
+    const name = attached.find(({ path }) => path === from)?.target;
     if (name === undefined)
       throw new Error(`the running guest does not use ${slot}, ${from}: restart it, then move it`);
     return name;
@@ -134,8 +137,8 @@ export async function endLiveCopy(vmid: number, clock: Clock): Promise<{ readonl
   await ensureLibvirt();
   const isBusy = async (): Promise<boolean> =>
     /^Job type:\s+(?!None)\w/m.test(await virsh('domjobinfo', name).catch(() => ''));
-  for (const last = clock.now() + JOB_ENDS_MS; await isBusy(); await clock.sleep(100)) {
-    if (clock.now() > last) throw new Error(`libvirt does not end the move of ${name}`);
+  for (const last = clock.monotonic() + JOB_ENDS_MS; await isBusy(); await clock.sleep(100)) {
+    if (clock.monotonic() > last) throw new Error(`libvirt does not end the move of ${name}`);
     await virsh('domjobabort', name).catch(() => '');
   }
   // A daemon that was restarted after the machine had ended cannot say whether the guest has moved. The target can.

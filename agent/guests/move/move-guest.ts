@@ -2,16 +2,19 @@
  * Moves a guest of this node to another one. This process leads the copy; the rules of move-steps.ts decide how the move ends.
  */
 import { randomUUID } from 'node:crypto';
-import { existsSync, statSync } from 'node:fs';
+import { statSync } from 'node:fs';
 import { bootId } from '../../node/boot-id.ts';
 import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { toBase64 } from '../../this-node/tree/tree-files.ts';
+import { whyUnreadable } from '../deletion/may-delete.ts';
+import { imageInfo } from '../disks/make-disk.ts';
 import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
-import { runProgram } from '../run-program.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
 import { stopGuest } from '../start/stop-guest.ts';
-import { formatOf } from '../vm/domain-xml.ts';
+import { pathsOf } from '../storage.ts';
+import { domainName } from '../vm/domain-xml.ts';
+import { attachedDisks } from '../vm/virsh.ts';
 import { toldBy } from '../told-guests.ts';
 import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
 import type { Arrival } from './arrival.ts';
@@ -21,7 +24,7 @@ import { copyLive, liveForwards } from './live-copy.ts';
 import { newJournal, readJournal, writeJournal } from './move-journal.ts';
 import { lockMove } from './move-lock.ts';
 import { openRecord } from './move-record.ts';
-import { locked, planVolumes, type MovePlan, type MovingVolume } from './moving-volumes.ts';
+import { asItRuns, locked, planVolumes, type MovePlan, type MovingVolume } from './moving-volumes.ts';
 import { Progress } from './progress.ts';
 import { reachTarget, sshTo, type Target } from './reach-target.ts';
 
@@ -129,9 +132,18 @@ async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Pro
   const isLive = kind === 'vm' && state !== 'off';
   if (isLive && !order.online) throw new Error("can't migrate running VM without --online");
   const route = { source: node, target: order.target, storage: order.storage, isLive };
-  const planned = planVolumes(guest, await storagesOf(tree), route);
+  const storages = await storagesOf(tree);
+  const byFile = planVolumes(guest, storages, route);
+  const attached = isLive ? (await attachedDisks(domainName(vmid))).flatMap(({ path }) => path ?? []) : [];
+  const planned = byFile.ok ? asItRuns(byFile.value, attached) : byFile;
   if (!planned.ok) throw new Error(planned.error);
   const { copied, needed } = planned.value;
+  // The disks of this node are deleted at the end.
+  const unreadable = copied.length === 0 ? null : whyUnreadable(guest, storages);
+  if (unreadable !== null) throw new Error(unreadable);
+  await pathsOf(storages, node, copied);
+  // A paused container is stopped for the copy too, and started on the other node.
+  const runs = state === 'running' || (state === 'paused' && kind === 'container');
   const disks = await Promise.all(copied.map((one) => diskOf(guest, one)));
   const renamed = copied
     .filter(({ becomes, volume }) => becomes !== volume)
@@ -139,7 +151,7 @@ async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Pro
   return {
     ...{ ports, guest, order, plan: planned.value },
     arrival: {
-      ...{ id: randomUUID(), vmid, kind, source: node, isLive, runs: state === 'running', hasKvm: isLive && hasKvm() },
+      ...{ id: randomUUID(), vmid, kind, source: node, isLive, runs, hasKvm: isLive && hasKvm() },
       ...{ disks, needed: [...needed], renamed: Object.fromEntries(renamed) as Record<string, string> },
     },
   };
@@ -147,18 +159,13 @@ async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Pro
 
 async function diskOf(
   { kind }: GuestFile,
-  { from, isAttached, slot, to }: MovingVolume,
+  { format, from, isAttached, slot, to }: MovingVolume,
 ): Promise<Arrival['disks'][number]> {
-  if (!existsSync(from)) throw new Error(`${slot}: ${from} does not exist`);
   const disk = { slot, path: to, bytes: await allocatedBytes(from), image: null };
   if (kind !== 'vm') return disk;
-  const format = formatOf(from);
-  // --force-share lets qemu-img read an image that the running machine uses.
-  const text = await runProgram('qemu-img', ['info', '--force-share', '--output=json', '-f', format, from]);
-  const info = JSON.parse(text) as { 'virtual-size': number; 'backing-filename'?: string };
-  const base = info['backing-filename'];
-  if (base !== undefined) throw new Error(`can't migrate '${from}' as it's a clone of '${base}'`);
-  return isAttached ? { ...disk, image: { format, size: info['virtual-size'] } } : disk;
+  const { backing, size } = await imageInfo(from, format);
+  if (backing !== null) throw new Error(`can't migrate '${from}' as it's a clone of '${backing}'`);
+  return isAttached ? { ...disk, image: { format, size } } : disk;
 }
 
 /** Writes the journal first, so that everything after it can be undone. */
@@ -188,17 +195,17 @@ async function copy({ arrival, guest, plan, ports, target }: Move, say: Say, sig
     await stopGuest(ports, guest, { force: true });
     say('it is stopped for the copy');
   }
-  // The container's root may be an image that is still mounted. Unmounting it writes everything into the image.
+  // A killed backup may have left its images mounted.
   if (guest.kind === 'container') await ports.runners.container.forget(vmid);
   const files = plan.copied.filter(({ isAttached }) => !isAttached);
   const total = disks.reduce((sum, { bytes, image }) => sum + (image === null ? bytes : 0), 0);
-  const progress = new Progress(clock.now());
+  const progress = new Progress(clock.monotonic());
   let sent = 0;
   for (const { from, to } of files) {
     const measure = await measured(from);
     const beganMs = statSync(from).mtimeMs;
     const onBytes = (count: number): void => {
-      const line = progress.line((sent += count), total, clock.now());
+      const line = progress.line((sent += count), total, clock.monotonic());
       if (line !== null) say(line);
     };
     await sendFile(sshTo(ports, target.node), { from, to, id }, onBytes, signal);
@@ -221,7 +228,7 @@ async function copy({ arrival, guest, plan, ports, target }: Move, say: Say, sig
 async function end({ arrival, guest, order, ports, target }: Move, failure: Error | null): Promise<void> {
   const { clock, node, tree } = ports;
   const { vmid } = guest;
-  const [name, last] = [nameOf(guest), clock.now() + END_MS];
+  const [name, last] = [nameOf(guest), clock.monotonic() + END_MS];
   let isLost = false;
   void target.lost.then(() => (isLost = true));
   let trouble = '';
@@ -229,7 +236,7 @@ async function end({ arrival, guest, order, ports, target }: Move, failure: Erro
     await endMove(ports, vmid, isLost ? null : target.calls).catch(
       (error: unknown) => (trouble = `: ${messageOf(error)}`),
     );
-    if (clock.now() < last) continue;
+    if (clock.monotonic() < last) continue;
     const owner = (await findGuest(tree, vmid).catch(() => null))?.node ?? node;
     throw new Error(
       `${name} belongs to ${owner} now, and the move has not ended${trouble}. The nodes end it as soon as they reach each other`,
@@ -250,7 +257,7 @@ async function untilItRuns({ clock, tree }: GuestPorts, guest: GuestFile, node: 
   for (; ; await clock.sleep(LOOK_MS)) {
     const found = (await toldBy(tree, node)).guests[guest.vmid];
     if (found?.state === 'running') return;
-    if (found === undefined && clock.now() < last) continue;
+    if (found === undefined && clock.monotonic() < last) continue;
     throw new Error(
       `${nameOf(guest)} is on ${node} now, and does not run there: ${found?.detail ?? `${node} does not answer`}`,
     );

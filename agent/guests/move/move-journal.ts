@@ -31,6 +31,8 @@ const journal = z.object({
   renamed: z.record(z.string(), z.string()),
   /** When the target stopped answering, in milliseconds since 1970; null while it answers. */
   silentSinceMs: z.nullable(z.number()),
+  /** The same by the monotonic clock of that boot, which nobody sets. Release 4ab355c8 knows only `silentSinceMs`. */
+  silence: z.optional(z.object({ boot: z.string(), sinceMs: z.number() })),
   /** The last error, so that the same error is logged once. */
   trouble: z.nullable(z.string()),
 });

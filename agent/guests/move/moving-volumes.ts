@@ -4,9 +4,11 @@
  */
 import { err, ok, type Result } from '../../result.ts';
 import { changeGuest, type GuestConf } from '../conf/guest-conf.ts';
-import { isOn, readProperties } from '../conf/properties.ts';
+import { linesOf } from '../conf/lines.ts';
+import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
 import { findVolume, type Storage } from '../conf/storage-conf.ts';
-import type { GuestFile, GuestKind } from '../guest-files.ts';
+import type { ImageFormat } from '../conf/vm-disks.ts';
+import type { GuestFile } from '../guest-files.ts';
 
 export interface MovingVolume {
   readonly slot: string;
@@ -16,6 +18,7 @@ export interface MovingVolume {
   /** The paths of the volume, at the source and at the target. */
   readonly from: string;
   readonly to: string;
+  readonly format: ImageFormat;
   /** The running machine uses the disk, so libvirt copies it. */
   readonly isAttached: boolean;
 }
@@ -36,33 +39,11 @@ export interface MoveRoute {
   readonly isLive: boolean;
 }
 
-export interface NamedVolume {
-  readonly slot: string;
-  readonly volume: string;
-  readonly isCdrom: boolean;
-  /** The administrator has declared that this folder has the same contents on all nodes. */
-  readonly isSharedPath: boolean;
-}
-
-const SLOTS: Readonly<Record<GuestKind, RegExp>> = {
-  vm: /^(?:(?:scsi|virtio|sata|ide|unused)[0-9]+|efidisk0|tpmstate0)$/,
-  container: /^(?:rootfs|(?:mp|unused)[0-9]+)$/,
-};
 /**
  * Disks that are copied as files even while the guest runs: the machine does not use them, or sends their contents with its
  * memory.
  */
-const NOT_ATTACHED = /^(?:unused|efidisk|tpmstate)/;
-
-export function namedVolumes({ options }: GuestConf, kind: GuestKind): NamedVolume[] {
-  const first = kind === 'vm' ? 'file' : 'volume';
-  return [...options].flatMap(([slot, value]) => {
-    const part = readProperties(value, first);
-    const volume = part.get(first);
-    if (!SLOTS[kind].test(slot) || volume === undefined || volume === 'none') return [];
-    return [{ slot, volume, isCdrom: part.get('media') === 'cdrom', isSharedPath: isOn(part.get('shared')) }];
-  });
-}
+const NOT_ATTACHED = /^(?:unused|efidisk|tpmstate|vmstate)/;
 
 /** Rejects with a sentence when the guest cannot move. */
 export function planVolumes(
@@ -75,7 +56,10 @@ export function planVolumes(
     [],
     [],
   ];
-  for (const { isCdrom, isSharedPath, slot, volume } of namedVolumes(conf, kind)) {
+  // A disk that only a snapshot has must come along too, and one that two drives name is copied once.
+  const named = [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind).filter(({ isCdrom }) => !isCdrom)];
+  const once = named.filter(({ volume }, index) => named.findIndex((one) => one.volume === volume) === index);
+  for (const { format, isCdrom, isSharedPath, slot, volume } of once) {
     const refuse = (why: string): Result<never, string> => err(`can't migrate local disk '${volume}': ${why}`);
     if (volume === 'cdrom') return err("can't migrate local cdrom drive");
     if (volume.startsWith('/')) {
@@ -86,7 +70,7 @@ export function planVolumes(
     }
     const here = findVolume(storages, volume, route.source);
     if (!here.ok) return err(`${slot}: ${here.error}`);
-    const { name, path, storage } = here.value;
+    const { base, name, owner, path, storage } = here.value;
     const isShared = storage?.isShared === true;
     const becomes = isShared || isCdrom || route.storage === null ? volume : `${route.storage}:${name}`;
     const there = findVolume(storages, becomes, route.target);
@@ -96,17 +80,30 @@ export function planVolumes(
       if (storage !== null && !isCdrom) shared.push({ path, storage });
       continue;
     }
-    const [owner = ''] = name.split('/');
-    if (owner !== String(vmid)) return refuse(`owned by other VM (owner = VM ${owner})`);
+    if (base !== null) return refuse(`it is a linked clone of ${base}`);
+    if (owner !== vmid)
+      return refuse(owner === null ? 'it is no disk of a guest' : `owned by other VM (owner = VM ${owner})`);
     const isAttached = route.isLive && !NOT_ATTACHED.test(slot);
-    copied.push({ slot, volume, becomes, from: path, to: there.value.path, isAttached });
+    copied.push({ slot, volume, becomes, from: path, to: there.value.path, format, isAttached });
   }
   const snapshots = conf.snapshots.length > 0 && copied.length > 0;
   if (snapshots && route.isLive) return err('online storage migration not possible if snapshot exists');
-  const plain = copied.find(({ from }) => !from.endsWith('.qcow2'));
+  const plain = copied.find(({ format, slot }) => format !== 'qcow2' && slot !== 'vmstate');
   if (snapshots && plain !== undefined)
     return err(`can't migrate local disk '${plain.volume}': non-migratable snapshot exists`);
   return ok({ copied, needed, shared });
+}
+
+/**
+ * Fits the plan to the running machine, whose disks may differ from its file since its start. `attached`: the paths that it uses.
+ * Only libvirt can copy those: a plain copy would lose what the guest writes meanwhile.
+ */
+export function asItRuns(plan: MovePlan, attached: readonly string[]): Result<MovePlan, string> {
+  const known = [...plan.copied.map(({ from }) => from), ...plan.needed.map(({ path }) => path)];
+  const unknown = attached.find((path) => !known.includes(path));
+  if (unknown !== undefined)
+    return err(`the running guest uses ${unknown}, which its file does not name any more: restart it, then migrate it`);
+  return ok({ ...plan, copied: plan.copied.map((one) => ({ ...one, isAttached: attached.includes(one.from) })) });
 }
 
 /** The lock in the file of a guest that moves, as in Proxmox VE. Other commands refuse a locked guest. */
@@ -118,11 +115,10 @@ export const locked = (text: string): string => changeGuest(text, new Map([['loc
  */
 export function released(text: string, conf: GuestConf, renamed: Readonly<Record<string, string>>): string {
   const open = conf.options.get('lock') === LOCK ? changeGuest(text, new Map([['lock', null]])) : text;
-  return open
-    .split('\n')
+  return linesOf(open)
     .map((line) => {
       const [, before = '', volume = '', after = ''] =
-        /^([a-z]+[0-9]*: *(?:file=|volume=)?)([^,\s]+)(.*)$/.exec(line) ?? [];
+        /^(\s*[a-z]+[0-9]*\s*:\s*(?:(?:.*,)?(?:file|volume)=)?)([^,\s]+)(.*)$/.exec(line) ?? [];
       const name = Object.hasOwn(renamed, volume) ? renamed[volume] : undefined;
       return name === undefined ? line : `${before}${name}${after}`;
     })

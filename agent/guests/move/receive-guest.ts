@@ -1,10 +1,11 @@
 /**
  * Carries out the target's part of a move: it makes room for the guest's disks, and confirms when everything has arrived.
  */
-import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { bootId } from '../../node/boot-id.ts';
 import { syncDirectory, syncLater } from '../../node/durable-file.ts';
+import { messageOf } from '../../result.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
@@ -12,7 +13,7 @@ import { bridgesFor, type GuestLink } from '../network.ts';
 import { runProgram } from '../run-program.ts';
 import { activate } from '../storage.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
-import { ensureLibvirt, prepareLibvirt } from '../vm/libvirt-daemon.ts';
+import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
 import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
 import { parseArrival, type Arrival, type Receiver } from './arrival.ts';
 import { arrivalFolder, measured } from './copied-files.ts';
@@ -33,9 +34,15 @@ const LOOK_MS = 50;
 /** Bytes that must stay free on the disk for other uses. */
 const RESERVE = 64 * 1024 * 1024;
 
-/** `startService`: the service for guests, which ends the move if the source cannot. */
-export const receiver = (ports: GuestPorts, startService: () => Promise<void>): Receiver => ({
-  check: (value) => whyNot(ports, parseArrival(value)),
+export interface TargetNode {
+  /** Installs the packages that the guest needs. */
+  install(guest: GuestFile): Promise<void>;
+  /** Starts the service for guests, which ends the move if the source cannot. */
+  startService(): Promise<void>;
+}
+
+export const receiver = (ports: GuestPorts, { install, startService }: TargetNode): Receiver => ({
+  check: (value) => whyNot(ports, parseArrival(value), install),
   prepare: async (value) => {
     const arrival = parseArrival(value);
     await startService();
@@ -45,10 +52,10 @@ export const receiver = (ports: GuestPorts, startService: () => Promise<void>): 
   settle: (vmid, id) => locked(ports, vmid, () => settle(ports, vmid, id)),
   end: async (vmid) => {
     const { clock, node } = ports;
-    for (const last = clock.now() + END_MS; ; await clock.sleep(LOOK_MS)) {
+    for (const last = clock.monotonic() + END_MS; ; await clock.sleep(LOOK_MS)) {
       await locked(ports, vmid, () => endMove(ports, vmid, null));
       if (readJournal(ports, vmid) === null) return;
-      if (clock.now() > last) throw new Error(`${node} waits for the end of the move`);
+      if (clock.monotonic() > last) throw new Error(`${node} waits for the end of the move`);
     }
   },
 });
@@ -56,10 +63,10 @@ export const receiver = (ports: GuestPorts, startService: () => Promise<void>): 
 /** Waits for the lock: the service of this node takes it for a moment each second. */
 async function locked<T>(ports: GuestPorts, vmid: number, work: () => Promise<T>): Promise<T> {
   const { clock, journals, node } = ports;
-  for (const last = clock.now() + LOCK_MS; ; await clock.sleep(LOOK_MS)) {
+  for (const last = clock.monotonic() + LOCK_MS; ; await clock.sleep(LOOK_MS)) {
     const unlock = await lockMove(journals, vmid);
     if (unlock !== null) return work().finally(unlock);
-    if (clock.now() > last) throw new Error(`${node} is busy with an earlier move of guest ${vmid}: try again`);
+    if (clock.monotonic() > last) throw new Error(`${node} is busy with an earlier move of guest ${vmid}: try again`);
   }
 }
 
@@ -69,15 +76,9 @@ function journalOf(ports: GuestPorts, vmid: number, id: string): StoredMove {
   return journal;
 }
 
-async function whyNot(ports: GuestPorts, arrival: Arrival): Promise<string | null> {
-  const { node, runners, tree } = ports;
+async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['install']): Promise<string | null> {
+  const { node, tree } = ports;
   const { disks, isLive, kind, needed, source, vmid } = arrival;
-  const missing = runners[kind].whyNot();
-  if (missing !== null) return missing;
-  if (kind === 'vm') {
-    await prepareLibvirt();
-    await ensureLibvirt();
-  }
   const status = await tree.status();
   if (status?.writability.kind !== 'writable') return `${node} has no quorum`;
   if (isLive && arrival.hasKvm && !hasKvm())
@@ -87,12 +88,14 @@ async function whyNot(ports: GuestPorts, arrival: Arrival): Promise<string | nul
   const guest = await findGuest(tree, vmid);
   if (guest === null) return `${node} does not see the file of ${nameOf(arrival)} yet: try again`;
   try {
+    await install(guest);
+    if (kind === 'vm') await ensureLibvirt();
     for (const storage of await storagesOf(tree))
       if ([...disks, ...needed].some(({ path }) => storage.path !== null && path.startsWith(`${storage.path}/`)))
         await activate(storage);
     await bridgesFor(linksOf(guest));
   } catch (error) {
-    return `${node}: ${(error as Error).message}`;
+    return `${node}: ${messageOf(error)}`;
   }
   const absent = needed.find(({ path }) => !existsSync(path));
   if (absent !== undefined)
@@ -138,8 +141,12 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
   const { disks, id, isLive, kind, renamed, runs, source, vmid } = arrival;
   const present = readJournal(ports, vmid);
   if (present !== null && present.id !== id) throw new Error(`${node} still clears an earlier move of guest ${vmid}`);
-  for (const last = clock.now() + RECORD_MS; (await readRecord(tree, id))?.state !== 'open'; await clock.sleep(LOOK_MS))
-    if (clock.now() > last) throw new Error(`${node} does not see the record of this move`);
+  for (
+    const last = clock.monotonic() + RECORD_MS;
+    (await readRecord(tree, id))?.state !== 'open';
+    await clock.sleep(LOOK_MS)
+  )
+    if (clock.monotonic() > last) throw new Error(`${node} does not see the record of this move`);
   const refusal = present === null ? await whyNoPlace(ports, arrival) : null;
   if (refusal !== null) throw new Error(refusal);
   const paths = disks.map(({ path }) => path);
@@ -152,7 +159,11 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
   for (const { image, path } of disks) {
     mkdirSync(dirname(path), { recursive: true });
     if (image === null) mkdirSync(arrivalFolder(path, id), { recursive: true, mode: 0o700 });
-    else await runProgram('qemu-img', ['create', '-q', '-f', image.format, path, String(image.size)]);
+    else {
+      // qemu-img would make the file readable for everybody.
+      writeFileSync(path, '', { mode: 0o640 });
+      await runProgram('qemu-img', ['create', '-q', '-f', image.format, path, String(image.size)]);
+    }
   }
   if (isLive) for (const socket of migrationSockets(socketFolder(run), vmid)) rmSync(socket, { force: true });
 }

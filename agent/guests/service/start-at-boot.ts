@@ -48,7 +48,7 @@ export class BootStarter {
   readonly #ports: GuestPorts;
   /** Failed starts of each guest, with times of the monotonic clock. */
   readonly #failures = new Map<number, { readonly count: number; readonly atMs: number }>();
-  /** When this process first saw each guest run. Used because the clocks of other nodes may be ahead. */
+  /** When each guest has started, by the monotonic clock. Never later than this process first saw it: another clock may be ahead. */
   readonly #seenMs = new Map<number, number>();
 
   constructor(ports: GuestPorts) {
@@ -83,7 +83,7 @@ export class BootStarter {
     // Ignore reports from an earlier epoch, which may be from before a power cut.
     const told = new Map([...(await allTold(tree))].filter(([, one]) => one.epoch === epoch));
     const { start } = nextToStart({
-      ...{ self: node, guests: files.map(bootGuest), quorateMs, nowMs: clock.now() },
+      ...{ self: node, guests: files.map(bootGuest), quorateMs, nowMs: clock.monotonic() },
       begunMs: (guest) => this.#begun(guest.vmid, begunMs(told, guest)),
       present: new Set(told.keys()),
     });
@@ -92,9 +92,11 @@ export class BootStarter {
 
   #begun(vmid: number, toldMs: number | null): number | null {
     if (toldMs === null) return null;
-    const seen = this.#seenMs.get(vmid) ?? this.#ports.clock.now();
+    const { clock } = this.#ports;
+    // eslint-disable-next-line no-restricted-syntax -- another node has told this time; it is converted once
+    const seen = this.#seenMs.get(vmid) ?? clock.monotonic() - Math.max(0, clock.now() - toldMs);
     this.#seenMs.set(vmid, seen);
-    return Math.min(toldMs, seen);
+    return seen;
   }
 
   /** A guest whose start has failed, and whose pause is over. */

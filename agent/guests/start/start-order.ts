@@ -15,7 +15,7 @@ export interface StartView {
   /** The guests of all nodes that start with their node. */
   readonly guests: readonly BootGuest[];
   /**
-   * When a guest has started, or failed to start, since its node's last boot; null before that. Milliseconds since 1970.
+   * When a guest has started, or failed to start, since its node's last boot; null before that. By the clock of `nowMs`.
    */
   readonly begunMs: (guest: BootGuest) => number | null;
   /** Names of the nodes that have reported their guests since the ring last changed (told-guests.ts). */

@@ -19,7 +19,7 @@ export interface StopOptions {
 const POLL_MS = 200;
 
 /**
- * Resolves when the guest is off, also when it was off before. Rejects with Proxmox VE's words when it does not shut down in
+ * Resolves when nothing on this node holds the guest's disks, also when it was off before. Rejects with Proxmox VE's words when it does not shut down in
  * time.
  */
 export async function stopGuest(
@@ -29,12 +29,16 @@ export async function stopGuest(
 ): Promise<void> {
   const { clock, log, node, runners, tree } = ports;
   const runner = runners[guest.kind];
-  const isOff = async (): Promise<boolean> =>
-    (await runner.list()).every(({ state, vmid }) => vmid !== guest.vmid || state === 'off');
+  const isOff = async (): Promise<boolean> => {
+    const found = (await runner.list()).find(({ vmid }) => vmid === guest.vmid);
+    if (found?.heldBy !== undefined)
+      throw new Error(`${nameOf(guest)} has ended, but its disks are not free: ${found.heldBy}`);
+    return found === undefined || found.state === 'off';
+  };
   if (!(await isOff())) {
     if (!atOnce) {
       await runner.shutdown(guest.vmid);
-      for (const end = clock.now() + withinS * 1000; clock.now() < end && !(await isOff());) {
+      for (const end = clock.monotonic() + withinS * 1000; clock.monotonic() < end && !(await isOff());) {
         if (signal !== undefined) throwIfCancelled(signal);
         await clock.sleep(POLL_MS, signal);
       }

@@ -2,10 +2,12 @@
 import { closeSync, openSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cancelled, type Say } from '../../procedure.ts';
-import { runProgram } from '../run-program.ts';
+import { thawingAfter } from '../frozen-guests.ts';
+import type { GuestPorts } from '../start/start-guest.ts';
 import { domainName } from './domain-xml.ts';
-
-const virsh = (...args: string[]): Promise<string> => runProgram('virsh', ['-c', 'qemu:///system', '-q', ...args]);
+import { agentAnswers, freezeFileSystems } from './guest-agent.ts';
+import { attachedDisks, virsh } from './virsh.ts';
+import { escaped } from './xml-text.ts';
 
 export interface RunningCopy {
   readonly vmid: number;
@@ -25,21 +27,22 @@ const POLL_MS = 250;
 const FULL = 1024 * 1024;
 
 /** Resolves to the copies: raw images, by the slot. */
-export async function copyRunning(order: RunningCopy, say: Say): Promise<ReadonlyMap<string, string>> {
-  const { disks, folder, hasAgent, pauses, vmid } = order;
+export async function copyRunning(
+  ports: GuestPorts,
+  order: RunningCopy,
+  say: Say,
+): Promise<ReadonlyMap<string, string>> {
+  const { disks, folder, vmid } = order;
   const name = domainName(vmid);
   const copies = new Map([...disks.keys()].map((slot) => [slot, join(folder, `${slot}.raw`)]));
-  const lines = (await virsh('domblklist', name, '--details')).split('\n').flatMap((line) => {
-    const [, target, source] = /^\s*\S+\s+\S+\s+(\S+)\s+(.*?)\s*$/.exec(line) ?? [];
-    return target === undefined ? [] : [{ target, source }];
-  });
-  const parts = lines.map(({ source, target }) => {
+  const lines = await attachedDisks(name);
+  const parts = lines.map(({ path: source, target }) => {
     const slot = [...disks].find(([, { path }]) => path === source)?.[0];
     const copy = slot === undefined ? undefined : copies.get(slot);
     if (copy === undefined) return `<disk name='${target}' backup='no'/>`;
     return `<disk name='${target}' backup='yes' type='file'><driver type='raw'/><target file='${escaped(copy)}'/></disk>`;
   });
-  const missing = [...disks].find(([, { path }]) => !lines.some(({ source }) => source === path));
+  const missing = [...disks].find(([, { path }]) => !lines.some((line) => line.path === path));
   if (missing !== undefined) throw new Error(`the running guest does not have ${missing[0]} yet: restart it first`);
   for (const [slot, { size }] of disks) {
     const copy = copies.get(slot) ?? '';
@@ -48,19 +51,7 @@ export async function copyRunning(order: RunningCopy, say: Say): Promise<Readonl
   }
   const xml = join(folder, 'backup.xml');
   writeFileSync(xml, `<domainbackup mode='push'><disks>${parts.join('')}</disks></domainbackup>\n`);
-  if (pauses) await virsh('suspend', name);
-  const isFrozen =
-    hasAgent &&
-    (await virsh('domfsfreeze', name).then(
-      () => true,
-      () => (say('the guest agent did not answer: the file systems are as after a power cut'), false),
-    ));
-  try {
-    await virsh('backup-begin', name, xml, '--reuse-external');
-  } finally {
-    if (isFrozen) await virsh('domfsthaw', name).catch(() => '');
-    if (pauses) await virsh('resume', name);
-  }
+  await atOneMoment(ports, order, say, () => virsh('backup-begin', name, xml, '--reuse-external'));
   await untilCopied(name, order.signal).catch((error: unknown) => {
     // Look for a full disk, because libvirt says only that the copy has failed.
     const { bavail, bsize } = statfsSync(folder);
@@ -69,6 +60,23 @@ export async function copyRunning(order: RunningCopy, say: Say): Promise<Readonl
       : error;
   });
   return copies;
+}
+
+/** Calls `begin` while the file systems are frozen and the guest is paused, as far as the order asks for that. */
+async function atOneMoment(
+  ports: GuestPorts,
+  { hasAgent, pauses, vmid }: RunningCopy,
+  say: Say,
+  begin: () => Promise<unknown>,
+): Promise<unknown> {
+  const guest = { kind: 'vm', vmid } as const;
+  const paused = (): Promise<unknown> =>
+    pauses ? thawingAfter(ports, guest, 'paused', () => ports.runners.vm.pause(vmid).then(begin)) : begin();
+  const noAnswer = (): void => say('the guest agent did not answer: the file systems are as after a power cut');
+  if (!hasAgent) return paused();
+  if (!(await agentAnswers(vmid))) return (noAnswer(), paused());
+  // A paused guest cannot freeze or thaw, so the pause lies within.
+  return thawingAfter(ports, guest, 'frozen', () => freezeFileSystems(vmid).catch(noAnswer).then(paused));
 }
 
 async function untilCopied(name: string, signal: AbortSignal): Promise<void> {
@@ -84,6 +92,3 @@ async function untilCopied(name: string, signal: AbortSignal): Promise<void> {
   if (typeOf(done) !== 'Completed')
     throw new Error(`the disks could not be copied: ${/^Error message:\s*(.+)$/m.exec(done)?.[1] ?? typeOf(done)}`);
 }
-
-const escaped = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll("'", '&apos;').replaceAll('<', '&lt;');

@@ -1,6 +1,10 @@
 /** The definition that libvirt gets for a virtual machine (libvirt's "Domain XML format"). Pure. */
 import { createHash } from 'node:crypto';
-import type { VmDisk, VmNetwork, VmSettings } from '../conf/vm-settings.ts';
+import type { VmNetwork, VmSettings } from '../conf/vm-settings.ts';
+import { diskXml } from './disk-xml.ts';
+import { firmwareFile } from './firmware.ts';
+import { processorXml } from './processor-xml.ts';
+import { escaped } from './xml-text.ts';
 
 /** The name of a guest in libvirt. Domains with other names are not ours. */
 export const domainName = (vmid: number): string => `vm-${vmid}`;
@@ -25,115 +29,70 @@ export interface VmPlace {
   readonly paths: ReadonlyMap<string, string>;
   /** The bridge of each network slot, with its VLAN where the name has one. */
   readonly bridges: ReadonlyMap<string, string>;
+  /** The text of the guest's file, which the definition keeps for `qm pending`. */
+  readonly startedFile?: string;
 }
 
-/** The models of Proxmox VE that libvirt calls otherwise. */
-const CPU_MODELS: Readonly<Record<string, string>> = {
-  'x86-64-v2': 'Nehalem',
-  'x86-64-v2-AES': 'Westmere',
-  'x86-64-v3': 'Haswell-noTSX',
-  'x86-64-v4': 'Skylake-Server-noTSX-IBRS',
-};
+/** The XML namespace of that text. */
+export const STARTED_FILE = 'urn:ringmaster:started-file';
 
-/** Debian's package ovmf. */
-const FIRMWARE = '/usr/share/OVMF/OVMF_CODE_4M.fd';
+export const startedFileXml = (text: string, prefix: string): string =>
+  `<${prefix}file${prefix === '' ? '' : ` xmlns:ringmaster='${STARTED_FILE}'`}>${Buffer.from(text).toString('base64')}</${prefix}file>`;
+
+const HYPER_V = "<hyperv><relaxed state='on'/><vapic state='on'/><spinlocks state='on' retries='8191'/></hyperv>";
 
 export function domainXml(settings: VmSettings, place: VmPlace): string {
   const { cores, disks, memory, networks, sockets } = settings;
-  const { hasKvm, vmid } = place;
+  const { paths, startedFile, vmid } = place;
+  const hasKvm = place.hasKvm && settings.wantsKvm;
+  const hasHyperV = hasKvm && settings.usesHyperV;
   const id = settings.uuid ?? uuidOf(`${place.cluster}/${vmid}`);
   const order = (slot: string): string => {
     const index = settings.bootOrder.indexOf(slot);
     return index === -1 ? '' : `<boot order='${index + 1}'/>`;
   };
-  const names = targetNames(disks);
+  const features = [
+    settings.hasAcpi ? '<acpi/><apic/>' : '<apic/>',
+    hasHyperV ? HYPER_V : '',
+    hasKvm && settings.cpu.hidesKvm ? "<kvm><hidden state='on'/></kvm>" : '',
+    settings.hasSecureBoot ? "<smm state='on'/>" : '',
+  ];
   return [
     `<domain type='${hasKvm ? 'kvm' : 'qemu'}'>`,
     ` <name>${domainName(vmid)}</name><uuid>${escaped(id)}</uuid>`,
     ...(settings.name === null ? [] : [` <title>${escaped(settings.name)}</title>`]),
+    ...(settings.generation === null ? [] : [` <genid>${settings.generation}</genid>`]),
+    ...(startedFile === undefined ? [] : [` <metadata>${startedFileXml(startedFile, 'ringmaster:')}</metadata>`]),
     ` <memory unit='MiB'>${memory}</memory><vcpu>${cores * sockets}</vcpu>`,
-    ` <os><type arch='x86_64' machine='${settings.isQ35 ? 'q35' : 'pc'}'>hvm</type>${firmware(settings, place)}</os>`,
-    ` <features>${settings.hasAcpi ? '<acpi/>' : ''}<apic/></features>`,
-    ` ${cpu(settings, hasKvm)}`,
-    ` <clock offset='${settings.hasLocalClock ? 'localtime' : 'utc'}'/>`,
+    ` <os><type arch='x86_64' machine='${settings.pinnedMachine ?? (settings.isQ35 ? 'q35' : 'pc')}'>hvm</type>${firmware(settings, place)}</os>`,
+    ` <features>${features.join('')}</features>`,
+    ` ${processorXml(settings, hasKvm)}`,
+    ` <clock offset='${settings.hasLocalClock ? 'localtime' : 'utc'}'>${hasHyperV ? "<timer name='hypervclock' present='yes'/>" : ''}</clock>`,
     ' <on_poweroff>destroy</on_poweroff><on_reboot>restart</on_reboot><on_crash>destroy</on_crash>',
     ' <devices>',
     ...(disks.some(({ bus }) => bus === 'scsi')
       ? [`  <controller type='scsi' index='0' model='${settings.scsiController}'/>`]
       : []),
-    ...disks.map((disk) => `  ${diskXml(disk, settings, place, names.get(disk.slot) ?? 'sda', order(disk.slot))}`),
+    ...disks.map((disk) => `  ${diskXml(disk, settings, paths.get(disk.volume ?? ''), order(disk.slot))}`),
     ...networks.map((network) => `  ${networkXml(network, place, id, order(network.slot))}`),
     `  <serial type='unix'><source mode='bind' path='${escaped(serialSocket(place.sockets, vmid))}'/><target port='0'/></serial>`,
     ...(settings.hasAgent
       ? ["  <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>"]
       : []),
     `  <graphics type='vnc' socket='${escaped(vncSocket(place.sockets, vmid))}'/><video><model type='vga'/></video>`,
-    "  <input type='tablet' bus='usb'/><memballoon model='virtio'/>",
+    `  ${settings.hasTablet ? "<input type='tablet' bus='usb'/>" : ''}<memballoon model='${settings.hasBalloon ? 'virtio' : 'none'}'/>`,
     ' </devices>',
     '</domain>',
     '',
   ].join('\n');
 }
 
-function firmware({ efiDisk, isUefi }: VmSettings, { paths }: VmPlace): string {
+function firmware(settings: VmSettings, { paths }: VmPlace): string {
+  const { efiDisk, hasSecureBoot, isUefi } = settings;
   if (!isUefi) return '';
   const variables = efiDisk === null ? undefined : paths.get(efiDisk);
   const nvram = variables === undefined ? '' : `<nvram>${escaped(variables)}</nvram>`;
-  return `<loader readonly='yes' type='pflash'>${FIRMWARE}</loader>${nvram}`;
-}
-
-function cpu({ cores, cpu: model, sockets }: VmSettings, hasKvm: boolean): string {
-  const topology = `<topology sockets='${sockets}' cores='${cores}' threads='1'/>`;
-  if (hasKvm && model === 'host') return `<cpu mode='host-passthrough'>${topology}</cpu>`;
-  const name = hasKvm ? (CPU_MODELS[model ?? ''] ?? model ?? 'kvm64') : 'qemu64';
-  return `<cpu mode='custom' match='exact'><model fallback='allow'>${escaped(name)}</model>${topology}</cpu>`;
-}
-
-/** SCSI, SATA and IDE disks share the names sda, sdb and so on. */
-function targetNames(disks: readonly VmDisk[]): ReadonlyMap<string, string> {
-  const taken = { vd: 0, sd: 0 };
-  return new Map(
-    disks.map(({ bus, slot }) => {
-      const kind = bus === 'virtio' ? 'vd' : 'sd';
-      return [slot, `${kind}${letters(taken[kind]++)}`];
-    }),
-  );
-}
-
-/** Letters for the disk with this index: a to z, then aa. */
-const letters = (index: number): string =>
-  (index < 26 ? '' : letters(Math.floor(index / 26) - 1)) + String.fromCharCode(97 + (index % 26));
-
-function diskXml(disk: VmDisk, settings: VmSettings, { paths }: VmPlace, name: string, boot: string): string {
-  const { cache, discard, isCdrom, isReadOnly, volume } = disk;
-  const path = volume === null ? undefined : paths.get(volume);
-  const type = formatOf(path ?? '');
-  const [busName, address] = addressOf(disk, settings);
-  return [
-    `<disk type='file' device='${isCdrom ? 'cdrom' : 'disk'}'>`,
-    `<driver name='qemu' type='${type}'${isCdrom ? '' : ` cache='${escaped(cache ?? 'none')}'`}${discard ? " discard='unmap'" : ''}/>`,
-    path === undefined ? '' : `<source file='${escaped(path)}'/>`,
-    `<target dev='${name}' bus='${busName}'/>${address}${boot}${isReadOnly ? '<readonly/>' : ''}</disk>`,
-  ].join('');
-}
-
-/** The format of an image by its name, as Proxmox VE has it. */
-export const formatOf = (path: string): 'qcow2' | 'vmdk' | 'raw' =>
-  path.endsWith('.qcow2') ? 'qcow2' : path.endsWith('.vmdk') ? 'vmdk' : 'raw';
-
-function addressOf({ bus, index }: VmDisk, { isQ35, scsiController }: VmSettings): readonly [string, string] {
-  const drive = (controller: number, busIndex: number, target: number, unit: number): string =>
-    `<address type='drive' controller='${controller}' bus='${busIndex}' target='${target}' unit='${unit}'/>`;
-  if (bus === 'virtio') return ['virtio', ''];
-  // An LSI controller takes 7 disks.
-  if (bus === 'scsi')
-    return [
-      'scsi',
-      scsiController === 'lsilogic' ? drive(Math.floor(index / 7), 0, 0, index % 7) : drive(0, 0, index, 0),
-    ];
-  if (bus === 'sata') return ['sata', drive(0, 0, 0, index)];
-  // A q35 machine has no IDE controller, so its discs get a SATA controller.
-  return isQ35 ? ['sata', drive(1, 0, 0, index)] : ['ide', drive(0, Math.floor(index / 2), 0, index % 2)];
+  return `<loader readonly='yes' ${hasSecureBoot ? "secure='yes' " : ''}type='pflash'>${firmwareFile(settings)}</loader>${nvram}`;
 }
 
 function networkXml(network: VmNetwork, place: VmPlace, uuid: string, boot: string): string {
@@ -174,15 +133,3 @@ function uuidOf(text: string): string {
     hash.slice(20, 32),
   ].join('-');
 }
-
-const ENTITIES: Readonly<Record<string, string>> = {
-  '&': '&amp;',
-  '<': '&lt;',
-  '>': '&gt;',
-  "'": '&apos;',
-  '"': '&quot;',
-};
-/** Escapes text for XML. Control characters become spaces, because XML does not allow them. */
-const escaped = (text: string): string =>
-  // eslint-disable-next-line no-control-regex -- they are what is removed
-  text.replace(/[\u0000-\u001f\u007f]/g, ' ').replace(/[&<>'"]/g, (one) => ENTITIES[one] ?? one);

@@ -2,9 +2,13 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { readFileOrNull } from '../../node/durable-file.ts';
+import { monotonicMs } from '../../node/monotonic.ts';
+import { processState } from '../../node/process-state.ts';
 import { systemctl } from '../../node/services.ts';
+import { withProcessLock } from '../process-lock.ts';
 import { canRun } from '../programs.ts';
 import { runProgram } from '../run-program.ts';
+import { allowMigrations } from './apparmor.ts';
 import { vmidOf } from './domain-xml.ts';
 import { installStartHook } from './start-hook.ts';
 
@@ -39,9 +43,23 @@ const isUnderSystemd = (): boolean => existsSync('/run/systemd/system');
 /** Installs our hook, and starts the daemon where virtual machines are defined. Does nothing without libvirt. */
 export async function prepareLibvirt(): Promise<void> {
   if (!canRun('vm')) return;
-  // The daemon looks for hooks only when it starts. Guests go on running while it restarts.
+  allowMigrations();
+  await (hasDomains() ? ensureLibvirt() : exclusively(ensureHook));
+}
+
+/** Resolves when the daemon answers and has our hook. From then on no process of ours restarts it. */
+export const ensureLibvirt = (): Promise<void> =>
+  exclusively(async () => {
+    await ensureHook();
+    await startDaemon();
+  });
+
+/** Without the lock, one process would end the daemon for the hook while another one starts a machine with it. */
+const exclusively = (work: () => Promise<void>): Promise<void> => withProcessLock('libvirt', 'libvirt', work);
+
+/** The daemon looks for hooks only when it starts. Guests go on running while it restarts. */
+async function ensureHook(): Promise<void> {
   if (installStartHook()) await endDaemon();
-  if (hasDomains()) await ensureLibvirt();
 }
 
 async function endDaemon(): Promise<void> {
@@ -49,19 +67,19 @@ async function endDaemon(): Promise<void> {
   const pid = Number(readFileOrNull(PID_FILE)?.toString('utf8') ?? 0);
   if (pid === 0 || !(await answers())) return;
   process.kill(pid, 'SIGTERM');
-  for (const end = Date.now() + START_MS; Date.now() < end && (await answers());) await pause();
+  for (const end = monotonicMs() + START_MS; monotonicMs() < end && processState(pid) !== null;) await pause();
 }
 
 const START_MS = 20_000;
 const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50));
 
-export async function ensureLibvirt(): Promise<void> {
+async function startDaemon(): Promise<void> {
   if (isUnderSystemd() || (await answers())) return;
-  // This fails when another process of this node has just started the daemon.
+  // This fails when another program has just started the daemon.
   const failure = await runProgram('libvirtd', ['-d']).then(
     () => null,
     (error: unknown) => error,
   );
-  for (const end = Date.now() + START_MS; Date.now() < end && !(await answers());) await pause();
+  for (const end = monotonicMs() + START_MS; monotonicMs() < end && !(await answers());) await pause();
   if (failure !== null && !(await answers())) throw failure;
 }

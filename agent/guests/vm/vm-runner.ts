@@ -1,16 +1,28 @@
 /** Runs virtual machines with virsh. It never touches machines whose names are not ours. */
 import { execFileSync } from 'node:child_process';
-import { accessSync, chownSync, constants, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import {
+  accessSync,
+  chownSync,
+  constants,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import type { Storage } from '../conf/storage-conf.ts';
 import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
-import type { GuestRunner, GuestUsage, LocalGuest } from '../guest-runner.ts';
-import { canRun } from '../programs.ts';
+import { withoutEffect, type GuestRunner, type GuestUsage, type LocalGuest } from '../guest-runner.ts';
+import { canRun, whyNoPrograms } from '../programs.ts';
 import { bridgesFor, putIntoVlan } from '../network.ts';
 import { runProgram } from '../run-program.ts';
 import { pathsOf } from '../storage.ts';
 import { domainName, domainXml, tapName, vmidOf } from './domain-xml.ts';
-import { ensureLibvirt, hasDomains } from './libvirt-daemon.ts';
+import { firmwareFile, SMALL_VARIABLES } from './firmware.ts';
+import { hasDomains } from './libvirt-daemon.ts';
+import { startedFile } from './started-file.ts';
+import { virsh } from './virsh.ts';
 
 export interface GuestHost {
   /** The name of this node. */
@@ -21,11 +33,6 @@ export interface GuestHost {
   readonly run: string;
   storages(): Promise<readonly Storage[]>;
 }
-
-const virsh = async (...args: string[]): Promise<string> => {
-  await ensureLibvirt();
-  return runProgram('virsh', ['-c', 'qemu:///system', '-q', ...args]);
-};
 
 /** Looks for hardware virtualisation. Without it a guest is slow, and its definition must say so. */
 export function hasKvm(): boolean {
@@ -66,26 +73,24 @@ export function vmRunner(host: GuestHost): GuestRunner {
     }
   };
   return {
-    whyNot: () => (canRun('vm') ? null : `libvirt and QEMU are not installed on ${node}: "qm create" installs them`),
+    whyNot: () => (canRun('vm') ? null : whyNoPrograms('vm', node)),
+    startedFile,
     list,
     usage,
     start: async (guest) => {
       const read = vmSettings(guest.conf);
       if (!read.ok) throw new Error(`${guest.path}: ${read.error}`);
-      const settings = read.value;
-      const paths = await pathsOf(await storages(), node, volumesOf(settings));
+      const paths = await pathsOf(await storages(), node, volumesOf(read.value));
+      const { notes, settings } = await onThisNode(read.value, paths, node);
       const bridges = await bridgesFor(settings.networks);
       const sockets = socketFolder(run);
       const place = { vmid: guest.vmid, cluster: cluster(), hasKvm: hasKvm(), sockets, paths, bridges };
       const file = join(sockets, `${guest.vmid}.xml`);
-      writeFileSync(file, domainXml(settings, place), { mode: 0o600 });
+      writeFileSync(file, domainXml(settings, { ...place, startedFile: guest.text }), { mode: 0o600 });
       await virsh('define', file);
       await virsh('start', domainName(guest.vmid));
       for (const network of settings.networks) await putIntoVlan(tapName(guest.vmid, network.index), network);
-      return [
-        ...settings.ignored.map((key) => `${key} has no effect on ${node}: it stays in the file`),
-        ...(place.hasKvm ? [] : [`${node} has no /dev/kvm: the guest is emulated, and slow`]),
-      ];
+      return [...settings.ignored.map(withoutEffect), ...notes];
     },
     shutdown: async (vmid) => void (await virsh('shutdown', domainName(vmid))),
     stop: (vmid) => unlessGone(vmid, virsh('destroy', domainName(vmid))),
@@ -95,6 +100,28 @@ export function vmRunner(host: GuestHost): GuestRunner {
       if ((await list()).some((one) => one.vmid === vmid)) await virsh('undefine', domainName(vmid), '--keep-nvram');
     },
   };
+}
+
+/** Fits the settings to the QEMU and the firmware of this node. `notes` say where they differ from the file. */
+async function onThisNode(
+  wanted: VmSettings,
+  paths: ReadonlyMap<string, string>,
+  node: string,
+): Promise<{ settings: VmSettings; notes: string[] }> {
+  const { cpu, efiDisk, isUefi, pinnedMachine, wantsKvm } = wanted;
+  const notes: string[] = [];
+  const machines = pinnedMachine === null ? '' : await runProgram('qemu-system-x86_64', ['-machine', 'help']);
+  const lacksMachine = pinnedMachine !== null && !machines.includes(`\n${pinnedMachine} `);
+  if (lacksMachine) notes.push(`machine: QEMU on ${node} has no ${pinnedMachine}, so the guest gets its newest`);
+  if (wantsKvm && !hasKvm()) notes.push(`${node} has no /dev/kvm: the guest is emulated, and slow`);
+  if (!(wantsKvm && hasKvm()) && (cpu.model !== null || Object.keys(cpu.flags).length > 0))
+    notes.push('cpu has no effect on an emulated guest');
+  // The firmware must fit the variables that the disk has, whatever the file says.
+  const hasSmallFirmware = efiDisk !== null && statSync(paths.get(efiDisk) ?? efiDisk).size === SMALL_VARIABLES;
+  const settings = { ...wanted, hasSmallFirmware, pinnedMachine: lacksMachine ? null : pinnedMachine };
+  if (isUefi && !existsSync(firmwareFile(settings)))
+    throw new Error(`bios: UEFI needs ${firmwareFile(settings)}, which ${node} lacks: "apt-get install ovmf"`);
+  return { settings, notes };
 }
 
 const volumesOf = (settings: VmSettings): { readonly slot: string; readonly volume: string }[] => [

@@ -33,6 +33,8 @@ function usualSystems({ kind, version }: Distribution): readonly NetworkSystem[]
   }
 }
 
+const INTERFACES = '/etc/network/interfaces';
+
 /** Prefers the program that starts at boot, then one that is installed: images of one distribution differ in this. */
 function systemOf(files: RootFiles, { osType }: ContainerSettings): NetworkSystem | undefined {
   const distribution = distributionOf(files, osType);
@@ -40,7 +42,7 @@ function systemOf(files: RootFiles, { osType }: ContainerSettings): NetworkSyste
   return (
     systems.find((one) => one.startsAtBoot(files)) ??
     systems.find(({ service }) => service !== null && hasService(files, service)) ??
-    (distribution.kind === null ? undefined : systems[0])
+    (distribution.kind === null && files.read(INTERFACES) === null ? undefined : systems[0])
   );
 }
 

@@ -1,0 +1,46 @@
+/** The checks of values in the tables of options. Each returns what is wrong with a value, or null. Pure. */
+import { isOff, isOn } from '../properties.ts';
+
+/** The answer follows the quoted value in a sentence: `"2" is neither 0 nor 1`. */
+export type Check = ((value: string) => string | null) & { readonly words?: readonly string[] };
+
+export const onOff: Check = (value) => (isOn(value) || isOff(value) ? null : 'is neither 0 nor 1');
+
+export const matching =
+  (pattern: RegExp, what: string): Check =>
+  (value) =>
+    pattern.test(value) ? null : `is not ${what}`;
+
+export const whole =
+  (least: number, most: number, unit = ''): Check =>
+  (value) =>
+    /^[0-9]+$/.test(value) && Number(value) >= least && Number(value) <= most
+      ? null
+      : `is not a number${unit === '' ? '' : ` of ${unit}`} from ${least} to ${most}`;
+
+export const decimal = matching(/^[0-9]{1,12}(?:\.[0-9]+)?$/, 'a number');
+
+export const oneOf = (...words: readonly string[]): Check =>
+  Object.assign((value: string) => (words.includes(value) ? null : `is none of ${words.join(', ')}`), { words });
+
+export const either =
+  (what: string, ...checks: readonly Check[]): Check =>
+  (value) =>
+    checks.some((check) => check(value) === null) ? null : `is not ${what}`;
+
+/** Each word of a list with commas, semicolons or spaces. */
+export const each =
+  (check: Check): Check =>
+  (value) => {
+    const wrong = wordsOf(value).find((word) => check(word) !== null);
+    return wrong === undefined ? null : `has a word that ${check(wrong)}`;
+  };
+
+export const wordsOf = (list: string): string[] => list.split(/[\s,;]+/).filter((word) => word !== '');
+
+/** The lowest bit of the first byte marks a group, which no card can be (IEEE 802). */
+export const macAddress = matching(/^[0-9a-f][02468ace](?::[0-9a-f]{2}){5}$/i, 'a MAC address');
+export const uuid = matching(/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i, 'a UUID');
+/** The kernel takes 15 characters (IFNAMSIZ). */
+export const interfaceName = matching(/^[A-Za-z0-9_.-]{1,15}$/, 'the name of an interface');
+export const absolutePath = matching(/^\//, 'an absolute path');

@@ -1,0 +1,92 @@
+/** The options of a container and their parts, with the names of Proxmox VE (pct.conf(5)). */
+import { each, interfaceName, macAddress, matching, oneOf, whole } from './checks.ts';
+import { GUEST_TABLE } from './guest-table.ts';
+import { carriedOut, kept, named, OFF_ANYWAY, ON_ANYWAY, refused, SWITCH, type Table } from './table.ts';
+
+const BYTE = '(?:25[0-5]|2[0-4]\\d|1?\\d?\\d)';
+const IPV4 = `${BYTE}(?:\\.${BYTE}){3}`;
+const IPV6 = '[0-9a-f]{0,4}(?::[0-9a-f]{0,4}){2,7}';
+const exactly = (pattern: string): RegExp => new RegExp(`^(?:${pattern})$`, 'i');
+
+const ROOT: Table = {
+  volume: carriedOut('the volume, or a folder of the node'),
+  size: kept('its size, for people'),
+  ro: carriedOut('the container cannot write to it', SWITCH),
+  mountoptions: carriedOut('noexec;nosuid;nodev;noatime;lazytime;discard', {
+    check: each(oneOf('noexec', 'nosuid', 'nodev', 'noatime', 'lazytime', 'discard')),
+  }),
+  shared: kept('all nodes see the same files at this path, so the container may migrate'),
+  replicate: kept("for Proxmox VE's replication"),
+  acl: named('access control lists', ON_ANYWAY),
+  quota: named('quotas for users', OFF_ANYWAY),
+};
+
+const MOUNT_POINT: Table = {
+  ...ROOT,
+  mp: carriedOut('the path in the container'),
+  backup: carriedOut('1 takes it into backups', SWITCH),
+};
+
+const CARD: Table = {
+  name: carriedOut('its name in the container', { check: interfaceName }),
+  bridge: carriedOut('the bridge of the node', { check: interfaceName }),
+  hwaddr: carriedOut('its MAC address', { check: macAddress }),
+  tag: carriedOut('its VLAN', { check: whole(1, 4094) }),
+  mtu: carriedOut('the size of packets', { check: whole(68, 65_535) }),
+  link_down: carriedOut('its cable is out', SWITCH),
+  ip: carriedOut('ADDRESS/PREFIX, dhcp or manual', {
+    check: matching(exactly(`dhcp|manual|${IPV4}/(?:3[0-2]|[12]?\\d)`), 'an address with its prefix, dhcp or manual'),
+  }),
+  gw: carriedOut('the gateway', { check: matching(exactly(IPV4), 'an IPv4 address') }),
+  ip6: carriedOut('the same for IPv6, or auto', {
+    check: matching(
+      exactly(`auto|dhcp|manual|${IPV6}/\\d{1,3}`),
+      'an IPv6 address with its prefix, auto, dhcp or manual',
+    ),
+  }),
+  gw6: carriedOut('the gateway for IPv6', { check: matching(exactly(IPV6), 'an IPv6 address') }),
+  type: named('the kind of card', { anyway: ['veth'] }),
+  firewall: named("the guest's firewall", OFF_ANYWAY),
+  rate: named('a limit in MB a second', { anyway: ['0'] }),
+  trunks: named('VLANs that pass with their tags'),
+  'host-managed': named('the node runs DHCP for it', OFF_ANYWAY),
+};
+
+export const CONTAINER_TABLE: Table = {
+  hostname: carriedOut('host name', { value: 'name' }),
+  memory: carriedOut('memory', { value: 'MiB', check: whole(16, 2 ** 24, 'MiB') }),
+  swap: carriedOut('swap space', { value: 'MiB', check: whole(0, 2 ** 24, 'MiB') }),
+  cores: carriedOut('processor cores', { value: 'number', check: whole(0, 8192) }),
+  rootfs: carriedOut('STORAGE:GiB for a new file system, STORAGE:0 for a folder', { value: 'volume', parts: ROOT }),
+  mp: carriedOut('the same for another mount point, with mp=/PATH; or a folder of the node', {
+    value: 'volume',
+    count: 256,
+    parts: MOUNT_POINT,
+  }),
+  net: carriedOut('name=eth0,bridge=vmbr0,ip=dhcp or ip=ADDRESS/PREFIX,gw=ADDRESS', {
+    value: 'card',
+    count: 32,
+    parts: CARD,
+  }),
+  unprivileged: carriedOut('its root is an ordinary user of the node', SWITCH),
+  ostype: carriedOut('the distribution; with unmanaged the node changes none of its files', { value: 'name' }),
+  arch: carriedOut('architecture of the processor', {
+    value: 'name',
+    check: oneOf('amd64', 'i386', 'arm64', 'armhf', 'riscv32', 'riscv64', 'x86_64', 'i686', 'aarch64'),
+  }),
+  nameserver: carriedOut('name servers', {
+    value: 'address',
+    check: each(matching(exactly(`${IPV4}|${IPV6}(?:%[\\w.-]+)?`), 'an address')),
+  }),
+  searchdomain: carriedOut('search domains', { value: 'name' }),
+  tty: carriedOut('how many terminals it has', { value: 'number', check: whole(0, 6) }),
+  ...GUEST_TABLE,
+  console: named('0: no console', ON_ANYWAY),
+  cmode: named('what "pct console" opens', { anyway: ['console'] }),
+  debug: named('more lines in the log', OFF_ANYWAY),
+  features: named('nesting, mounts and other rights'),
+  timezone: named('its time zone'),
+  dev: refused('a device of the node', { count: 256 }),
+  entrypoint: refused('its first program', { anyway: ['/sbin/init'] }),
+  env: refused('the environment of its first program'),
+};

@@ -1,0 +1,96 @@
+/** Keeps disks that lose their place in a guest's file as `unusedN`, so that nothing but a person's word deletes them. Pure. */
+import type { GuestKind } from '../guest-files.ts';
+import { changeGuest, readGuest } from './guest-conf.ts';
+import { isUnusedSlot, namedVolumes, snapshotVolumes, type NamedVolume } from './named-volumes.ts';
+
+const isDiskOfStorage = ({ isCdrom, volume }: NamedVolume): boolean => !isCdrom && !volume.startsWith('/');
+
+/** Adds `unusedN` for each of these volumes that the text does not name, and removes it where a drive has its volume again. */
+function withUnused(kind: GuestKind, text: string, volumes: readonly string[]): string {
+  const conf = readGuest(text);
+  const present = namedVolumes(conf, kind);
+  const attached = new Set(present.filter(({ slot }) => !isUnusedSlot(slot)).map(({ volume }) => volume));
+  const changes = new Map<string, string | null>();
+  for (const { slot, volume } of present) if (isUnusedSlot(slot) && attached.has(volume)) changes.set(slot, null);
+  let index = 0;
+  for (const volume of new Set(volumes)) {
+    if (present.some((one) => one.volume === volume)) continue;
+    while (conf.options.has(`unused${index}`)) index++;
+    changes.set(`unused${index++}`, volume);
+  }
+  return changeGuest(text, changes);
+}
+
+/** Sets and removes options. `freed`: the volumes of the `unusedN` that are removed, unless the file still names them. */
+export function withChange(
+  { kind }: { readonly kind: GuestKind },
+  text: string,
+  set: ReadonlyMap<string, string>,
+  remove: readonly string[],
+): { readonly text: string; readonly freed: readonly string[] } {
+  const before = namedVolumes(readGuest(text), kind).filter(isDiskOfStorage);
+  const isNamed = ({ slot }: NamedVolume): boolean => isUnusedSlot(slot) && remove.includes(slot);
+  const changed = changeGuest(text, new Map([...set, ...remove.map((name) => [name, null] as const)]));
+  const next = withUnused(
+    kind,
+    changed,
+    before.filter((one) => !isNamed(one)).map(({ volume }) => volume),
+  );
+  const conf = readGuest(next);
+  const left = new Set([...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)].map(({ volume }) => volume));
+  return {
+    text: next,
+    freed: before.filter((one) => isNamed(one) && !left.has(one.volume)).map(({ volume }) => volume),
+  };
+}
+
+export interface Restored {
+  /** The guest's file, with its new disks. */
+  readonly text: string;
+  /** The volumes from which the backup took its data, by their slots. */
+  readonly sources: ReadonlyMap<string, string>;
+}
+
+/**
+ * Puts a restored guest in the place of `former`. `replaced`: the disks whose backup was restored. Every other disk of the former
+ * guest stays as `unusedN`, and so does one that a snapshot of it needs.
+ */
+export function overFormer(
+  kind: GuestKind,
+  former: string,
+  { sources, text }: Restored,
+): { readonly text: string; readonly replaced: readonly string[]; readonly kept: readonly string[] } {
+  const conf = readGuest(former);
+  const [present, inSnapshots] = [namedVolumes(conf, kind), snapshotVolumes(conf, kind)];
+  const stays = new Set([...inSnapshots, ...namedVolumes(readGuest(text), kind)].map(({ volume }) => volume));
+  const isReplaced = ({ isBackedUp, slot, volume }: NamedVolume): boolean =>
+    isBackedUp && sources.get(slot) === volume && !stays.has(volume);
+  const replaced = [
+    ...new Set(
+      present
+        .filter(isDiskOfStorage)
+        .filter(isReplaced)
+        .map(({ volume }) => volume),
+    ),
+  ];
+  const all = [...present, ...inSnapshots].filter(isDiskOfStorage).map(({ volume }) => volume);
+  const kept = [...new Set(all)].filter((volume) => !replaced.includes(volume));
+  return { text: withUnused(kind, text, kept), replaced, kept };
+}
+
+/**
+ * Finds the disks that a backup names and does not hold. They belong to the original, so only a guest that is restored over it keeps
+ * them. `filled`: the slots that get a new disk. A container's folders of the node are not disks, and stay.
+ */
+export function withoutData(
+  kind: GuestKind,
+  archived: string,
+  filled: readonly string[],
+  former: string | null,
+): NamedVolume[] {
+  const own = namedVolumes(readGuest(former ?? ''), kind).map(({ volume }) => volume);
+  return namedVolumes(readGuest(archived), kind).filter(
+    ({ isCdrom, slot, volume }) =>
+      !isCdrom && !filled.includes(slot) && !own.includes(volume) && (kind === 'vm' || !volume.startsWith('/')),
+  );
+}

@@ -1,0 +1,83 @@
+/** Decides whether a volume may be deleted. delete.ts asks for each one. Pure. */
+import { basename, dirname } from 'node:path';
+import type { GuestConf } from '../conf/guest-conf.ts';
+import { listed } from '../conf/lines.ts';
+import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
+import { isOff } from '../conf/properties.ts';
+import { locateVolume, type Storage } from '../conf/storage-conf.ts';
+import type { GuestFile } from '../guest-files.ts';
+import { isWithin } from '../mounts.ts';
+
+/**
+ * Why a volume is to go. `destroyed` and `removed`: a person has named its guest, or the volume itself. `restored` and `migrated`:
+ * a whole copy has taken its place. `unfinished`: the operation that made it has failed.
+ */
+export type Cause = 'destroyed' | 'removed' | 'restored' | 'migrated' | 'unfinished';
+
+export interface DeletionView {
+  readonly node: string;
+  /** Those of all nodes. */
+  readonly guests: readonly Pick<GuestFile, 'conf' | 'kind' | 'node' | 'text' | 'vmid'>[];
+  readonly storages: readonly Storage[];
+  /** The path without links. */
+  realPath(path: string): string;
+}
+
+export interface Deletion {
+  readonly vmid: number;
+  readonly path: string;
+  readonly cause: Cause;
+}
+
+/** The name says that it is a disk of this guest, and not a disc, a folder of the node, or a disk of another guest. */
+export const isOwnDisk = (path: string, vmid: number): boolean =>
+  basename(dirname(path)) === String(vmid) && new RegExp(`^(?:vm|subvol|base|basevol)-${vmid}-`).test(basename(path));
+
+/** Null when the volume may be deleted. */
+export function whyKeep(view: DeletionView, { cause, path, vmid }: Deletion): string | null {
+  // A migration copies every volume in the guest's folder, whatever its name.
+  const isOwn = cause === 'migrated' ? basename(dirname(path)) === String(vmid) : isOwnDisk(path, vmid);
+  if (!isOwn) return `it is not a disk of guest ${vmid}`;
+  // The guest's own file names the volume until its end, and the copy on the other node by the same name.
+  const others = view.guests.filter((guest) => guest.vmid !== vmid || (cause !== 'destroyed' && cause !== 'migrated'));
+  const users = usersOf({ ...view, guests: others }, path);
+  return users.length === 0 ? null : `guest ${listed(users.map(({ vmid: user }) => String(user)))} uses it`;
+}
+
+/** The guests that need this file or folder of this node: as a disk, in a snapshot, or as the base of a linked clone. */
+export function usersOf(
+  { guests, node, realPath, storages }: DeletionView,
+  path: string,
+): { readonly vmid: number; readonly isClone: boolean }[] {
+  const real = realPath(path);
+  const isShared = storages.some((one) => one.isShared && one.path !== null && isWithin(path, one.path));
+  return guests.flatMap(({ conf, kind, node: owner, text, vmid }) => {
+    // On a storage of each node, the same name means another file there.
+    if (owner !== node && !isShared) return [];
+    const volumes = [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)].flatMap(
+      ({ volume }) => locateVolume(storages, volume) ?? [],
+    );
+    const isClone = volumes.some(({ base }) => base !== null && realPath(base) === real);
+    // Lines that we do not understand may name it too.
+    const isInText =
+      (conf.unread.length > 0 || conf.raw.length > 0 || conf.options.has('args')) && text.includes(basename(path));
+    return isClone || isInText || volumes.some((one) => isWithin(realPath(one.path), real)) ? [{ vmid, isClone }] : [];
+  });
+}
+
+/** Why nothing may be deleted by the word of these files; null when it may. A line that cannot be read may have been a protection. */
+export function whyUnreadable(
+  guest: { readonly path: string; readonly conf: GuestConf } | null,
+  storages: readonly Storage[],
+): string | null {
+  const ofStorages = storages[0]?.unread ?? null;
+  const [file, lines] =
+    guest !== null && guest.conf.unread.length > 0
+      ? [guest.path, listed(guest.conf.unread)]
+      : ['storage.cfg', ofStorages];
+  return lines === null ? null : `${file}: ${lines} cannot be read, so nothing is deleted: mend or remove that first`;
+}
+
+/** Any value but a clear "no" protects. */
+export const isProtected = ({ options }: GuestConf): boolean =>
+  options.has('protection') && !isOff(options.get('protection'));

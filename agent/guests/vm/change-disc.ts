@@ -1,0 +1,42 @@
+/** Changes the discs of a running machine. */
+import { changeGuest, readGuest } from '../conf/guest-conf.ts';
+import type { Storage } from '../conf/storage-conf.ts';
+import { vmSettings } from '../conf/vm-settings.ts';
+import { pathsOf } from '../storage.ts';
+import { targetName } from './disk-xml.ts';
+import { domainName } from './domain-xml.ts';
+import { noteStartedFile, startedFile } from './started-file.ts';
+import { attachedDisks, virsh } from './virsh.ts';
+
+/** Carries out those of the options that put a disc into a drive of the machine, or eject one. Resolves to their names. */
+export async function changeDiscs(
+  vmid: number,
+  options: ReadonlyMap<string, string>,
+  storages: readonly Storage[],
+  node: string,
+): Promise<string[]> {
+  const discs = new Map([...options].filter(([, value]) => /(?:^|,)media=cdrom/.test(value)));
+  const started = discs.size === 0 ? null : await startedFile(vmid);
+  if (started === null) return [];
+  const [before, after] = [vmSettings(readGuest(started)), vmSettings(readGuest(changeGuest(started, discs)))];
+  if (!before.ok || !after.ok) return [];
+  const hasDrive = (slot: string): boolean => before.value.disks.some((disk) => disk.slot === slot && disk.isCdrom);
+  const changed = after.value.disks.filter(({ slot }) => discs.has(slot) && hasDrive(slot));
+  const attached = await attachedDisks(domainName(vmid));
+  for (const { slot, volume } of changed) {
+    const target = targetName(before.value.disks, slot);
+    const path = volume === null ? null : ((await pathsOf(storages, node, [{ slot, volume }])).get(volume) ?? null);
+    if (attached.find((disk) => disk.target === target)?.path === path) continue;
+    await virsh(
+      'change-media',
+      domainName(vmid),
+      target,
+      ...(path === null ? ['--eject'] : [path, '--update']),
+      '--live',
+      '--force',
+    );
+  }
+  const done = changed.map(({ slot }) => slot);
+  await noteStartedFile(vmid, changeGuest(started, new Map([...discs].filter(([slot]) => done.includes(slot)))));
+  return done;
+}

@@ -1,0 +1,48 @@
+/** The disks in the definition of a virtual machine. Pure. */
+import type { VmDisk } from '../conf/vm-disks.ts';
+import type { VmSettings } from '../conf/vm-settings.ts';
+import { escaped } from './xml-text.ts';
+
+/** The name by which libvirt knows the disk. SCSI, SATA and IDE disks share the names sda, sdb and so on. */
+export function targetName(disks: readonly VmDisk[], slot: string): string {
+  const isVirtio = slot.startsWith('virtio');
+  const index = disks.filter(({ bus }) => (bus === 'virtio') === isVirtio).findIndex((disk) => disk.slot === slot);
+  return `${isVirtio ? 'vd' : 'sd'}${letters(index)}`;
+}
+
+/** Letters for the disk with this index: a to z, then aa. */
+const letters = (index: number): string =>
+  (index < 26 ? '' : letters(Math.floor(index / 26) - 1)) + String.fromCharCode(97 + (index % 26));
+
+/** `path`: undefined for a drive without a disc. `boot`: its element for the order of booting. */
+export function diskXml(disk: VmDisk, settings: VmSettings, path: string | undefined, boot: string): string {
+  const { cache, discard, format, isCdrom, isReadOnly, isSsd, isTransient, serial, slot, wwn } = disk;
+  const [bus, address] = addressOf(disk, settings);
+  const isDevice = path?.startsWith('/dev/') === true && !path.startsWith('/dev/shm/');
+  const limits = Object.entries(disk.limits).map(([name, value]) => `<${name}>${value}</${name}>`);
+  return [
+    `<disk type='${isDevice ? 'block' : 'file'}' device='${isCdrom ? 'cdrom' : 'disk'}'>`,
+    `<driver name='qemu' type='${format}'${isCdrom ? '' : ` cache='${cache ?? 'none'}'`}${discard ? " discard='unmap'" : ''}/>`,
+    path === undefined ? '' : `<source ${isDevice ? 'dev' : 'file'}='${escaped(path)}'/>`,
+    `<target dev='${targetName(settings.disks, slot)}' bus='${bus}'${isSsd ? " rotation_rate='1'" : ''}/>${address}${boot}`,
+    limits.length === 0 ? '' : `<iotune>${limits.join('')}</iotune>`,
+    serial === null ? '' : `<serial>${escaped(serial)}</serial>`,
+    wwn === null ? '' : `<wwn>${wwn}</wwn>`,
+    `${isReadOnly ? '<readonly/>' : ''}${isTransient ? '<transient/>' : ''}</disk>`,
+  ].join('');
+}
+
+function addressOf({ bus, index }: VmDisk, { isQ35, scsiController }: VmSettings): readonly [string, string] {
+  const drive = (controller: number, busIndex: number, target: number, unit: number): string =>
+    `<address type='drive' controller='${controller}' bus='${busIndex}' target='${target}' unit='${unit}'/>`;
+  if (bus === 'virtio') return ['virtio', ''];
+  // An LSI controller takes 7 disks.
+  if (bus === 'scsi')
+    return [
+      'scsi',
+      scsiController === 'lsilogic' ? drive(Math.floor(index / 7), 0, 0, index % 7) : drive(0, 0, index, 0),
+    ];
+  if (bus === 'sata') return ['sata', drive(0, 0, 0, index)];
+  // A q35 machine has no IDE controller, so its discs get a SATA controller.
+  return isQ35 ? ['sata', drive(1, 0, 0, index)] : ['ide', drive(0, Math.floor(index / 2), 0, index % 2)];
+}

@@ -1,0 +1,24 @@
+/** Calls libvirt through virsh(1). */
+import { runProgram } from '../run-program.ts';
+import { ensureLibvirt } from './libvirt-daemon.ts';
+
+export const VIRSH_OPTIONS = ['-c', 'qemu:///system', '-q'] as const;
+
+export async function virsh(...args: string[]): Promise<string> {
+  await ensureLibvirt();
+  return runProgram('virsh', [...VIRSH_OPTIONS, ...args]);
+}
+
+export interface AttachedDisk {
+  /** The name by which libvirt knows it: vda. */
+  readonly target: string;
+  /** Null for a drive without a disc. */
+  readonly path: string | null;
+}
+
+/** The disks and discs that a running machine has, whatever its file says by now. */
+export const attachedDisks = async (domain: string): Promise<AttachedDisk[]> =>
+  (await virsh('domblklist', domain, '--details')).split('\n').flatMap((line) => {
+    const [, target, source = '-'] = /^\S+\s+\S+\s+(\S+)\s+(.*)$/.exec(line.trim()) ?? [];
+    return target === undefined ? [] : [{ target, path: source === '-' ? null : source }];
+  });
