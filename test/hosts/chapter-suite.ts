@@ -57,7 +57,7 @@ export function chapter(engine: EngineKind): void {
       const is = await until(
         async () => (await Promise.all(hosts.map((host) => host?.attempt(script)))).every((ran) => ran?.code === 0),
         FORMED_MS,
-        300,
+        1_000,
       );
       assert.ok(
         is,

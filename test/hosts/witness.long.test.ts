@@ -11,7 +11,7 @@ describe('a host without an agent becomes the witness', { skip: whyNoHosts() }, 
   let hosts: readonly [Host, Host, Host];
 
   const soon = async (host: Host, script: string, withinMs = 60_000): Promise<void> => {
-    const is = await until(async () => (await host.attempt(script)).code === 0, withinMs, 300);
+    const is = await until(async () => (await host.attempt(script)).code === 0, withinMs, 1_000);
     assert.ok(
       is,
       `not within ${withinMs / 1000} s on ${host.name}: ${script}\n${(await host.attempt('pvecm status')).stdout}`,

@@ -4,14 +4,10 @@
  */
 import { join } from 'node:path';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
-import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { nodeLayout } from '../../agent/node/layout.ts';
 import { runningInit } from '../../electron/lab/namespace/boot.ts';
 import { labPaths, readState } from '../../electron/lab/state.ts';
-import type { Question } from './membership-thread.ts';
-
-/** Null when no pmxcfs runs, or the node is in no cluster. `unanswered`: pmxcfs runs, and the call failed. */
-export type Membership = EngineStatus | null | 'unanswered';
+import type { Membership, Question } from './membership-thread.ts';
 
 /** Longer than the thread needs to start and to give up a call. */
 const THREAD_MS = 30_000;

@@ -78,6 +78,8 @@ export class Host {
     const network = `[Match]\nName=host0\n\n[Network]\nAddress=${this.address}/24\nGateway=${this.#rack.network}.254\n`;
     await writeFile(join(root, 'etc/hostname'), `${this.name}\n`);
     await writeFile(join(root, 'etc/hosts'), etcHosts);
+    // Hosts have no name server, so each call of apt would wait 10 s for the SRV record of its mirror.
+    await writeFile(join(root, 'etc/apt/apt.conf.d/90no-srv'), 'Acquire::EnableSrvRecords "false";\n');
     await writeFile(join(root, 'etc/systemd/network/10-host0.network'), network);
     for (const [name, numbers] of Object.entries(PRIVATE_NETWORKS)) {
       const settings = `[Match]\nName=${name}\n\n[Network]\nAddress=${numbers}.${this.number}/24\n`;
@@ -143,6 +145,8 @@ export class Host {
   command(script: string): [string, ...string[]] {
     const { identityFile, knownHostsFile } = this.#access;
     const options = [
+      // The usual key exchange, sntrup761, takes 0.1 s of processor time for each command.
+      'KexAlgorithms=curve25519-sha256',
       ...['IdentitiesOnly=yes', 'BatchMode=yes', 'LogLevel=ERROR', 'ConnectTimeout=5', 'ServerAliveInterval=5'],
       ...['GlobalKnownHostsFile=/dev/null', `UserKnownHostsFile=${knownHostsFile}`],
     ];
