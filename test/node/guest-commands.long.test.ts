@@ -102,6 +102,51 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
     assert.match(nodes.run('pve1', 'pct config 202'), /^hostname: copy$/m);
   });
 
+  test('two jobs for one guest take turns, and call their script', () => {
+    writeFileSync(
+      file('pve1', 'root/hook'),
+      '#!/bin/sh\necho "$1 $3" >> /root/phases\n[ "$1" != backup-start ] || sleep 1\n',
+      { mode: 0o755 },
+    );
+    const job = 'vzdump 120 --dumpdir /root/turns --script /root/hook --quiet 1';
+    const { code, err } = nodes.on('pve1', `mkdir /root/turns; ${job} & ${job} && wait $!`);
+    assert.deepEqual([code, err], [0, '']);
+    assert.equal(
+      nodes.run('pve1', 'ls /root/turns | wc -l; grep ^backup /root/phases'),
+      `2\n${'backup-start 120\nbackup-end 120\n'.repeat(2)}`,
+    );
+  });
+
+  test('a container that has shut down leaves no mount and no loop device', () => {
+    nodes.run('pve1', 'pct create 203 local:vztmpl/tiny.tar.gz --rootfs local:0.05 --mp0 local:0.01,mp=/srv --start');
+    const held = (): string =>
+      nodes.run(
+        'pve1',
+        'grep -c containers/203/ /proc/mounts; for image in /var/lib/vz/images/203/*; do losetup -j $image; done | wc -l',
+      );
+    assert.equal(held(), '2\n2\n');
+    nodes.run('pve1', 'pct shutdown 203');
+    assert.equal(held(), '0\n0\n');
+    nodes.run('pve1', 'pct destroy 203');
+  });
+
+  test('a running machine gets another disc at once, and more memory at its next start', () => {
+    nodes.run('pve1', 'mkdir -p /var/lib/vz/template/iso && truncate -s 1M /var/lib/vz/template/iso/a.iso');
+    nodes.run('pve1', 'qm create 121 --memory 16 --cdrom local:iso/a.iso --start');
+    assert.match(nodes.run('pve1', 'virsh domblklist vm-121'), /a\.iso/);
+    nodes.run('pve1', 'qm set 121 --ide2 none --memory 32');
+    assert.doesNotMatch(nodes.run('pve1', 'virsh domblklist vm-121'), /a\.iso/);
+    assert.match(nodes.run('pve1', 'qm pending 121'), /^cur ide2: none,media=cdrom\ncur memory: 16\nnew memory: 32\n/m);
+    nodes.run('pve1', 'qm destroy 121 --force');
+  });
+
+  test('a storage that is not mounted takes no disk and no backup', () => {
+    nodes.writeConf('storage.cfg', 'pve1', ['dir: nas', '\tpath /var/tmp/nas', '\tis_mountpoint 1']);
+    for (const line of ['qm set 100 --scsi1 nas:1', 'vzdump 100 --storage nas'])
+      assert.match(nodes.on('pve1', `mkdir -p /var/tmp/nas; ${line}`).err, /nothing is mounted at \/var\/tmp\/nas/);
+    assert.equal(nodes.run('pve1', 'ls /var/tmp/nas'), '');
+  });
+
   test('a destroyed guest leaves nothing', () => {
     assert.match(nodes.on('pve1', 'pct destroy 201').err, /CT 201 is running - destroy failed/);
     nodes.run('pve1', 'pct stop 201; for vmid in 201 202; do pct destroy $vmid; done; qm destroy 100; qm destroy 120');

@@ -46,8 +46,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     lab.makeContainer('pve1', CONTAINER.vmid);
     truncateSync(disk('pve1', '101/vm-101-disk-0.raw'), 2 ** 30);
     lab.run('pve1', 'cd /var/lib/vz/images/102/* && touch owned && chown 1234:567 owned && chmod 4711 owned');
-    // The service must first prepare libvirt, which it does when the first guest of a node arrives.
-    await until('the guest', 30_000, () => lab.on('pve1', `${AGENT} qm start ${LIVE.vmid}`).code === 0);
+    lab.run('pve1', `${AGENT} qm start ${LIVE.vmid}`);
     lab.run('pve1', `${AGENT} pct start ${CONTAINER.vmid}`);
     await goesOn('pve1', { boots: 1, beats: 1 });
   });
@@ -59,6 +58,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     await Promise.all([live, stopped, container].map((guest) => good(move(guest, 'pve1', 'pve2'))));
     for (const guest of [live, stopped, container]) assert.equal(await cuts.ended(guest, 5_000), 'pve2');
     assert.equal((await goesOn('pve2', was)).boots, was.boots, 'it was started anew');
+    assert.equal(statSync(disk('pve2', '100/vm-100-disk-0.raw')).mode & 0o007, 0, 'everybody can read its disk');
     const { blocks, size } = statSync(disk('pve2', '101/vm-101-disk-0.raw'));
     assert.deepEqual([size, blocks * 512 < 2 ** 21], [2 ** 30, true]);
     assert.equal(lab.run('pve2', 'stat -c "%u %g %a" /var/lib/vz/images/102/*/owned'), '1234 567 4711\n');
@@ -101,6 +101,26 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     assert.deepEqual(cuts.runningOn({ kind: 'vm', vmid: 103 }), ['pve2']);
     assert.ok(statSync(join(shared, 'images/103/vm-103-disk-0.raw')).size > 0);
     lab.run('pve2', `${AGENT} qm stop 103 && rm /etc/pve/nodes/pve2/qemu-server/103.conf`);
+  });
+
+  test('a disk that left the file of a running machine moves with what the machine writes', async () => {
+    lab.run(
+      'pve1',
+      'qm create 104 --memory 16 --scsihw virtio-scsi-pci --scsi1 local:0.05 --start && qm set 104 --delete scsi1',
+    );
+    const write = (node: string, pattern: number): Outcome =>
+      lab.on(
+        node,
+        `virsh qemu-monitor-command vm-104 --hmp 'qemu-io -d /machine/peripheral/scsi0-0-1-0 "write -P ${pattern} 64k 64k"'`,
+      );
+    assert.equal(write('pve1', 1).code, 0);
+    await good(move({ vmid: 104, kind: 'vm', runs: true }, 'pve1', 'pve2'));
+    const read = (pattern: number): string =>
+      lab.run('pve2', `qemu-io -U -r -c 'read -P ${pattern} 64k 64k' /var/lib/vz/images/104/*`);
+    assert.doesNotMatch(read(1), /verification failed/);
+    assert.equal(write('pve2', 2).code, 0);
+    lab.run('pve2', 'qm stop 104');
+    assert.doesNotMatch(read(2), /verification failed/);
   });
 
   /** `keepsMemory`: the guest must go on without a new boot. */

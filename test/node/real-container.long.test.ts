@@ -1,6 +1,6 @@
 /** Tests a Debian container with two images on shared storage, which writes to both while Pacemaker moves it. */
 import assert from 'node:assert/strict';
-import { closeSync, copyFileSync, openSync, readFileSync } from 'node:fs';
+import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { HaState } from '../../agent/pacemaker/ha-state.ts';
@@ -87,6 +87,23 @@ void describe('a real container that is kept running', { skip: whyNoContainerLab
       await followWriter(to);
     }
     assert.deepEqual(lab.resets(), []);
+  });
+
+  void test('it goes on when vzdump, which has paused it, is killed or loses its console', async () => {
+    const node = place();
+    const state = `lxc-info -P /run/ringmaster/containers -n ${VMID} -sH`;
+    for (const signal of ['KILL', 'HUP']) {
+      const hook = `#!/bin/sh\n[ "$1" = pre-restart ] || exit 0\n${state} > /root/seen\nkill -${signal} $PPID\n`;
+      writeFileSync(join(lab.directory, 'nodes', node, 'root/hook'), hook, { mode: 0o755 });
+      lab.on(node, `vzdump ${VMID} --script /root/hook --exclude-path /usr --dumpdir "$(mktemp -d)"`);
+      assert.equal(lab.run(node, 'cat /root/seen; rm /root/seen'), 'FROZEN\n');
+      const look = `${state}; grep lock /etc/pve/lxc/${VMID}.conf || true`;
+      await until(
+        `a running container without a lock after SIG${signal}`,
+        30_000,
+        () => lab.run(node, look) === 'RUNNING\n',
+      );
+    }
   });
 
   void test('after a shutdown both images are clean, and hold every record that was acknowledged', async () => {
