@@ -203,7 +203,7 @@ IN ACCEPT -p tcp -dport 9104`);
     for (const node of NODES) lab.good('kill', node);
     lab.good('start', 'pve2');
     await allHave(/7777/, ['pve2']);
-    assert.equal(lab.status('pve2')?.quorum.quorate, false);
+    assert.equal((await until('the engine of pve2', 60_000, () => lab.status('pve2'))).quorum.quorate, false);
     for (const node of ['pve1', 'pve3']) lab.good('start', node);
     await until('the ring', 60_000, () => lab.quorate('pve2', 3));
     assert.match(lab.run('pve2', 'pvecm firewall undo'), /old rules/);
