@@ -55,10 +55,17 @@ test('an account that is typed before the address leaves the port that was enter
   assert.equal(splitAddress('10.0.0.5'), null);
 });
 
+/** ssh2 makes one key in 128 wrong (electron/lab/keys.ts), so this tries until a key signs. */
+function lockedKeyPair(passphrase: string): { readonly public: string; readonly private: string } {
+  for (const data = Buffer.from('proof'); ;) {
+    const pair = ssh2.utils.generateKeyPairSync('ed25519', { passphrase, cipher: 'aes256-ctr', rounds: 1 });
+    const [own, open] = [ssh2.utils.parseKey(pair.private, passphrase), ssh2.utils.parseKey(pair.public)];
+    if (!(own instanceof Error) && !(open instanceof Error) && open.verify(data, own.sign(data)) === true) return pair;
+  }
+}
+
 test('the passphrase of a key is asked for once, although several hosts need it', async () => {
-  const locked = ssh2.utils.generateKeyPairSync('ed25519', {
-    ...{ passphrase: 'open sesame', cipher: 'aes256-ctr', rounds: 1 },
-  });
+  const locked = lockedKeyPair('open sesame');
   const identityFile = join(home, 'locked');
   writeFileSync(identityFile, locked.private, { mode: 0o600 });
   const server = newKeyPair('host');
