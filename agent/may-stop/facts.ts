@@ -40,6 +40,10 @@ export interface StopGuest {
    * The software that starts the guest on another node by itself, for instance "HA of Proxmox VE". Missing when none does.
    */
   readonly keptBy?: string;
+  /** Why it can migrate to no node, as a sentence. Missing when it can, and when that is unknown. */
+  readonly unmovable?: string;
+  /** Nodes to which it must not migrate. */
+  readonly barred?: readonly string[];
 }
 
 /** Free memory of a node. */

@@ -33,8 +33,17 @@ function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFa
   const [leave, their] = guests.length === 1 ? ['leaves', 'it'] : ['leave', 'them'];
   const sentence = `${namesOf(guests)} ${leave} the cluster with ${name}, unless you move ${their} first.`;
   const { left } = spread(guests, rooms);
-  return [costs('guests', `${counted(guests)} ${leave} with it`, sentence), ...(left.length === 0 ? [] : [lack(left)])];
+  return [
+    costs('guests', `${counted(guests)} ${leave} with it`, sentence),
+    ...unmovableFindings(guests),
+    ...(left.length === 0 ? [] : [lack(left)]),
+  ];
 }
+
+const unmovableFindings = (guests: readonly StopGuest[]): Weighed[] =>
+  guests.flatMap((one) =>
+    one.unmovable === undefined ? [] : [fact('guests', `${nameOf(one)} cannot be moved. ${one.unmovable}`)],
+  );
 
 const lack = (left: readonly StopGuest[]): Weighed =>
   fact('room', `The other nodes lack the memory for ${namesOf(left)}.`);
@@ -61,6 +70,7 @@ function stoppingGuests(
             `${counted(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'}`,
             `${namesOf(stopping)} ${stopping.length === 1 ? 'stops' : 'stop'} with ${name}.`,
           ),
+          ...unmovableFindings(stopping),
           ...(hasQuorum ? roomFindings(stopping, rooms) : []),
         ]),
     ...[...kept].map(([by, some]) => fact('guests', `${by} starts ${namesOf(some)} again on another node.`)),
@@ -76,12 +86,15 @@ function stoppingGuests(
 }
 
 function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms']): Weighed[] {
-  const { left } = spread(stopping, rooms);
+  const movable = stopping.filter(({ unmovable }) => unmovable === undefined);
+  if (movable.length === 0) return [];
+  const { left } = spread(movable, rooms);
   const isKnown = rooms.some(({ free }) => free !== null);
-  const them = stopping.length === 1 ? 'it' : 'them';
-  if (rooms.length === 0) return [fact('room', `No other node can take ${them} now.`)];
+  const them = movable.length === 1 ? 'it' : 'them';
+  const which = movable.length === stopping.length ? them : namesOf(movable);
+  if (rooms.length === 0) return [fact('room', `No other node can take ${which} now.`)];
   if (left.length > 0) return [lack(left)];
-  return isKnown ? [fact('room', `The other nodes have the memory for ${them}: move ${them} first.`)] : [];
+  return isKnown ? [fact('room', `The other nodes have the memory for ${which}: move ${them} first.`)] : [];
 }
 
 function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Weighed[] {
