@@ -154,7 +154,12 @@ export interface OperationView {
   /** The hosts that it changes. */
   readonly hostIds: readonly string[];
   /** `where` is the name of the host that the step runs on; `hostId` is missing when that is not a host of the list. */
-  readonly steps: readonly (Step & { readonly where: string; readonly hostId?: string | undefined })[];
+  readonly steps: readonly (Step & {
+    readonly where: string;
+    readonly hostId?: string | undefined;
+    /** The step waits until HA takes up the request for this guest. */
+    readonly queuedGuest?: number;
+  })[];
   /** The guests that it changes, and how. */
   readonly guests?: { readonly doing: GuestsOrder['kind']; readonly vmids: readonly number[] };
   readonly startedMs: number;

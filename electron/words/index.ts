@@ -10,6 +10,7 @@ import { hosts } from './hosts.ts';
 import { inputs } from './inputs.ts';
 import { keepRunning } from './keep-running.ts';
 import { operations } from './operations.ts';
+import { results } from './results.ts';
 import { upgrade } from './upgrade.ts';
 
 export const words = {
@@ -24,5 +25,6 @@ export const words = {
   ...inputs,
   ...keepRunning,
   ...operations,
+  ...results,
   ...upgrade,
 } as const;

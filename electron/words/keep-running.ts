@@ -2,7 +2,6 @@
 export const keepRunning = {
   olderAgentKnowsNoHa: (cluster: string) =>
     `The agents of ${cluster} are too old to keep guests running. Upgrade them.`,
-  haUnreadable: (node: string, why: string) => `The state of high availability cannot be read on ${node}: ${why}`,
   keepRunning: (names: string) => `Keep ${names} running`,
   keptRunning: 'It is started again when it or its node fails.',
   letGo: (names: string) => `No longer keep ${names} running`,

@@ -143,7 +143,8 @@ const ask = (kind: 'create' | 'restore'): void => {
           >{{ texts.groupByNode }}</Button
         >
       </div>
-      <div v-if="store.missing.length > 0 && all.length > 0" class="notes">
+      <div v-if="(store.missing.length > 0 || store.error !== null) && all.length > 0" class="notes">
+        <Banner v-if="store.error !== null" tone="warn">{{ texts.listIsOld(store.error) }}</Banner>
         <Banner v-for="sentence in store.missing" :key="sentence" tone="warn">{{ sentence }}</Banner>
       </div>
       <SelectionBar

@@ -15,12 +15,19 @@ export const nameOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string
 
 export const runs = ({ state }: Pick<GuestView, 'state'>): boolean => state === 'running' || state === 'paused';
 
+/** `queued`: HA of Proxmox VE has yet to take up the request. */
+export type Doing = GuestsOrder['kind'] | 'queued';
+
 /** `doing`: what an operation of this app does with it now. `waits`: its node waits for quorum before it starts guests. */
-export function stateOf(guest: GuestView, doing: GuestsOrder['kind'] | null = null, waits = false): GuestState {
-  const { detail, isTemplate, lock, onBoot, state } = guest;
+export function stateOf(guest: GuestView, doing: Doing | null = null, waits = false): GuestState {
+  const { detail, haState, isTemplate, lock, onBoot, state } = guest;
   const fact = (tone: Tone, label: string, words = ''): GuestState => ({ tone, label, words });
   if (doing !== null) return fact('accent', texts.doing[doing]);
   const locked = lock === null ? '' : texts.locked(lock);
+  if (state === 'paused' && detail !== null) return fact('bad', texts.halted, detail);
+  if (haState === 'error' && state !== 'unknown') return fact('bad', texts.haError, texts.haGaveUp(runs(guest)));
+  const ofHa = state === 'unknown' ? undefined : haDoing(guest);
+  if (ofHa !== undefined) return fact('accent', texts.doing[ofHa], texts.byHa);
   switch (state) {
     case 'running':
       return fact('good', texts.running, locked);
@@ -36,13 +43,22 @@ export function stateOf(guest: GuestView, doing: GuestsOrder['kind'] | null = nu
   }
 }
 
+/** What HA of Proxmox VE does with the guest now, whoever asked for it. The states are those of ha-manager(1). */
+function haDoing({ haState = '', state }: GuestView): Doing | undefined {
+  if (['migrate', 'relocate', 'request_start_balance'].includes(haState)) return 'move';
+  if (state === 'off') return haState === 'request_start' ? 'start' : undefined;
+  return haState === 'request_stop' ? 'stop' : undefined;
+}
+
 /** What running operations do with guests of this cluster, by number. */
-export function doingNow(
-  operations: readonly OperationView[],
-  clusterId: string,
-): ReadonlyMap<number, GuestsOrder['kind']> {
+export function doingNow(operations: readonly OperationView[], clusterId: string): ReadonlyMap<number, Doing> {
   const running = operations.filter((one) => one.state === 'running' && one.clusterId === clusterId);
-  return new Map(running.flatMap(({ guests }) => guests?.vmids.map((vmid) => [vmid, guests.doing] as const) ?? []));
+  return new Map(
+    running.flatMap(({ guests, steps }) => {
+      const isQueued = (vmid: number): boolean => steps.some(({ queuedGuest }) => queuedGuest === vmid);
+      return guests?.vmids.map((vmid) => [vmid, isQueued(vmid) ? 'queued' : guests.doing] as const) ?? [];
+    }),
+  );
 }
 
 export interface ShownGuest {

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { EllipsisVertical, HeartPulse, MapPin, ServerCrash, Unlink, X } from '@lucide/vue';
-import { computed } from 'vue';
+import { computed, ref } from 'vue';
 import type { ClusterView, HaResource, HaRule } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useGuests } from '../guests/guests.ts';
@@ -57,11 +57,16 @@ const empty = computed(() => {
     : { title: texts.notHere, words: texts.notHereWhy };
 });
 
-const resume = (): Promise<boolean> =>
-  toasts.attempt(texts.couldNotPause, async () => {
+/** HA of Proxmox VE takes some rounds of ten seconds for it. */
+const isResuming = ref(false);
+async function resume(): Promise<void> {
+  isResuming.value = true;
+  await toasts.attempt(texts.couldNotPause, async () => {
     await backend.pauseHa(cluster.id, false);
     await ask();
   });
+  isResuming.value = false;
+}
 const removeRule = (order: ReturnType<typeof orderOf>): Promise<boolean> =>
   toasts.attempt(texts.couldNotRemoveRule, async () => {
     if (order !== null) await backend.setHaRule(cluster.id, order, false);
@@ -107,12 +112,14 @@ const keyOf = ({ id }: HaRule): string => id;
   </EmptyState>
   <div v-else class="kept" data-testid="ha">
     <div class="main stack">
-      <Banner v-if="error !== null" tone="warn">{{ error }}</Banner>
+      <Banner v-if="error !== null" tone="warn">{{ texts.isOld(error) }}</Banner>
       <Banner v-if="!state.isQuorate" tone="bad">{{ texts.noQuorum }}</Banner>
       <Banner v-if="state.isPaused" tone="warn" data-testid="ha-paused">
         {{ texts.paused }}
         <template #action
-          ><Button size="s" data-testid="ha-resume" @click="resume()">{{ texts.resume }}</Button></template
+          ><Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">{{
+            texts.resume
+          }}</Button></template
         >
       </Banner>
       <section v-if="lacking.length > 0" class="stack">
@@ -181,7 +188,11 @@ const keyOf = ({ id }: HaRule): string => id;
       <section v-if="rules.length > 0">
         <h2>{{ texts.rules }}</h2>
         <p v-for="{ rule, words, order } in rules" :key="keyOf(rule)" class="line">
-          <span>{{ words }}</span>
+          <span>
+            {{ words }}
+            <span v-if="rule.origin !== undefined" class="sub">{{ rule.origin }}</span>
+            <span v-if="rule.unused !== undefined" class="sub bad">{{ texts.notInForce(rule.unused) }}</span>
+          </span>
           <IconButton
             v-if="state.canChange && order !== null"
             :label="texts.removeRule"

@@ -1,5 +1,13 @@
 /** High availability in words: resources, nodes and rules. Pure. */
-import type { GuestView, HaNode, HaResource, HaRule, HaRuleOrder } from '../../electron/host/api.ts';
+import type {
+  GuestView,
+  HaNode,
+  HaResource,
+  HaRule,
+  HaRuleOrder,
+  ShownResource,
+  ShownRule,
+} from '../../electron/host/api.ts';
 import { nameOf } from '../guests/guest-facts.ts';
 import type { Tone } from '../words/host-words.ts';
 import { count } from '../words/time.ts';
@@ -32,10 +40,12 @@ export interface ResourceWords {
   readonly words: string;
 }
 
-export function resourceWords({ failures, group, isManaged, isWanted, onlyOn, state }: HaResource): ResourceWords {
+export function resourceWords(resource: ShownResource): ResourceWords {
+  const { doubt, failures, group, isManaged, isWanted, note, onlyOn, state } = resource;
   const [last] = failures;
   const isGood = state === 'running' || state === 'moving';
   const more = [
+    ...(note === undefined ? [] : [note]),
     ...(last !== undefined && !isGood ? [texts.failed(last.operation, last.node, last.reason)] : []),
     ...(last !== undefined && isGood ? [texts.failures(count(failures.length, 'failure'))] : []),
     ...(isWanted ? [] : [texts.switchedOff]),
@@ -43,22 +53,28 @@ export function resourceWords({ failures, group, isManaged, isWanted, onlyOn, st
     ...(onlyOn === null ? [] : [texts.onlyOn(onlyOn.join(', '))]),
     ...(group === null ? [] : [texts.inGroup(group)]),
   ];
-  return { tone: TONES[state], label: texts.states[state], words: more.join(' · ') };
+  const words = more.join(' · ');
+  if (doubt !== undefined) return { tone: doubt === 'queued' ? 'accent' : 'warn', label: texts.doubts[doubt], words };
+  return { tone: TONES[state], label: texts.states[state], words };
 }
 
 /** Those that need a person come first. */
 const URGENCY: readonly HaResource['state'][] = ['blocked', 'failed', 'starting', 'stopping', 'moving'];
-export const worstFirst = (resources: readonly HaResource[]): HaResource[] => {
+export const worstFirst = (resources: readonly ShownResource[]): ShownResource[] => {
   const rank = ({ state }: HaResource): number => (URGENCY.indexOf(state) + URGENCY.length + 1) % (URGENCY.length + 1);
   return resources.toSorted((a, b) => rank(a) - rank(b));
 };
 
 /** Null for what the resource itself says already. `nameOfId`: of a resource. */
-export function ruleWords({ id, kind, nodes, resources }: HaRule, nameOfId: (id: string) => string): string | null {
-  const [first = '', second = ''] = resources.map(nameOfId);
-  if (kind === 'only') return null;
-  if (kind === 'prefer') return texts.ruleWords.prefer(first, nodes.join(', '));
-  return kind === 'other' ? texts.otherRule(id) : texts.ruleWords[kind](first, second);
+export function ruleWords(rule: ShownRule, nameOfId: (id: string) => string): string | null {
+  const { id, kind, nodes, origin, resources } = rule;
+  const names = resources.map(nameOfId);
+  if (kind === 'only' && origin === undefined) return null;
+  if (kind === 'other') return texts.otherRule(id);
+  if (kind === 'only' || kind === 'prefer')
+    return texts.ruleWords[kind](names.join(', '), nodes.join(', '), names.length);
+  const [first = ''] = names;
+  return names.length < 2 ? first : texts.ruleWords[kind](names.slice(0, -1).join(', '), names.at(-1) ?? '');
 }
 
 /** The order that takes a rule back; null for rules of other tools. */

@@ -81,10 +81,13 @@ function guestsOf(
   return own.map((guest): StopGuest => {
     const { haState, memory, name, state, vmid } = guest;
     const ownStorages = guest.ownStorages ?? details?.ownStorages[vmid];
+    const { barred = [], canRestart = true, unmovable = null } = details?.limits?.[vmid] ?? {};
     return {
       ...{ vmid, name, memory, kind: guest.kind, runs: state !== 'off' && state !== 'failed' },
       ...(ownStorages !== undefined && { ownStorages }),
-      ...(haState === 'started' && { keptBy: texts.proxmoxHa }),
+      ...(unmovable !== null && { unmovable }),
+      ...(barred.length > 0 && { barred }),
+      ...(haState === 'started' && canRestart && { keptBy: texts.proxmoxHa }),
     };
   });
 }

@@ -16,6 +16,7 @@ import { mergeGuests } from '../../electron/host/guests/list-guests.ts';
 import { uploadScript } from '../../electron/host/guests/uploads.ts';
 import { inventedGuest } from '../e2e/invented-guests.ts';
 import { memoryNode } from './memory-node.ts';
+import { listedGuest } from './recorded-proxmox.ts';
 
 test('a node tells how its own guests run, and what the others have told of theirs', async () => {
   const { clock, tree } = memoryNode('pve1').ports;
@@ -80,14 +81,13 @@ test('a guest that moves is told by two nodes, and counts where it runs', () => 
   }
 });
 
-/** The output of pvesh of Proxmox VE 8. */
-const RESOURCES = `[{"cpu":0.034,"disk":0,"diskread":1,"diskwrite":2,"id":"qemu/100","maxcpu":4,"maxdisk":34359738368,"maxmem":4294967296,
-"mem":2147483648,"name":"web","netin":1,"netout":2,"node":"pve1","status":"running","template":0,"type":"qemu","uptime":86400,"vmid":100},
-{"cpu":0,"id":"lxc/101","lock":"backup","maxcpu":1,"maxmem":536870912,"mem":0,"name":"dns","node":"pve2","status":"stopped","template":0,
-"type":"lxc","uptime":0,"vmid":101}]`;
+const RESOURCES = JSON.stringify([
+  listedGuest('vm:100', 'pve1', 'running'),
+  listedGuest('ct:101', 'pve2', 'stopped', { lock: 'backup' }),
+]);
 
 test('guests of Proxmox VE are read from its own list, and changed by its own tools', () => {
-  const [web, dns] = readResources(RESOURCES);
+  const [web, dns] = readResources(RESOURCES, new Set());
   assert.ok(web !== undefined && dns !== undefined);
   assert.deepEqual([web.kind, web.state, web.upMs, web.memoryUsed], ['vm', 'running', 86_400_000, 2 ** 31]);
   assert.deepEqual([dns.kind, dns.state, dns.upMs, dns.lock], ['container', 'off', null, 'backup']);
@@ -97,7 +97,7 @@ test('guests of Proxmox VE are read from its own list, and changed by its own to
     'qm migrate 100 pve2 --online --with-local-disks',
   );
   assert.equal(proxmoxCommand(dns, { kind: 'move', target: "p'2" }), "pct migrate 101 'p'\\''2'");
-  assert.throws(() => readResources('{"error":"no quorum"}'));
+  assert.throws(() => readResources('{"error":"no quorum"}', new Set()));
 });
 
 test('an upload gets its name when it is whole, replaces nothing, and is then found', async () => {

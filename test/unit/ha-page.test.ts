@@ -1,10 +1,7 @@
-/**
- * Tests high availability on the page: its words, the rules that can be removed, and HA of Proxmox VE in the same terms.
- */
+/** Tests high availability on the page: its words, and the rules that can be removed. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HaRule } from '../../electron/host/api.ts';
-import { readProxmoxHa } from '../../electron/host/keep-running/read-proxmox.ts';
 import { EMPTY_FORM, fencingOf } from '../../renderer/keep-running/fencing-form.ts';
 import { orderOf, resourceWords, ruleWords, titleOf, worstFirst } from '../../renderer/keep-running/ha-words.ts';
 import { inventedGuest } from '../e2e/invented-guests.ts';
@@ -57,50 +54,4 @@ test('the way to reset a node is complete, or there is no order', () => {
     ...{ kind: 'agent', agent: 'fence_ipmilan', options: { username: 'admin', password: ' x', lanplus: '1' } },
     nodeOptions: { pve1: { ip: '10.0.0.1' }, pve2: { ip: '10.0.0.2' } },
   });
-});
-
-test('HA of Proxmox VE', () => {
-  const status = [
-    { id: 'quorum', type: 'quorum', node: 'pve1', status: 'OK', quorate: 1 },
-    { id: 'master', type: 'master', node: 'pve1', status: 'pve1 (active, Thu Dec 24 12:00:00 2026)' },
-    { id: 'lrm:pve1', type: 'lrm', node: 'pve1', status: 'pve1 (active, Thu Dec 24 12:00:00 2026)' },
-    { id: 'lrm:pve2', type: 'lrm', node: 'pve2', status: 'pve2 (maintenance mode, Thu Dec 24 12:00:00 2026)' },
-    { id: 'lrm:pve3', type: 'lrm', node: 'pve3', status: 'pve3 (old timestamp - dead?, Thu Dec 24 11:00:00 2026)' },
-    {
-      id: 'service:vm:100',
-      type: 'service',
-      sid: 'vm:100',
-      node: 'pve1',
-      crm_state: 'started',
-      request_state: 'started',
-    },
-    {
-      id: 'service:ct:101',
-      type: 'service',
-      sid: 'ct:101',
-      node: 'pve3',
-      crm_state: 'error',
-      request_state: 'started',
-    },
-    {
-      id: 'service:vm:102',
-      type: 'service',
-      sid: 'vm:102',
-      node: 'pve2',
-      crm_state: 'stopped',
-      request_state: 'stopped',
-    },
-  ];
-  const { isPaused, isQuorate, nodes, resources } = readProxmoxHa(JSON.stringify(status), 'armed (CRM watchdog)\n');
-  assert.ok(isQuorate && !isPaused);
-  assert.deepEqual(
-    nodes.map(({ name, state }) => `${name} ${state}`),
-    ['pve1 online', 'pve2 standby', 'pve3 offline'],
-  );
-  assert.deepEqual(
-    resources.map(({ isWanted, nodes: [node], state, vmid }) => `${vmid} ${state} ${node} ${isWanted}`),
-    ['100 running pve1 true', '101 blocked pve3 true', '102 stopped undefined false'],
-  );
-  assert.ok(readProxmoxHa('[]', 'disarmed\n').isPaused);
-  assert.throws(() => readProxmoxHa('ipcc_send_rec failed', ''));
 });

@@ -32,6 +32,7 @@ export function asReport(facts: AdoptedFacts): NodeReport {
     localConfigVersion: versionOf(facts.conf),
     rejectedConf: null,
     apply: openApply(facts),
+    ...(facts.treeHangs && { trouble: { part: 'files', reason: words.treeHangs, sinceMs: null } }),
     ...(lacksTree(facts) && { trouble: { part: 'files', reason: words.pveClusterDown, sinceMs: null } }),
   };
 }
@@ -164,10 +165,15 @@ function quorumOf({ quorum, runtime, running }: AdoptedFacts, conf: CorosyncConf
     const { expected, highestExpected, total, quorum: needed } = quorum.votes;
     const { quorate, flags } = quorum;
     const { device } = conf.quorum;
-    // corosync-quorumtool lists the device for each node only once Corosync has loaded it.
-    const members = quorum.members.flatMap(({ nodeId: id, device: contact }) =>
+    const listed = quorum.members.flatMap(({ nodeId: id, device: contact }) =>
       contact === null ? [] : [{ nodeId: nodeId(id), ...contact }],
     );
+    // corosync-quorumtool has no column for a device that no corosync-qdevice has registered. Its votes are expected all the same.
+    const isExpected = expected > conf.nodelist.reduce((sum, { votes }) => sum + votes, 0);
+    const members =
+      listed.length === 0 && isExpected
+        ? quorum.members.map(({ nodeId: id }) => ({ nodeId: nodeId(id), client: 'none', votes: false }) as const)
+        : listed;
     const witness =
       device === null || members.length === 0 ? {} : { witness: { host: device.host, votes: device.votes, members } };
     return { quorate, expectedVotes: expected, highestExpected, totalVotes: total, quorum: needed, flags, ...witness };

@@ -35,6 +35,8 @@ export interface AdoptedFacts extends Standing {
   readonly manager: AdoptedManager;
   readonly running: { readonly corosync: boolean; readonly pacemaker: boolean; readonly pmxcfs: boolean };
   readonly treeMounted: boolean;
+  /** Programs wait for /etc/pve, and it does not answer them. */
+  readonly treeHangs: boolean;
   /** /etc/corosync/corosync.conf, and on Proxmox VE /etc/pve/corosync.conf. */
   readonly conf: string | null;
   readonly treeConf: string | null;
@@ -111,6 +113,7 @@ export function readFacts(answers: Answers, standing: Standing): AdoptedFacts | 
       pmxcfs: running.has('pmxcfs'),
     },
     treeMounted,
+    treeHangs: textOf(answers, 'tree-hangs')?.trim() === 'yes',
     conf,
     treeConf: manager === 'proxmox' ? treeConf : null,
     cmap,

@@ -6,8 +6,9 @@ import { sanitized } from '../agent/received.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { words } from '../../words/index.ts';
+import { askMembers, membersOf, silentNodes } from './ask-members.ts';
 
-/** pvesh(1), GET /cluster/resources. */
+/** GET /cluster/resources: extract_vm_stats in PVE/API2Tools.pm of pve-manager. */
 const resource = z.looseObject({
   vmid: z.number(),
   type: z.enum(['qemu', 'lxc']),
@@ -24,19 +25,46 @@ const resource = z.looseObject({
   hastate: z.string().optional(),
 });
 
-const STATES: Readonly<Record<string, GuestView['state']>> = {
-  ...{ running: 'running', stopped: 'off', paused: 'paused', suspended: 'paused', prelaunch: 'paused' },
-};
+/** pvestatd reports QEMU's own state where it has one: RunState in qapi/run-state.json of QEMU. */
+const STATES = new Map<string, GuestView['state']>([
+  ['stopped', 'off'],
+  ...['running', 'finish-migrate', 'save-vm'].map((status) => [status, 'running'] as const),
+  ...['paused', 'suspended', 'prelaunch', 'inmigrate', 'postmigrate', 'restore-vm', 'shutdown', 'debug'].map(
+    (status) => [status, 'paused'] as const,
+  ),
+]);
 
-/** Throws when it is not the list of guests. */
-export function readResources(text: string): GuestView[] {
+/** QEMU still runs in these states, and holds the guest's memory. */
+const FAULTS = new Map([
+  ['io-error', words.guestIoError],
+  ['internal-error', words.guestHalted('internal-error')],
+  ['guest-panicked', words.guestHalted('guest-panicked')],
+  ['watchdog', words.guestHalted('watchdog')],
+]);
+
+function stateOf(
+  { node, status = 'unknown' }: z.infer<typeof resource>,
+  silent: ReadonlySet<string>,
+): Pick<GuestView, 'detail' | 'state'> {
+  // The list repeats the last report of a node for some minutes.
+  if (silent.has(node)) return { state: 'unknown', detail: words.guestLastKnown(node, status) };
+  const fault = FAULTS.get(status);
+  if (fault !== undefined) return { state: 'paused', detail: fault };
+  const state = STATES.get(status);
+  return state === undefined
+    ? { state: 'unknown', detail: words.guestUnreported(node, status) }
+    : { state, detail: null };
+}
+
+/** `silent`: the nodes that do not answer. Throws when it is not the list of guests. */
+export function readResources(text: string, silent: ReadonlySet<string>): GuestView[] {
   const found = z.array(resource).parse(sanitized(JSON.parse(text)));
   return found.map((one): GuestView => {
-    const state = STATES[one.status ?? ''] ?? 'unknown';
+    const { detail, state } = stateOf(one, silent);
     const runs = state === 'running' || state === 'paused';
     return {
       ...{ vmid: one.vmid, kind: one.type === 'qemu' ? 'vm' : 'container', node: one.node, name: one.name ?? null },
-      ...{ state, detail: null, cores: one.maxcpu ?? 1, memory: one.maxmem ?? 0 },
+      ...{ state, detail, cores: one.maxcpu ?? 1, memory: one.maxmem ?? 0 },
       cpu: runs ? Math.min(1, one.cpu ?? 0) : null,
       memoryUsed: runs ? (one.mem ?? null) : null,
       upMs: runs && one.uptime !== undefined ? one.uptime * 1000 : null,
@@ -48,16 +76,11 @@ export function readResources(text: string): GuestView[] {
   });
 }
 
-const WITHIN = 'PATH=$PATH:/usr/sbin:/sbin LC_ALL=C timeout -k 2 20';
+export const LIST_GUESTS = 'limited 20 pvesh get /cluster/resources --type vm --output-format json';
 
 export async function guestsOnProxmox(fleet: Fleet, clusterId: string): Promise<GuestView[]> {
-  const [first] = fleet.adoptedMembers(clusterId);
-  if (first === undefined || first.ssh === null)
-    throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
-  const command = `${WITHIN} pvesh get /cluster/resources --type vm --output-format json`;
-  const { code, stderr, stdout } = await first.ssh.exec(command);
-  if (code !== 0) throw new Error(words.guestsUnreadable(first.entry.name, lastLine(stderr)));
-  return readResources(stdout).sort((a, b) => a.vmid - b.vmid);
+  const read = (printed: string): GuestView[] => readResources(printed, silentNodes(fleet.cluster(clusterId)));
+  return (await askMembers(membersOf(fleet, clusterId), LIST_GUESTS, read)).sort((a, b) => a.vmid - b.vmid);
 }
 
 export type ProxmoxOrder =

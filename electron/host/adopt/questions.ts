@@ -8,6 +8,18 @@ export const TREE_CONF = '/etc/pve/corosync.conf';
 
 const PACKAGES = 'corosync pacemaker pcs crmsh libknet1 pve-cluster pve-manager';
 
+/**
+ * pmxcfs reads from memory, but a write waits for all members, and may hang while reads work. The kernel counts the requests that
+ * wait (Documentation/filesystems/fuse.rst), so nothing is written to find out. Says "yes" when some wait for two seconds on end.
+ */
+export const hangScript = (mount: string): string =>
+  `device=$(awk '$5 == "${mount}" { sub(/.*:/, "", $3); found = $3 } END { print found }' /proc/self/mountinfo)
+for _ in $(seq 20); do
+  read -r waiting < "/sys/fs/fuse/connections/$device/waiting" && [ "$waiting" -gt 0 ] || exit 0
+  sleep 0.1
+done 2>/dev/null
+echo yes`;
+
 /** Facts that may change at any moment. */
 export const BRIEF: readonly Question[] = [
   { name: 'now', command: 'date +%s; cat /proc/uptime' },
@@ -15,6 +27,7 @@ export const BRIEF: readonly Question[] = [
   // The mount of a pmxcfs that has died, or hangs, must not hold up the rest: each question has its own time.
   { name: 'tree-conf', command: `cat ${TREE_CONF} 2>/dev/null` },
   { name: 'tree-mount', command: "grep -m 1 ' /etc/pve fuse' /proc/mounts" },
+  { name: 'tree-hangs', command: hangScript('/etc/pve') },
   {
     name: 'running',
     command: 'for one in corosync pacemakerd pmxcfs pcsd; do pidof -s $one >/dev/null && echo $one; done; exit 0',

@@ -7,7 +7,6 @@ import { joinAdopted, preflightAdopted } from './add-node.ts';
 import { applyAdopted, confirmAdopted, openAdopted, planAdoptedConf, revertAdopted } from './apply.ts';
 import { survey } from './ground.ts';
 import type { AdoptedHistory } from './history.ts';
-import { maintain as maintainNode, type MaintainedNode } from './maintenance.ts';
 import { expectVotesAdopted, planRemovalAdopted, removeAdopted } from './remove-node.ts';
 import { words } from '../../words/index.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -69,12 +68,7 @@ export async function expectVotes(
   await expectVotesAdopted(ground, node.nodeId, votes);
 }
 
-export const maintain = async (
-  { fleet }: AdoptedWorkshop,
-  clusterId: string,
-  node: MaintainedNode,
-  begins: boolean,
-): Promise<void> => maintainNode(await survey(fleet, clusterId), node, begins);
+export { maintain } from './maintenance.ts';
 
 export const preflightJoin = async (
   { fleet }: AdoptedWorkshop,

@@ -1,5 +1,5 @@
 /** Types for high availability on the page. */
-import type { HaOrder, HaPlan, HaRuleOrder, HaState } from '../../../agent/rpc/api.ts';
+import type { HaOrder, HaPlan, HaResource, HaRule, HaRuleOrder, HaState } from '../../../agent/rpc/api.ts';
 
 export type {
   FenceOrder,
@@ -12,7 +12,23 @@ export type {
   HaState,
 } from '../../../agent/rpc/api.ts';
 
+export interface ShownResource extends HaResource {
+  /** `queued`: HA has yet to take up a request for it. `unknown`: nobody reports it, and `state` says nothing. */
+  readonly doubt?: 'queued' | 'unknown';
+  /** A sentence about its state. */
+  readonly note?: string;
+}
+
+export interface ShownRule extends HaRule {
+  /** The rule or group of Proxmox VE, by its name there. */
+  readonly origin?: string;
+  /** Why HA does not apply it. */
+  readonly unused?: string;
+}
+
 export interface HaView extends HaState {
+  readonly resources: readonly ShownResource[];
+  readonly rules: readonly ShownRule[];
   /** The software that provides high availability. HA of Proxmox VE is described with the same fields as Pacemaker. */
   readonly by: 'pacemaker' | 'proxmox';
   /** Our agent is on the nodes: guests can be added, and rules made. */

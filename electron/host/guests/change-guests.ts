@@ -1,19 +1,23 @@
 /** Changes several guests as one operation, each on its own node. */
 import { messageOf } from '../../../agent/result.ts';
-import { proxmoxCommand, runOnProxmox, type ProxmoxOrder } from '../adopt/guests.ts';
+import type { ProxmoxOrder } from '../adopt/guests.ts';
 import { author } from '../author.ts';
 import type { GuestOrder, GuestsOrder, GuestView } from '../api.ts';
+import { proxmoxState } from '../keep-running/adopted-ha.ts';
 import type { Running } from '../operations.ts';
 import { agentOn, type ProcedureContext } from '../procedures/cluster-operations.ts';
 import { words } from '../../words/index.ts';
 import { listGuests } from './list-guests.ts';
+import { whyRefused } from './proxmox-progress.ts';
+import { throughProxmox } from './through-proxmox.ts';
 
 /** Returns the id of the operation. Rejects when a guest of the order is gone, or its node cannot be reached. */
 export async function changeGuests(context: ProcedureContext, clusterId: string, order: GuestsOrder): Promise<string> {
   const { fleet } = context;
   const { adopted, name } = fleet.cluster(clusterId);
   if ('node' in order) return makeGuest(context, clusterId, order);
-  const { guests } = await listGuests(fleet, clusterId);
+  const proxmox = adopted?.manager === 'proxmox' ? await proxmoxState(fleet, clusterId, order.kind === 'move') : null;
+  const { guests } = proxmox ?? (await listGuests(fleet, clusterId));
   const wanted = 'vmid' in order ? [order.vmid] : 'moves' in order ? order.moves.map(({ vmid }) => vmid) : order.vmids;
   const chosen = wanted.map((vmid) => {
     const guest = guests.find((one) => one.vmid === vmid);
@@ -21,12 +25,15 @@ export async function changeGuests(context: ProcedureContext, clusterId: string,
     const own = orderFor(vmid, order);
     if (own.kind === 'move' && guest.node === own.target)
       throw new Error(words.guestIsThere(labelOf(guest), guest.node));
+    // A spread moves the guests that it can, and names the others at its end.
+    const why = proxmox !== null && isProxmoxOrder(order) ? whyRefused(proxmox, vmid, order) : null;
+    if (why !== null) throw new Error(`${labelOf(guest)}: ${why}`);
     return { guest, own, hostId: hostOf(context, clusterId, guest.node, labelOf(guest)) };
   });
   const work = (running: Running, { guest, hostId, own }: (typeof chosen)[number]): Promise<void> => {
     if (adopted === null) return throughAgent(context, running, hostId, `g${guest.vmid}`, agentOrder(guest, own));
     if (!isProxmoxOrder(own)) throw new Error(words.proxmoxDoesThat(name));
-    return throughProxmox(context, running, hostId, guest, own);
+    return throughProxmox(fleet, running, { clusterId, hostId, guest, order: own });
   };
   if (adopted !== null && chosen.some(({ own }) => !isProxmoxOrder(own))) throw new Error(words.proxmoxDoesThat(name));
   const labels = chosen.length <= 3 ? chosen.map(({ guest }) => labelOf(guest)).join(', ') : null;
@@ -168,28 +175,6 @@ async function throughAgent(
     if (notes.length > 0 && order.kind !== 'start') step({ ...shown, state: 'done', output: notes });
   } finally {
     signal.removeEventListener('abort', cancel);
-  }
-}
-
-async function throughProxmox(
-  { fleet }: ProcedureContext,
-  { step }: Running,
-  hostId: string,
-  guest: GuestView,
-  order: ProxmoxOrder,
-): Promise<void> {
-  const { entry, ssh } = fleet.host(hostId);
-  if (ssh === null) throw new Error(words.notConnected(entry.name));
-  const command = proxmoxCommand(guest, order);
-  const shown = { id: `${guest.vmid}`, title: command, command, where: guest.node, hostId };
-  let output: readonly string[] = [];
-  step({ ...shown, state: 'running', output });
-  try {
-    await runOnProxmox(ssh, command, (lines) => step({ ...shown, state: 'running', output: (output = lines) }));
-    step({ ...shown, state: 'done', output });
-  } catch (error) {
-    step({ ...shown, state: 'failed', output: output.length > 0 ? output : [messageOf(error)] });
-    throw error;
   }
 }
 

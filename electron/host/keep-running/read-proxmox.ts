@@ -1,65 +1,81 @@
-/** Reads the state of HA of Proxmox VE: pvesh(1), GET /cluster/ha/status/current. Pure. */
-import { z } from 'zod';
-import { sanitized } from '../agent/received.ts';
-import type { HaNode, HaResource, HaView } from '../api.ts';
+/** Describes HA of Proxmox VE with the same fields as Pacemaker. Pure. */
+import type { HaResource, HaView, ShownResource, ShownRule } from '../api.ts';
+import { words } from '../../words/index.ts';
+import { onlyNodes, type AffinityRule } from './proxmox-ha-rules.ts';
+import type { ProxmoxState } from './proxmox-state.ts';
+import { isMigrating, type Service } from './proxmox-status.ts';
 
-const entry = z.looseObject({
-  type: z.string(),
-  node: z.string().optional(),
-  status: z.string().optional(),
-  quorate: z.union([z.number(), z.boolean()]).optional(),
-  sid: z.string().optional(),
-  crm_state: z.string().optional(),
-  request_state: z.string().optional(),
-});
-type Entry = z.infer<typeof entry>;
-
-/** States of the manager: ha-manager(1). */
-const STATES: Readonly<Record<string, HaResource['state']>> = {
-  ...{ started: 'running', stopped: 'stopped', request_stop: 'stopping', request_start: 'starting' },
-  ...{ request_start_balance: 'starting', migrate: 'moving', relocate: 'moving', recovery: 'starting' },
-  ...{ fence: 'failed', error: 'blocked', freeze: 'running' },
-};
-
-/**
- * `printed`: the list as JSON. `armed`: the lines of `ha-manager status` about fencing; '' before version 5.1.3. Throws when
- * `printed` is no list.
- */
-export function readProxmoxHa(printed: string, armed: string): HaView {
-  const all = z.array(entry).parse(sanitized(JSON.parse(printed)));
-  const resources = all.filter(({ type }) => type === 'service').flatMap(resourceOf);
+export function proxmoxHaView(state: ProxmoxState): HaView {
+  const { isDisarmed, isQuorate, nodes, rules, services } = state.ha;
   return {
-    ...{ by: 'proxmox', canChange: false, pacemaker: 'running', reason: null, rules: [], checks: [] },
-    isPaused: armed.startsWith('disarm'),
-    isQuorate: all.some(({ quorate, type }) => type === 'quorum' && Boolean(quorate)),
-    nodes: all.filter(({ type }) => type === 'lrm').flatMap(nodeOf),
-    resources,
+    by: 'proxmox',
+    canChange: false,
+    pacemaker: 'running',
+    reason: null,
+    isPaused: isDisarmed,
+    isQuorate,
+    nodes,
+    resources: services.map((service) => resourceOf(service, state)),
+    rules: rules.map(ruleOf),
+    checks: [],
     fencing: { kind: 'watchdog', devices: [], resets: [] },
   };
 }
 
-function resourceOf({ crm_state: state, node, request_state: wanted, sid }: Entry): HaResource[] {
-  if (sid === undefined) return [];
-  const [, vmid = null] = /^(?:vm|ct):(\d+)$/.exec(sid) ?? [];
-  const now = STATES[state ?? ''] ?? 'stopped';
-  return [
-    {
-      ...{ id: sid, name: sid, vmid: vmid === null ? null : Number(vmid), group: null, state: now },
-      ...{ nodes: node === undefined || now === 'stopped' ? [] : [node], isWanted: wanted !== 'stopped' },
-      ...{ isManaged: wanted !== 'ignored' && state !== 'freeze', onlyOn: null, failures: [] },
-    },
-  ];
+const ruleOf = ({ id, isGroup, kind, nodes, sids, unused }: AffinityRule): ShownRule => ({
+  id: isGroup ? `ha-group-${id}` : id,
+  kind,
+  resources: sids,
+  nodes: nodes.map(({ name, priority }) => (priority === 0 ? name : words.withPriority(name, priority))),
+  origin: words.haRuleOrigin(id, isGroup),
+  ...(unused !== null && { unused }),
+});
+
+function resourceOf(service: Service, state: ProxmoxState): ShownResource {
+  const { isIgnored, node, sid, vmid, wanted } = service;
+  const now = stateOf(service, state);
+  return {
+    id: sid,
+    name: sid,
+    vmid,
+    group: null,
+    nodes: node === null || (now.state === 'stopped' && now.doubt === undefined) ? [] : [node],
+    isWanted: wanted !== 'stopped' && wanted !== 'disabled',
+    isManaged: !isIgnored && service.state !== 'freeze',
+    onlyOn: onlyNodes(state.ha, sid),
+    failures: [],
+    ...now,
+  };
 }
 
-/** "pve1 (active, Thu Dec 24 12:00:00 2026)" */
-function nodeOf({ node, status = '' }: Entry): HaNode[] {
-  if (node === undefined) return [];
-  const state = /maintenance mode/.test(status)
-    ? 'standby'
-    : /lost_agent_lock/.test(status)
-      ? 'unclean'
-      : /\((?:active|idle|wait_for_agent_lock)/.test(status)
-        ? 'online'
-        : 'offline';
-  return [{ name: node, state }];
+type Now = Pick<ShownResource, 'doubt' | 'note' | 'state'>;
+
+/** get_verbose_service_state in src/PVE/HA/Tools.pm. */
+const STATES = new Map<string, HaResource['state']>([
+  ['started', 'running'],
+  ['starting', 'starting'],
+  ['request_start', 'starting'],
+  ['stopping', 'stopping'],
+  ['request_stop', 'stopping'],
+  ['stopped', 'stopped'],
+  ['disabled', 'stopped'],
+]);
+
+function stateOf(service: Service, { guests, ha }: ProxmoxState): Now {
+  const { isIgnored, node, sid, state, verbose, vmid, wanted } = service;
+  if (state === 'error') return { state: 'blocked', note: words.haGaveUp(sid) };
+  if (state === 'fence') return { state: 'failed', note: words.haFences(node ?? '') };
+  if (state === 'recovery') return { state: 'failed', note: words.haRecovers };
+  const guest = guests.find((one) => one.vmid === vmid);
+  if (guest === undefined) return { state: 'stopped', doubt: 'unknown', note: words.haHasNoGuest };
+  if (guest.state === 'unknown') return { state: 'stopped', doubt: 'unknown', note: guest.detail ?? '' };
+  if (guest.state === 'paused' && guest.detail !== null) return { state: 'failed', note: guest.detail };
+  // The manager says "freeze" and "ignored" of running and of stopped guests alike.
+  const own = guest.state === 'running' || guest.state === 'paused' ? 'running' : 'stopped';
+  if (isIgnored || state === 'freeze') return { state: own };
+  if (ha.nodes.some((one) => one.name === node && one.state === 'offline'))
+    return { state: own, note: words.haSilentOn(node ?? '') };
+  if (isMigrating(service)) return { state: 'moving' };
+  const isQueued = state === null || (state === 'stopped' && wanted === 'started') || verbose === 'stopping';
+  return isQueued ? { state: own, doubt: 'queued' } : { state: STATES.get(verbose) ?? own };
 }

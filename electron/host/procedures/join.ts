@@ -8,7 +8,11 @@ import { author } from '../author.ts';
 import { words } from '../../words/index.ts';
 
 /** A step with the name of the host it runs on, and the host's id where it is known. */
-export type PlacedStep = Step & { readonly where: string; readonly hostId?: string | undefined };
+export type PlacedStep = Step & {
+  readonly where: string;
+  readonly hostId?: string | undefined;
+  readonly queuedGuest?: number;
+};
 
 /** A host that is to join. */
 export interface Newcomer {

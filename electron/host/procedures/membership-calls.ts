@@ -54,7 +54,8 @@ export function membershipCalls(context: adopted.AdoptedWorkshop): MembershipCal
     maintain: async (clusterId, nodeId, begins) => {
       const member = fleet.cluster(clusterId).members.find((one) => one.nodeId === nodeId);
       if (member === undefined || member.hostId === null) throw new Error(words.addNodeFirst);
-      if (fleet.isAdopted(clusterId)) await adopted.maintain(context, clusterId, { name: member.name, nodeId }, begins);
+      const node = { name: member.name, nodeId, hostId: member.hostId };
+      if (fleet.isAdopted(clusterId)) await adopted.maintain(context, clusterId, node, begins);
       else await handOverForMaintenance(context, clusterId, member.name, begins);
       fleet.maintain(member.hostId, begins);
     },

@@ -46,6 +46,8 @@ export const texts = {
     ...{ running: 'Running', starting: 'Starting', stopping: 'Stopping', moving: 'Moving', stopped: 'Off' },
     ...{ failed: 'Failed', blocked: 'Needs you' },
   },
+  doubts: { queued: 'Queued', unknown: 'Unknown' },
+  isOld: (why: Shown) => `What this page shows is old. ${why}`,
 
   nodes: 'Nodes',
   nodeStates: {
@@ -71,8 +73,10 @@ export const texts = {
   ruleWords: {
     together: (first: Shown, second: Shown) => `${first} and ${second} run on one node`,
     apart: (first: Shown, second: Shown) => `${first} and ${second} run on different nodes`,
-    prefer: (first: Shown, node: Shown) => `${first} prefers ${node}`,
+    prefer: (names: Shown, nodes: Shown, count: number) => `${names} ${count === 1 ? 'prefers' : 'prefer'} ${nodes}`,
+    only: (names: Shown, nodes: Shown, count: number) => `${names} ${count === 1 ? 'runs' : 'run'} on ${nodes} only`,
   },
+  notInForce: (why: Shown) => `Not in force: ${why}`,
   otherRule: (id: Shown) => `${id}, made with another tool`,
   removeRule: 'Remove this rule',
   couldNotRemoveRule: 'Could not remove the rule',
