@@ -71,6 +71,8 @@ module.exports = {
           '^agent/pacemaker/(configuration|monitor)\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
           '^agent/guests/own-storages\\.ts$',
+          // The groups of Proxmox VE's HA have the same format as its storages.
+          '^agent/guests/conf/sections\\.ts$',
           // The order of a folder's entries, for hosts without our agent too.
           '^agent/tree/folder-order\\.ts$',
           // The desktop inspects a host before it uploads the agent.
