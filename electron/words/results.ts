@@ -10,6 +10,8 @@ export const results = {
   waitForGuest: (vmid: number) => `Wait until the cluster shows the result for guest ${vmid}`,
   waitForHa: 'Wait until HA shows the result',
   proxmoxShows: (state: string, node: string) => `Proxmox VE shows it as ${state} on ${node}.`,
+  stillExpects: (node: string, votes: number) =>
+    `Corosync on ${node} expects ${votes} ${votes === 1 ? 'vote' : 'votes'}.`,
   taskFailed: (node: string, why: string) => `Its task on ${node} failed: ${why}`,
 
   guestLastKnown: (node: string, status: string) =>

@@ -44,6 +44,8 @@ describe('an adopted cluster of one node', { skip: whyNoCorosyncLab, timeout: 24
     await until('quorum with one vote', 20_000, () => on.quorate(1));
     await hosts.run('two', 'service corosync start');
     await until('two votes', 40_000, () => on.quorate(2));
+    // Corosync never expects fewer votes than are present.
+    await assert.rejects(on.app.api.expectVotes(first, 1), /expects 2 votes|Unable to set expected votes/);
   });
 
   test('has quorum alone after the second node is removed', async () => {

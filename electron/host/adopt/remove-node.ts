@@ -181,5 +181,9 @@ export async function expectVotesAdopted(ground: Ground, nodeId: number, votes: 
   if (node === undefined) throw new Error(words.nodeUnreachable);
   const command = ground.manager === 'proxmox' ? `pvecm expected ${votes}` : `corosync-quorumtool -e ${votes}`;
   await node.host.shell(`limited 10 ${command} 2>&1`, 20_000);
-  await node.link.inspect();
+  await until(5_000, async () => {
+    const expected = (await node.link.inspect())?.quorum?.votes?.expected;
+    if (expected === undefined) return words.silentNode(node.name);
+    return expected === votes ? null : words.stillExpects(node.name, expected);
+  });
 }
