@@ -43,6 +43,13 @@ export function stateOf(guest: GuestView, doing: Doing | null = null, waits = fa
   }
 }
 
+/** The state of a guest in a list that could not be read again. */
+export const lastKnown = (guest: GuestView): GuestState => ({
+  tone: 'warn',
+  label: texts.unknown,
+  words: texts.lastKnown(stateOf(guest).label.toLowerCase()),
+});
+
 /** What HA of Proxmox VE does with the guest now, whoever asked for it. The states are those of ha-manager(1). */
 function haDoing({ haState = '', state }: GuestView): Doing | undefined {
   if (['migrate', 'relocate', 'request_start_balance'].includes(haState)) return 'move';

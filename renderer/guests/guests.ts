@@ -5,7 +5,7 @@ import type { ClusterGuests, GuestView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { doingNow, keepSame, stateOf, type GuestState } from './guest-facts.ts';
+import { doingNow, keepSame, lastKnown, stateOf, type GuestState } from './guest-facts.ts';
 
 const USUALLY_EVERY_MS = 2_000;
 /** Proxmox VE is asked less often: each answer takes its tool a second of a processor. */
@@ -38,7 +38,10 @@ export const useGuests = defineStore('guests', () => {
     return (fleet.reportOf(hostId)?.guestsWaiting ?? null) !== null;
   }
   const stateNow = (guest: GuestView): GuestState =>
-    stateOf(guest, doing.value.get(guest.vmid) ?? null, waits(guest.node));
+    // Our agents answer one by one, and each silent node is told apart. Proxmox VE gives the whole list or none.
+    error.value !== null && fleet.cluster?.adopted
+      ? lastKnown(guest)
+      : stateOf(guest, doing.value.get(guest.vmid) ?? null, waits(guest.node));
 
   async function ask(): Promise<void> {
     const clusterId = fleet.cluster?.id;

@@ -32,8 +32,8 @@ export function asReport(facts: AdoptedFacts): NodeReport {
     localConfigVersion: versionOf(facts.conf),
     rejectedConf: null,
     apply: openApply(facts),
-    ...(facts.treeHangs && { trouble: { part: 'files', reason: words.treeHangs, sinceMs: null } }),
     ...(lacksTree(facts) && { trouble: { part: 'files', reason: words.pveClusterDown, sinceMs: null } }),
+    ...(facts.treeHangs && { trouble: { part: 'files', reason: words.treeHangs, sinceMs: null } }),
   };
 }
 

@@ -76,21 +76,17 @@ function serviceOf(one: z.infer<typeof entry>): Service[] {
   ];
 }
 
-const NODE_STATES = new Map<string, HaNode['state']>([
-  ['active', 'online'],
-  ['idle', 'online'],
-  ['wait_for_agent_lock', 'online'],
-  ['detected time drift!', 'online'],
-  ['maintenance', 'standby'],
-  ['maintenance mode', 'standby'],
-  ['disarm mode', 'maintenance'],
-  ['restart mode', 'pending'],
-  ['lost_agent_lock', 'unclean'],
-]);
+const NODE_STATES: readonly (readonly [RegExp, HaNode['state']])[] = [
+  [/\((?:active|idle|wait_for_agent_lock|detected time drift)/, 'online'],
+  [/\(maintenance/, 'standby'],
+  [/\(disarm mode/, 'maintenance'],
+  [/\(restart mode/, 'pending'],
+  [/\(lost_agent_lock/, 'unclean'],
+];
 
 /** "pve1 (disarm mode, watchdog released, DATE)". The modes "disarm" and "maintenance" stay in the line of a dead node. */
 const nodeState = (status: string, isSilent: boolean): HaNode['state'] =>
-  isSilent ? 'offline' : (NODE_STATES.get(/\(([^,)]*)/.exec(status)?.[1] ?? '') ?? 'offline');
+  isSilent ? 'offline' : (NODE_STATES.find(([pattern]) => pattern.test(status))?.[1] ?? 'offline');
 
 export const isMigrating = ({ state }: Service): boolean =>
   state === 'migrate' || state === 'relocate' || state === 'request_start_balance';

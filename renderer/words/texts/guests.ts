@@ -53,6 +53,7 @@ export const texts = {
   haError: 'HA error',
   haGaveUp: (runs: boolean) => `It ${runs ? 'runs' : 'is off'}, and HA has given up on it.`,
   byHa: 'By HA',
+  lastKnown: (state: Shown) => `Last known: ${state}.`,
   listIsOld: (why: Shown) => `This list is old. ${why}`,
   waits: 'Waits',
   template: 'Template',
