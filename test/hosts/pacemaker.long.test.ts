@@ -95,17 +95,39 @@ describe('maintenance of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     assert.deepEqual(pacemaker, { moves: [{ resource: 'dummy', to: to.name }], stops: [] });
     await app.api.pauseHa(id, true);
     assert.ok((await app.api.haState(id)).isPaused);
+    await assert.rejects(maintain(from, true), /HA is paused/);
     await app.api.pauseHa(id, false);
     assert.ok(!(await app.api.haState(id)).isPaused);
   });
 
   test('the resource moves away, and can return afterwards', async () => {
+    const locate = 'crm_resource --resource dummy --locate';
     await maintain(hp1, true);
-    await runsOn(hp2);
+    assert.match(await hp1.run(locate), /running on: hp2/);
     await maintain(hp1, false);
     await maintain(hp2, true);
-    await runsOn(hp1);
+    assert.match(await hp1.run(locate), /running on: hp1/);
     await maintain(hp2, false);
+  });
+
+  test('a resource that Pacemaker does not move is named, and the maintenance can be ended', async () => {
+    const managed = 'crm_resource --resource dummy --meta --set-parameter is-managed --parameter-value';
+    await hp1.run(`${managed} false`);
+    await assert.rejects(maintain(hp1, true), /hp1 still runs dummy, which Pacemaker does not manage/);
+    assert.ok(cluster()?.members.find(({ name }) => name === 'hp1')?.maintenanceMs);
+    await maintain(hp1, false);
+    await hp1.run(`${managed} true`);
+  });
+
+  test('the other node is asked when Pacemaker does not answer on one', async () => {
+    const id = cluster()?.id ?? assert.fail('the app shows no cluster');
+    for (const host of [hp1, hp2]) {
+      await host.run('ln -s /bin/false /usr/local/sbin/cibadmin && ln -s /bin/false /usr/local/bin/cibadmin');
+      assert.deepEqual((await app.api.haState(id)).resources[0]?.nodes, ['hp1']);
+      const { pacemaker } = await app.api.askBeforeStop(id, hp1.number);
+      assert.deepEqual(pacemaker, { moves: [{ resource: 'dummy', to: 'hp2' }], stops: [] });
+      await host.run('rm /usr/local/sbin/cibadmin /usr/local/bin/cibadmin');
+    }
   });
 
   test('a standby of the administrator stays, and the only other node keeps its resource', async () => {

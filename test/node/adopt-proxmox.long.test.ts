@@ -1,7 +1,7 @@
 /**
  * A cluster of Proxmox VE nodes without our agent, on real Corosync. Proxmox VE is played: /etc/pve is a directory,
- * `pveversion`, `pvecm` and `ha-manager` are scripts, and this test does what pmxcfs does (measured on the real one): it
- * installs a file with a higher config_version on every node and has Corosync reload it.
+ * `pveversion`, `pvecm`, `pvesh`, `qm` and `ha-manager` are scripts, and this test does what pmxcfs does (measured on the
+ * real one): it installs a file with a higher config_version on every node and has Corosync reload it.
  */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -9,6 +9,7 @@ import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { model, parse, setValue } from '../../agent/conf/index.ts';
 import type { ConfPlan } from '../../electron/host/api.ts';
+import { answersAt, type Play } from '../unit/recorded-proxmox.ts';
 import { AppOnCluster, dropDeafPort, LOCAL_CONF, toDeafPort } from './app-on-cluster.ts';
 import { CorosyncHosts } from './corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
@@ -31,13 +32,26 @@ awk -v name="$2" '
   { print }' /etc/pve/corosync.conf > /etc/pve/corosync.conf.new && mv /etc/pve/corosync.conf.new /etc/pve/corosync.conf
 `;
 
-/** Prints what the real one prints (5.1.3). */
+/** Prints the lines about quorum and fencing of fixtures/adopt/proxmox-ha.json, as src/PVE/CLI/ha_manager.pm joins them. */
 const HA_MANAGER = `#!/bin/sh
 state=/root/ha
 [ "$2" = node-maintenance ] && { echo "$3 $4" >> /root/maintenance.log; exit 0; }
 [ "$1" = crm-command ] && { echo "$2" >> /root/ha.log; [ "$2" = disarm-ha ] && echo disarmed > $state || echo armed > $state; }
-[ "$1" = status ] && { echo 'quorum OK'; echo "fencing $(cat $state) (CRM watchdog)"; }
+[ "$1" = status ] && { echo 'quorum OK'; grep -q disarmed $state &&
+  echo 'fencing disarmed, resource mode: freeze (CRM watchdog released)' || echo 'fencing armed (CRM watchdog active)'; }
 exit 0
+`;
+
+/** Gives the recorded answers. Without them it fails as PVE::Cluster does while pve-cluster is stopped. */
+const PVESH = `#!/bin/sh
+cat "/root/pvesh/\${2##*/}" 2>/dev/null && exit 0
+echo 'ipcc_send_rec[1] failed: Connection refused' >&2
+exit 111
+`;
+/** For a guest of HA the real one only queues a request: migrate_vm in src/PVE/API2/Qemu.pm of qemu-server. */
+const QM = `#!/bin/sh
+echo "$*" >> /root/qm.log
+echo "Requesting HA migration for VM $2 to node $3"
 `;
 
 describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }, () => {
@@ -68,6 +82,22 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   };
   const token = (name: string): string | null => /token: (\d+)/.exec(read(name, LOCAL_CONF))?.[1] ?? null;
 
+  const show = (play: Play, index: number): void => {
+    const { manager, ...answers } = answersAt(play, index);
+    for (const name of NAMES) {
+      for (const folder of ['root/pvesh', 'etc/pve/ha']) mkdirSync(hosts.path(name, folder), { recursive: true });
+      for (const [file, text] of Object.entries(answers)) writeFileSync(hosts.path(name, `root/pvesh/${file}`), text);
+      writeFileSync(hosts.path(name, 'etc/pve/ha/manager_status'), manager);
+      writeFileSync(hosts.path(name, 'etc/pve/ha/rules.cfg'), answers.rules === '[]' ? '' : 'read by pvesh\n');
+    }
+  };
+  const lastOperation = () => on.app.snapshot().operations.at(-1);
+  const says = (text: RegExp): Promise<boolean> =>
+    until(`a step that says ${text}`, 20_000, () => {
+      const { state, steps = [] } = lastOperation() ?? {};
+      return state === 'running' && text.test(steps.at(-1)?.output.at(-1) ?? '');
+    });
+
   before(async () => {
     hosts = await CorosyncHosts.make([...NAMES, 'pve4']);
     tree = hosts.conf('virt', NAMES, 2000, { pve3: hosts.address('pve1').replace(/\d+$/, '33') });
@@ -77,6 +107,8 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
       writeFileSync(hosts.path(name, 'usr/local/bin/pveversion'), PVEVERSION, { mode: 0o755 });
       writeFileSync(hosts.path(name, 'usr/local/bin/pvecm'), PVECM, { mode: 0o755 });
       writeFileSync(hosts.path(name, 'usr/local/bin/ha-manager'), HA_MANAGER, { mode: 0o755 });
+      writeFileSync(hosts.path(name, 'usr/local/bin/pvesh'), PVESH, { mode: 0o755 });
+      writeFileSync(hosts.path(name, 'usr/local/bin/qm'), QM, { mode: 0o755 });
       writeFileSync(hosts.path(name, 'usr/local/bin/dpkg-query'), '#!/bin/sh\necho 5.1.3\n', { mode: 0o755 });
       writeFileSync(hosts.path(name, 'root/ha'), 'disarmed\n');
     }
@@ -116,6 +148,47 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
       ),
     );
     assert.deepEqual(await on.app.api.fileHistory(host, 'datacenter.cfg'), { rule: 'proxmox', versions: [] });
+  });
+
+  test('guests of a node that is off are unknown, and another node answers when pve-cluster is stopped on one', async () => {
+    for (const name of NAMES) {
+      show('power-off', 0);
+      rmSync(hosts.path(name, 'root/pvesh'), { recursive: true });
+      const [guest] = (await on.app.api.guests(on.cluster.id)).guests;
+      assert.deepEqual([guest?.state, guest?.detail], ['unknown', 'pve3 does not answer. Last known: running.']);
+      assert.equal((await on.app.api.haState(on.cluster.id)).resources[0]?.doubt, 'unknown');
+    }
+    rmSync(hosts.path('pve1', 'root/pvesh'), { recursive: true });
+    await assert.rejects(on.app.api.guests(on.cluster.id), /pve\d: ipcc_send_rec.* pve\d: ipcc_send_rec/);
+  });
+
+  test('a migration through HA is queued, and ends when the guest runs on the other node, or with why not', async () => {
+    const move = (vmid: number) =>
+      on.app.api.changeGuests(on.cluster.id, { kind: 'move', vmids: [vmid], target: 'pve2' });
+    show('against-strict', 0);
+    await assert.rejects(move(100), /The HA rule "licence" allows it on pve1, pve3 only/);
+    assert.ok(!existsSync(hosts.path('pve1', 'root/qm.log')));
+    for (const name of NAMES) {
+      mkdirSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server'), { recursive: true });
+      writeFileSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server/105.conf'), 'usb0: host=046d:c52b\n');
+    }
+    const { limits } = await on.app.api.askBeforeStop(on.cluster.id, 1);
+    assert.equal(limits?.[105]?.unmovable, 'It uses usb0 of its node.');
+
+    show('migrate', 0);
+    const moved = await move(100);
+    await says(/^Queued/);
+    assert.equal(lastOperation()?.steps.at(-1)?.queuedGuest, 100);
+    show('migrate', -1);
+    await on.succeeded(moved);
+
+    show('migrate-fails', 0);
+    const { operation } = await move(104);
+    await says(/^Queued/);
+    show('migrate-fails', 1);
+    await says(/migrates it from pve1/);
+    show('migrate-fails', -1);
+    assert.match((await on.ended(operation)).error ?? '', /It is on pve1: the migration failed/);
   });
 
   test('an apply waits for a node that is off: its Corosync would refuse the newer version', async () => {
@@ -182,11 +255,62 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
 
   test('HA moves the guests of a node away while the node is in maintenance', async () => {
     const member = () => on.cluster.members.find(({ name }) => name === 'pve2');
-    await on.app.api.maintain(on.cluster.id, 2, true);
+    show('pause', 4);
+    await assert.rejects(on.app.api.maintain(on.cluster.id, 2, true), /HA is paused/);
+    assert.equal(member()?.maintenanceMs, null);
+    show('maintenance', 0);
+    const begun = on.app.api.maintain(on.cluster.id, 2, true);
+    await says(/^Queued/);
+    show('maintenance', 8);
+    await begun;
     assert.ok(member()?.maintenanceMs);
-    await on.app.api.maintain(on.cluster.id, 2, false);
+    const ended = on.app.api.maintain(on.cluster.id, 2, false);
+    await says(/^Queued/);
+    show('maintenance', -1);
+    await ended;
     assert.equal(member()?.maintenanceMs, null);
     assert.equal(read('pve1', 'root/maintenance.log'), 'enable pve2\ndisable pve2\n');
+  });
+
+  test('a write that hangs in /etc/pve is no "All nodes work", although reads go on', async () => {
+    // Two real FUSE mounts: /etc/pve answers, except for one folder whose own daemon is stopped.
+    const mount = `mkdir /root/slow /etc/pve/slow
+      bindfs -f /root/slow /etc/pve/slow >/dev/null 2>&1 & echo $! > /root/slow.pid
+      for _ in $(seq 50); do mountpoint -q /etc/pve/slow || sleep 0.1; done
+      bindfs --multithreaded /etc/pve /etc/pve`;
+    await hosts.run('pve2', mount);
+    try {
+      await until('health', 20_000, () => on.cluster.health.headline.startsWith('All nodes work'));
+      await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
+      await until('the hang', 20_000, () => on.cluster.health.headline.startsWith('/etc/pve does not work on 1 node'));
+      assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve get no answer/);
+    } finally {
+      await hosts.run('pve2', 'kill -CONT "$(cat /root/slow.pid)"; umount -l /etc/pve; umount -l /etc/pve/slow');
+    }
+    await until('health again', 20_000, () => on.cluster.health.headline.startsWith('All nodes work'));
+  });
+
+  test('a QDevice whose service runs on no node is no "All nodes work"', async () => {
+    const restartWith = async (text: string, expected: number): Promise<void> => {
+      await Promise.all(NAMES.map((name) => hosts.run(name, 'service corosync stop')));
+      tree = text;
+      for (const name of NAMES) writeFileSync(hosts.path(name, TREE), text);
+      await hosts.startCorosync(NAMES, text);
+      await until('the ring', 30_000, () => on.ringOf(2) && on.cluster.quorum.expectedVotes === expected);
+    };
+    const before = tree;
+    // As "pvecm qdevice setup" writes it. Nothing connects to this address.
+    const net = `    net {\n      algorithm: ffsplit\n      host: ${hosts.address('pve4')}\n      tls: on\n    }\n`;
+    await restartWith(
+      before.replace('quorum {\n', `quorum {\n  device {\n    model: net\n${net}    votes: 1\n  }\n`),
+      3,
+    );
+    try {
+      await until('the missing vote', 20_000, () => on.cluster.health.headline.startsWith('The witness does not vote'));
+    } finally {
+      await restartWith(before, 2);
+    }
+    await until('health', 20_000, () => on.cluster.health.headline.startsWith('All nodes work'));
   });
 
   test('HA is disarmed while a change waits for its confirmation; then the nodes arm it again', async () => {
