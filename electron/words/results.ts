@@ -18,7 +18,7 @@ export const results = {
     `${node} does not answer.${status === 'unknown' ? '' : ` Last known: ${status}.`}`,
   guestUnreported: (node: string, status: string) =>
     status === 'unknown' ? `${node} does not report it: see pvestatd there.` : `${node} reports "${status}".`,
-  guestIoError: 'QEMU has halted it after an I/O error: its storage is full or does not answer.',
+  guestIoError: 'I/O error: its storage is full or does not answer.',
   guestHalted: (status: string) => `QEMU has halted it: ${status}.`,
 
   noHaRuns: 'High availability runs on no node that can be reached.',
@@ -39,7 +39,7 @@ export const results = {
   haSilentOn: (node: string) => `HA does not answer on ${node}.`,
 
   haRuleName: (id: string, isGroup: boolean) => `The HA ${isGroup ? 'group' : 'rule'} "${id}"`,
-  haRuleOrigin: (id: string, isGroup: boolean) => `${isGroup ? 'Group' : 'Rule'} ${id}`,
+  haRuleOrigin: (id: string, isGroup: boolean) => `${isGroup ? 'Group' : 'Rule'} "${id}"`,
   haRuleDisabled: 'it is disabled',
   withPriority: (node: string, priority: number) => `${node} (priority ${priority})`,
   haAllowsOnly: (rule: string, nodes: readonly string[]) => `${rule} allows it on ${list(nodes)} only.`,

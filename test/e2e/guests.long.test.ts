@@ -1,6 +1,8 @@
 /** Tests the page Guests: it finds, selects, creates and moves guests, and shows the screen of one. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { proxmoxHaView } from '../../electron/host/keep-running/read-proxmox.ts';
+import { stateAt } from '../unit/recorded-proxmox.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';
@@ -103,6 +105,15 @@ test('a guest is kept running once the person has said how nodes are reset, and 
   await page.getByTestId('ha-rule-ok').click();
   await until(() => ha.rules.length > 0);
   assert.deepEqual(ha.rules.splice(0), [{ kind: 'apart', names: ['vm:101', 'ct:103'] }]);
+  await page.getByTestId('view-all').click();
+});
+
+test('HA of Proxmox VE shows its rules, and which of them it does not apply', async () => {
+  const { page } = view;
+  ha.shown = proxmoxHaView(stateAt('against-strict', 0));
+  await page.getByTestId('view-kept').click();
+  await page.getByText('vm:100 runs on pve1, pve3 only').waitFor();
+  await page.getByText('Not in force: rule is ineffective').waitFor();
   await page.getByTestId('view-all').click();
 });
 

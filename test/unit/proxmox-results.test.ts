@@ -93,14 +93,14 @@ test('rules and groups are shown, each once, and those that HA drops say why', (
   const shown = (state: ProxmoxState): string[] =>
     proxmoxHaView(state).rules.map((rule) => `${rule.origin}: ${ruleWords(rule, String)}; ${rule.unused ?? 'used'}`);
   assert.deepEqual(shown(stateAt('against-strict', 0)), [
-    'Rule licence: vm:100 runs on pve1, pve3 only; used',
-    'Rule near: vm:101 prefers pve1 (priority 2), pve2 (priority 1); used',
-    'Rule spread: vm:105 and vm:106 run on different nodes; used',
-    'Rule pair: vm:100 and vm:107 run on one node; used',
-    'Rule alone: vm:106; rule is ineffective as there are less than two resources',
+    'Rule "licence": vm:100 runs on pve1, pve3 only; used',
+    'Rule "near": vm:101 prefers pve1 (priority 2), pve2 (priority 1); used',
+    'Rule "spread": vm:105 and vm:106 run on different nodes; used',
+    'Rule "pair": vm:100 and vm:107 run on one node; used',
+    'Rule "alone": vm:106; rule is ineffective as there are less than two resources',
   ]);
   assert.deepEqual(shown(stateAt('group', 0, { groups: 'group: fast\n\tnodes pve1,pve3\n\trestricted 1\n' })), [
-    'Group fast: vm:100 runs on pve1, pve3 only; used',
+    'Group "fast": vm:100 runs on pve1, pve3 only; used',
   ]);
 });
 
