@@ -13,6 +13,7 @@ import { words } from '../../electron/words/index.ts';
 import { inputs } from '../../electron/words/inputs.ts';
 import { keepRunning } from '../../electron/words/keep-running.ts';
 import { operations } from '../../electron/words/operations.ts';
+import { results } from '../../electron/words/results.ts';
 import { upgrade } from '../../electron/words/upgrade.ts';
 
 const all = [
@@ -27,6 +28,7 @@ const all = [
   inputs,
   keepRunning,
   operations,
+  results,
   upgrade,
 ].flatMap((subject) => Object.entries<unknown>(subject));
 

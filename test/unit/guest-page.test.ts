@@ -39,17 +39,23 @@ test('a guest says what happens to it, and why it waits', () => {
   assert.equal(stateOf(off).label, 'Off');
   assert.equal(stateOf(off, null, true).label, 'Waits');
   assert.equal(stateOf({ ...off, onBoot: false }, null, true).label, 'Off');
-  const move = { state: 'running', clusterId: 'prod', guests: { doing: 'move', vmids: [101, 102] } } as const;
+  const move = {
+    state: 'running',
+    clusterId: 'prod',
+    steps: [{ queuedGuest: 102 }],
+    guests: { doing: 'move', vmids: [101, 102] },
+  } as const;
   const operations = [move, { ...move, state: 'done', guests: { doing: 'start', vmids: [103] } }] as const;
   const doing = doingNow(operations as unknown as readonly OperationView[], 'prod');
   assert.deepEqual(
     [...doing],
     [
       [101, 'move'],
-      [102, 'move'],
+      [102, 'queued'],
     ],
   );
   assert.equal(stateOf(off, doing.get(101) ?? null).label, 'Moving');
+  assert.equal(stateOf(off, doing.get(102) ?? null).label, 'Queued');
 });
 
 test('a guest that has not changed stays the same object', () => {
