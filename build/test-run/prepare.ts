@@ -32,6 +32,9 @@ const NEEDS_OF_LONG_TESTS: readonly Need[] = [
   { file: '/usr/sbin/debugfs', debianPackage: 'e2fsprogs' },
   { file: '/usr/sbin/pacemakerd', debianPackage: 'pacemaker' },
   { file: '/usr/sbin/crm_resource', debianPackage: 'pacemaker-cli-utils' },
+  { file: '/usr/sbin/fence_ipmilan', debianPackage: 'fence-agents' },
+  { command: 'ipmitool', debianPackage: 'ipmitool' },
+  { command: 'ipmi_sim', debianPackage: 'openipmi' },
   { file: `/usr/lib/${TRIPLET}/faketime/libfaketimeMT.so.1`, debianPackage: 'libfaketime' },
 ];
 
