@@ -37,6 +37,7 @@ import { nodeClock } from '../this-node/clock.ts';
 import { localAddresses } from '../this-node/network.ts';
 import { nodeFiles } from '../this-node/node-files.ts';
 import { nodePackages } from '../this-node/packages/node-packages.ts';
+import { judgeOwnReset } from '../pacemaker/fencing/own-sbd.ts';
 import { openWitnessClient } from './witness/client.ts';
 import { openFirewall } from './firewall/open-firewall.ts';
 import { ConfPart } from './edit-conf/conf-part.ts';
@@ -137,6 +138,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       ...hostNameOf(layout),
       restartPmxcfs: () => void services.restart('pmxcfs').catch((error: unknown) => log('error', sentence(error))),
     },
+    whySelfReset: async (step) => (await judgeOwnReset(engine.status(), step)).refusal,
     startFault: async (text, target, isRunning = false) =>
       whyNotAgain(record.read(), text, isRunning, instant()) ?? startFault(layout, text, target),
     confirmed: {

@@ -11,6 +11,7 @@ export function haText(state: HaState): string {
   const names = new Map(resources.map(({ id, name }) => [id, name]));
   return [
     ...(isPaused ? ['Pacemaker is paused: it starts, stops and resets nothing until "pvecm ha resume".'] : []),
+    ...(isPaused && fencing.kind === 'watchdog' ? ['The watchdog still resets a node that loses quorum.'] : []),
     ...(isQuorate ? [] : ['Without quorum Pacemaker starts nothing.']),
     formatChecks(missing).trimEnd(),
     table(nodes.map(({ name, state: node }) => [name, NODE_WORDS[node]])),

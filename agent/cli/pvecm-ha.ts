@@ -13,6 +13,8 @@ import { manual } from './manual.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatChecks, formatSteps } from './pvecm-output.ts';
 import { askPassword } from './terminal.ts';
+import { ownSbd } from '../pacemaker/fencing/own-sbd.ts';
+import { cannotBeDisarmed, isArmed } from '../pacemaker/fencing/self-reset.ts';
 
 interface AddOptions extends JsonOption {
   readonly plan?: boolean;
@@ -31,7 +33,7 @@ function addAdd(group: Command, context: PvecmContext): void {
   const add = group
     .command('add [names...]')
     .description('keep guests and services running; several run on one node, and start in this order')
-    .option('--fence <way...>', 'how a failed node is reset: watchdog, or AGENT NAME=VALUE ...')
+    .option('--fence <way...>', 'how a failed node is reset: watchdog [timeout=SECONDS], or AGENT NAME=VALUE ...')
     .option('--plan', 'say what is missing and what would be done, and do nothing')
     .addOption(jsonOption)
     .action(async (names: readonly string[], options: AddOptions) => {
@@ -56,10 +58,15 @@ function addAdd(group: Command, context: PvecmContext): void {
       ],
       ['pvecm ha add ct:101 service:nginx', 'A group: both run on the same node.'],
       ['pvecm ha add 100 --fence watchdog', 'Where each node has /dev/watchdog, and no device that resets it.'],
+      ['pvecm ha add --fence watchdog timeout=35', 'Lengthens the timeout of the watchdogs, as a witness needs it.'],
     ],
     Notes: [
       'Nothing is kept running without a way to reset a failed node: two copies of a guest would destroy its disk.',
       'A guest with disks on local storage is restarted on its own node, and never started on another one.',
+      'The timeout of the watchdogs follows from the token, consensus and witness timeouts. A longer one that a node has stays.',
+      'sbd, which feeds the watchdog, cannot be disarmed, not by "pvecm ha pause" either. Changes that may cost the quorum are refused while it runs.',
+      'After a node has joined, "pvecm ha add --fence watchdog" gives it sbd and Pacemaker.',
+      'Untried: a running sbd, a real watchdog and a real management controller. fence_ipmilan was tried against a simulated one.',
       'The same command given again goes on where it has failed.',
     ],
   });
@@ -126,8 +133,10 @@ function addRest(group: Command, context: PvecmContext): void {
       .addOption(jsonOption)
       .action(async (options: JsonOption) => {
         await pauseHa(node, { isPaused, author: authorOf(node) });
+        const sbd = await ownSbd();
+        const stillArmed = sbd !== null && isArmed(sbd) ? `${cannotBeDisarmed(sbd.timeoutS)}\n` : '';
         const text = isPaused
-          ? 'Pacemaker starts, stops and resets nothing until "pvecm ha resume".\n'
+          ? `Pacemaker starts, stops and resets nothing until "pvecm ha resume".\n${stillArmed}`
           : 'Pacemaker looks after everything again.\n';
         answer(options, { isPaused }, text);
       });

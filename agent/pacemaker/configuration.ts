@@ -1,5 +1,6 @@
 /** Reads Pacemaker's configuration (its CIB), the only place where high availability is stored. Pure. */
 import type { Element } from '@xmldom/xmldom';
+import { secondsOf } from './fencing/sbd.ts';
 import type { FenceDevice, HaFencing, HaRule } from './ha-state.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
@@ -103,8 +104,12 @@ export const isTrue = (value: string | undefined, otherwise: boolean): boolean =
 };
 
 /** Since Pacemaker 3.0.2 the options are called fencing-enabled and so on. */
-const fencingOption = ({ properties }: Configuration, name: string): string | undefined =>
+export const fencingOption = ({ properties }: Configuration, name: string): string | undefined =>
   properties.get(`fencing-${name}`) ?? properties.get(`stonith-${name}`);
+
+/** Pacemaker's stonith-watchdog-timeout: 0 without watchdog fencing, negative when each node computes it. */
+export const watchdogWaitOf = (configuration: Configuration): number =>
+  secondsOf(fencingOption(configuration, 'watchdog-timeout')) ?? 0;
 
 export function fencingKind(configuration: Configuration): HaFencing['kind'] {
   if (!isTrue(fencingOption(configuration, 'enabled'), true)) return 'none';

@@ -1,4 +1,5 @@
 /** Makes the XML that Ringmaster writes into Pacemaker's configuration. Pure. */
+import { storedOptions } from './fencing/device-options.ts';
 import { escaped } from './xml.ts';
 
 export interface KeptGuest {
@@ -14,6 +15,7 @@ const asId = (text: string): string => text.replaceAll(/[^A-Za-z0-9_.-]/g, '_');
 export const guestId = ({ kind, vmid }: Pick<KeptGuest, 'kind' | 'vmid'>): string => `${kind}-${vmid}`;
 export const serviceId = (unit: string): string => asId(`service-${unit}`);
 export const deviceId = (node: string): string => asId(`fence-${node}`);
+export const deviceOptionId = (node: string, name: string): string => `${deviceId(node)}-options-${asId(name)}`;
 export const onlyId = (resource: string): string => `only-${resource}`;
 
 const pairs = (owner: string, values: Readonly<Record<string, string>>): string =>
@@ -87,7 +89,7 @@ export interface WrittenDevice {
 
 export function deviceXml({ agent, node, options }: WrittenDevice): string {
   const id = deviceId(node);
-  const all = { ...options, pcmk_host_list: node, pcmk_host_check: 'static-list' };
+  const all = storedOptions(node, options);
   return `<primitive id="${id}" class="stonith" type="${escaped(agent)}"><instance_attributes id="${id}-options">${pairs(
     `${id}-options`,
     all,

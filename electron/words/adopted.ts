@@ -60,6 +60,15 @@ export const adopted = {
   haResets: 'HA is active: Proxmox VE resets a node 60 s after it lost quorum.',
   haCannotBeDisarmed:
     'This version cannot disarm it (pve-ha-manager 5.1.3 can). Before the change, stop pve-ha-lrm on every node, then pve-ha-crm on every node. Start both afterwards.',
+  onlySafeChanges: 'This change keeps the quorum. Changes that may cost it are refused.',
+  noNodeResetsItself: 'No node resets itself',
+  needsSbd: (name: string) =>
+    `The cluster relies on watchdogs, and Pacemaker would end on ${name} without sbd. Install sbd there with the settings of the other nodes, and run "systemctl enable sbd".`,
+  sbdTooSlow: (name: string, seconds: number, waitSeconds: number) =>
+    `SBD_WATCHDOG_TIMEOUT on ${name} is ${seconds} s, and Pacemaker waits only ${waitSeconds} s for a reset. Give it the value of the other nodes.`,
+  sbdTooQuick: (name: string, seconds: number, leastSeconds: number) =>
+    `SBD_WATCHDOG_TIMEOUT on ${name} is ${seconds} s, which sbd does not accept with this witness. Set it to ${leastSeconds} or more.`,
+  pacemakerMovesFirst: 'Pacemaker moves the resources away first. That may take up to 30 minutes.',
   pacemakerResets: (resources: number) =>
     `Pacemaker runs ${resources === 1 ? 'a resource' : `${resources} resources`}, and resets nodes that leave the ring.`,
   pacemakerStops: (resources: number) =>

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HaOrder } from '../../agent/changes/keep-running/ha-orders.ts';
 import { readNames } from '../../agent/changes/keep-running/names.ts';
-import { watchdogSettings, type HaNodeFacts } from '../../agent/changes/keep-running/node-part.ts';
+import type { HaNodeFacts } from '../../agent/changes/keep-running/node-part.ts';
 import { planFrom, type HaKnown } from '../../agent/changes/keep-running/plan.ts';
 import { formerOptions } from '../../agent/changes/keep-running/set-up-fencing.ts';
 import { readFencing } from '../../agent/changes/keep-running/typed-fencing.ts';
@@ -14,11 +14,18 @@ import type { GuestFile } from '../../agent/guests/guest-files.ts';
 import { stopKept, type KeptPorts } from '../../agent/guests/kept/resource-actions.ts';
 import { formerNodes, type TakeOverView } from '../../agent/guests/kept/take-over.ts';
 import { readConfiguration } from '../../agent/pacemaker/configuration.ts';
+import { prepareWatchdogs } from '../../agent/changes/keep-running/set-up-watchdogs.ts';
+import type { ReachedNode } from '../../agent/changes/keep-running/reach-nodes.ts';
+import { withDevice } from '../../agent/conf/index.ts';
+import { layered, storedOptions } from '../../agent/pacemaker/fencing/device-options.ts';
+import { watchdogSettings, type Sbd } from '../../agent/pacemaker/fencing/sbd.ts';
 import { plugsIn } from '../../agent/pacemaker/fencing/ask-device.ts';
 import { judgeDevice, sharedDevice, type TriedDevice } from '../../agent/pacemaker/fencing/judge-device.ts';
 import { deviceXml, guestXml } from '../../agent/pacemaker/written.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
+import { confOf, sbd } from './sbd-cluster.ts';
 
+const THREE = confOf(3);
 const NODES = ['pve1', 'pve2', 'pve3'];
 
 const status = (engine: EngineStatus['engine'], names: readonly string[] = NODES): EngineStatus => ({
@@ -33,6 +40,7 @@ const status = (engine: EngineStatus['engine'], names: readonly string[] = NODES
 const facts = (node: string, more: Partial<HaNodeFacts> = {}): HaNodeFacts => ({
   ...{ node, hasPacemaker: true, whyByHand: null, hasWatchdog: false, supervision: 'systemd', fenceAgents: [] },
   missingServices: [],
+  sbd: null,
   ...more,
 });
 
@@ -44,6 +52,7 @@ const guest = (vmid: number, node: string, disk: string): GuestFile => {
 const empty = '<cib><configuration><crm_config/><resources/></configuration></cib>';
 const known = (more: Partial<HaKnown> = {}): HaKnown => ({
   ...{ status: status('corosync'), whyNoMove: null, nodes: NODES.map((node) => facts(node)), unreached: [] },
+  conf: THREE,
   configuration: readConfiguration(empty),
   guests: [guest(100, 'pve1', 'nas:100/a.qcow2'), guest(101, 'pve2', 'local:101/a.qcow2')],
   storages: readStorages('nfs: nas\n\tserver s\n\texport /e\n'),
@@ -145,6 +154,7 @@ void test('a guest on a local disk stays on its node, and one that is kept alrea
 });
 
 void test('ways to reset a node, as they are typed', () => {
+  assert.deepEqual(readFencing(['watchdog', 'timeout=35']), { ok: true, value: { kind: 'watchdog', timeoutS: 35 } });
   assert.deepEqual(readFencing(['watchdog']), { ok: true, value: { kind: 'watchdog' } });
   assert.deepEqual(readFencing(['fence_ipmilan', 'username=a', 'password=x=y', 'pve1:ip=10.0.0.1']), {
     ok: true,
@@ -156,6 +166,8 @@ void test('ways to reset a node, as they are typed', () => {
   for (const wrong of [
     ['ipmi'],
     ['watchdog', 'a=b'],
+    ['watchdog', 'timeout=0'],
+    ['watchdog', 'timeout=35', 'timeout=40'],
     ['fence_x', 'ip'],
     ['fence_x', 'a=1', 'a=2'],
     ['fence_x', 'action=off'],
@@ -244,7 +256,93 @@ void test('a guest that somebody ends at the same moment has stopped; one that r
 
 void test('the settings of sbd keep what the administrator wrote', () => {
   const before = '# mine\nSBD_PACEMAKER=no\nSBD_WATCHDOG_DEV=/dev/watchdog1\n';
-  const after = watchdogSettings(before);
+  const after = watchdogSettings(before, 5);
   assert.equal(after, '# mine\nSBD_PACEMAKER=yes\nSBD_WATCHDOG_DEV=/dev/watchdog1\nSBD_WATCHDOG_TIMEOUT=5\n');
-  assert.equal(watchdogSettings(after), after);
+  assert.equal(watchdogSettings(after, 5), after);
+  const twice =
+    'SBD_PACEMAKER=yes\nSBD_WATCHDOG_DEV=/dev/watchdog\nSBD_WATCHDOG_TIMEOUT=5\n SBD_WATCHDOG_TIMEOUT="7"\n';
+  assert.equal(watchdogSettings(twice, 35), twice.replace(' SBD_WATCHDOG_TIMEOUT="7"', 'SBD_WATCHDOG_TIMEOUT=35'));
+});
+
+const WATCHDOG = { kind: 'watchdog' } as const;
+const withSbd = (...all: readonly (Sbd | null)[]): HaNodeFacts[] =>
+  NODES.map((node, index) => facts(node, { hasWatchdog: true, sbd: all[index] ?? null }));
+const waiting = (seconds: string) =>
+  readConfiguration(
+    empty.replace(
+      '<crm_config/>',
+      `<crm_config><cluster_property_set><nvpair name="have-watchdog" value="true"/><nvpair name="stonith-watchdog-timeout" value="${seconds}"/></cluster_property_set></crm_config>`,
+    ),
+  );
+
+void test('the timeouts of the watchdogs follow from the witness, and from what the nodes have', () => {
+  const times = (more: Partial<HaKnown>, order: HaOrder['fencing'] = WATCHDOG): string => {
+    const { checks, isPossible, watchdogs } = plan({ nodes: withSbd(), ...more }, ['100'], order);
+    if (!isPossible) return checks.find(({ state }) => state === 'fail')?.detail ?? '';
+    return `${watchdogs?.times.watchdogS} ${watchdogs?.times.waitS}`;
+  };
+  const conf = withDevice(confOf(2), '10.0.0.9');
+  assert.equal(times({}), '14 28');
+  assert.equal(times({ conf }), '35 70');
+  assert.equal(times({ nodes: withSbd(null, sbd({ runs: false, timeoutS: 60 })) }), '60 120');
+  assert.equal(times({}, { ...WATCHDOG, timeoutS: 35 }), '35 70');
+  assert.equal(times({ nodes: withSbd(sbd({ timeoutS: 60 })) }, { ...WATCHDOG, timeoutS: 20 }), '20 120');
+  assert.match(times({ conf }, { ...WATCHDOG, timeoutS: 20 }), /too short: choose 35 s/);
+  assert.match(times({ nodes: withSbd(sbd({ hasDisk: true })) }), /has a disk/);
+  assert.match(times({ nodes: withSbd(sbd({ hasTimeoutOption: true })) }), /SBD_OPTS/);
+  assert.match(times({ nodes: withSbd().map(({ sbd: _, ...older }) => older) }), /older.*upgrade it/);
+});
+
+void test('a node that joined later gets sbd before Pacemaker, also when nobody asks for it', () => {
+  const nodes = withSbd(sbd({ timeoutS: 35 }), sbd({ timeoutS: 35 })).map((one) => ({
+    ...one,
+    hasPacemaker: one.sbd !== null,
+  }));
+  const configuration = waiting('70s');
+  const { steps, watchdogs } = plan({ nodes, configuration }, ['100']);
+  assert.deepEqual(
+    steps.map(({ id }) => id),
+    ['ha-watchdog', 'ha-install', 'ha-fencing', 'ha-resources'],
+  );
+  assert.deepEqual([watchdogs?.nodes, watchdogs?.times.watchdogS], [['pve3'], 35]);
+  assert.deepEqual(plan({ nodes, configuration: null }, ['100'], DEVICES).watchdogs?.nodes, ['pve3'], 'asked on pve3');
+  const bare = nodes.map((one) => ({ ...one, hasWatchdog: one.hasPacemaker }));
+  assert.equal(plan({ nodes: bare, configuration }, ['100']).states['watchdog'], 'fail');
+  const whole = plan({ nodes: withSbd(sbd(), sbd(), sbd()), configuration }, ['100']);
+  assert.deepEqual([whole.states['watchdog'], whole.watchdogs], ['pass', null]);
+});
+
+void test('Pacemaker waits longer before any node has the longer timeout', async () => {
+  const calls: string[] = [];
+  const reached = NODES.map((name) => ({
+    name,
+    part: {
+      lengthenWait: ({ waitS }: { waitS: number }) => Promise.resolve(calls.push(`wait ${waitS}`) > 1),
+      useWatchdog: (seconds: number) => Promise.resolve(void calls.push(`sbd ${seconds}`)),
+    },
+  }));
+  const { watchdogs } = plan({ nodes: withSbd(null, sbd(), sbd()) }, ['100'], { ...WATCHDOG, timeoutS: 35 });
+  assert.ok(watchdogs);
+  assert.deepEqual(await prepareWatchdogs(reached as unknown as ReachedNode[], watchdogs), ['pve2', 'pve3']);
+  assert.deepEqual(calls, ['wait 70', 'wait 70', 'wait 70', 'sbd 35', 'sbd 35', 'sbd 35']);
+});
+
+void test('a plug is stored in pcmk_host_map, and survives the next order', () => {
+  const targets = { pcmk_host_list: 'pve1', pcmk_host_check: 'static-list' };
+  assert.deepEqual(storedOptions('pve1', { ip: 'a', port: '7' }), { ip: 'a', pcmk_host_map: 'pve1:7', ...targets });
+  assert.deepEqual(storedOptions('pve1', { port: 'my vm' }), { plug: 'my vm', port: 'my vm', ...targets });
+  const written = deviceXml({ node: 'pve1', agent: 'fence_apc', options: { port: '7' } });
+  const configuration = readConfiguration(empty.replace('<resources/>', `<resources>${written}</resources>`));
+  const former = formerOptions(configuration, 'pve1', 'fence_apc');
+  assert.deepEqual(former, { plug: '7' });
+  assert.deepEqual(layered(former, { port: '8' }), { port: '8' });
+});
+
+void test('an option that Pacemaker would change is refused, without showing it', () => {
+  for (const password of ['se\tcret', 'se\ncret', 'se\rcret']) {
+    const { checks } = plan({}, ['100'], { ...DEVICES, nodeOptions: { pve2: { password } } });
+    const failed = checks.find(({ state }) => state === 'fail')?.detail ?? '';
+    assert.match(failed, /^The option password has a tab/);
+    assert.doesNotMatch(failed, /cret/);
+  }
 });

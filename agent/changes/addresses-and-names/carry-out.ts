@@ -16,6 +16,7 @@ import { planAddresses, type AddressOrder, type AddressPlan } from './addresses.
 import type { ChangePlan, Known } from './change-plan.ts';
 import { planNames, type NameOrder, type NamePlan } from './names.ts';
 import { filesBelow, filesWith } from './node-folder.ts';
+import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
 
 export type LiveOrder = AddressOrder | NameOrder;
 export type LivePlan = AddressPlan | NamePlan;
@@ -38,6 +39,8 @@ export async function planLiveChange(node: Node, order: LiveOrder): Promise<Live
       ? await planNewName(node, known, order)
       : planAddresses(known, order);
   if (!plan.ok) throw new Error(plan.error);
+  const { after, before, method } = plan.value;
+  await refuseSelfReset(known.status, { before, after, restarts: method !== 'reload' });
   return plan.value;
 }
 

@@ -6,6 +6,7 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import { engineCommand, type EngineKind } from '../../node/engine-preference.ts';
 import { readTreeConf, TREE_CONF } from '../../this-node/conf-write.ts';
 import type { Node } from '../../this-node/node.ts';
+import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import { steered } from '../../rollout/decide.ts';
@@ -110,7 +111,9 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const [facts, history] = [await allFacts(node.tree), await endedApplies(node)];
   const plan = planApply({ status, present, running, facts, history, digest: node.digest }, wanted);
   if (!plan.ok) throw new Error(plan.error);
-  return plan.value;
+  const { method, text: after, warnings } = plan.value;
+  const more = await refuseSelfReset(status, { before: running, after, restarts: method !== 'reload' });
+  return { ...plan.value, warnings: [...warnings, ...more] };
 }
 
 /** The tree's corosync.conf and the engine's status. Rejects when no rollout could begin now. */

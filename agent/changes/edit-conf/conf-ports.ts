@@ -9,6 +9,7 @@ import type { NodeFacts } from '../../rollout/record.ts';
 import type { RenamingPorts } from '../addresses-and-names/renaming.ts';
 import type { TrialDisk } from '../../rollout/trial-disk.ts';
 import type { Instant } from '../../node/stored-deadline.ts';
+import type { ConfStep } from '../../pacemaker/fencing/quorum-risk.ts';
 
 export interface ConfPartPorts {
   readonly self: { readonly nodeId: number; readonly name: string };
@@ -34,6 +35,8 @@ export interface ConfPartPorts {
   };
   readonly host: RenamingPorts['host'];
   readonly witness: WitnessClient;
+  /** Why this change may make a node reset itself by its watchdog, or null. A simulated node has no watchdog. */
+  whySelfReset?(step: ConfStep): Promise<string | null>;
   /** Writers to the tree wait instead of being refused, until the new engine has quorum. */
   holdWrites(): void;
   /** Why this engine could not run with this text on this node, or null. `isRunning`: on another node of the ring it does. */

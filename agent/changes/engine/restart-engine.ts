@@ -1,5 +1,6 @@
 /** Restarts the engine of this node alone, and waits until it takes part again. */
 import type { Node } from '../../this-node/node.ts';
+import { refuseRestartUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
 import { Procedure, sentence, type Watcher } from '../../procedure.ts';
 import { engineStatus, waitFor } from '../../this-node/wait-for.ts';
@@ -25,6 +26,7 @@ async function restart(node: Node, author: string, watcher: Watcher): Promise<vo
   try {
     await refuseUnderPacemaker('Corosync restarts');
     const before = await engineStatus(node);
+    if (before !== null) await refuseRestartUnderSbd(before, node.files.readConf() ?? '');
     node.log('notice', `${author} restarts the cluster engine`);
     await procedure.step('engine', () => node.services.restart('engine'));
     await procedure.step('ring', () =>

@@ -28,6 +28,7 @@ import { removeAll } from '../../this-node/tree/tree-files.ts';
 import { takeOut } from './take-out.ts';
 import { engineStatus, waitFor, whyNotWritable } from '../../this-node/wait-for.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
+import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
 
 /** A member makes this for a new node, which needs it to join. */
 export interface JoinTicket {
@@ -141,6 +142,7 @@ async function beginJoin(
     const { places, text: after, version } = added.value;
     refuseErrors(node, after);
     const status = await runningStatus(node);
+    for (const warning of await refuseSelfReset(status, { before, after, restarts: false })) say(warning);
     const owed = requests.length === 1 ? null : owedVotes(await endedRollouts(node.tree), before);
     const change: ConfChange = {
       ...{ kind: 'conf', fromVersion: versionOf(before) ?? 0, version, before, after, method: 'reload' },

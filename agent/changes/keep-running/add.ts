@@ -15,7 +15,8 @@ import type { HaOrder, HaPlan } from './ha-orders.ts';
 import { readNames, type KeptName } from './names.ts';
 import { itemName, planFrom, type HaKnown, type Item, type PlannedHa } from './plan.ts';
 import { reachNodes, type ReachedNode } from './reach-nodes.ts';
-import { tryDevices, useDevices, useWatchdogs } from './set-up-fencing.ts';
+import { tryDevices, useDevices } from './set-up-fencing.ts';
+import { prepareWatchdogs, useWatchdogs } from './set-up-watchdogs.ts';
 
 /** Rejects when the names are wrong, and changes nothing. */
 export async function planHa(node: Node, order: HaOrder): Promise<HaPlan> {
@@ -59,6 +60,7 @@ async function plan(node: Node, order: HaOrder, reached: readonly ReachedNode[])
   );
   const known: HaKnown = {
     ...{ status, guests: await guestFiles(node.tree, null), storages: await storagesOf(node.tree) },
+    conf: node.files.readConf() ?? '',
     whyNoMove: status.engine === 'corosync' ? null : await planMove(node, 'corosync').then(() => null, messageOf),
     nodes: answers.flatMap(({ facts }) => facts ?? []),
     unreached: answers.flatMap(({ unreached }) => unreached ?? []),
@@ -91,17 +93,24 @@ export function addToHa(
             return work();
           });
         };
-        const { fencing } = order;
+        const [{ fencing }, { watchdogs }] = [order, planned];
+        let running: readonly string[] = [];
         let devices: Awaited<ReturnType<typeof tryDevices>> = [];
         try {
           await step('ha-devices', async () => {
             if (fencing?.kind === 'agent') devices = await tryDevices(reached, fencing, (line) => say(line));
           });
-          await step('ha-engine', () => toCorosync(node, reached, author, (line) => say(line), watched));
-          await step('ha-install', () => install(reached));
+          await step('ha-engine', async () => {
+            if (watchdogs !== null) await prepareWatchdogs(reached, { ...watchdogs, nodes: watchdogs.enabled });
+            await toCorosync(node, reached, author, (line) => say(line), watched);
+          });
+          await step('ha-watchdog', async () => {
+            if (watchdogs !== null) running = await prepareWatchdogs(reached, watchdogs);
+          });
+          await step('ha-install', () => install(reached, running));
           await step('ha-fencing', async () => {
-            if (fencing?.kind === 'watchdog') await useWatchdogs(reached, author, (line) => say(line));
-            else await useDevices(devices);
+            if (watchdogs !== null) await useWatchdogs(reached, watchdogs, author, (line) => say(line));
+            if (fencing?.kind === 'agent') await useDevices(devices);
           });
           await step('ha-resources', () => create(node, reached, planned.items, (line) => say(line), watched.signal));
         } finally {
@@ -126,9 +135,10 @@ async function toCorosync(
   await moveEngine(node, { to: 'corosync', author }, { signal, onStep });
 }
 
-async function install(reached: readonly ReachedNode[]): Promise<void> {
+/** `running`: nodes whose Pacemaker runs. A second start would start sbd beside it, without Pacemaker knowing. */
+async function install(reached: readonly ReachedNode[], running: readonly string[]): Promise<void> {
   await Promise.all(reached.map(({ part }) => part.installPacemaker()));
-  await Promise.all(reached.map(({ part }) => part.startPacemaker()));
+  await Promise.all(reached.filter(({ name }) => !running.includes(name)).map(({ part }) => part.startPacemaker()));
 }
 
 /** Pacemaker starts them one after the other, at most some at a time. */

@@ -11,7 +11,11 @@ export interface HaOrder {
 
 export type FenceOrder =
   /** Each node resets itself when it loses the others (sbd). */
-  | { readonly kind: 'watchdog' }
+  | {
+      readonly kind: 'watchdog';
+      /** Seconds after which a node resets itself. Without it, they follow from the timeouts of the cluster. */
+      readonly timeoutS?: number;
+    }
   | {
       readonly kind: 'agent';
       /** fence_ipmilan, or another one that the nodes have. */

@@ -12,11 +12,15 @@ import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
 import { systemctl } from '../../node/services.ts';
 import { askDevice, fenceAgents, hasFenceAgent, ownController } from '../../pacemaker/fencing/ask-device.ts';
 import type { DeviceAnswer } from '../../pacemaker/fencing/judge-device.ts';
+import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
+import { SBD_FILE, watchdogSettings, type Sbd } from '../../pacemaker/fencing/sbd.ts';
+import type { FencingTimes } from '../../pacemaker/fencing/times.ts';
 import { forgetCluster, isInstalled, lookAtPacemaker } from '../../pacemaker/pacemaker.ts';
 import { UNWATCHED, type Say } from '../../procedure.ts';
 import { installByApt } from '../../this-node/packages/apt-get.ts';
 import { installCorosync } from '../../this-node/packages/install.ts';
 import type { Node } from '../../this-node/node.ts';
+import { lengthenWait } from './watchdog-wait.ts';
 
 export interface HaNodeFacts {
   readonly node: string;
@@ -31,6 +35,8 @@ export interface HaNodeFacts {
   readonly missingServices: readonly string[];
   /** Why this node could not start a guest that was asked for, by its number. An older agent does not say. */
   readonly cannotStart?: Readonly<Record<number, string>>;
+  /** Null without sbd. An older agent does not say. */
+  readonly sbd?: Sbd | null;
 }
 
 export interface HaNodePart {
@@ -40,10 +46,13 @@ export interface HaNodePart {
   installCorosync(): Promise<void>;
   installPacemaker(): Promise<void>;
   installFenceAgent(agent: string): Promise<void>;
+  /** Has Pacemaker wait long enough for these watchdogs, if it relies on watchdogs. False when it does not run here. */
+  lengthenWait(times: FencingTimes): Promise<boolean>;
   /**
-   * Sets up sbd, so that the node resets itself when it loses the others. Takes effect at the next start of Corosync.
+   * Sets up sbd, so that the node resets itself when it loses the others. Takes effect at the next start of Corosync or
+   * Pacemaker. An older agent gives no timeout.
    */
-  useWatchdog(): Promise<void>;
+  useWatchdog(timeoutS?: number): Promise<void>;
   restartEngine(author: string): Promise<void>;
   /** Resolves when Pacemaker answers here. */
   startPacemaker(): Promise<void>;
@@ -76,6 +85,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
         : `Pacemaker is not installed automatically on ${packages.osName()}: install its packages by hand`,
       missingServices: services.supervision === 'systemd' ? await missing(wanted) : wanted,
       cannotStart: await whyNotEach(node, vmids),
+      sbd: await ownSbd(),
     }),
     installForGuests: async (vmids) => {
       for (const guest of await guestsAmong(node, vmids)) await installGuestPrograms(node, guest, say, null);
@@ -95,13 +105,18 @@ export function nodePart(node: Node, say: Say): HaNodePart {
       if (!hasFenceAgent(agent))
         throw new Error(`${packages.osName()} has no ${agent} on ${hostname}: install its package by hand`);
     },
-    useWatchdog: async () => {
+    lengthenWait,
+    useWatchdog: async (timeoutS) => {
+      if (timeoutS === undefined)
+        throw new Error(
+          `this agent is older than that of ${hostname}, and would choose unsafe timeouts: upgrade it first`,
+        );
       if (!existsSync('/dev/watchdog')) throw new Error(`${hostname} has no /dev/watchdog`);
       if (!packages.hasProgram('sbd')) await installByApt(packages, SBD, say, null);
-      const [file, text] = ['/etc/default/sbd', readFileOrNull('/etc/default/sbd')?.toString('utf8') ?? ''];
-      const next = watchdogSettings(text);
-      if (next !== text) replaceFile(file, next);
-      // After this, Corosync's unit starts sbd too.
+      const text = readFileOrNull(SBD_FILE)?.toString('utf8') ?? '';
+      const next = watchdogSettings(text, timeoutS);
+      if (next !== text) replaceFile(SBD_FILE, next);
+      // After this, the units of Corosync and Pacemaker require sbd, and Pacemaker starts after it.
       await systemctl('enable', '--quiet', 'sbd.service');
     },
     restartEngine: (author) => restartEngine(node, author, UNWATCHED),
@@ -155,18 +170,4 @@ async function missing(wanted: readonly string[]): Promise<string[]> {
     wanted.map(async (name) => (await systemctl('show', '--property=LoadState', name)).trim()),
   );
   return wanted.filter((_, index) => states[index] !== 'LoadState=loaded');
-}
-
-const WATCHDOG = { SBD_PACEMAKER: 'yes', SBD_WATCHDOG_DEV: '/dev/watchdog', SBD_WATCHDOG_TIMEOUT: '5' } as const;
-
-/** Returns the settings file of sbd with these settings. All others stay, also a disk that somebody has set. Pure. */
-export function watchdogSettings(text: string): string {
-  const lines = text.split('\n');
-  for (const [name, value] of Object.entries(WATCHDOG)) {
-    const at = lines.findIndex((line) => line.startsWith(`${name}=`));
-    if (at >= 0 && name !== 'SBD_PACEMAKER') continue;
-    if (at >= 0) lines[at] = `${name}=${value}`;
-    else lines.splice(lines.at(-1) === '' ? -1 : lines.length, 0, `${name}=${value}`);
-  }
-  return lines.join('\n');
 }

@@ -8,14 +8,18 @@ import type { Storage } from '../../guests/conf/storage-conf.ts';
 import type { GuestFile } from '../../guests/guest-files.ts';
 import { possibleNodes } from '../../guests/kept/where-it-can-run.ts';
 import { fenceDevices, fencingKind, guestOf, type Configuration } from '../../pacemaker/configuration.ts';
+import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';
 import { guestId, serviceId } from '../../pacemaker/written.ts';
 import type { Check, PlannedStep } from '../../procedure.ts';
 import type { FenceOrder, HaOrder, HaPlan } from './ha-orders.ts';
 import type { KeptName } from './names.ts';
 import type { HaNodeFacts } from './node-part.ts';
+import { planWatchdogs, type WatchdogWork } from './plan-watchdogs.ts';
 
 export interface HaKnown {
   readonly status: EngineStatus;
+  /** The cluster's corosync.conf. */
+  readonly conf: string;
   /** Why the cluster cannot move to Corosync; null when it can, or runs on it. */
   readonly whyNoMove: string | null;
   readonly nodes: readonly HaNodeFacts[];
@@ -80,6 +84,8 @@ export function checkFencing(
     const named = Object.keys(order.nodeOptions);
     const stranger = named.find((name) => !nodes.some(({ node }) => node === name));
     if (stranger !== undefined) return fail('fencing', title, `There is no node ${stranger} in this cluster.`);
+    const [unfit] = [order.options, ...Object.values(order.nodeOptions)].flatMap((one) => whyNotOptions(one) ?? []);
+    if (unfit !== undefined) return fail('fencing', title, `The option ${unfit}.`);
     const without = nodes.filter(({ fenceAgents }) => !fenceAgents.includes(order.agent));
     return without.length === 0
       ? pass(
@@ -146,16 +152,21 @@ export type Item =
 export interface PlannedHa extends HaPlan {
   /** Guests and services that Pacemaker does not control yet. */
   readonly items: readonly Item[];
+  /** Null when no node needs sbd set up. */
+  readonly watchdogs: WatchdogWork | null;
 }
 
 export function planFrom(known: HaKnown, names: readonly KeptName[], { fencing }: HaOrder): PlannedHa {
   const { configuration, nodes, status, whyNoMove } = known;
   const judged = names.map((name) => judge(known, name));
+  const planned = planWatchdogs(known, fencing);
+  const watchdogs = planned?.work ?? null;
   const checks = [
     checkEngine(status, whyNoMove),
     checkVotes(status),
     checkNodes(known),
     checkFencing(configuration, fencing, nodes),
+    ...(planned === null ? [] : [planned.check]),
     ...judged.map(({ check }) => check),
   ];
   const items = judged.flatMap(({ item }) => (item === null ? [] : [item]));
@@ -164,17 +175,21 @@ export function planFrom(known: HaKnown, names: readonly KeptName[], { fencing }
   const step = (isNeeded: boolean, id: string, title: string, command: string | null): PlannedStep[] =>
     isNeeded ? [{ id, title, command }] : [];
   return {
-    ...{ checks, isPossible, items },
+    checks,
+    isPossible,
+    items,
+    watchdogs,
     steps: [
       ...step(fencing?.kind === 'agent', 'ha-devices', 'Ask each device whether it resets the right node', null),
       ...step(status.engine !== 'corosync', 'ha-engine', 'Move the cluster to Corosync', 'pvecm move-engine corosync'),
+      ...step(watchdogs !== null, 'ha-watchdog', 'Set up sbd, which feeds the watchdog', 'apt-get install sbd'),
       ...step(
-        !isInstalled || fencing !== null,
+        !isInstalled || fencing !== null || watchdogs !== null,
         'ha-install',
         'Install and start Pacemaker on every node',
         'apt-get install pacemaker pacemaker-cli-utils',
       ),
-      ...step(fencing !== null, 'ha-fencing', 'Have Pacemaker reset a failed node', null),
+      ...step(fencing !== null || watchdogs !== null, 'ha-fencing', 'Have Pacemaker reset a failed node', null),
       ...step(
         items.length > 0,
         'ha-resources',

@@ -1,14 +1,16 @@
 /** Gives the cluster a way to reset a failed node (fencing), and tests everything about it that resets no node. */
 import { isTrue, type Configuration } from '../../pacemaker/configuration.ts';
+import { givenOptions, layered, storedOptions } from '../../pacemaker/fencing/device-options.ts';
 import { judgeDevice, sharedDevice, type TriedDevice } from '../../pacemaker/fencing/judge-device.ts';
 import {
   isInstalled,
   lookAtPacemaker,
   presentConfiguration,
   putIntoConfiguration,
+  removeFromConfiguration,
   setProperty,
 } from '../../pacemaker/pacemaker.ts';
-import { deviceId, deviceXml, notOnItsOwnNode, type WrittenDevice } from '../../pacemaker/written.ts';
+import { deviceId, deviceOptionId, deviceXml, notOnItsOwnNode, type WrittenDevice } from '../../pacemaker/written.ts';
 import type { Say } from '../../procedure.ts';
 import type { FenceOrder } from './ha-orders.ts';
 import type { ReachedNode } from './reach-nodes.ts';
@@ -29,18 +31,13 @@ export async function tryDevices(
   order: AgentOrder,
   say: Say,
 ): Promise<readonly WrittenDevice[]> {
-  await Promise.all(reached.map(({ part }) => part.installFenceAgent(order.agent)));
   const names = reached.map(({ name }) => name);
   const present = isInstalled() ? await presentConfiguration().catch(() => null) : null;
+  const optionsOf = (name: string): Readonly<Record<string, string>> =>
+    layered(formerOptions(present, name, order.agent), order.options, order.nodeOptions[name] ?? {});
+  await Promise.all(reached.map(({ part }) => part.installFenceAgent(order.agent)));
   const tried = await Promise.all(
-    reached.map((node) => {
-      const own = {
-        ...formerOptions(present, node.name, order.agent),
-        ...order.options,
-        ...order.nodeOptions[node.name],
-      };
-      return tryFromOthers(reached, node, order.agent, own);
-    }),
+    reached.map((node) => tryFromOthers(reached, node, order.agent, optionsOf(node.name))),
   );
   const verdicts = tried.flat().map((device) => ({ device, verdict: judgeDevice(device, names) }));
   for (const { verdict } of verdicts) if (!verdict.ok) throw new Error(verdict.error);
@@ -53,10 +50,7 @@ export async function tryDevices(
 }
 
 export async function useDevices(devices: readonly WrittenDevice[]): Promise<void> {
-  await putIntoConfiguration({
-    resources: devices.map(deviceXml),
-    constraints: devices.map(({ node }) => notOnItsOwnNode(node)),
-  });
+  await storeDevices(devices);
   await allowFencing();
   await until('Pacemaker does not get an answer from all devices: see pvecm ha status', async () => {
     const { fencing } = await lookAtPacemaker();
@@ -66,6 +60,26 @@ export async function useDevices(devices: readonly WrittenDevice[]): Promise<voi
   });
 }
 
+/** Afterwards Pacemaker has exactly the options that were tested. Rejects when it has stored one differently. */
+export async function storeDevices(devices: readonly WrittenDevice[]): Promise<void> {
+  await putIntoConfiguration({
+    resources: devices.map(deviceXml),
+    constraints: devices.map(({ node }) => notOnItsOwnNode(node)),
+  });
+  const { primitives } = await presentConfiguration();
+  for (const { node, options } of devices) {
+    const wanted = storedOptions(node, options);
+    const stored = primitives.find(({ id }) => id === deviceId(node))?.options ?? new Map<string, string>();
+    // A former plug would win over pcmk_host_map. Delays and the like, which a person has set in Pacemaker, stay.
+    for (const name of stored.keys())
+      if (!(name in wanted) && !/^pcmk_(?!host_)/.test(name))
+        await removeFromConfiguration('resources', 'nvpair', deviceOptionId(node, name));
+    const changed = Object.keys(wanted).find((name) => stored.get(name) !== wanted[name]);
+    if (changed !== undefined)
+      throw new Error(`Pacemaker has changed ${changed} of the device for ${node}: choose another value`);
+  }
+}
+
 /** Options that the device of a node has already, so that a person only has to give those of new nodes. Pure. */
 export function formerOptions(
   configuration: Configuration | null,
@@ -73,7 +87,7 @@ export function formerOptions(
   agent: string,
 ): Readonly<Record<string, string>> {
   const former = configuration?.primitives.find((one) => one.id === deviceId(node) && one.agent === `stonith:${agent}`);
-  return Object.fromEntries([...(former?.options ?? [])].filter(([name]) => !name.startsWith('pcmk_host_')));
+  return givenOptions(node, former?.options ?? new Map());
 }
 
 /** Tests the device from the other nodes too, because each of them may have to reset the node. */
@@ -93,37 +107,13 @@ async function tryFromOthers(
 }
 
 /** Switches fencing on, which somebody may have switched off while there were no devices. */
-async function allowFencing(): Promise<void> {
+export async function allowFencing(): Promise<void> {
   const { properties } = await presentConfiguration();
   for (const name of ['stonith-enabled', 'fencing-enabled'])
     if (!isTrue(properties.get(name), true)) await setProperty(name, 'true');
 }
 
-/** Twice the time in which sbd resets a node (SBD_WATCHDOG_TIMEOUT), as Pacemaker asks for. */
-const WATCHDOG_TIMEOUT = '10s';
-
-export async function useWatchdogs(reached: readonly ReachedNode[], author: string, say: Say): Promise<void> {
-  for (const { part } of reached) await part.useWatchdog();
-  const { properties } = await presentConfiguration();
-  if (!isTrue(properties.get('have-watchdog'), false)) {
-    const before = properties.get('maintenance-mode') ?? null;
-    // Maintenance mode keeps the resources running while Corosync restarts to start sbd.
-    await setProperty('maintenance-mode', 'true');
-    for (const { name, part } of reached) {
-      say(`restarting Corosync on ${name}, with sbd`);
-      await part.restartEngine(author);
-      await part.startPacemaker();
-    }
-    await until('sbd does not run on all nodes: see journalctl -u sbd', async () =>
-      isTrue((await presentConfiguration()).properties.get('have-watchdog'), false),
-    );
-    await setProperty('maintenance-mode', before);
-  }
-  await setProperty('stonith-watchdog-timeout', WATCHDOG_TIMEOUT);
-  await allowFencing();
-}
-
-async function until(otherwise: string, look: () => Promise<boolean>): Promise<void> {
+export async function until(otherwise: string, look: () => Promise<boolean>): Promise<void> {
   for (const last = monotonicMs() + WORKS_MS; !(await look());) {
     if (monotonicMs() > last) throw new Error(otherwise);
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS));

@@ -5,8 +5,7 @@ import type { FenceOrder } from './ha-orders.ts';
 /** `words`: watchdog; or fence_ipmilan username=admin pve1:ip=10.0.0.11 pve2:ip=10.0.0.12, where pve1: is for that node alone. */
 export function readFencing(words: readonly string[]): Result<FenceOrder, string> {
   const [agent = '', ...pairs] = words;
-  if (agent === 'watchdog')
-    return pairs.length === 0 ? ok({ kind: 'watchdog' }) : err(`a watchdog takes no options such as ${pairs[0] ?? ''}`);
+  if (agent === 'watchdog') return readWatchdog(pairs);
   if (!/^fence_[a-z0-9_]+$/.test(agent))
     return err(`"${agent}" is neither watchdog nor an agent such as fence_ipmilan`);
   const options: Record<string, string> = {};
@@ -20,6 +19,16 @@ export function readFencing(words: readonly string[]): Result<FenceOrder, string
     own[name] = value;
   }
   return ok({ kind: 'agent', agent, options, nodeOptions });
+}
+
+function readWatchdog([first, ...more]: readonly string[]): Result<FenceOrder, string> {
+  if (first === undefined) return ok({ kind: 'watchdog' });
+  const seconds = /^timeout=([1-9][0-9]{0,2})$/.exec(first)?.[1];
+  return seconds === undefined || more.length > 0
+    ? err(
+        `a watchdog takes only timeout=SECONDS, from 1 to 999, and not ${seconds === undefined ? first : more.join(' ')}`,
+      )
+    : ok({ kind: 'watchdog', timeoutS: Number(seconds) });
 }
 
 const OURS = ['action', 'pcmk_host_list', 'pcmk_host_check', 'pcmk_host_map'];

@@ -6,6 +6,7 @@ import { deviceOf, raiseConfigVersion, restingHost } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
 import { agentVersion } from '../../node/program.ts';
+import { refuseUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseWithoutCorosync } from '../../pacemaker/restart-guard.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
@@ -101,7 +102,10 @@ export function planFrom(known: Known, to: EngineKind): Result<MovePlan, string>
 
 /** Rejects with a sentence that says why it cannot be done. Changes nothing. */
 export async function planMove(node: Node, to: EngineKind): Promise<MovePlan> {
-  if (to === 'totem') await refuseWithoutCorosync();
+  if (to === 'totem') {
+    await refuseWithoutCorosync();
+    await refuseUnderSbd('Corosync would stop on all nodes.');
+  }
   const known = {
     ...(await changeableConf(node)),
     facts: await allFacts(node.tree),

@@ -17,6 +17,7 @@ import { planRemoval, type PlannedRemoval, type RemovalPlan } from './plan.ts';
 import { regainQuorum, withoutQuorum } from './regain-quorum.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { readRemoved } from '../../rollout/news/removed-nodes.ts';
+import { refuseSelfReset, refuseUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
 
 export interface RemovalOrder {
   /** Names or ids. They leave with one change of corosync.conf. */
@@ -50,6 +51,8 @@ async function planned(node: Node, wanted: readonly string[]): Promise<PlannedRe
   };
   const plan = planRemoval(known, wanted);
   if (!plan.ok) throw new Error(plan.error);
+  const { method, text: after } = plan.value.apply;
+  await refuseSelfReset(status, { before: present, after, restarts: method !== 'reload' });
   return { ...plan.value, present };
 }
 
@@ -195,6 +198,7 @@ export async function dissolveCluster(self: Node, author: string, watcher: Watch
       throw new Error(
         `${away.join(', ')} is not in the ring and would look for the cluster for ever. Start it, or remove it first.`,
       );
+    await refuseUnderSbd('The nodes that stop last would lose the quorum.');
     const leaving = status.members.map(({ nodeId, name }) => ({ nodeId, name: name ?? `node ${nodeId}` }));
     const stages = [{ name: 'check', withinMs: 15_000 } as const, { ...DEPART, isFinal: true }];
     return newRollout({ node: self, status, author, change: { kind: 'dissolution', leaving }, stages });

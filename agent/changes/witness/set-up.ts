@@ -19,6 +19,7 @@ import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { requestCertificate, takeCertificate } from '../../this-node/witness/certificates.ts';
 import { removeCredentials, writeCredentials } from '../../this-node/witness/credentials.ts';
 import { witnessSentences, withoutWitness, withWitness, type WitnessRequest } from './plan.ts';
+import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
 
 /** The effects of a witness, described before anything is changed. */
 export interface WitnessPlan {
@@ -76,6 +77,7 @@ export async function planWitness(node: Node, request: WitnessRequest): Promise<
   const refusal = whyNoReload({ present, status, facts: await allFacts(node.tree) });
   if (refusal !== null) throw new Error(refusal);
   const text = newText(status, present, request);
+  if (text !== null) await refuseSelfReset(status, { before: present, after: text, restarts: false });
   const { greet, accept } = witnessRecipe(status.engine, request.host, status.clusterName);
   const onHost = [greet, accept].map(({ title, command }) => ({ id: title, title, command }));
   return {

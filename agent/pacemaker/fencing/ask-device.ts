@@ -3,6 +3,7 @@ import { existsSync, readdirSync } from 'node:fs';
 import { messageOf } from '../../result.ts';
 import { runTool } from '../run-command.ts';
 import { allIn, readXml, valueOf } from '../xml.ts';
+import { splitPlug, whyNotOptions } from './device-options.ts';
 import type { DeviceAnswer, Plug } from './judge-device.ts';
 
 const FOLDER = '/usr/sbin';
@@ -36,14 +37,14 @@ export async function askDevice(
   options: Readonly<Record<string, string>>,
 ): Promise<DeviceAnswer> {
   const silent = (trouble: string): DeviceAnswer => ({ power: null, trouble, plug: null, plugs: [] });
-  // The agent reads one option from each line.
-  if (Object.entries(options).some((pair) => pair.some((text) => text.includes('\n'))))
-    return silent('an option has two lines');
+  const unfit = whyNotOptions(options);
+  if (unfit !== null) return silent(unfit);
   try {
     const plugOption = await plugOptionOf(agent);
-    const plug = options['plug'] ?? options['port'] ?? (plugOption === null ? null : node);
+    const { plug: named, others } = splitPlug(options);
+    const plug = plugOption === null ? null : (named ?? node);
     // Pacemaker adds the plug to the options in the same way (pcmk_host_argument).
-    const own = { ...(plugOption !== null && plug !== null && { [plugOption]: plug }), ...options };
+    const own = { ...others, ...(plugOption !== null && plug !== null && { [plugOption]: plug }) };
     const { code, err, out } = await ask(agent, 'status', own);
     if (code !== 0 && code !== OFF)
       return silent(`${err}\n${out}`.trim().split('\n').at(-1) || `${agent} ended with ${code ?? 'a signal'}`);
@@ -61,6 +62,8 @@ export async function askDevice(
 async function plugOptionOf(agent: string): Promise<string | null> {
   const { out } = await ask(agent, 'metadata');
   const names = allIn(readXml(out, `the description of ${agent}`), 'parameter').map((one) => valueOf(one, 'name'));
+  // Such an agent lists plug only as another name for its address, and ignores it otherwise (process_input in fencing.py).
+  if (names.includes('port_as_ip')) return null;
   return ['plug', 'port'].find((name) => names.includes(name)) ?? null;
 }
 
@@ -69,7 +72,7 @@ export const plugsIn = (text: string): Plug[] =>
   text
     .split('\n')
     .map((line) => line.trim())
-    .filter((line) => line !== '' && line !== 'N/A')
+    .filter((line) => line !== '' && line !== 'N/A' && !line.startsWith('NOTICE:'))
     .map((line) => {
       const [id = '', name = ''] = line.split(/[,\s]+/);
       return { id, name };

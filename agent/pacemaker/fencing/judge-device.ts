@@ -3,6 +3,7 @@
  * that machine, and Pacemaker would take the failed node for dead. Pure.
  */
 import { err, ok, type Result } from '../../result.ts';
+import { splitPlug } from './device-options.ts';
 
 /** A machine that a device can switch, as it lists them. */
 export interface Plug {
@@ -64,18 +65,26 @@ export function judgeDevice(
   );
 }
 
+type Device = Pick<TriedDevice, 'answer' | 'node' | 'options'>;
+
 /** Finds two nodes with the same device: the device would reset one of them instead of the other. */
-export function sharedDevice(devices: readonly Pick<TriedDevice, 'answer' | 'node' | 'options'>[]): string | null {
-  const seen = new Map<string, string>();
-  for (const { answer, node, options } of devices) {
-    const machine = JSON.stringify([
-      addressIn(options),
-      answer.plug,
-      ...(addressIn(options) === null && answer.plug === null ? Object.entries(options).sort() : []),
-    ]);
-    const former = seen.get(machine);
-    if (former !== undefined) return `${former} and ${node} have the same device: each needs one that resets it alone`;
-    seen.set(machine, node);
+export function sharedDevice(devices: readonly Device[]): string | null {
+  for (const [index, device] of devices.entries()) {
+    const former = devices.slice(0, index).find((one) => isSameMachine(one, device));
+    if (former !== undefined)
+      return `${former.node} and ${device.node} have the same device: each needs one that resets it alone`;
   }
   return null;
+}
+
+function isSameMachine(one: Device, other: Device): boolean {
+  const machine = ({ answer, options }: Device): string =>
+    JSON.stringify([
+      addressIn(options),
+      answer.plug,
+      ...(addressIn(options) === null && answer.plug === null ? Object.entries(splitPlug(options).others).sort() : []),
+    ]);
+  // Several controllers may share an address, on different ports or behind a bridge. An option that is left out may mean the same.
+  const differs = (name: string): boolean => Math.abs(Number(one.options[name]) - Number(other.options[name])) > 0;
+  return machine(one) === machine(other) && !['ipport', 'target'].some(differs);
 }

@@ -20,7 +20,9 @@ import { planAdopted } from './plan.ts';
 import { joinProxmox, loginCheck } from './join-proxmox.ts';
 import { checkNewcomer, lookAtNewcomer } from './proxmox-rules.ts';
 import { expectedAt, reachCheck } from './reach-members.ts';
+import { resetChecks, stepOf } from './self-reset.ts';
 import { confirmTrial, type RunningTrial, takeBack } from './trial-end.ts';
+import { PACEMAKER_STOP_S } from './stop-shell.ts';
 import { holdTrial, runTrial, trialSteps } from './trial.ts';
 import { TrialHost } from './trial-host.ts';
 import { firstMissing, until } from './wait.ts';
@@ -78,7 +80,17 @@ async function prepare(fleet: Fleet, clusterId: string, link: RemoteHost): Promi
     if (planned.ok) plan = planned.value;
     checks.push(changeCheck(ground, planned, newcomer.name));
   }
+  const step = plan === null ? proxmoxStep(ground, newcomer.name, nodeId, chosen) : stepOf(ground, plan);
+  const startsPacemaker = facts?.versions.packages.has('pacemaker') ?? false;
+  if (step !== null) checks.push(...(await resetChecks(ground, step, { host, startsPacemaker })));
   return { ground, name: newcomer.name, nodeId, addresses: chosen, facts, checks, plan };
+}
+
+/** The file that pvecm of Proxmox VE will write, as far as the timeouts go. Null on other clusters. */
+function proxmoxStep({ manager, present }: Ground, name: string, nodeId: number, addresses: Addition['addresses']) {
+  const added =
+    manager === 'proxmox' && checkPlainName(name).ok ? addNode(present, { nodeId, name, votes: 1, addresses }) : null;
+  return added?.ok === true ? { before: present, after: added.value, restarts: false } : null;
 }
 
 function planAddition(
@@ -277,7 +289,7 @@ ${restoreOwnFiles(mark)} || exit 82
 for _ in 1 2 3 4 5 6 7 8 9 10; do pidof corosync >/dev/null || exit 0; sleep 1; done
 echo 'Corosync does not stop'; exit 81`;
   try {
-    await procedure.undo(planned, () => host.shell(script, 120_000));
+    await procedure.undo(planned, () => host.shell(script, (PACEMAKER_STOP_S + 120) * 1000));
     return ` ${words.newcomerRestored(host.name)}`;
   } catch (error) {
     return ` ${words.newcomerNotRestored(host.name, error instanceof Error ? error.message : String(error))}`;

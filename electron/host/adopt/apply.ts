@@ -6,10 +6,11 @@ import type { ApplyOrder, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf 
 import type { Fleet } from '../fleet/fleet.ts';
 import type { PlacedStep } from '../procedures/join.ts';
 import { versionOf } from './as-report.ts';
-import { askFencing, type Fencing } from './fencing.ts';
+import { askFencing, withSbd, type Fencing } from './fencing.ts';
 import type { AdoptedHistory, BegunApply } from './history.ts';
 import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './ground.ts';
 import { planAdopted } from './plan.ts';
+import { askSbd, judgeReset, stepOf } from './self-reset.ts';
 import { confirmTrial, revertTrial } from './trial-end.ts';
 import { awaitConfirmation, runTrial, trialSteps } from './trial.ts';
 import type { TrialMeta } from './trial-state.ts';
@@ -51,7 +52,14 @@ export async function planAdoptedConf(
   const records = history.of(ground.view.name);
   const plan = planAdopted(ground, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
-  return { ground, plan: plan.value, fencing: await askFencing(ground.manager, ground.nodes[0]) };
+  const [sbd, fencing] = await Promise.all([askSbd(ground), askFencing(ground.manager, ground.nodes[0])]);
+  const { refusal, warnings } = await judgeReset(ground, stepOf(ground, plan.value), sbd);
+  if (refusal !== null) throw new Error(refusal);
+  return {
+    ground,
+    plan: { ...plan.value, warnings: [...plan.value.warnings, ...warnings] },
+    fencing: withSbd(fencing, sbd),
+  };
 }
 
 /** Puts the text on trial. Resolves when every node runs it; from then on each goes back unless it is confirmed. */

@@ -3,6 +3,7 @@
  * costs the ring. What it says of itself, and what a plan says of it. Pure, but for the asking.
  */
 
+import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../agent/pacemaker/fencing/self-reset.ts';
 import type { ActiveHa, AdoptedManager } from '../api.ts';
 import type { GroundNode } from './ground.ts';
 import type { Disarmed } from './watchdog.ts';
@@ -79,6 +80,15 @@ export function fencingOfPacemaker(answer: string): Fencing | null {
     canDisarm: true,
     disarm: { by: 'pacemaker', before: /^[A-Za-z0-9]*$/.test(before) ? before : '' },
   };
+}
+
+/** Adds what a plan says of sbd without a disk. Maintenance mode is not offered then, because it would promise safety. */
+export function withSbd(fencing: Fencing | null, nodes: readonly NodeSbd[]): Fencing | null {
+  const timeouts = nodes.flatMap(({ sbd }) => (sbd !== null && isArmed(sbd) ? [sbd.timeoutS] : []));
+  if (timeouts.length === 0) return fencing;
+  const sbd = cannotBeDisarmed(Math.min(...timeouts));
+  const sentence = fencing === null ? sbd : `${fencing.sentence} ${sbd}`;
+  return { sentence, advice: words.onlySafeChanges, canDisarm: false, disarm: null };
 }
 
 /** crm_str_to_boolean (lib/common/strings.c of Pacemaker). */

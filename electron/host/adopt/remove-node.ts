@@ -12,6 +12,8 @@ import type { Watch } from './watch.ts';
 import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './ground.ts';
 import { planAdopted, whyNoReloadAdopted } from './plan.ts';
 import { planProxmoxRemoval, removeProxmox } from './remove-proxmox.ts';
+import { judgeReset, stepOf } from './self-reset.ts';
+import { PACEMAKER_STOP_S, STOP_SHELL } from './stop-shell.ts';
 import { confirmTrial } from './trial-end.ts';
 import { runTrial, trialSteps } from './trial.ts';
 import { firstMissing, until } from './wait.ts';
@@ -57,6 +59,9 @@ export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: num
   if (pausesQuorum && ground.nodes.some(({ facts }) => facts.running.pacemaker)) {
     throw new Error(words.wouldLoseQuorum(name, quorum));
   }
+  const first = await planned(ground, nodeId);
+  const { refusal } = await judgeReset(ground, stepOf(ground, first));
+  if (refusal !== null) throw new Error(refusal);
   const hasPacemaker = staying.some(({ facts }) => facts.running.pacemaker);
   const sketch: Pick<ApplyPlan, 'method'> = { method: 'reload' };
   const where = staying[0]?.name ?? '';
@@ -65,7 +70,7 @@ export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: num
     [
       { id: 'stop', title: words.stopCorosync(name), command: 'systemctl disable --now pacemaker corosync' },
       { id: 'gone', title: words.waitUntilGone(name), command: 'corosync-quorumtool -l' },
-      ...trialSteps(ground, { ...(await planned(ground, nodeId)), ...sketch }),
+      ...trialSteps(ground, { ...first, ...sketch }),
       { id: 'keep', title: words.confirmEverywhere, command: null },
       ...(hasPacemaker
         ? [{ id: 'forget', title: words.pacemakerForgets(name), command: `crm_node -R ${quote(name)} --force` }]
@@ -86,7 +91,8 @@ export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: num
         return say(words.mustNotStartAgain);
       }
       stopped = true;
-      await stopNode(leaving);
+      if (leaving.facts.running.pacemaker) say(words.pacemakerMovesFirst);
+      await leaving.host.shell(STOP_SHELL, (PACEMAKER_STOP_S + 120) * 1000);
       return say(pausesQuorum ? words.stoppedWithoutQuorum : 'stopped');
     });
     await procedure.step('gone', () => until(GONE_MS, () => stillSeen(staying, nodeId, name)));
@@ -138,20 +144,6 @@ async function planned(ground: Ground, nodeId: number): Promise<ApplyPlan> {
   const plan = planAdopted(asIf, wanted, [], digestOf);
   if (!plan.ok) throw new Error(plan.error);
   return plan.value;
-}
-
-async function stopNode({ host }: GroundNode): Promise<void> {
-  await host.shell(
-    `if [ -d /run/systemd/system ]; then
-  limited 100 systemctl stop pacemaker 2>/dev/null
-  limited 60 systemctl stop corosync && { systemctl disable pacemaker corosync 2>/dev/null || :; }
-else
-  limited 60 service corosync stop >/dev/null 2>&1
-fi
-for _ in 1 2 3 4 5 6 7 8 9 10; do pidof corosync >/dev/null || exit 0; sleep 1; done
-echo 'Corosync does not stop'; exit 81`,
-    180_000,
-  );
 }
 
 async function startAgain({ host, name }: GroundNode, procedure: Procedure): Promise<string> {

@@ -1,0 +1,83 @@
+/** Reads and writes the settings of sbd, the daemon that feeds a node's watchdog (sbd(8) 1.5.2). Pure. */
+
+export interface Sbd {
+  readonly runs: boolean;
+  /** systemd starts it with Corosync and with Pacemaker. Debian enables it at installation. */
+  readonly isEnabled: boolean;
+  /** With a disk, a node without quorum stays up for as long as it reads the disk. */
+  readonly hasDisk: boolean;
+  /** Seconds after which the watchdog resets the node. */
+  readonly timeoutS: number;
+  /** SBD_OPTS sets the timeout, and wins over SBD_WATCHDOG_TIMEOUT. */
+  readonly hasTimeoutOption: boolean;
+  /** The file was edited after sbd started, so sbd may run with other settings. */
+  readonly isStale: boolean;
+}
+
+export const SBD_FILE = '/etc/default/sbd';
+/** Debian's place, and that of Red Hat and SUSE. */
+export const SBD_FILES = [SBD_FILE, '/etc/sysconfig/sbd'] as const;
+
+/** Prints what `readSbd` reads. It neither runs sbd nor opens the watchdog, because opening arms it. */
+export const SBD_SHELL = `if pidof sbd >/dev/null 2>&1 || kill -0 "$(tr -d ' ' 2>/dev/null < /run/sbd.pid)" 2>/dev/null; then echo sbd-runs; fi
+if [ -L /etc/systemd/system/corosync.service.requires/sbd.service ]; then echo sbd-enabled; fi
+for file in ${SBD_FILES.join(' ')}; do
+  [ -f "$file" ] || continue
+  echo sbd-file
+  if [ -e /run/sbd.pid ] && [ "$file" -nt /run/sbd.pid ]; then echo sbd-stale; fi
+  grep '^[[:space:]]*SBD_' "$file" || :
+done`;
+
+const DEFAULT_TIMEOUT_S = 5;
+const ASSIGNMENT = /^\s*(SBD_\w+)\s*=(.*)$/;
+
+/** The last assignment counts, as in systemd's EnvironmentFile. */
+function settingsIn(text: string): ReadonlyMap<string, string> {
+  const pairs = text.split(/\r?\n/).flatMap((line): [string, string][] => {
+    const [, name, value = ''] = ASSIGNMENT.exec(line) ?? [];
+    return name === undefined ? [] : [[name, value.trim().replace(/^(["'])(.*)\1$/, '$2')]];
+  });
+  return new Map(pairs);
+}
+
+/** Whole seconds of a time as sbd and Pacemaker read it (crm_get_msec in lib/common/strings.c); null when it is none. */
+export function secondsOf(text: string | undefined): number | null {
+  const [, digits, unit = 's'] = /^\s*(-?\d+)(?:\.\d*)?\s*(ms|us|s|m|h|$)/.exec(text?.toLowerCase() ?? '') ?? [];
+  const ms = { us: 0.001, ms: 1, m: 60_000, h: 3_600_000 }[unit] ?? 1000;
+  return digits === undefined ? null : Math.floor((Number(digits) * ms) / 1000);
+}
+
+/** `answer`: what SBD_SHELL prints. Null on a node without sbd. */
+export function readSbd(answer: string): Sbd | null {
+  const says = (word: string): boolean => answer.split('\n').includes(`sbd-${word}`);
+  if (!says('runs') && !says('file')) return null;
+  const settings = settingsIn(answer);
+  const options = settings.get('SBD_OPTS') ?? '';
+  const byOption = secondsOf(/(?:^|\s)-1\s*(\d+)/.exec(options)?.[1]);
+  return {
+    runs: says('runs'),
+    isEnabled: says('enabled'),
+    hasDisk: (settings.get('SBD_DEVICE') ?? '') !== '' || /(?:^|\s)-d/.test(options),
+    timeoutS: byOption ?? secondsOf(settings.get('SBD_WATCHDOG_TIMEOUT')) ?? DEFAULT_TIMEOUT_S,
+    hasTimeoutOption: byOption !== null,
+    isStale: says('runs') && says('stale'),
+  };
+}
+
+/** Returns the settings file with this timeout. The administrator's other settings stay, also the watchdog device. */
+export function watchdogSettings(text: string, timeoutS: number): string {
+  const present = settingsIn(text);
+  const wanted = {
+    SBD_PACEMAKER: 'yes',
+    SBD_WATCHDOG_DEV: present.get('SBD_WATCHDOG_DEV') ?? '/dev/watchdog',
+    SBD_WATCHDOG_TIMEOUT: String(timeoutS),
+  };
+  const lines = text.split('\n');
+  for (const [name, value] of Object.entries(wanted)) {
+    if (present.get(name) === value) continue;
+    const at = lines.findLastIndex((line) => ASSIGNMENT.exec(line.trimEnd())?.[1] === name);
+    if (at >= 0) lines[at] = `${name}=${value}`;
+    else lines.splice(lines.at(-1) === '' ? -1 : lines.length, 0, `${name}=${value}`);
+  }
+  return lines.join('\n');
+}

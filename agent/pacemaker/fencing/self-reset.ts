@@ -1,0 +1,89 @@
+/** Decides whether a change of corosync.conf may make a healthy node reset itself by its watchdog. Pure. */
+import { model, parse } from '../../conf/index.ts';
+import { quorumRisk, type ConfStep, type Ring } from './quorum-risk.ts';
+import type { Sbd } from './sbd.ts';
+import { fencingTimes } from './times.ts';
+
+export interface NodeSbd {
+  readonly node: string;
+  readonly sbd: Sbd | null;
+}
+
+export interface Watchdogs {
+  /** Who keeps the settings of sbd: our agent, or the administrator. */
+  readonly keeper: 'agent' | 'administrator';
+  readonly nodes: readonly NodeSbd[];
+}
+
+export interface Verdict {
+  /** Sentences for a person; null when the change is safe. */
+  readonly refusal: string | null;
+  readonly warnings: readonly string[];
+}
+
+const SAFE: Verdict = { refusal: null, warnings: [] };
+
+/** Without a disk, sbd resets a node that lost quorum. It ignores maintenance mode (compute_status in sbd-pacemaker.c). */
+export const isArmed = (sbd: Sbd | null): boolean => sbd !== null && sbd.runs && !sbd.hasDisk;
+
+export const cannotBeDisarmed = (timeoutS: number): string =>
+  `sbd resets a node ${timeoutS} s after it lost quorum, and cannot be disarmed: it ignores Pacemaker's maintenance mode.`;
+
+export const SWITCH_SBD_OFF =
+  'To do it all the same, switch sbd off first: set stonith-enabled=false and stonith-watchdog-timeout=0 in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node after the other.';
+
+export function judgeSelfReset(ring: Ring, step: ConfStep, { keeper, nodes }: Watchdogs): Verdict {
+  // An sbd that is only enabled starts with the next Corosync.
+  const [weakest] = nodes
+    .flatMap(({ node, sbd }) => (sbd !== null && !sbd.hasDisk && (sbd.runs || sbd.isEnabled) ? [{ node, sbd }] : []))
+    .sort((one, other) => one.sbd.timeoutS - other.sbd.timeoutS);
+  if (weakest === undefined) return SAFE;
+  const { timeoutS } = weakest.sbd;
+  const refused = (refusal: string): Verdict => ({ refusal, warnings: [] });
+  const risk = nodes.some(({ sbd }) => isArmed(sbd)) ? quorumRisk(ring, step) : null;
+  if (risk !== null)
+    return refused(`This change may cost the quorum: ${risk}. ${cannotBeDisarmed(timeoutS)} ${SWITCH_SBD_OFF}`);
+  const old = fencingTimes({ conf: step.before });
+  const next = fencingTimes({ conf: step.after, presentS: nodes.flatMap(({ sbd }) => sbd?.timeoutS ?? []) });
+  const remedy =
+    keeper === 'agent'
+      ? `"pvecm ha add --fence watchdog timeout=${next.watchdogS}" lengthens it.`
+      : `To lengthen it, set stonith-watchdog-timeout=${next.waitS} and stonith-timeout=${next.giveUpS} in Pacemaker, then set SBD_WATCHDOG_TIMEOUT=${next.watchdogS} and restart Corosync on one node after the other.`;
+  const watchdog = `the watchdog timeout of ${weakest.node} (${timeoutS} s)`;
+  const witnessGrows = (next.witnessS ?? 0) > (old.witnessS ?? 0);
+  // sbd_cpg_membership_health_update in sbd-cluster.c
+  if ((witnessGrows || step.restarts) && (next.witnessS ?? 0) > timeoutS)
+    return refused(
+      `Every node would reset itself: sbd counts it as lost quorum when the sync_timeout of the witness (${next.witnessS} s) is longer than ${watchdog}. ${remedy}`,
+    );
+  const ringGrows = next.ringS > old.ringS;
+  const stale = nodes.find(({ sbd }) => isArmed(sbd) && sbd?.isStale === true);
+  if (stale !== undefined && (witnessGrows || (ringGrows && !isJoin(step))))
+    return refused(
+      `The settings of sbd on ${stale.node} were edited after it started, so its watchdog timeout is not known. ${
+        keeper === 'agent' ? 'Run "pvecm ha add --fence watchdog" first.' : 'Restart Corosync there first.'
+      }`,
+    );
+  if (!ringGrows || next.ringS <= timeoutS) return SAFE;
+  // Pacemaker cannot elect a controller while the ring stands still, and sbd feeds no watchdog without one (compute_status).
+  const slow = `After a failure the ring would stand still for ${next.ringS} s (token and consensus), longer than ${watchdog}: healthy nodes may reset themselves meanwhile. ${remedy}`;
+  return isJoin(step) ? { refusal: null, warnings: [slow] } : refused(slow);
+}
+
+/** Each node lengthens the token timeout a little (token_coefficient). That is worth a warning, and no reason to keep it out. */
+const isJoin = ({ after, before }: Pick<ConfStep, 'after' | 'before'>): boolean => {
+  const [old, next] = [model(parse(before)), model(parse(after))];
+  const timers = ({ totem }: typeof old): string => [totem.token, totem.consensus, totem.tokenCoefficient].join();
+  return next.nodelist.length > old.nodelist.length && timers(old) === timers(next);
+};
+
+/** Proxmox VE's watchdog fires after 60 s, and warns from 50 s on (watchdog-mux.c). A node cannot feed it while the ring stands still. */
+const PROXMOX_RING_S = 50;
+
+/** The same question where HA of Proxmox VE is active. It is armed again after a trial, so disarming does not help. */
+export function judgeProxmoxReset(step: Pick<ConfStep, 'after' | 'before'>): Verdict {
+  const [old, next] = [fencingTimes({ conf: step.before }), fencingTimes({ conf: step.after })];
+  if (next.ringS <= Math.max(old.ringS, PROXMOX_RING_S)) return SAFE;
+  const slow = `After a failure the ring would stand still for ${next.ringS} s (token and consensus), and HA resets healthy nodes after 60 s. Keep it within ${PROXMOX_RING_S} s: lower token or token_coefficient.`;
+  return isJoin(step) ? { refusal: null, warnings: [slow] } : { refusal: slow, warnings: [] };
+}

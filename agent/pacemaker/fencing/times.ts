@@ -1,0 +1,54 @@
+/** Computes the timeouts of watchdog fencing, which follow from those of the ring and of the witness. Pure. */
+import { cmapOf, effectiveTimers, parse, restingHost } from '../../conf/index.ts';
+
+export interface TimesInput {
+  /** The cluster's corosync.conf. */
+  readonly conf: string;
+  /** The watchdog timeouts that the nodes have, in seconds. */
+  readonly presentS?: readonly number[];
+  /** Pacemaker's present stonith-watchdog-timeout, in seconds. */
+  readonly waitS?: number;
+  /** The watchdog timeout that a person asks for, in seconds. */
+  readonly askedS?: number | undefined;
+}
+
+/** All in seconds. */
+export interface FencingTimes {
+  /** token + consensus: the ring stands still for this long after a node has failed. */
+  readonly ringS: number;
+  /** sync_timeout of the witness; null while none votes. */
+  readonly witnessS: number | null;
+  /** The shortest watchdog timeout that is set up for this file. */
+  readonly leastS: number;
+  /** SBD_WATCHDOG_TIMEOUT */
+  readonly watchdogS: number;
+  /** stonith-watchdog-timeout: after this time Pacemaker takes a lost node for reset. */
+  readonly waitS: number;
+  /** stonith-timeout: after this time Pacemaker gives a reset up. */
+  readonly giveUpS: number;
+}
+
+/** corosync-qdevice(8) */
+const SYNC_TIMEOUT_MS = 30_000;
+/** The margin above sync_timeout and the formula of stonith-timeout are those of crmsh (SBDTimeout in crmsh/sbd.py). */
+const MARGIN_S = 5;
+const USUAL_GIVE_UP_S = 60;
+
+export function fencingTimes({ askedS, conf, presentS = [], waitS: presentWaitS = 0 }: TimesInput): FencingTimes {
+  const document = parse(conf);
+  const [keys, { consensus, token }] = [cmapOf(document), effectiveTimers(document)];
+  const ringS = Math.ceil((token + consensus) / 1000);
+  const syncS = Math.floor(Number(keys.get('quorum.device.sync_timeout') ?? SYNC_TIMEOUT_MS) / 1000);
+  const witnessS = keys.has('quorum.device.model') ? syncS : null;
+  // A witness that rests votes again after the next join or removal.
+  const restingS = restingHost(conf) === null ? 0 : Number(RESTING_SYNC.exec(conf)?.[1] ?? SYNC_TIMEOUT_MS) / 1000;
+  const leastS = Math.ceil(Math.max(ringS, witnessS ?? restingS)) + MARGIN_S;
+  const watchdogS = askedS ?? Math.max(leastS, ...presentS);
+  // Pacemaker ends on a node whose watchdog timeout is longer than this (pcmk__valid_sbd_timeout in lib/common/watchdog.c).
+  // Nodes keep their present timeout until they restart.
+  const waitS = Math.max(presentWaitS, 2 * Math.max(watchdogS, ...presentS));
+  const giveUpS = Math.max(USUAL_GIVE_UP_S, Math.ceil(1.2 * waitS)) + ringS;
+  return { ringS, witnessS, leastS, watchdogS, waitS, giveUpS };
+}
+
+const RESTING_SYNC = /^[ \t]*#[ \t]*sync_timeout:[ \t]*(\d+)/m;
