@@ -25,7 +25,7 @@ export const texts = {
   pause: 'Pause',
   pauseTitle: 'Pause high availability?',
   pauseWhy:
-    'What runs now runs on. A guest or a node that fails meanwhile is not started again, and no node is reset, until you resume it.',
+    'What runs now runs on. A guest or a node that fails meanwhile is not started again, and no node is reset, until you resume it. Only sbd, where it is set up, still resets a node that loses quorum.',
   couldNotPause: 'Could not change it',
   noQuorum: 'The cluster has no quorum. Nothing is started until it has.',
   isStopped: 'Pacemaker does not answer',
