@@ -4,11 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { NODE_SHELL } from '../../electron/host/adopt/node-shell.ts';
+import { PACEMAKER_STOP_S, STOP_SHELL } from '../../electron/host/adopt/stop-shell.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { until } from '../../electron/lab/wait.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
+import { NO_SBD, SEEMING_SBD } from '../node/seeming-sbd.ts';
 
 const PACKAGES = ['corosync', 'pacemaker', 'pacemaker-cli-utils', 'pacemaker-resource-agents'];
 
@@ -139,5 +142,37 @@ describe('maintenance of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     await assert.rejects(maintain(hp1, true), /Pacemaker has no other node for what hp1 runs/);
     assert.equal(cluster()?.members.find(({ name }) => name === 'hp1')?.maintenanceMs, null);
     await runsOn(hp1);
+  });
+
+  test('beside sbd on one node, a plan offers no disarming, and refuses what may cost the quorum', async () => {
+    const id = cluster()?.id ?? assert.fail('the app shows no cluster');
+    const { digest, text } = (await app.api.openConf(id)).file;
+    const plan = (line: string) => app.api.planConf(id, text.replace('version: 2', `version: 2\n  ${line}`), digest);
+    assert.equal((await plan('token: 10000')).ha?.canDisarm, true);
+    await hp2.run(SEEMING_SBD);
+    try {
+      const { ha } = await plan('token_warning: 50');
+      assert.equal(ha?.canDisarm, false);
+      assert.match(ha.sentence, /sbd resets a node 5 s after it lost quorum, and cannot be disarmed/);
+      await assert.rejects(plan('token: 10000'), /watchdog timeout of hp2 \(5 s\).*SBD_WATCHDOG_TIMEOUT=27/);
+      await assert.rejects(plan('netmtu: 1400'), /may cost the quorum/);
+    } finally {
+      await hp2.run(NO_SBD);
+    }
+  });
+
+  test('a removal stops Corosync only after Pacemaker has ended', async () => {
+    const stop = `${NODE_SHELL}\n${STOP_SHELL}`;
+    // This systemd does not stop Pacemaker, as when its time is over.
+    const stuck = await hp1.attempt(`mkdir -p /run/systemd/system/pacemaker.service.d
+printf '[Unit]\\nRefuseManualStop=yes\\n' > /run/systemd/system/pacemaker.service.d/stuck.conf
+systemctl daemon-reload
+${stop}`);
+    assert.deepEqual([stuck.code, stuck.stdout], [81, 'Pacemaker does not stop\n']);
+    await hp1.run('pidof corosync && rm -r /run/systemd/system/pacemaker.service.d && systemctl daemon-reload');
+    assert.equal(await hp1.run('systemctl show --property=TimeoutStopUSec --value pacemaker'), '30min\n');
+    assert.ok(PACEMAKER_STOP_S > 30 * 60);
+    await hp1.run(stop);
+    assert.equal((await hp1.attempt('pidof corosync pacemakerd')).stdout, '');
   });
 });
