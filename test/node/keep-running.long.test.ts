@@ -6,9 +6,11 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setValue } from '../../agent/conf/index.ts';
 import type { HaState } from '../../agent/pacemaker/ha-state.ts';
 import { FencedNodes, whyNoFencedLab } from './fenced-nodes.ts';
 import { until } from './lab-nodes.ts';
+import { NO_SBD, SEEMING_SBD } from './seeming-sbd.ts';
 import { emptyTreeDisk, fillTreeDisk, putTreeOnSmallDisk } from './small-tree-disk.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;
@@ -78,6 +80,26 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
       ],
     );
     assert.match(lab.run('pve1', `pvecm ha add ${SHARED}`), /already/);
+  });
+
+  void test('a node with sbd refuses a token that outlasts its watchdog, wherever it is applied', () => {
+    const before = lab.run('pve1', 'cat /etc/pve/corosync.conf');
+    const slow = Buffer.from(setValue(before, 'totem', 'token', '20000')).toString('base64');
+    lab.run('pve2', SEEMING_SBD);
+    try {
+      assert.match(lab.run('pve2', 'pvecm ha pause && pvecm ha resume'), /sbd .* cannot be disarmed/);
+      for (const node of ['pve1', 'pve2']) {
+        const { code, err } = lab.on(
+          node,
+          `echo ${slow} | base64 -d > /root/slow && pvecm conf apply /root/slow --yes`,
+        );
+        assert.notEqual(code, 0, err);
+        assert.match(err, /watchdog timeout of pve2 \(5 s\).*--fence watchdog timeout=\d+/s);
+      }
+    } finally {
+      lab.run('pve2', NO_SBD);
+    }
+    for (const node of NODES) assert.equal(lab.run(node, 'cat /etc/corosync/corosync.conf'), before);
   });
 
   void test('qm goes through Pacemaker: stop, start and a live move', async () => {
