@@ -28,6 +28,8 @@ const NEEDS_OF_LONG_TESTS: readonly Need[] = [
   { file: '/usr/bin/corosync-qnetd', debianPackage: 'corosync-qnetd' },
   ...GUEST_PROGRAMS,
   { command: 'bindfs', debianPackage: 'bindfs' },
+  { file: '/usr/sbin/iptables', debianPackage: 'iptables' },
+  { command: 'sqlite3', debianPackage: 'sqlite3' },
   { command: 'zstd', debianPackage: 'zstd' },
   { file: '/usr/sbin/debugfs', debianPackage: 'e2fsprogs' },
   { file: '/usr/sbin/pacemakerd', debianPackage: 'pacemaker' },
