@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
+import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import * as files from '../../electron/host/adopt/files.ts';
 import type { FileOutcome } from '../../electron/host/api.ts';
@@ -114,6 +115,22 @@ describe('files of a Proxmox VE cluster', { skip: whyNoLab, timeout: 240_000 }, 
     await new Promise((resolve) => setTimeout(resolve, 1500));
     elsewhere('printf "dir: theirs\\n" > storage.cfg; rmdir priv/lock/file-storage_cfg');
     assert.deepEqual(await writing, changed('dir: theirs\n'));
+  });
+
+  test('wait for the locks of the firewall, of HA and of a guest, which have other names', async () => {
+    const inTree = (lock: string) => `mkdir -p priv/lock/${lock}; sleep 2; WRITE; rmdir priv/lock/${lock}`;
+    for (const [path, holder] of [
+      ['firewall/cluster.fw', inTree('firewall-cluster')],
+      ['ha/resources.cfg', inTree('domain-ha')],
+      [
+        'nodes/pve1/lxc/100.conf',
+        "mkdir -p /run/lock/lxc; flock /run/lock/lxc/pve-config-100.lock sh -c 'sleep 2; WRITE'",
+      ],
+    ] as const) {
+      const script = holder.replace('WRITE', `echo "# theirs" > ${path}`);
+      nodes.run('pve1', `cd /etc/pve; mkdir -p ${dirname(path)}; (${script}) </dev/null >/dev/null 2>&1 & sleep 0.5`);
+      assert.deepEqual(await files.writeFile(node, path, base64('# mine\n'), null), changed('# theirs\n'), path);
+    }
   });
 
   test('keep odd names and all bytes', async () => {

@@ -2,8 +2,8 @@
  * The scripts that change files of /etc/pve on a node of Proxmox VE. SFTP can neither compare and replace a file in one step nor
  * tell why a change was refused. Pure: text only.
  */
-import { createHash } from 'node:crypto';
 import { quote } from '../../../agent/shell-word.ts';
+import { lockOf } from './file-locks.ts';
 import { NODE_SHELL } from './node-shell.ts';
 
 export type FileChange =
@@ -43,8 +43,14 @@ try() { said=$("$@" 2>&1) || refuse "$said"; }
 cd /etc/pve 2>/dev/null && [ -e .members ] || end unmounted
 ! grep -q '"quorate": 0' .members || end refused EROFS
 
-# The lock that the tools of Proxmox VE take before they change the file (cfs_lock_file in PVE/Cluster.pm).
+# The lock that the tools of Proxmox VE take before they change the file (file-locks.ts).
 lock() {
+  if [ -n "$flock" ]; then
+    try mkdir -p "\${flock%/*}"
+    exec 9>> "$flock"
+    flock -w 10 9 || end refused EBUSY
+    return
+  fi
   mkdir -p priv/lock 2>/dev/null
   tries=0
   until mkdir "$lock" 2>/dev/null; do
@@ -62,6 +68,8 @@ new='' locked=''
 trap '[ -z "$new" ] || rm -f "$new"; [ -z "$locked" ] || rmdir "$lock"' EXIT
 trap 'exit 1' HUP INT TERM PIPE
 
+# A rollback may ask in its environment that the file has not been written again since (firewall-shell.ts).
+is_seen() { [ "$(digest "$path")" = "$seen" ] && { [ -z "$only_mtime" ] || [ "$(stat -c %Y "$path")" = "$only_mtime" ]; }; }
 is_there() { [ -e "$1" ] || [ -L "$1" ]; }
 # mv -n may say nothing when it moves nothing. pmxcfs refuses a second file for the same guest anywhere: then $2 is not there.
 put() {
@@ -89,12 +97,12 @@ said=$({ cat > "$new"; } 2>&1) || refuse "$said"
 lock
 if [ -z "$seen" ]; then put "$new" "$path" || end changed
 else
-  [ "$(digest "$path")" = "$seen" ] || end changed
+  is_seen || end changed
   try mv -f -T "$new" "$path"
 fi`,
   remove: `
 lock
-[ "$(digest "$path")" = "$seen" ] || end changed
+is_seen || end changed
 try rm -f "$path"`,
   'remove-folder': 'try rmdir "$path"',
   'make-folder': 'try mkdir -p "${path%/*}"; try mkdir "$path"',
@@ -108,10 +116,12 @@ move "$path" "$to"`,
 
 /** The script. For `write` it reads the contents from its standard input. `unique` is part of the name of a temporary file. */
 export function fileScript(change: FileChange, unique: string): string {
+  const lock = lockOf(change.path);
   const given = {
     // The prefix keeps a name that begins with a dash from being read as an option.
     path: `./${change.path}`,
-    lock: `priv/lock/${lockName(change.path)}`,
+    lock: lock.kind === 'cluster' ? `priv/lock/${lock.name}` : '',
+    flock: lock.kind === 'node' ? lock.file : '',
     to: change.kind === 'rename' ? `./${change.to}` : '',
     seen: 'seen' in change ? (change.seen ?? '') : '',
     wanted: change.kind === 'write' ? change.digest : '',
@@ -119,15 +129,4 @@ export function fileScript(change: FileChange, unique: string): string {
   };
   const settings = Object.entries(given).map(([name, value]) => `${name}=${quote(value)}`);
   return `${settings.join('\n')}\n${COMMON}${STEPS[change.kind]}\nend done`;
-}
-
-const LONGEST_NAME = 255;
-
-/**
- * The name that PVE/Cluster.pm gives to the lock of a file. Proxmox VE's tools do not lock a file whose path is too long for
- * one.
- */
-function lockName(path: string): string {
-  const name = `file-${path.replaceAll(/[./]/g, '_')}`;
-  return Buffer.byteLength(name) <= LONGEST_NAME ? name : `file-${createHash('sha256').update(path).digest('hex')}`;
 }

@@ -4,6 +4,7 @@
 import { messageOf } from '../../../agent/result.ts';
 import { inOrder, pageOf } from '../../../agent/tree/folder-order.ts';
 import type { AgentClient } from '../agent/client.ts';
+import { lockOf } from '../adopt/file-locks.ts';
 import * as proxmox from '../adopt/files.ts';
 import type { FileHistory } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -19,12 +20,13 @@ type Files = Pick<AgentClient, 'listPage' | 'read' | 'writeFile' | 'removeFile' 
 export function filesOn(fleet: Fleet, hostId: string): Files {
   const node = proxmoxNode(fleet.host(hostId));
   if (node !== null) {
+    const locking = (path: string): proxmox.ProxmoxNode => nodeOfGuest(fleet, hostId, path) ?? node;
     return {
       listPage: async (path, query) => pageOf((await proxmox.listFiles(node, path)).sort(inOrder), query),
       read: (path) => proxmox.readFile(node, path),
-      writeFile: (path, contents, seen) => proxmox.writeFile(node, path, contents, seen),
-      removeFile: (path, seen) => proxmox.removeFile(node, path, seen),
-      renameFile: (from, to) => proxmox.renameFile(node, from, to),
+      writeFile: (path, contents, seen) => proxmox.writeFile(locking(path), path, contents, seen),
+      removeFile: (path, seen) => proxmox.removeFile(locking(path), path, seen),
+      renameFile: (from, to) => proxmox.renameFile(locking(from), from, to),
       makeFolder: (path) => proxmox.makeFolder(node, path),
       fileHistory: async () => ({ rule: 'proxmox', versions: [] }),
     };
@@ -47,6 +49,16 @@ export function filesOn(fleet: Fleet, hostId: string): Files {
     makeFolder: (path) => agent.makeFolder(path),
     fileHistory: (path) => fileHistory(fleet, hostId, path),
   };
+}
+
+/** The lock of a guest's file holds only on the guest's node. Null for other files, and where that node cannot write. */
+function nodeOfGuest(fleet: Fleet, hostId: string, path: string): proxmox.ProxmoxNode | null {
+  const lock = lockOf(path);
+  const clusterId = fleet.hosts().find(({ id }) => id === hostId)?.clusterId ?? null;
+  if (lock.kind !== 'node' || clusterId === null) return null;
+  const owner = fleet.cluster(clusterId).members.find(({ name, state }) => name === lock.node && state === 'member');
+  const host = fleet.adoptedMembers(clusterId).find(({ id }) => id === owner?.hostId);
+  return host === undefined || host.adopted?.treeConf === null ? null : proxmoxNode(host);
 }
 
 function proxmoxNode({ client, ssh, entry, adopted, foreign }: RemoteHost): proxmox.ProxmoxNode | null {
