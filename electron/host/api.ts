@@ -336,6 +336,8 @@ export interface BackendApi extends HaCalls {
   moveEngine(clusterId: string, to: EngineKind): Promise<{ operation: string }>;
   /** Restarts the engine of one node, which leaves the ring for some seconds. */
   restartEngine(clusterId: string, nodeId: number): Promise<{ operation: string }>;
+  /** Gives a node of Proxmox VE that has missed a change the cluster's corosync.conf, and restarts its Corosync. */
+  bringBack(clusterId: string, nodeId: number): Promise<{ operation: string }>;
   /**
    * Begins or ends the maintenance of a node: while it lasts the app gives no alarm when the node is down. High availability
    * of Proxmox VE or Pacemaker moves what it runs there to other nodes.

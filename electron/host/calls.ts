@@ -232,6 +232,7 @@ export const calls: Readonly<Record<keyof BackendApi, Call>> = {
   planMove: always(id, engine),
   moveEngine: changes(id, engine),
   restartEngine: changes(id, nodeId),
+  bringBack: changes(id, nodeId),
   maintain: changes(id, nodeId, z.boolean()),
   askBeforeStop: always(id, nodeId),
   planWitness: always(id, id),

@@ -47,6 +47,18 @@ export const adopted = {
     `rrp_mode takes effect when Corosync has restarted on ${listed(names)}: Corosync 2 reads it only at its start.`,
   couldNotReturn: (names: string, count: number) =>
     `${names} ${count === 1 ? 'is' : 'are'} not in the ring, and could not return after this change: Corosync ends where its corosync.conf is older than that of the others. Start ${count === 1 ? 'it' : 'them'} first, or remove what never comes back from the cluster.`,
+  wouldStrand: (names: readonly string[], commands: string) =>
+    `${listed(names)} ${isOrAre(names)} not in the ring either, and could not return after this removal: Corosync ends where its corosync.conf is older than that of the others. Start what is to stay first. If none of them ever comes back, run this on a node: ${commands}`,
+  bringBack: (name: string) => `Bring ${name} back into the cluster`,
+  isNotStranded: 'This node is not stranded with an old corosync.conf now. Nothing was changed.',
+  compareTrees: (name: string) => `Check that ${name} would not overwrite /etc/pve`,
+  giveConf: (name: string, from: string) => `Copy corosync.conf from ${from} to ${name}`,
+  oldConfIsKept: (path: string) => `The old file is kept as ${path}.`,
+  treeWouldWin: (name: string) =>
+    `/etc/pve was changed on ${name} while it was alone, and its copy would replace that of the cluster. Nothing was changed. Save /var/lib/pve-cluster/config.db on both sides, and decide by hand which one stays.`,
+  treeVersionUnknown: (name: string, said: string) =>
+    `The version of /etc/pve on ${name} cannot be read, so nothing was changed: ${said}`,
+  treeIsBehind: (name: string) => `/etc/pve on ${name} does not have the corosync.conf of the cluster`,
   qdeviceByPvecm: (host: string) =>
     `Proxmox VE sets up and removes a QDevice with pvecm, which also takes care of its certificates and its service: run "pvecm qdevice setup ${host}" or "pvecm qdevice remove" on any node.`,
   clusterKeepsName: 'The manual of Proxmox VE says that the name of a cluster cannot be changed later.',

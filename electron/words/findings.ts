@@ -87,6 +87,10 @@ export const findings = {
     (version === other
       ? `both say version ${version ?? 'none'}.`
       : `version ${version ?? 'none'} and ${other ?? 'none'}.`),
+  isStranded: (name: string, own: number, cluster: number) =>
+    `${name} cannot return to the ring: it has version ${own} of corosync.conf, and the cluster has version ${cluster}.`,
+  bringItBack:
+    'It needs the file of the cluster and a restart of Corosync. Then it starts its guests that start at boot.',
   applyRightOne:
     'Compare them under Configuration and apply the right one: it goes to every node. A node that restarts with another file may not find the ring.',
   runsOldVersion: (name: string, runs: number, disk: number) =>

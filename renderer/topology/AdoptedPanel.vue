@@ -2,9 +2,12 @@
 import { Check, Minus, Plus } from '@lucide/vue';
 import { computed } from 'vue';
 import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
+import { backend } from '../connection/backend.ts';
 import { offeredForm } from '../hosts/host-form.ts';
+import { useDrawer } from '../operation/drawer.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { useToasts } from '../stores/toasts.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -21,6 +24,13 @@ const from = computed(() => {
   return hostId === null ? null : (fleet.host(hostId)?.host ?? null);
 });
 const quiet = computed(() => cluster.reportedBy === null);
+const drawer = useDrawer();
+const toasts = useToasts();
+const isBusy = computed(() =>
+  fleet.operations.some(({ clusterId, state }) => clusterId === cluster.id && state === 'running'),
+);
+const bringBack = (nodeId: number): Promise<unknown> =>
+  toasts.attempt(texts.couldNotBringBack, async () => drawer.follow(await backend.bringBack(cluster.id, nodeId)));
 </script>
 
 <template>
@@ -41,6 +51,15 @@ const quiet = computed(() => cluster.reportedBy === null);
     >
       <p>{{ finding.sentence }}</p>
       <p v-if="finding.advice !== null" class="advice">{{ finding.advice }}</p>
+      <Button
+        v-if="finding.stranded"
+        class="remedy"
+        size="s"
+        :disabled="isBusy || fleet.mark.readOnly"
+        data-testid="bring-back"
+        @click="bringBack(finding.stranded.nodeId)"
+        >{{ texts.bringBack(finding.stranded.name) }}</Button
+      >
     </Banner>
     <p v-if="adopted.findings.length === 0 && !quiet" class="fine" data-testid="adopted-fine">
       {{ texts.filesAndVersionsMatch }}
@@ -101,6 +120,10 @@ const quiet = computed(() => cluster.reportedBy === null);
 
 .advice {
   margin-top: 2px;
+}
+
+.remedy {
+  margin-top: var(--gap-2);
 }
 
 .offers,

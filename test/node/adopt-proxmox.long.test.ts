@@ -60,6 +60,8 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   let pmxcfs: NodeJS.Timeout;
   /** The corosync.conf in /etc/pve. */
   let tree = '';
+  /** The id of the host pve4. */
+  let newcomer = '';
 
   const versionOf = (text: string): number => model(parse(text)).totem.configVersion ?? 0;
   const read = (name: string, file: string): string => readFileSync(hosts.path(name, file), 'utf8');
@@ -195,6 +197,16 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     await assert.rejects(withToken(3000), /pve3 is not in the ring, and could not return/);
   });
 
+  test('a join waits for a node that is off, too', async () => {
+    newcomer = (await on.app.api.addHost(hosts.host('pve4'))).id;
+    await until('pve4 is looked at', 20_000, () => {
+      return on.app.snapshot().hosts.some((one) => one.id === newcomer && (one.adopted?.corosync ?? null) !== null);
+    });
+    const join = await on.ended((await on.app.api.join(on.cluster.id, [newcomer])).operation, 60_000);
+    assert.match(join.error ?? '', /pve3 is not in the ring, and could not return/);
+    assert.equal(existsSync(hosts.path('pve4', 'root/pvecm.log')), false);
+  });
+
   test('"pvecm delnode" removes a node that is off; one that is on is not removed', async () => {
     const refused = await on.ended((await on.app.api.removeNodes(on.cluster.id, [2], false)).operation, 30_000);
     assert.match(refused.error ?? '', /power it off/);
@@ -212,10 +224,6 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   });
 
   test('checking a join changes nothing on the new host; the join names the refusal of pvecm', async () => {
-    const { id } = await on.app.api.addHost(hosts.host('pve4'));
-    await until('pve4 is looked at', 20_000, () => {
-      return on.app.snapshot().hosts.some((one) => one.id === id && (one.adopted?.corosync ?? null) !== null);
-    });
     const key = hosts.path('pve4', 'root/.ssh/id_ed25519');
     mkdirSync(dirname(key), { recursive: true, mode: 0o700 });
     writeFileSync(key, readFileSync(hosts.paths.clientKey), { mode: 0o600 });
@@ -224,13 +232,13 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     const files = (): Promise<string> =>
       hosts.run('pve4', "find /root /etc /var /tmp -path /var/log -prune -o -printf '%p %s %T@\\n' | sort");
     const before = await files();
-    const { checks } = await on.app.api.preflightJoin(on.cluster.id, [id]);
+    const { checks } = await on.app.api.preflightJoin(on.cluster.id, [newcomer]);
     assert.deepEqual(
       checks.filter(({ state }) => state !== 'pass'),
       [],
     );
     assert.equal(await files(), before);
-    const join = await on.ended((await on.app.api.join(on.cluster.id, [id])).operation, 30_000);
+    const join = await on.ended((await on.app.api.join(on.cluster.id, [newcomer])).operation, 30_000);
     assert.match(join.error ?? '', /pvecm refuses: this host already contains virtual guests/);
     assert.match(read('pve4', 'root/.ssh/known_hosts'), /^(\|1\||10\.)/);
   });

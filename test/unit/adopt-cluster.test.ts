@@ -10,6 +10,7 @@ import { asReport } from '../../electron/host/adopt/as-report.ts';
 import { readFacts, readStanding } from '../../electron/host/adopt/facts.ts';
 import type { AdoptedFacts } from '../../electron/host/adopt/facts.ts';
 import { planAdopted } from '../../electron/host/adopt/plan.ts';
+import { whyNotRemoved } from '../../electron/host/adopt/remove-proxmox.ts';
 import type { Answer } from '../../electron/host/adopt/sections.ts';
 import { clusterView } from '../../electron/host/fleet/cluster-view.ts';
 
@@ -333,4 +334,46 @@ quorum {
       assert.match(found?.advice ?? '', words);
     });
   }
+});
+
+describe('a node of Proxmox VE that is off', () => {
+  const newer = setConfigVersion(conf, 9);
+  const proxmox = (text: string) => ({
+    'pve-version': said('pve-manager/8.2.4/faa83925c9641325\n'),
+    'tree-mount': said('/dev/fuse /etc/pve fuse rw 0 0\n'),
+    'tree-conf': said(text),
+    conf: said(text),
+  });
+  const without = (ids: string): Answer =>
+    said(recorded('knet.quorum-s').replace(new RegExp(`^ +[${ids}] +1 .*\n`, 'gm'), ''));
+  const stranded = (own: string, clusters: string, more: Readonly<Record<string, Answer | null>> = {}): string[] => {
+    const stopped = { running: said('pmxcfs\n'), cmap: null, stats: null, quorum: null, links: null };
+    return adopted([
+      { name: 'db1', facts: facts('db1', { ...proxmox(clusters), quorum: without('3') }) },
+      { name: 'db3', facts: facts('db3', { ...proxmox(own), ...stopped, ...more }) },
+    ]).cluster.findings.flatMap((finding) => finding.stranded?.name ?? []);
+  };
+
+  test('is stranded only with an older file of the same cluster, which still lists it', () => {
+    assert.deepEqual(stranded(conf, newer), ['db3']);
+    assert.deepEqual(stranded(newer, newer), []);
+    assert.deepEqual(stranded(newer, conf), []);
+    assert.deepEqual(stranded(setValue(conf, 'totem', 'cluster_name', 'other'), newer), []);
+    const removed = removeNode(newer, 3);
+    assert.ok(removed.ok);
+    assert.deepEqual(stranded(conf, removed.value), []);
+  });
+
+  test('is not offered the file of the others while it has a quorum of its own', () => {
+    assert.deepEqual(stranded(conf, newer, { quorum: without('12') }), []);
+  });
+
+  test('keeps another node from being removed', () => {
+    const refusal = (absent: string): string | null => {
+      const status = asReport(facts('db1', { ...proxmox(conf), quorum: without(absent) })).engine ?? assert.fail();
+      return whyNotRemoved({ nodes: [], status, present: conf }, 3, 'db3');
+    };
+    assert.equal(refusal('3'), null);
+    assert.match(refusal('23') ?? '', /^db2 is not in the ring either.*pvecm delnode db3; pvecm delnode db2$/);
+  });
 });

@@ -14,7 +14,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';
 import { askHost } from './ask.ts';
 import { type AdoptedFacts, isConfigured } from './facts.ts';
-import { digestOf, type Ground, survey, whyNotChanged } from './ground.ts';
+import { absentOf, digestOf, type Ground, survey, whyNotChanged } from './ground.ts';
 import { keepOwnFiles, nameOwnFiles, newMark, restoreOwnFiles } from './own-files.ts';
 import { planAdopted } from './plan.ts';
 import { joinProxmox, loginCheck } from './join-proxmox.ts';
@@ -134,7 +134,9 @@ function changeCheck(ground: Ground, planned: Result<ApplyPlan, string>, name: s
 }
 
 function membersCheck(ground: Ground): Check {
-  const why = whyNotChanged(ground);
+  // pvecm raises config_version, and asks nobody who is off.
+  const away = ground.manager === 'proxmox' ? absentOf(ground).map(({ name }) => name) : [];
+  const why = whyNotChanged(ground) ?? (away.length > 0 ? words.couldNotReturn(away.join(', '), away.length) : null);
   const check = { id: 'members', title: words.canBeChanged(ground.view.name) };
   return why === null
     ? { ...check, state: 'pass', detail: words.nodesAnswer(ground.nodes.length) }

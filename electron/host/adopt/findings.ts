@@ -4,6 +4,7 @@ import type { AdoptedFinding, ClusterMember } from '../api.ts';
 import { clusterConf, versionOf } from './as-report.ts';
 import { type AdoptedFacts, localNode } from './facts.ts';
 import { type StrangeAddress, strangeAddresses } from './own-addresses.ts';
+import { strandedOf } from './stranded.ts';
 import { words } from '../../words/index.ts';
 
 /** One host of the cluster that was asked. */
@@ -16,10 +17,20 @@ export interface AskedNode {
 
 /** The most pressing first. */
 export function findingsOf(nodes: readonly AskedNode[], members: readonly ClusterMember[]): AdoptedFinding[] {
+  const stranded = strandedOf(nodes.filter(({ live }) => live));
+  // Neither a start of Corosync nor an apply helps a stranded node.
+  const others = nodes.filter((one) => !stranded.some(({ node }) => node === one));
   const found = [
-    ...stopped(nodes),
+    ...stranded.map(({ node: { name }, nodeId, version, clusterVersion }): AdoptedFinding => ({
+      id: `stranded-${name}`,
+      tone: 'bad',
+      sentence: words.isStranded(name, version, clusterVersion),
+      advice: words.bringItBack,
+      stranded: { nodeId, name },
+    })),
+    ...stopped(others),
     ...withoutTree(nodes),
-    ...drift(nodes),
+    ...drift(others),
     ...staleEngines(nodes),
     ...mixed(nodes),
     ...oldDialect(nodes),

@@ -59,6 +59,12 @@ const knows = ({ facts }: GroundNode): number => (facts.quorum?.quorate === true
 
 const asked = (nodes: readonly GroundNode[]) => nodes.map(({ name, facts }) => ({ name, facts, live: true }));
 
+/** The nodes that would miss a new corosync.conf now. */
+export const absentOf = ({ status }: Pick<Ground, 'status'>): { nodeId: number; name: string }[] =>
+  status.members.flatMap(({ nodeId, name, state }) =>
+    state === 'absent' ? [{ nodeId, name: name ?? words.node(nodeId) }] : [],
+  );
+
 /** Why this cluster cannot be changed from here; null when it can. */
 export function whyNotChanged({ nodes, status, manager }: Ground): string | null {
   const readOnly = whyReadOnly(asked(nodes));

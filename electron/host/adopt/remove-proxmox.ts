@@ -9,7 +9,7 @@ import { quote } from '../../../agent/shell-word.ts';
 import { words } from '../../words/index.ts';
 import type { RemovalPlan } from '../api.ts';
 import type { Watch } from './watch.ts';
-import type { Ground, GroundNode } from './ground.ts';
+import { absentOf, type Ground, type GroundNode } from './ground.ts';
 import { until } from './wait.ts';
 
 const PVECM_MS = 60_000;
@@ -22,10 +22,19 @@ interface Guest {
 }
 
 /** Why this node cannot be removed now; null when it can. */
-export function whyNotRemoved({ nodes, status, present }: Ground, nodeId: number, name: string): string | null {
+export function whyNotRemoved(
+  { nodes, status, present }: Pick<Ground, 'nodes' | 'status' | 'present'>,
+  nodeId: number,
+  name: string,
+): string | null {
   const seen = status.members.find((one) => one.nodeId === nodeId);
   if (seen?.state === 'member') return words.powerOffFirst(name);
   if (nodes.some((node) => node.nodeId === nodeId)) return words.runsOutsideRing(name);
+  const others = absentOf({ status }).flatMap((one) => (one.nodeId === nodeId ? [] : [one.name]));
+  if (others.length > 0) {
+    const commands = [name, ...others].map((one) => `pvecm delnode ${quote(one)}`);
+    return words.wouldStrand(others, commands.join('; '));
+  }
   const { device } = model(parse(present)).quorum;
   // `pvecm qdevice remove` refuses while a node is off (PVE/CLI/pvecm.pm).
   return device === null ? null : words.qdeviceBeforeRemoval(device.host, name, quote(name));

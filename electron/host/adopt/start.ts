@@ -5,6 +5,7 @@ import type { ProcedureContext } from '../procedures/cluster-operations.ts';
 import type { ApplyOrder, ConfPlan, JoinPreflight, OpenedConf, RemovalPlan } from '../api.ts';
 import { joinAdopted, preflightAdopted } from './add-node.ts';
 import { applyAdopted, confirmAdopted, openAdopted, planAdoptedConf, revertAdopted } from './apply.ts';
+import { bringBack as bringNodeBack } from './bring-back.ts';
 import { survey } from './ground.ts';
 import type { AdoptedHistory } from './history.ts';
 import { expectVotesAdopted, planRemovalAdopted, removeAdopted } from './remove-node.ts';
@@ -55,6 +56,21 @@ export const confirm = ({ fleet, history }: AdoptedWorkshop, clusterId: string):
 
 export const revert = ({ fleet, history }: AdoptedWorkshop, clusterId: string): Promise<string> =>
   revertAdopted(fleet, history, clusterId, author());
+
+export function bringBack({ fleet, operations }: AdoptedWorkshop, clusterId: string, nodeId: number): string {
+  const name = fleet.cluster(clusterId).members.find((one) => one.nodeId === nodeId)?.name ?? words.node(nodeId);
+  return operations.start(
+    {
+      kind: 'restart-engine',
+      title: words.bringBack(name),
+      result: words.inRingAgain(name),
+      cancellable: false,
+      locks: [clusterId],
+      clusterId,
+    },
+    ({ step, signal }) => bringNodeBack(fleet, clusterId, nodeId, { onStep: step, signal, author: author() }),
+  );
+}
 
 export async function expectVotes(
   { fleet }: AdoptedWorkshop,

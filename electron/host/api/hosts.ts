@@ -121,6 +121,8 @@ export interface AdoptedFinding {
   readonly sentence: string;
   /** Null when nothing needs to be done. */
   readonly advice: string | null;
+  /** The node that `bringBack` can return to the ring. */
+  readonly stranded?: { readonly nodeId: number; readonly name: string };
 }
 
 /** A cluster without our agent. */

@@ -10,6 +10,7 @@ import { openConf } from './open-conf.ts';
 type ConfCalls = Pick<
   BackendApi,
   | 'applyConf'
+  | 'bringBack'
   | 'changeLive'
   | 'confHistory'
   | 'confirmConf'
@@ -63,6 +64,7 @@ export function confCalls(context: adopted.AdoptedWorkshop): ConfCalls {
     restartEngine: async (clusterId, nodeId) => ({
       operation: procedures.restartEngine(context, clusterId, nodeId),
     }),
+    bringBack: async (clusterId, nodeId) => ({ operation: adopted.bringBack(context, clusterId, nodeId) }),
     expectVotes: async (hostId, votes) => {
       const clusterId = fleet.hosts().find(({ id }) => id === hostId)?.clusterId ?? null;
       if (clusterId !== null && fleet.isAdopted(clusterId)) {

@@ -177,6 +177,8 @@ export const texts = {
     `${name} is switched off. If it still ran, both parts could go on by themselves, and guests could run twice.`,
   removeWith: (name: Shown) => `Remove ${name}`,
   nodeWith: (nodeId: Shown) => `node ${nodeId}`,
+  bringBack: (name: Shown) => `Bring ${name} back`,
+  couldNotBringBack: 'The node could not be brought back',
   restartEngineOn: (name: Shown) => `Restart the engine on ${name}?`,
   engineInside: 'the engine',
   leavesRingForFewSeconds: (name: Shown, value: Shown) =>

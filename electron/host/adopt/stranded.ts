@@ -1,0 +1,54 @@
+/**
+ * Finds nodes of Proxmox VE that missed a change of corosync.conf. Corosync ends where its config_version is lower than that of
+ * the ring (cmap_sync_activate in exec/cmap.c), and pmxcfs gets the new file only through that ring. Pure.
+ */
+import { model, parse } from '../../../agent/conf/index.ts';
+import type { AdoptedFacts } from './facts.ts';
+import { versionOf } from './as-report.ts';
+
+interface Seen {
+  readonly facts: AdoptedFacts;
+}
+
+export interface Stranded<T extends Seen> {
+  readonly node: T;
+  /** Its id in the cluster's file. */
+  readonly nodeId: number;
+  readonly version: number;
+  /** A node that has quorum, its file, and the version of that. */
+  readonly source: T;
+  readonly text: string;
+  readonly clusterVersion: number;
+}
+
+/** `nodes` are those that answer now. */
+export function strandedOf<T extends Seen>(nodes: readonly T[]): Stranded<T>[] {
+  const versionIn = ({ facts }: T): number => versionOf(facts.treeConf) ?? 0;
+  const [source] = nodes
+    .filter(({ facts }) => facts.manager === 'proxmox' && facts.quorum?.quorate === true)
+    .sort((a, b) => versionIn(b) - versionIn(a));
+  const text = source?.facts.treeConf ?? null;
+  // A file on trial may not stay.
+  if (source === undefined || text === null || nodes.some(isInConfTrial)) return [];
+  const { nodelist, totem } = model(parse(text));
+  const clusterVersion = versionIn(source);
+  return nodes.flatMap((node) => {
+    const { conf, hostname, manager, quorum } = node.facts;
+    // A node with a quorum of its own may have written to its /etc/pve: a person has to choose between the two.
+    if (manager !== 'proxmox' || conf === null || quorum?.quorate === true) return [];
+    const own = model(parse(conf));
+    const name = hostname.split('.')[0];
+    const nodeId = nodelist.find((one) => one.name === name)?.nodeId ?? null;
+    const version = own.totem.configVersion ?? 0;
+    const isSameNode =
+      own.totem.clusterName === totem.clusterName &&
+      own.nodelist.some((one) => one.name === name && one.nodeId === nodeId);
+    // A removed node must never come back (pvecm(1), "Remove a Cluster Node").
+    if (nodeId === null || !isSameNode || version >= clusterVersion) return [];
+    if (source.facts.quorum?.members.some((one) => one.nodeId === nodeId) === true) return [];
+    return [{ node, nodeId, version, source, text, clusterVersion }];
+  });
+}
+
+const isInConfTrial = ({ facts: { trial } }: Seen): boolean =>
+  trial?.decided === 'open' && trial.meta.firewall === undefined;
