@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { reached } from '../../agent/firewall/rules/reaches.ts';
-import { proxmoxPlan, readStatus } from '../../electron/host/adopt/firewall-rules.ts';
+import { lockOf } from '../../electron/host/adopt/file-locks.ts';
+import { localNetworkOf, proxmoxPlan, readLoading, readStatus } from '../../electron/host/adopt/firewall-rules.ts';
 
 const FILE = '[OPTIONS]\nenable: 1\n[IPSET management]\n10.9.0.7\n[RULES]\nIN DROP -p tcp -dport 3128\n';
 
@@ -20,6 +21,7 @@ describe('the firewall of Proxmox VE', () => {
     assert.match(answer('10.0.0.77', '3128'), /^No: line 6 of cluster\.fw/);
     assert.match(answer('10.0.0.1', '5405/udp'), /^Yes: .*traffic of the cluster/);
     assert.match(answer('10.0.0.77', '5405/udp'), /^No: /);
+    assert.match(answer('10.0.0.1', '5406/udp'), /^No: /);
   });
 
   test('lets nobody else in by SSH, as our own nodes would', () => {
@@ -40,4 +42,46 @@ describe('the firewall of Proxmox VE', () => {
     const skipped = '/etc/pve/firewall/cluster.fw (line 17): unknown macro Pong\n';
     assert.equal(read('Status: enabled/running\n', skipped), 'on firewall/cluster.fw 17 unknown macro Pong');
   });
+
+  test('is off on a node whose host.fw says so, whatever the status says', () => {
+    const state = (hostFile: string): string =>
+      readStatus('pve1', { stdout: 'Status: enabled/running\n', stderr: '' }, 0, hostFile).state;
+    assert.equal(state('[OPTIONS]\nenable: 0\n'), 'off');
+    assert.equal(state('[OPTIONS]\nenable: 0\nenable: 1\n'), 'on');
+    assert.equal(state('[RULES]\nenable: 0\n'), 'on');
+  });
+
+  test('has loaded the files only when no changes are pending', () => {
+    const outputs = ['enabled/running', 'disabled/running', 'enabled/running (pending changes)', 'enabled/stopped', ''];
+    assert.deepEqual(
+      outputs.map((status) => readLoading(`Status: ${status}\n`).state),
+      ['loaded', 'loaded', 'pending', 'stopped', 'unknown'],
+    );
+  });
+
+  test('calls the network of the name of a node local, not that of the ring', () => {
+    // cfs_create_memberlist_msg in src/pmxcfs/status.c of pve-cluster writes these lines.
+    const members =
+      '"nodelist": {\n  "pve1": { "id": 1, "online": 1, "ip": "192.168.1.11"},\n  "pve2": { "id": 2, "online": 0}\n  }\n';
+    const own = [
+      { address: '10.10.10.1', prefix: 24 },
+      { address: '192.168.1.11', prefix: 24 },
+    ];
+    assert.deepEqual(localNetworkOf('pve1', members, own), ['192.168.1.0/24']);
+    assert.deepEqual(localNetworkOf('pve2', members, own), []);
+  });
+});
+
+test('a file is changed under the lock that Proxmox VE takes for it', () => {
+  for (const [path, name] of [
+    ['firewall/cluster.fw', 'firewall-cluster'],
+    ['nodes/pve2/host.fw', 'firewall-host-pve2'],
+    ['firewall/100.fw', 'firewall-vm-100'],
+    ['ha/rules.cfg', 'domain-ha'],
+    ['storage.cfg', 'file-storage_cfg'],
+  ] as const)
+    assert.deepEqual(lockOf(path), { kind: 'cluster', name });
+  const file = '/var/lock/qemu-server/lock-100.conf';
+  assert.deepEqual(lockOf('nodes/pve2/qemu-server/100.conf'), { kind: 'node', file, node: 'pve2' });
+  assert.deepEqual(lockOf('qemu-server/100.conf'), { kind: 'node', file, node: null });
 });

@@ -47,6 +47,7 @@ export async function planAdoptedConf(
   const ground = await survey(fleet, clusterId);
   const open = ground.view.apply;
   if (open !== null) throw new Error(words.trialIsOpen(open.version, open.author));
+  if (ground.view.firewallChange) throw new Error(words.anotherTrialIsOpen);
   const why = whyNotChanged(ground);
   if (why !== null) throw new Error(why);
   const records = history.of(ground.view.name);
@@ -145,7 +146,7 @@ interface OpenTrial {
 async function openTrial(fleet: Fleet, history: AdoptedHistory, clusterId: string): Promise<OpenTrial> {
   const ground = await survey(fleet, clusterId);
   const found = ground.nodes.find(({ facts }) => facts.trial?.decided === 'open')?.facts.trial ?? null;
-  if (found === null) throw new Error(words.nothingOnTrial);
+  if (found === null || found.meta.firewall !== undefined) throw new Error(words.nothingOnTrial);
   const { meta } = found;
   const nodes = ground.nodes.filter(({ facts }) => facts.trial?.meta.id === meta.id);
   const begun = history.open().find((one) => one.begun.id === meta.id)?.begun;

@@ -8,7 +8,7 @@ import type {
   MemberStatus,
   QuorumStatus,
 } from '../../../agent/engine/engine.ts';
-import type { NodeReport, OpenApply } from '../../../agent/rpc/api.ts';
+import type { NodeReport, OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import type { NodeId } from '../../../agent/totem/ids.ts';
 import { isConfigured, localNode } from './facts.ts';
@@ -32,6 +32,7 @@ export function asReport(facts: AdoptedFacts): NodeReport {
     localConfigVersion: versionOf(facts.conf),
     rejectedConf: null,
     apply: openApply(facts),
+    firewallChange: openFirewallChange(facts),
     ...(lacksTree(facts) && { trouble: { part: 'files', reason: words.pveClusterDown, sinceMs: null } }),
     ...(facts.treeHangs && { trouble: { part: 'files', reason: words.treeHangs, sinceMs: null } }),
   };
@@ -190,7 +191,20 @@ function numberOf(text: string | undefined): number | null {
 
 /** The trial on this host as the apply that it is part of; null when it is over. */
 export function openApply({ trial, uptime }: AdoptedFacts): OpenApply | null {
-  if (trial?.decided !== 'open') return null;
+  if (trial?.decided !== 'open' || trial.meta.firewall !== undefined) return null;
   const { confirmWithinMs: _, ...meta } = trial.meta;
   return { ...meta, phase: trial.phase, remainingMs: Math.max(0, trial.deadline - uptime) * 1000 };
+}
+
+/** A trial of the firewall on this host, until the rules are kept or the old ones are back. */
+function openFirewallChange({ trial, uptime }: AdoptedFacts): OpenFirewallChange | null {
+  if (trial?.meta.firewall === undefined || trial.decided === 'confirmed') return null;
+  const { id, author, leader, startedMs, firewall } = trial.meta;
+  const change = { id, author, leader, startedMs, paths: firewall.map(({ path }) => path) };
+  if (trial.decided === 'open') {
+    const remainingMs = Math.max(0, trial.deadline - uptime) * 1000;
+    return { ...change, phase: trial.phase === 'effect' ? 'load' : 'confirm', remainingMs };
+  }
+  const isOver = trial.outcome !== '' && !trial.outcome.startsWith('waits ');
+  return isOver ? null : { ...change, phase: 'undo', remainingMs: null };
 }

@@ -1,11 +1,13 @@
-/** Reads and changes the firewall of a cluster of Proxmox VE. Its own service pve-firewall carries out the files. */
+/** Reads the firewall of a cluster of Proxmox VE. Its own service pve-firewall carries out the files. */
 import { networkOf } from '../../../agent/conf/index.ts';
 import { reached } from '../../../agent/firewall/rules/reaches.ts';
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { filesOn } from '../procedures/files.ts';
 import { words } from '../../words/index.ts';
-import { proxmoxPlan, readStatus } from './firewall-rules.ts';
+import { localNetworkOf, proxmoxPlan, readStatus } from './firewall-rules.ts';
+import { digestOf } from './ground.ts';
+import type { TrialMeta } from './trial-state.ts';
 
 /** The time limit is long, because pve-firewall compiles all rules for its answer. */
 const STATUS = 'LC_ALL=C timeout 20 pve-firewall status';
@@ -19,7 +21,10 @@ export async function firewallState(fleet: Fleet, clusterId: string): Promise<Fi
       const ssh = hostId === null ? null : fleet.host(hostId).ssh;
       // A node that does not answer counts as unknown, like one that is off.
       const said = await ssh?.exec(STATUS).catch(() => null);
-      return readStatus(name, said ?? { stdout: '', stderr: '' }, Date.now());
+      const hostFile =
+        said && hostId !== null ? await readText(fleet, hostId, `nodes/${name}/host.fw`).catch(() => null) : null;
+      if (!said || hostFile === null) return readStatus(name, { stdout: '', stderr: '' }, Date.now());
+      return readStatus(name, said, Date.now(), hostFile);
     }),
   );
   return { nodes, change: null, lastChange: null };
@@ -39,15 +44,22 @@ export async function reaches(
     const edited = files.find((file) => file.path === path);
     return edited === undefined ? readText(fleet, reportedBy, path) : (edited.text ?? '');
   };
-  const own = (fleet.hosts().find(({ id }) => id === member.hostId)?.report?.addresses ?? []).map(
-    ({ address, interface: iface, prefix }) => ({ address, iface, network: networkOf(address, prefix) }),
-  );
+  const addressesOf = (hostId: string | null) => fleet.hosts().find(({ id }) => id === hostId)?.report?.addresses ?? [];
+  const own = addressesOf(member.hostId).map(({ address, interface: iface, prefix }) => ({
+    address,
+    iface,
+    network: networkOf(address, prefix),
+  }));
   const addresses = member.addresses.map(({ address }) => address);
   const plan = proxmoxPlan(
     { cluster: await textOf(CLUSTER_FILE), host: await textOf(host) },
     {
       nodes: members.flatMap((one) => one.addresses.map(({ address }) => address)),
-      localNetwork: own.filter(({ address }) => addresses.includes(address)).map(({ network }) => network),
+      localNetwork: localNetworkOf(
+        node,
+        await readText(fleet, reportedBy, '.members'),
+        [member.hostId, reportedBy].flatMap(addressesOf),
+      ),
     },
   );
   if (!plan.ok) throw new Error(words.firewallLineHasError(plan.error.file, plan.error.line, plan.error.message));
@@ -63,7 +75,16 @@ export async function reaches(
   };
 }
 
-function proxmoxCluster(fleet: Fleet, clusterId: string): ReturnType<Fleet['cluster']> {
+/** Whether /etc/pve has the files of this trial. */
+export async function hasFilesOf(fleet: Fleet, clusterId: string, { firewall = [] }: TrialMeta): Promise<boolean> {
+  const { name, reportedBy } = proxmoxCluster(fleet, clusterId);
+  if (reportedBy === null) throw new Error(words.noMemberReachable(name));
+  for (const { path, after } of firewall)
+    if (digestOf(await readText(fleet, reportedBy, path)) !== (after ?? digestOf(''))) return false;
+  return true;
+}
+
+export function proxmoxCluster(fleet: Fleet, clusterId: string): ReturnType<Fleet['cluster']> {
   const cluster = fleet.cluster(clusterId);
   if (cluster.adopted?.manager !== 'proxmox') throw new Error(words.firewallIsNotOurs(cluster.name));
   return cluster;

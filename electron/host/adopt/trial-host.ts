@@ -1,12 +1,14 @@
 /** One node's part of a trial, over SSH: its watchdog is armed before anything is changed there. */
+import { createHash } from 'node:crypto';
 import type { SshConnection } from '../ssh/connection.ts';
 import { quote } from '../../../agent/shell-word.ts';
 import { FENCING_SHELL } from './fencing-shell.ts';
+import { FIREWALL_SHELL } from './firewall-shell.ts';
 import { NODE_SHELL, TRIAL_DIRECTORY, TRIAL_PID } from './node-shell.ts';
 import { LOCAL_CONF, TREE_CONF } from './questions.ts';
 import type { TrialMeta } from './trial-state.ts';
 import { INIT, SERVICE_SHELL, UNIT } from './watchdog-service.ts';
-import { settingsFile, WATCHDOG } from './watchdog.ts';
+import { firewallSettingsFile, settingsFile, WATCHDOG } from './watchdog.ts';
 import type { WatchdogSettings } from './watchdog.ts';
 import { words } from '../../words/index.ts';
 
@@ -23,6 +25,8 @@ export interface ArmOrder {
   readonly withinS: number;
 }
 
+type TrialFiles = Readonly<Record<string, string | Buffer>>;
+
 const dir = TRIAL_DIRECTORY;
 /** A step that takes longer than this has failed, in milliseconds. */
 const STEP_MS = 20_000;
@@ -33,6 +37,8 @@ const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().sli
 
 /** Exit codes of the steps. */
 const EXIT = { otherTrial: 72, wentBack: 78 } as const;
+
+const NOT_GONE_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has gone back already'; exit ${EXIT.wentBack}; }`;
 
 /** The node has gone back already, or another trial has begun there: trying again does not help. */
 export class TrialOver extends Error {
@@ -56,17 +62,42 @@ export class TrialHost {
    */
   async arm({ meta, settings, before, afterText, backText, withinS }: ArmOrder): Promise<string> {
     const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
-    const files: Readonly<Record<string, string>> = {
+    const files = {
       settings: settingsFile(settings),
-      'meta.json': JSON.stringify(meta),
       'after.conf': afterText,
-      watchdog: WATCHDOG,
-      unit: UNIT,
-      init: INIT,
       ...(backText === null ? {} : { 'back.conf': backText }),
     };
+    const checks = `[ "$(digest ${dir}/after.conf)" = ${settings.after} ] || give_up 74 'the file did not arrive whole'
+[ "$(digest ${conf})" = ${before} ] || give_up 75 'its corosync.conf is another by now'
+${backText === null ? `cp -p ${conf} ${dir}/back.conf || give_up 74 'its corosync.conf cannot be copied'` : ':'}
+# Corosync 3 judges a file itself; older ones do not know the option.
+checked='Corosync here cannot judge a file beforehand.'
+if limited 10 corosync -h 2>&1 | grep -q -- '-t '; then
+  said=$(limited 10 corosync -t -c ${dir}/after.conf 2>&1) || give_up 76 "Corosync refuses it: $(echo "$said" | tail -n 1)"
+  checked='Corosync would take it.'
+fi`;
+    return this.#arm(meta, files, checks, withinS);
+  }
+
+  /** Starts the watchdog for a trial of the firewall. firewall-shell.ts names the files. */
+  async armForFirewall(
+    meta: TrialMeta,
+    files: TrialFiles,
+    { patienceS, withinS }: { readonly patienceS: number; readonly withinS: number },
+  ): Promise<void> {
+    const all = { ...files, settings: firewallSettingsFile(meta.id, patienceS) };
+    const sums = Object.entries(all).map(
+      ([name, text]) => `${createHash('sha256').update(text).digest('hex')}  ${name}\n`,
+    );
+    const checks = `(cd ${dir} && sha256sum --status -c sums) || give_up 74 'the files did not arrive whole'`;
+    await this.#arm(meta, { ...all, sums: sums.join('') }, checks, withinS);
+  }
+
+  /** `checks` is shell that runs once the files are there. It may call `give_up`, and set `checked` for the answer. */
+  #arm(meta: TrialMeta, own: TrialFiles, checks: string, withinS: number): Promise<string> {
+    const files: TrialFiles = { 'meta.json': JSON.stringify(meta), watchdog: WATCHDOG, unit: UNIT, init: INIT, ...own };
     const stdin = Object.entries(files)
-      .map(([name, text]) => `${name} ${Buffer.from(text, 'utf8').toString('base64')}\n`)
+      .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
       .join('');
     const script = `${NODE_SHELL}${SERVICE_SHELL}
 umask 077
@@ -86,15 +117,7 @@ if ! mkdir ${dir} 2>/dev/null; then
 fi
 echo starting > ${TRIAL_PID}
 while read -r name data; do printf %s "$data" | base64 -d > "${dir}/$name" || give_up 74 'the files did not arrive'; done
-[ "$(digest ${dir}/after.conf)" = ${settings.after} ] || give_up 74 'the file did not arrive whole'
-[ "$(digest ${conf})" = ${before} ] || give_up 75 'its corosync.conf is another by now'
-${backText === null ? `cp -p ${conf} ${dir}/back.conf || give_up 74 'its corosync.conf cannot be copied'` : ':'}
-# Corosync 3 judges a file itself; older ones do not know the option.
-checked='Corosync here cannot judge a file beforehand.'
-if limited 10 corosync -h 2>&1 | grep -q -- '-t '; then
-  said=$(limited 10 corosync -t -c ${dir}/after.conf 2>&1) || give_up 76 "Corosync refuses it: $(echo "$said" | tail -n 1)"
-  checked='Corosync would take it.'
-fi
+${checks}
 ring > ${dir}/ring
 [ -s ${dir}/ring ] || give_up 77 'Corosync does not answer'
 echo effect > ${dir}/phase
@@ -125,6 +148,25 @@ durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
     );
   }
 
+  /** From now on going back means to restore the firewall files. */
+  async markInstalled(id: string): Promise<void> {
+    await this.#step(id, `${NOT_GONE_BACK}\ntouch ${dir}/installed; durable ${dir}`, STEP_MS);
+  }
+
+  /** Rejects unless /etc/pve has the firewall files of the trial here. Notes when they were written. */
+  async seeFirewallFiles(id: string): Promise<void> {
+    const script = `${FIREWALL_SHELL}${NOT_GONE_BACK}
+while read -r _ _ new path; do
+  [ "$(state_of "$path")" = "$new" ] || { echo "$path is not the file on trial"; exit 75; }
+done < ${dir}/files
+[ ! -e ${dir}/mtime.0 ] || exit 0
+# FUSE may answer with the attributes of the old file for a second (attr_timeout in mount.fuse(8)).
+sleep 2
+while read -r number _ _ path; do stat -c %Y "/etc/pve/$path" > ${dir}/mtime.$number 2>/dev/null; done < ${dir}/files
+durable ${dir}/mtime.*`;
+    await this.#step(id, script, STEP_MS);
+  }
+
   /** On Proxmox VE: has pmxcfs put it into /etc/corosync here? */
   async hasLocal(digest: string): Promise<boolean> {
     return (await this.#run(`${NODE_SHELL}\n[ "$(digest ${LOCAL_CONF})" = ${digest} ]`, STEP_MS)).code === 0;
@@ -151,7 +193,7 @@ durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
 
   /** Puts the deadline off, to so many seconds from now. */
   async extend(id: string, withinS: number, phase: 'effect' | 'confirm'): Promise<void> {
-    const script = `[ ! -e ${dir}/decided ] || { echo 'it has gone back already'; exit ${EXIT.wentBack}; }
+    const script = `${NOT_GONE_BACK}
 echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline.new && mv ${dir}/deadline.new ${dir}/deadline && echo ${phase} > ${dir}/phase`;
     await this.#step(id, script, STEP_MS);
   }

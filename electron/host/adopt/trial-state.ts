@@ -15,6 +15,10 @@ const meta = z.object({
   nodes: z.array(z.number()),
   /** High availability is disarmed until the trial is over. */
   disarmed: z.boolean(),
+  /** Only in a trial of the firewall: its files in /etc/pve, each with its SHA-256 before and after; null for no file. */
+  firewall: z
+    .array(z.object({ path: z.string(), before: z.string().nullable(), after: z.string().nullable() }))
+    .optional(),
 });
 
 export type TrialMeta = z.infer<typeof meta>;

@@ -11,7 +11,7 @@ const RUN = `/bin/sh ${TRIAL_DIRECTORY}/watchdog ${TRIAL_DIRECTORY}`;
 
 /** The old file is back before Corosync and pmxcfs read it. */
 export const UNIT = `[Unit]
-Description=Puts the old corosync.conf back unless the new one is confirmed (Ringmaster)
+Description=Puts the old corosync.conf, or firewall, back unless the new one is confirmed (Ringmaster)
 Before=corosync.service pve-cluster.service
 RequiresMountsFor=${TRIAL_DIRECTORY}
 
@@ -33,7 +33,7 @@ export const INIT = `#!/bin/sh
 # X-Start-Before: corosync
 # Default-Start: 2 3 4 5
 # Default-Stop:
-# Short-Description: Puts the old corosync.conf back unless the new one is confirmed (Ringmaster)
+# Short-Description: Puts the old corosync.conf, or firewall, back unless the new one is confirmed (Ringmaster)
 ### END INIT INFO
 [ "$1" = start ] || exit 0
 ${RUN} boot

@@ -1,7 +1,7 @@
 /**
  * The watchdog of a trial, for nodes that have no agent: a POSIX shell script on every node. It puts the old corosync.conf
  * back when the change costs the ring, when nobody confirms it in time, and after a reset. It needs neither this app nor
- * the network. Pure: texts only.
+ * the network. It guards firewall files of Proxmox VE in the same way (firewall-shell.ts). Pure: texts only.
  *
  * Files in its directory: `settings` (shell words), `meta.json`, `back.conf`, `after.conf`, `ring` (as it was before),
  * `deadline` (seconds of uptime), `phase`, marks `installed` and `loaded`, `revert` (why it is to go back), `why`, `outcome`,
@@ -9,6 +9,7 @@
  * the clock cannot both win.
  */
 import { FENCING_SHELL } from './fencing-shell.ts';
+import { FIREWALL_SHELL } from './firewall-shell.ts';
 import { NODE_SHELL, TRIAL_PID } from './node-shell.ts';
 import { LOCAL_CONF, TREE_CONF } from './questions.ts';
 import type { TrialMeta } from './trial-state.ts';
@@ -48,6 +49,7 @@ export function settingsFile(settings: WatchdogSettings): string {
   const { id, proxmox, method, after, backVersion, staggerS, patienceS, quorumComesLater, disarmed } = settings;
   const lines = [
     `id=${id}`,
+    'subject=corosync.conf',
     `manager=${proxmox ? 'proxmox' : 'plain'}`,
     `conf=${proxmox ? TREE_CONF : LOCAL_CONF}`,
     `local=${LOCAL_CONF}`,
@@ -64,6 +66,9 @@ export function settingsFile(settings: WatchdogSettings): string {
   ];
   return `${lines.join('\n')}\n`;
 }
+
+export const firewallSettingsFile = (id: string, patienceS: number): string =>
+  `id=${id}\nsubject=firewall\npatience=${patienceS}\nlinger=${LINGER_S}\nkeep=${KEEP_S}\n`;
 
 /** When a node goes back: a function of its own, so that it can be tried without a node. */
 export const VERDICT = `
@@ -84,10 +89,10 @@ traces_may_go() {
 `;
 
 export const WATCHDOG = `#!/bin/sh
-# Puts the old corosync.conf back unless the new one is confirmed in time. Started by Ringmaster for one trial; it ends,
+# Puts the old corosync.conf, or firewall, back unless the new one is confirmed in time. Started by Ringmaster for one trial; it ends,
 # and takes its files away, when the trial is over.
 dir=$1
-${NODE_SHELL}${FENCING_SHELL}${SERVICE_SHELL}${VERDICT}${TRACES_MAY_GO}
+${NODE_SHELL}${FENCING_SHELL}${FIREWALL_SHELL}${SERVICE_SHELL}${VERDICT}${TRACES_MAY_GO}
 . "$dir/settings" || exit 0
 say() { command -v logger >/dev/null 2>&1 && logger -t ringmaster "$*"; return 0; }
 mine() { grep -qx "id=$id" "$dir/settings" 2>/dev/null; }
@@ -102,7 +107,7 @@ if [ "$2" = boot ]; then
   decide "$dir" reverted
   if [ "$(decided)" = reverted ] && ! is_over; then
     touch "$dir/restarted"
-    [ "$(digest "$local")" != "$after" ] || replace "$dir/back.conf" "$local"
+    [ "$subject" = firewall ] || [ "$(digest "$local")" != "$after" ] || replace "$dir/back.conf" "$local"
   fi
   exit 0
 fi
@@ -207,6 +212,7 @@ if [ "$(decided)" = reverted ] && ! is_over; then
   why=$(cat "$dir/why" 2>/dev/null)
   outcome=
   if [ ! -e "$dir/installed" ] && [ ! -e "$dir/restarted" ]; then report 'The new file was not installed yet.'
+  elif [ "$subject" = firewall ]; then put_back_firewall
   # Where it failed a person may need the old file.
   elif [ "$manager" = proxmox ] && ! put_back_proxmox; then keep=$linger; report "$outcome"
   elif [ "$manager" != proxmox ] && ! put_back_plain; then keep=$linger; report "$outcome"
@@ -215,7 +221,7 @@ fi
 
 end=$(( $(now) + linger ))
 until arm_ha || [ "$(now)" -ge "$end" ]; do sleep 5; done
-if [ "$(decided)" = confirmed ]; then say 'The new corosync.conf was confirmed.'
+if [ "$(decided)" = confirmed ]; then say "The new $subject was confirmed."
 else
   reported=$(now) read=''
   while mine && ! traces_may_go "$(now)" "$reported" "$read" "$keep"; do

@@ -253,6 +253,14 @@ export class RemoteHost {
     }
   }
 
+  /** Logs in over a connection of its own. Resolves to why that failed, or to null. */
+  async whyNoNewLogin(): Promise<string | null> {
+    const opened = await openConnection(this.entry, this.#connectOptions());
+    if (!opened.ok) return 'reason' in opened.error ? opened.error.reason : words.otherHostKey;
+    opened.value.close();
+    return null;
+  }
+
   stop(): void {
     this.#stopped = true;
     this.#client?.close();

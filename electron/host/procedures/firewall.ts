@@ -1,6 +1,8 @@
 /** Shows the firewall of a cluster, changes it on trial, and answers who can reach what. */
 import { messageOf } from '../../../agent/result.ts';
 import * as proxmox from '../adopt/firewall.ts';
+import { applyProxmoxFirewall } from '../adopt/firewall-operation.ts';
+import * as proxmoxTrial from '../adopt/firewall-trial-end.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from '../api.ts';
 import { author } from '../author.ts';
@@ -40,12 +42,14 @@ export const reaches = (context: ProcedureContext, clusterId: string, question: 
     : ask(context, clusterId, (agent) => agent.reaches(question));
 
 export const undoFirewall = (context: ProcedureContext, clusterId: string): Promise<string> =>
-  ask(context, clusterId, (agent) => agent.undoFirewall(author()));
+  isAdopted(context, clusterId)
+    ? proxmoxTrial.undoFirewall(context.fleet, clusterId, author())
+    : ask(context, clusterId, (agent) => agent.undoFirewall(author()));
 
 export function applyFirewall(context: ProcedureContext, clusterId: string, change: FirewallChange): string {
   const { fleet, operations } = context;
   const { adopted, name } = fleet.cluster(clusterId);
-  if (adopted !== null) throw new Error(words.firewallIsNotOurs(name));
+  if (adopted !== null) return applyProxmoxFirewall(context, clusterId, change);
   const member = memberOf(fleet, clusterId);
   return operations.start(
     {
@@ -98,6 +102,7 @@ async function followTrial(
  */
 export async function confirmFirewall(context: ProcedureContext, clusterId: string): Promise<string> {
   const { fleet } = context;
+  if (isAdopted(context, clusterId)) return proxmoxTrial.keepFirewall(fleet, clusterId);
   const hosts = fleet.reachableMembers(clusterId);
   for (let from = 0; from < hosts.length; from += AT_ONCE)
     await Promise.all(

@@ -1,0 +1,73 @@
+/**
+ * The part of a trial's watchdog that puts firewall files of Proxmox VE back. Pure: text only.
+ *
+ * Files in the trial's directory: `files` (a line for each: number, old SHA-256 or `none`, new one, path), and by that number
+ * `before.N`, `undo.N` (the script of file-script.ts that restores it) and `mtime.N` (of the new file, as this node saw it).
+ * `peers` has the addresses of the ring.
+ */
+
+const CHAIN = 'RINGMASTER-TRIAL';
+
+export const FIREWALL_SHELL = `
+state_of() { if limited 5 test -e "/etc/pve/$1"; then limited 5 cat "/etc/pve/$1" | sha256sum | cut -c 1-64; else echo none; fi; }
+
+# The service pve-firewall loads the files every 10 s. Until then its status ends in "(pending changes)" (PVE/Service/pve_firewall.pm).
+rules_are_loaded() { limited 20 pve-firewall status 2>/dev/null | grep -qx 'Status: [a-z]*/running'; }
+
+# Rules that cut the ring make /etc/pve read-only, so the old files could never return. This chain lets Corosync pass before
+# them, and opens nothing else. pve-firewall appends its own chains and leaves others alone (get_ruleset_cmdlist in PVE/Firewall.pm).
+open_ring() {
+  for tool in iptables ip6tables; do
+    $tool -w 5 -N ${CHAIN} 2>/dev/null || continue
+    while read -r peer ports; do $tool -w 5 -A ${CHAIN} -p udp -s "$peer" --dport "$ports" -j ACCEPT 2>/dev/null; done < "$dir/peers"
+    for hook in INPUT OUTPUT; do $tool -w 5 -I $hook -j ${CHAIN}; done
+  done
+}
+close_ring() {
+  for tool in iptables ip6tables; do
+    for hook in INPUT OUTPUT; do $tool -w 5 -D $hook -j ${CHAIN}; done
+    $tool -w 5 -F ${CHAIN} && $tool -w 5 -X ${CHAIN}
+  done >/dev/null 2>&1
+}
+
+# Fails while a file cannot be written. Sets "others" to the files that somebody else has changed meanwhile.
+restore_files() {
+  others=''
+  while read -r number old _ path; do
+    # While this node was away, the others may have gone back, and kept the same text in a later trial.
+    only_mtime=''
+    [ ! -e "$dir/restarted" ] && [ ! -e "$dir/was-alone" ] || only_mtime=$(cat "$dir/mtime.$number" 2>/dev/null)
+    case $(export only_mtime; limited 30 sh "$dir/undo.$number" < "$dir/before.$number" 2>/dev/null | tail -n 1) in
+      done) ;;
+      changed) [ "$(state_of "$path")" = "$old" ] || others="$others $path" ;;
+      *) return 1 ;;
+    esac
+  done < "$dir/files"
+}
+
+put_back_firewall() {
+  # Every node needs the chain, also one that still has quorum: it may be the one that shuts another out.
+  open_ring
+  gave_up=$(( $(now) + linger ))
+  until restore_files; do
+    if [ "$(now)" -ge "$gave_up" ]; then
+      close_ring
+      keep=$linger
+      report "/etc/pve took no change, so the new rules are still in force. The old files are in $dir."
+      return
+    fi
+    touch "$dir/was-alone"
+    echo 'waits until /etc/pve can be written' > "$dir/outcome"
+    sleep 1
+  done
+  outcome='The old rules are in force again.'
+  gave_up=$(( $(now) + 60 ))
+  until rules_are_loaded; do
+    [ "$(now)" -lt "$gave_up" ] || { outcome='The old files are back, but pve-firewall does not load them.'; break; }
+    sleep 1
+  done
+  close_ring
+  [ -z "$others" ] || outcome="Somebody has changed$others since; that stays."
+  report "$outcome"
+}
+`;

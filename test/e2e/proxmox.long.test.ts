@@ -1,0 +1,83 @@
+/** Tests the pages on an invented cluster of Proxmox VE: a trial of the firewall, and the button for a stranded node. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { AdoptedCluster, Snapshot } from '../../electron/host/api.ts';
+import { words } from '../../electron/words/index.ts';
+import { openPage, type OpenPage } from './app.ts';
+import { inventedSnapshot } from './invented-clusters.ts';
+import { serveInvented } from './serve-invented.ts';
+
+const FILE = 'firewall/cluster.fw';
+
+function withStrandedNode(): Snapshot {
+  const snapshot = inventedSnapshot([{ name: 'virt', nodes: 3, off: [3] }], 0);
+  const node = { manager: 'proxmox', corosync: '3.1.9', programs: [], running: true, links: [] } as const;
+  const stranded = { nodeId: 3, name: 'pve3' };
+  const adopted: AdoptedCluster = {
+    manager: 'proxmox',
+    versions: 'Corosync 3.1.9',
+    dialect: 'corosync3',
+    can: [],
+    cannot: [],
+    offers: [],
+    findings: [
+      {
+        id: 'stranded-pve3',
+        tone: 'bad',
+        sentence: words.isStranded('pve3', 3, 4),
+        advice: words.bringItBack,
+        stranded,
+      },
+    ],
+  };
+  return {
+    ...snapshot,
+    clusters: snapshot.clusters.map((cluster) => ({ ...cluster, adopted })),
+    hosts: snapshot.hosts.map((host) => ({
+      ...host,
+      agent: { kind: 'absent' },
+      adopted: { ...node, statistics: null, gaps: [] },
+    })),
+  };
+}
+
+let served: Awaited<ReturnType<typeof serveInvented>>;
+let view: OpenPage;
+/** The nodes that the page has asked to bring back. */
+const asked: number[] = [];
+before(async () => {
+  served = await serveInvented(withStrandedNode());
+  served.api.bringBack = async (_, nodeId) => {
+    asked.push(nodeId);
+    return { operation: 'bring-back' };
+  };
+  view = await openPage(served.address());
+});
+after(async () => {
+  await view.close();
+  await served.close();
+});
+
+test('a stranded node has a button that brings it back', async () => {
+  const button = view.page.getByRole('button', { name: 'Bring pve3 back' });
+  await button.waitFor();
+  await view.screenshot('proxmox-stranded');
+  await button.click();
+  for (let looks = 0; asked.length === 0 && looks < 100; looks += 1) await view.page.waitForTimeout(100);
+  assert.deepEqual(asked, [3]);
+});
+
+test('the page Firewall writes no file itself, but starts a trial', async () => {
+  const { page, complaints } = view;
+  await page.evaluate("location.hash = '#/firewall'");
+  await page.getByTestId('first-firewall').click();
+  await page.getByTestId('firewall-apply').click();
+  await page.getByTestId('firewall-dialog').getByText('logs in to every node anew').waitFor();
+  await view.screenshot('proxmox-firewall-dialog');
+  await page.getByTestId('firewall-go').click();
+  await page.getByTestId('trial-keep').waitFor();
+  await assert.rejects(served.files.readFile('', FILE), /ENOENT/);
+  await page.getByTestId('trial-keep').click();
+  await page.getByTestId('unsaved-edit').waitFor({ state: 'detached' });
+  assert.deepEqual(complaints, []);
+});

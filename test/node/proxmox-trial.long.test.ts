@@ -1,0 +1,263 @@
+/**
+ * Trials of the firewall on Proxmox VE, and a node that has missed a change. sshd, Corosync, iptables and the rollback timer are real.
+ * pve-firewall is played, and so is pmxcfs: this test copies changed files between the nodes that have quorum.
+ */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { after, before, describe, test } from 'node:test';
+import { model, parse, setConfigVersion } from '../../agent/conf/index.ts';
+import type { OperationView } from '../../electron/host/api.ts';
+import { AppOnCluster, LOCAL_CONF } from './app-on-cluster.ts';
+import { CorosyncHosts } from './corosync-hosts.ts';
+import { until, whyNoCorosyncLab } from './lab-nodes.ts';
+import { PVE_FIREWALL } from './played-pve-firewall.ts';
+
+const NAMES = ['pve1', 'pve2', 'pve3'];
+const FILE = 'firewall/cluster.fw';
+const HOST_FILE = 'nodes/pve2/host.fw';
+const rules = (...lines: readonly string[]): string => `[OPTIONS]\nenable: 1\n[RULES]\n${lines.join('\n')}\n`;
+const KEPT = rules('IN DROP -p tcp -dport 3128');
+
+/** Writes what pmxcfs tells of the quorum in .members (cfs_create_memberlist_msg in src/pmxcfs/status.c). */
+const MEMBERS = `for _ in $(seq 400); do
+  corosync-quorumtool -s 2>/dev/null | grep -q '^Quorate: *Yes' && quorate=1 || quorate=0
+  echo "\\"cluster\\": { \\"quorate\\": $quorate }," > /etc/pve/.new && mv /etc/pve/.new /etc/pve/.members
+  sleep 1
+done`;
+
+describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
+  let hosts: CorosyncHosts;
+  let on: AppOnCluster;
+  let pmxcfs: NodeJS.Timeout;
+  const tree = new Map<string, string | null>();
+  /** What each node had at the last look, by node and path. */
+  const had = new Map<string, string | null>();
+
+  const read = (name: string, file: string): string | null => {
+    try {
+      return readFileSync(hosts.path(name, `etc/pve/${file}`), 'utf8');
+    } catch {
+      return null;
+    }
+  };
+  const write = (name: string, file: string, text: string | null): void => {
+    const path = hosts.path(name, `etc/pve/${file}`);
+    if (text === null) return rmSync(path, { force: true });
+    mkdirSync(dirname(path), { recursive: true });
+    writeFileSync(`${path}.copy`, text);
+    renameSync(`${path}.copy`, path);
+  };
+  const hasQuorum = (name: string): boolean => read(name, '.members')?.includes('"quorate": 1') === true;
+  const playPmxcfs = (): void => {
+    const quorate = NAMES.filter(hasQuorum);
+    for (const file of [FILE, HOST_FILE, 'corosync.conf']) {
+      const now = quorate.map((name) => ({ name, text: read(name, file) }));
+      for (const { name, text } of now) if (text !== (had.get(name + file) ?? null)) tree.set(file, text);
+      const wanted = tree.get(file) ?? null;
+      for (const { name, text } of now) {
+        if (text !== wanted) write(name, file, wanted);
+        had.set(name + file, wanted);
+      }
+    }
+  };
+
+  const seen = (path: string): string | null => {
+    const text = read('pve1', path);
+    return text === null ? null : createHash('sha256').update(text).digest('hex');
+  };
+  const apply = async (text: string, confirmWithinMs = 60_000, path = FILE): Promise<OperationView> => {
+    const files = [{ path, text, seen: seen(path) }];
+    return on.ended((await on.app.api.applyFirewall(on.cluster.id, { files, confirmWithinMs })).operation);
+  };
+  const onTrial = async (text: string, confirmWithinMs?: number): Promise<string> => {
+    const view = await apply(text, confirmWithinMs);
+    assert.equal(view.state, 'done', JSON.stringify(view, null, 1));
+    return view.id;
+  };
+  const kernel = async (): Promise<string[]> => Promise.all(NAMES.map((name) => hosts.run(name, 'iptables -S')));
+  const everywhere = (text: string | null): boolean => NAMES.every((name) => read(name, FILE) === text);
+  const startServices = (name: string): Promise<string> =>
+    hosts.run(
+      name,
+      'for one in members "pve-firewall serve"; do setsid sh /usr/local/bin/$one </dev/null >/dev/null 2>&1 & done',
+    );
+  const isOver = (): Promise<unknown> =>
+    until('the end of the trial', 60_000, () => on.ringOf(3) && !on.cluster.firewallChange);
+
+  before(async () => {
+    hosts = await CorosyncHosts.make(NAMES);
+    const conf = hosts.conf('virt', NAMES, 2000);
+    await hosts.startCorosync(NAMES, conf);
+    for (const name of NAMES) {
+      write(name, 'corosync.conf', conf);
+      const programs = {
+        pveversion: '#!/bin/sh\necho pve-manager/8.2.4/faa83925c9641325\n',
+        'pve-firewall': PVE_FIREWALL,
+      };
+      for (const [program, text] of Object.entries({ ...programs, members: MEMBERS }))
+        writeFileSync(hosts.path(name, `usr/local/bin/${program}`), text, { mode: 0o755 });
+      await startServices(name);
+    }
+    pmxcfs = setInterval(playPmxcfs, 100);
+    on = new AppOnCluster(hosts, 'virt');
+    for (const name of NAMES) await on.app.api.addHost(hosts.host(name));
+    await until('the ring', 60_000, () => on.ringOf(3) && on.knowsAllFiles() && NAMES.every(hasQuorum));
+  });
+  after(async () => {
+    clearInterval(pmxcfs);
+    await on.remove();
+  });
+
+  test('rules that lock this computer out are rolled back at once, and a file that was not there is removed', async () => {
+    const { state, error } = await apply(rules('IN DROP -p tcp'));
+    assert.equal(state, 'failed');
+    assert.match(
+      error ?? '',
+      /^With the new rules this computer cannot log in to pve1, pve2 and pve3\. .* port 22\. pve1, pve2, pve3: The old rules are in force again\.$/,
+    );
+    assert.ok(everywhere(null));
+    assert.doesNotMatch((await kernel()).join(''), /DROP|RINGMASTER/);
+  });
+
+  test('rules are in force when the question comes, and are kept only over a new login', async () => {
+    const operation = await onTrial(KEPT);
+    for (const loaded of await kernel()) assert.match(loaded, /3128 -j DROP/);
+    assert.deepEqual([on.cluster.firewallChange?.phase, on.cluster.apply], ['confirm', null]);
+    await assert.rejects(on.app.api.confirmConf(on.cluster.id), /No file is on trial/);
+    await assert.rejects(
+      on.plan((text) => text),
+      /Another change is on trial/,
+    );
+    const shut = 'INPUT -p tcp --syn --dport 22 -j REJECT --reject-with tcp-reset';
+    await hosts.run('pve3', `iptables -I ${shut}`);
+    await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /cannot log in to pve3/);
+    await hosts.run('pve3', `iptables -D ${shut}`);
+    assert.match(await on.app.api.confirmFirewall(on.cluster.id), /The new rules stay/);
+    await until('the result', 20_000, () => on.endedOperation(operation)?.result === 'The new rules are kept.');
+    const traces = (): boolean => NAMES.some((name) => existsSync(hosts.path(name, 'var/lib/ringmaster-trial')));
+    await until('no trace of the trial', 20_000, () => !traces());
+    assert.ok(everywhere(KEPT));
+  });
+
+  test('"enable: 0" in host.fw shows that node as off', async () => {
+    write('pve1', HOST_FILE, '[OPTIONS]\nenable: 0\n');
+    await until('the file on pve2', 5_000, () => read('pve2', HOST_FILE) !== null);
+    const { nodes } = await on.app.api.firewall(on.cluster.id);
+    assert.deepEqual(
+      nodes.map(({ state }) => state),
+      ['on', 'off', 'on'],
+    );
+  });
+
+  test('what cannot be tried is refused before anything is written', async () => {
+    assert.match((await apply('[OPTIONS]\nnftables: 1\n', 60_000, HOST_FILE)).error ?? '', /"nftables" of pve2/);
+    await hosts.run('pve3', 'rm /run/serves');
+    assert.match((await apply(rules())).error ?? '', /pve-firewall does not run on pve3/);
+    await hosts.run('pve3', 'touch /run/serves');
+    assert.ok(everywhere(KEPT));
+  });
+
+  test('a line that pve-firewall skips ends the trial', async () => {
+    assert.match((await apply(rules('IN Pong(ACCEPT)'))).error ?? '', /skips line 4 of firewall\/cluster\.fw/);
+    assert.ok(everywhere(KEPT));
+  });
+
+  test('without the app the nodes go back by their own clocks', async () => {
+    await onTrial(rules('IN DROP -p tcp -dport 8006'), 5_000);
+    on.app.close();
+    await until('the old file', 30_000, () => everywhere(KEPT));
+    on.reopen();
+    await until('the cluster', 30_000, () => on.ringOf(3) && on.knowsAllFiles());
+    await isOver();
+    assert.doesNotMatch((await kernel()).join(''), /8006/);
+  });
+
+  test('a rollback leaves a file alone that somebody else has written since', async () => {
+    await onTrial(rules('IN DROP -p tcp -dport 8006'));
+    const theirs = `${KEPT}# theirs\n`;
+    write('pve2', FILE, theirs);
+    await until('their file', 5_000, () => everywhere(theirs));
+    await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /is not the file on trial/);
+    assert.match(await on.app.api.undoFirewall(on.cluster.id), /Somebody has changed firewall\/cluster\.fw since/);
+    assert.ok(everywhere(theirs));
+  });
+
+  test('rules that cost the quorum go back although /etc/pve is read-only, before HA would reset a node', async () => {
+    const old = read('pve1', FILE);
+    const applied = apply(rules('IN DROP -p udp', 'OUT DROP -p udp'), 300_000);
+    await until('the loss of quorum', 40_000, () => !NAMES.some(hasQuorum));
+    await until('quorum again', 40_000, () => NAMES.every(hasQuorum));
+    const { id } = await applied;
+    await until('the old file', 30_000, () => everywhere(old));
+    await until('the report', 30_000, () => /old rules are in force/.test(on.endedOperation(id)?.error ?? ''));
+    await until('the old rules only', 30_000, async () => !/udp|RINGMASTER/.test((await kernel()).join('')));
+    await isOver();
+  });
+
+  test('a node that was reset during a trial does not undo the same rules that were kept later', async () => {
+    const old = read('pve1', FILE);
+    const text = rules('IN DROP -p tcp -dport 111');
+    await onTrial(text);
+    await hosts.cutPower(['pve3']);
+    write('pve3', '.members', '"quorate": 0');
+    await until('the ring of two', 30_000, () => on.ringOf(2));
+    const isGone = (): boolean => on.app.snapshot().hosts.some(({ connection }) => connection.kind !== 'connected');
+    await until('the lost connection', 60_000, isGone);
+    await until('the rollback', 60_000, () => read('pve1', FILE) === old && !on.cluster.firewallChange);
+    await onTrial(text);
+    await on.app.api.confirmFirewall(on.cluster.id);
+    // pmxcfs brings the time of the last write along.
+    write('pve3', FILE, text);
+    await hosts.boot(['pve3']);
+    await startServices('pve3');
+    const outcome = (): Promise<string> => hosts.run('pve3', 'cat /var/lib/ringmaster-trial/outcome 2>/dev/null || :');
+    await until('the report of pve3', 60_000, async () => /restarted during the trial/.test(await outcome()));
+    assert.ok(everywhere(text), await outcome());
+    await until('pve3 in the app', 60_000, () => on.ringOf(3) && !isGone() && on.knowsAllFiles());
+  });
+
+  test('a node that has missed a change is brought back, unless its /etc/pve would win', async () => {
+    await hosts.run('pve3', 'service corosync stop');
+    await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
+    const old = on.onDisk('pve3');
+    const version = model(parse(old)).totem.configVersion ?? 0;
+    const next = setConfigVersion(old, version + 1);
+    for (const name of ['pve1', 'pve2']) writeFileSync(hosts.path(name, LOCAL_CONF), next);
+    write('pve1', 'corosync.conf', next);
+    await hosts.run('pve1', 'corosync-cfgtool -R');
+    await hosts.on('pve3', 'service corosync start');
+    await until('Corosync ends on pve3', 30_000, async () => (await hosts.on('pve3', 'pidof corosync')).stdout === '');
+    const findings = () => on.cluster.adopted?.findings ?? [];
+    await until('one finding, and no advice that cannot work', 20_000, () => {
+      return (
+        findings()
+          .map(({ id }) => id)
+          .filter((id) => /^(stranded|drift|stopped)-/.test(id))
+          .join() === 'stranded-pve3'
+      );
+    });
+
+    const changes = (name: string, count: number): Promise<string> =>
+      hosts.run(
+        name,
+        `mkdir -p /var/lib/pve-cluster && sqlite3 /var/lib/pve-cluster/config.db 'PRAGMA journal_mode=WAL;
+CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INTEGER NOT NULL); REPLACE INTO tree VALUES (0, ${count})'`,
+      );
+    const bringBack = async (nodeId: number): Promise<OperationView> =>
+      on.ended((await on.app.api.bringBack(on.cluster.id, nodeId)).operation);
+    assert.match((await bringBack(2)).error ?? '', /not stranded/);
+    assert.match((await bringBack(3)).error ?? '', /cannot be read/);
+    await Promise.all(NAMES.map((name) => changes(name, name === 'pve3' ? 900 : 500)));
+    assert.match((await bringBack(3)).error ?? '', /its copy would replace that of the cluster/);
+    assert.equal(on.onDisk('pve3'), old);
+
+    await changes('pve3', 400);
+    const view = await bringBack(3);
+    assert.equal(view.state, 'done', JSON.stringify(view, null, 1));
+    assert.equal(on.onDisk('pve3'), next);
+    assert.equal(readFileSync(hosts.path('pve3', `${LOCAL_CONF}.version-${version}`), 'utf8'), old);
+    await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ stranded }) => stranded));
+  });
+});
