@@ -13,13 +13,11 @@ import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/firewall.ts';
 import { nodeOfFile } from './paths.ts';
 
-/** Shows what changes, and then has all nodes try it. On Proxmox VE it saves the files, and its own firewall loads them. */
-const { cluster, edits, onProxmox, save } = defineProps<{
+/** Shows what changes, and then has all nodes try it. */
+const { cluster, edits, onProxmox } = defineProps<{
   cluster: ClusterView;
   edits: readonly (FirewallText & { readonly before: string })[];
   onProxmox: boolean;
-  /** Writes the files one by one; rejects with the reason. */
-  save: () => Promise<void>;
 }>();
 const emit = defineEmits<{ close: []; started: [operation: string] }>();
 
@@ -29,10 +27,6 @@ const within = ref<'30' | '60' | '120' | '300'>('60');
 
 const go = (): Promise<boolean> =>
   starting.run(async () => {
-    if (onProxmox) {
-      await save();
-      return emit('close');
-    }
     const files = edits.map(({ path, seen, text }) => ({ path, seen, text }));
     const started = await backend.applyFirewall(cluster.id, { files, confirmWithinMs: Number(within.value) * 1000 });
     drawer.follow(started);
@@ -47,14 +41,14 @@ const nameOf = (path: string): string => {
 
 <template>
   <Dialog
-    :title="onProxmox ? texts.saveFor(cluster.name) : texts.applyTo(cluster.name)"
-    :description="onProxmox ? texts.proxmoxLoadsThem : texts.everyNodeGoesBack"
+    :title="texts.applyTo(cluster.name)"
+    :description="texts.everyNodeGoesBack"
     :width="860"
     data-testid="firewall-dialog"
     @close="emit('close')"
   >
     <div class="stack">
-      <Banner :tone="onProxmox ? 'warn' : 'accent'">{{ onProxmox ? texts.noTrialOnProxmox : texts.always }}</Banner>
+      <Banner tone="accent">{{ onProxmox ? texts.trialOnProxmox : texts.always }}</Banner>
       <section v-for="{ before, path, text } in edits" :key="path">
         <h3>{{ nameOf(path) }} <code>{{ path }}</code></h3>
         <div class="difference">
@@ -66,10 +60,10 @@ const nameOf = (path: string): string => {
       </Banner>
     </div>
     <template #actions>
-      <TrialTime v-if="!onProxmox" v-model="within" />
+      <TrialTime v-model="within" />
       <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
       <Button variant="primary" :busy="starting.busy.value" data-testid="firewall-go" @click="go()">
-        {{ onProxmox ? texts.save : texts.tryOnAllNodes }}
+        {{ texts.tryOnAllNodes }}
       </Button>
     </template>
   </Dialog>

@@ -15,7 +15,6 @@ import ConflictDialog from '../files/ConflictDialog.vue';
 import { useRegularLook } from '../files/regular-look.ts';
 import { goTo, route, type Target } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { useToasts } from '../stores/toasts.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
@@ -38,7 +37,6 @@ import RulesPane from './RulesPane.vue';
 const { cluster, hostId, onProxmox } = defineProps<{ cluster: ClusterView; hostId: string; onProxmox: boolean }>();
 
 const fleet = useFleet();
-const toasts = useToasts();
 const files = useFirewallFiles(cluster.id, () => hostId);
 const names = computed(() => cluster.members.map(({ name }) => name));
 
@@ -156,8 +154,8 @@ let turns = 0;
 useRegularLook(async () => {
   turns += 1;
   if (!onProxmox || turns % TURNS_ON_PROXMOX === 0) await look();
-  // Nobody tells of changes there.
-  if (onProxmox) await files.load();
+  // Nobody tells of changes there. During a trial the files hold the edit, which must outlive a rollback.
+  if (onProxmox && !isApplying.value) await files.load();
 });
 
 // --- applying ---
@@ -189,17 +187,6 @@ const edits = computed(() =>
     return { ...edit, before: contents?.kind === 'text' ? contents.text : '' };
   }),
 );
-
-async function save(): Promise<void> {
-  for (const { path: edited, seen } of files.edits.value) {
-    // A new cluster of Proxmox VE has no folder for the file. If there is one, makeFolder does nothing.
-    if (edited === CLUSTER_FILE && seen === null) await backend.makeFolder(hostId, 'firewall');
-    const refusal = await files.open(edited).save();
-    if (refusal !== null) throw new Error(texts.wasNotSaved(edited, refusal));
-    if (files.overtaken.value !== null) throw new Error(texts.overtaken(files.overtaken.value));
-  }
-  toasts.show('good', texts.saved);
-}
 
 function started(operation: string): void {
   begin(operation);
@@ -235,7 +222,7 @@ function compareTheirs(): void {
         :title="whyNotApply ?? texts.seeDifferenceFirst"
         data-testid="firewall-apply"
         @click="applying = true"
-        >{{ onProxmox ? texts.saveMenu : texts.apply }}</Button
+        >{{ texts.apply }}</Button
       >
     </template>
 
@@ -322,7 +309,6 @@ function compareTheirs(): void {
       :cluster="cluster"
       :edits="edits"
       :on-proxmox="onProxmox"
-      :save="save"
       @started="started"
       @close="applying = false"
     />

@@ -44,7 +44,6 @@ export const texts = {
   onlyNode: (name: Shown) => `only ${name}`,
   discard: 'Discard changes',
   apply: 'Apply…',
-  saveMenu: 'Save…',
   seeDifferenceFirst: 'You see the difference before anything happens',
   couldNotBeRead: 'The file could not be read',
   isNoText: (path: Shown) => `/etc/pve/${path} is no text.`,
@@ -58,8 +57,7 @@ export const texts = {
   always: 'The traffic of the cluster, and SSH from where you have logged in, are always let through.',
   thenOnProxmox:
     'Then Proxmox VE lets in the traffic of the cluster, and from the network of the nodes SSH, port 8006 and consoles.',
-  ownFirewallCarriesItOut:
-    'The firewall of Proxmox VE carries these files out. Ringmaster only edits them, as its own page does.',
+  ownFirewallCarriesItOut: 'The firewall of Proxmox VE carries these files out. Ringmaster changes them on trial.',
   view: 'View',
   rules: 'Rules',
   text: 'Text',
@@ -127,13 +125,8 @@ export const texts = {
   rulesOfNode: (name: Shown) => `Rules of ${name} only`,
   now: 'Now',
   yourEdit: 'Your edit',
-  saveFor: (name: Shown) => `Save the firewall of ${name}`,
-  proxmoxLoadsThem: 'Proxmox VE loads the saved files by itself, within about ten seconds.',
-  noTrialOnProxmox:
-    'There is no trial and no automatic rollback here. Ask on the page first whether you would still reach SSH and port 8006.',
-  save: 'Save',
-  saved: 'Firewall saved',
-  wasNotSaved: (path: Shown, reason: Shown) => `${path} was not saved. ${reason}`,
+  trialOnProxmox:
+    'Proxmox VE loads the rules within about ten seconds. Then this computer logs in to every node anew. If it cannot, the old rules return at once.',
 
   // The trial.
   trial: 'Trial of the firewall',
