@@ -123,8 +123,8 @@ describe('files of a Proxmox VE cluster', { skip: whyNoLab, timeout: 240_000 }, 
       ['firewall/cluster.fw', inTree('firewall-cluster')],
       ['ha/resources.cfg', inTree('domain-ha')],
       [
-        'nodes/pve1/lxc/100.conf',
-        "mkdir -p /run/lock/lxc; flock /run/lock/lxc/pve-config-100.lock sh -c 'sleep 2; WRITE'",
+        'nodes/pve1/lxc/777.conf',
+        "mkdir -p /run/lock/lxc; flock /run/lock/lxc/pve-config-777.lock sh -c 'sleep 2; WRITE'",
       ],
     ] as const) {
       const script = holder.replace('WRITE', `echo "# theirs" > ${path}`);
