@@ -5,8 +5,6 @@ export interface AddressRange {
   readonly family: 4 | 6;
   readonly first: bigint;
   readonly last: bigint;
-  /** The text in the file, which nft(8) can read too. */
-  readonly text: string;
 }
 
 /** `10.0.0.1`, `10.0.0.0/24`, `10.0.0.1-10.0.0.9`; null for any other text. */
@@ -16,7 +14,7 @@ export function readRange(text: string): AddressRange | null {
   if (to !== undefined) {
     const [first, last] = [plainBits(from), plainBits(to)];
     if (first === null || last?.family !== first.family || last.bits < first.bits) return null;
-    return { family: first.family, first: first.bits, last: last.bits, text };
+    return { family: first.family, first: first.bits, last: last.bits };
   }
   const [address = '', prefix, rest] = from.split('/');
   const found = plainBits(address);
@@ -25,12 +23,14 @@ export function readRange(text: string): AddressRange | null {
   if (prefix !== undefined && (!/^[0-9]{1,3}$/.test(prefix) || Number(prefix) > width)) return null;
   const size = 1n << BigInt(width - Number(prefix ?? width));
   const first = (found.bits / size) * size;
-  return { family: found.family, first, last: first + size - 1n, text };
+  return { family: found.family, first, last: first + size - 1n };
 }
 
-/** Rejects spellings like `10.9` and `0x0a000001`, which Corosync accepts and nft(8) does not. */
+/** Rejects spellings like `10.9` and `0x0a000001`, which Corosync accepts, and `010.0.0.1`, which programs read differently. */
 const plainBits = (text: string): ReturnType<typeof addressBits> =>
-  text.includes(':') || /^[0-9]{1,3}(\.[0-9]{1,3}){3}$/.test(text) ? addressBits(text) : null;
+  text.includes(':') || /^(?:(?:0[0-7]?|00[0-7]|[1-9][0-9]{0,2})(?:\.(?!$)|$)){4}$/.test(text)
+    ? addressBits(text)
+    : null;
 
 export function isWithin(ranges: readonly AddressRange[], address: string): boolean {
   const found = addressBits(address);

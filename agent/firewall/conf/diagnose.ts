@@ -2,9 +2,10 @@
 import type { Diagnostic } from '../../conf/rules/report.ts';
 import type { Range } from '../../conf/syntax.ts';
 import { readRange } from './addresses.ts';
-import { CLUSTER_OPTIONS, HOST_OPTIONS, LOG_LEVELS, readLogLimit, type OptionFact } from './options.ts';
-import { parseFirewall, type FirewallFile, type Rule, type Word } from './parse.ts';
-import { aliasOf, resolveGroup, resolveRule, type AddressMatch, type Match, type Names } from './resolve.ts';
+import { CLUSTER_OPTIONS, HOST_OPTIONS, readLogLimit, type OptionFact } from './options.ts';
+import { parseFirewall, type FirewallFile, type Rule, type RuleOption, type Word } from './parse.ts';
+import { aliasOf, isSdnSet, resolveGroupLine, resolveRule, type Match, type Names } from './resolve.ts';
+import type { AddressMatch } from './set-members.ts';
 
 export interface FirewallSubject {
   readonly file: Match['file'];
@@ -22,7 +23,10 @@ export function diagnoseFirewall(text: string, { file, cluster }: FirewallSubjec
     ...options(own, file),
     ...aliases(own),
     ...sets(own, names),
+    ...replaced(own.sets, 'set'),
+    ...replaced(own.groups, 'group'),
     ...rules(own, names, file),
+    ...unlikeProxmox(own),
     ...(file === 'cluster.fw' ? isOff(own) : []),
   ].sort((a, b) => a.line - b.line || a.column - b.column);
 }
@@ -64,11 +68,12 @@ function options({ options: written }: FirewallFile, file: Match['file']): Diagn
     const fact = facts.find(({ name }) => name === key.text);
     if (fact === undefined)
       return finding('error', 'unknown-option', key, `${file} has no option "${key.text}".`, NOTHING_CHANGES);
-    if (seen.has(key.text))
-      return finding('warning', 'option-twice', key, `${key.text} stands here twice.`, 'The last one counts.');
+    const isRepeated = seen.has(key.text);
     seen.add(key.text);
     const wrong = wrongValue(fact, value.text);
     if (wrong !== null) return finding('error', 'wrong-value', value.text === '' ? key : value, wrong, NOTHING_CHANGES);
+    if (isRepeated)
+      return finding('warning', 'option-twice', key, `${key.text} stands here twice.`, 'The last one counts.');
     if (fact.isIgnored !== true) return [];
     return finding(
       'info',
@@ -125,6 +130,45 @@ function sets({ sets: written }: FirewallFile, names: Names): Diagnostic[] {
   );
 }
 
+function replaced(sections: readonly { readonly name: Word }[], kind: 'group' | 'set'): Diagnostic[] {
+  const last = new Map(sections.map(({ name }) => [name.text.toLowerCase(), name]));
+  return sections.flatMap(({ name }) => {
+    const { line } = last.get(name.text.toLowerCase()) ?? name;
+    const message = `The ${kind} "${name.text}" in line ${line} replaces this one.`;
+    return line === name.line ? [] : finding('warning', `${kind}-twice`, name, message, 'These lines do nothing.');
+  });
+}
+
+/** Names the lines that Proxmox VE and Ringmaster carry out differently. */
+function unlikeProxmox({ groups, rules: written }: FirewallFile): Diagnostic[] {
+  const inGroups = groups.flatMap((group) => group.rules).filter(({ isOn }) => isOn);
+  const words = (all: readonly Rule[], ...wanted: RuleOption[]): Word[] =>
+    all.flatMap((rule) => wanted.flatMap((option) => rule.options.get(option) ?? []));
+  const all = [...inGroups, ...written.filter(({ isOn }) => isOn)];
+  const warn = (at: readonly Word[], rule: string, message: string, why: string): Diagnostic[] =>
+    at.map((word) => finding('warning', rule, word, message, why));
+  return [
+    ...warn(
+      words(all, 'source', 'dest').filter(({ text }) => isSdnSet(text)),
+      'sdn-set',
+      'Only Proxmox VE fills the sets of its SDN.',
+      'On a node of Ringmaster the set is empty, and this rule matches nothing.',
+    ),
+    ...warn(
+      words(inGroups, 'iface'),
+      'interface-in-group',
+      'Proxmox VE skips a rule of a group that names an interface.',
+      'Ringmaster uses it on this interface, whichever the GROUP line names.',
+    ),
+    ...warn(
+      words(all, 'dport', 'sport').filter(({ text }) => text === '0'),
+      'port-zero',
+      'Proxmox VE may read a single 0 as any port or type.',
+      'Ringmaster reads it as the number 0.',
+    ),
+  ];
+}
+
 /** Each use of a group repeats its rules, so a small file can ask for more rules than a node has memory for. */
 export const MOST_RULES = 100_000;
 
@@ -133,17 +177,10 @@ function rules({ groups, rules: written }: FirewallFile, names: Names, file: Mat
   const all = [...inGroups, ...written.map((rule) => ({ rule, outer: null }))];
   let count = 0;
   const wrong = all.flatMap(({ rule, outer }) => {
-    const log = rule.options.get('log');
-    if (log !== undefined && !LOG_LEVELS.some((level) => level === log.text))
-      return finding(
-        'error',
-        'unknown-log-level',
-        log,
-        `"${log.text}" is no level: ${listed(LOG_LEVELS)}.`,
-        NOTHING_CHANGES,
-      );
     const found =
-      rule.group !== null && outer === null ? resolveGroup(names, rule.group) : resolveRule(names, file, rule, outer);
+      rule.group !== null && outer === null
+        ? resolveGroupLine(names, rule, rule.group)
+        : resolveRule(names, file, rule, outer);
     if (found.ok) {
       const before = count;
       if (rule.isOn && outer === null) count += found.value.length;

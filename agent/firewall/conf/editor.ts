@@ -1,9 +1,10 @@
 /** Completion, hover texts and outline for cluster.fw and host.fw. */
 import type { Completion, Hover, OutlineItem } from '../../conf/editor.ts';
 import { MACROS, macroTraffic } from './macros.ts';
+import { PROTOCOLS, SERVICES } from './netbase.ts';
 import { CLUSTER_OPTIONS, HOST_OPTIONS, LOG_LEVELS } from './options.ts';
 import { parseFirewall, RULE_OPTIONS, type FirewallFile, type RuleOption, type Section } from './parse.ts';
-import { PROTOCOLS, protocolName, SERVICES } from './protocols.ts';
+import { protocolName } from './protocols.ts';
 import type { Match } from './resolve.ts';
 
 const ABOUT: Readonly<Record<RuleOption, string>> = {

@@ -2,27 +2,11 @@
 export { isWithin, readRange, type AddressRange } from './addresses.ts';
 export { diagnoseFirewall, MOST_RULES, type FirewallSubject } from './diagnose.ts';
 export { firewallCompletions, firewallHover, firewallOutline } from './editor.ts';
+export { readInterfaceName, type InterfaceName } from './interface-name.ts';
 export { MACROS, macroTraffic } from './macros.ts';
-export { readLogLimit, type LogLimit } from './options.ts';
+export { readLogLevel, readLogLimit, type LogLevel, type LogLimit } from './options.ts';
 export { parseFirewall, type FirewallFile, type Rule } from './parse.ts';
-export {
-  ICMP,
-  ICMPV6,
-  PROTOCOLS,
-  protocolName,
-  readPorts,
-  readProtocol,
-  TCP,
-  UDP,
-  type PortRange,
-} from './protocols.ts';
-export {
-  membersOf,
-  resolveRule,
-  type Action,
-  type AddressMatch,
-  type Direction,
-  type Match,
-  type Names,
-} from './resolve.ts';
+export { ICMP, ICMPV6, protocolName, readPorts, readProtocol, TCP, UDP, type PortRange } from './protocols.ts';
+export { membersOf, resolveRule, type Action, type Direction, type Match, type Names } from './resolve.ts';
+export { byLongestPrefix, type AddressMatch } from './set-members.ts';
 export { wouldPass, type Answer, type Packet } from './would-pass.ts';

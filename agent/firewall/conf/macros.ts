@@ -2,13 +2,13 @@
  * The macros of Proxmox VE's firewall: names for the ports of well-known services. Names and ports: pve-firewall(8).
  * Each traffic is a protocol, its ports after a slash, and the ports of the sender after a `<`.
  */
-import { ICMP, ICMPV6, readIcmpType, readPorts, readProtocol, type PortRange } from './protocols.ts';
+import { readIcmpKind, type IcmpKind } from './icmp.ts';
+import { ICMP, ICMPV6, readPorts, readProtocol, type PortRange } from './protocols.ts';
 
-export interface Traffic {
+export interface Traffic extends IcmpKind {
   readonly protocol: number;
   readonly toPorts: readonly PortRange[] | null;
   readonly fromPorts: readonly PortRange[] | null;
-  readonly icmpType: number | null;
 }
 
 const NAMES: Readonly<Record<string, readonly [about: string, traffic: string]>> = {
@@ -33,6 +33,7 @@ const NAMES: Readonly<Record<string, readonly [about: string, traffic: string]>>
   Git: ['Git server', 'tcp/9418'],
   HKP: ['OpenPGP key server', 'tcp/11371'],
   HTTP: ['web, not encrypted', 'tcp/80'],
+  'HTTP/3': ['web over QUIC', 'udp/443'],
   HTTPS: ['web, encrypted', 'tcp/443'],
   ICPV2: ['Squid, questions between caches', 'udp/3130'],
   ICQ: ['ICQ', 'tcp/5190'],
@@ -59,6 +60,7 @@ const NAMES: Readonly<Record<string, readonly [about: string, traffic: string]>>
   NeighborDiscovery: ['IPv6 neighbours and routers', 'icmpv6/133 icmpv6/134 icmpv6/135 icmpv6/136'],
   OSPF: ['OSPF, routes within a network', '89'],
   OpenVPN: ['OpenVPN', 'udp/1194'],
+  PBS: ['Proxmox Backup Server', 'tcp/8007'],
   PCA: ['pcAnywhere', 'udp/5632 tcp/5631'],
   PMG: ['Proxmox Mail Gateway, its page', 'tcp/8006'],
   POP3: ['fetching mail (POP3)', 'tcp/110'],
@@ -91,7 +93,7 @@ const NAMES: Readonly<Record<string, readonly [about: string, traffic: string]>>
   Telnet: ['Telnet', 'tcp/23'],
   Telnets: ['Telnet, encrypted', 'tcp/992'],
   Time: ['the time protocol of RFC 868', 'tcp/37'],
-  Trcrt: ['traceroute', 'udp/33434:33524 icmp/echo-request'],
+  Trcrt: ['traceroute', 'udp/33434:33524 icmp/echo-request icmpv6/echo-request'],
   VNC: ['screens by VNC, displays 0 to 99', 'tcp/5900:5999'],
   VNCL: ['VNC viewers that wait for a server', 'tcp/5500'],
   Web: ['web: HTTP and HTTPS', 'tcp/80 tcp/443'],
@@ -118,6 +120,6 @@ function readTraffic(text: string): Traffic {
     protocol,
     toPorts: to === undefined || isIcmp ? null : readPorts(to),
     fromPorts: from === undefined ? null : readPorts(from),
-    icmpType: to === undefined || !isIcmp ? null : readIcmpType(protocol, to),
+    icmpType: to === undefined || !isIcmp ? null : (readIcmpKind(protocol, to)?.icmpType ?? null),
   };
 }

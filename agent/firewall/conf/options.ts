@@ -12,9 +12,18 @@ export interface OptionFact {
 const FLAG = ['0', '1'] as const;
 const POLICY = ['ACCEPT', 'DROP', 'REJECT'] as const;
 export const LOG_LEVELS = ['nolog', 'emerg', 'alert', 'crit', 'err', 'warning', 'notice', 'info', 'debug'] as const;
+export type LogLevel = Exclude<(typeof LOG_LEVELS)[number], 'nolog'>;
+
+/** Returns null for `nolog`, and undefined for a text that is no level. */
+export function readLogLevel(text: string): LogLevel | null | undefined {
+  const level = LOG_LEVELS.find((one) => one === text.toLowerCase());
+  return level === 'nolog' ? null : level;
+}
+
+const UNITS = ['second', 'minute', 'hour', 'day'] as const;
 
 /** The limit for log messages about matching packets; null logs all of them. */
-export type LogLimit = { readonly rate: string; readonly burst: number } | null;
+export type LogLimit = { readonly rate: number; readonly per: (typeof UNITS)[number]; readonly burst: number } | null;
 
 /** `enable=1,rate=1/second,burst=5`, each part optional; undefined for any other text. */
 export function readLogLimit(text: string): LogLimit | undefined {
@@ -23,8 +32,12 @@ export function readLogLimit(text: string): LogLimit | undefined {
   const { enable = '1', rate = '1/second', burst = '5' } = Object.fromEntries(found);
   const isRead =
     found.size === parts.length && !found.has('') && /^[01]$/.test(enable) && /^[1-9][0-9]{0,5}$/.test(burst);
-  if (!isRead || !/^[1-9][0-9]{0,5}\/(?:second|minute|hour|day)$/.test(rate)) return undefined;
-  return enable === '0' ? null : { rate, burst: Number(burst) };
+  const [, count, unit] = /^([1-9][0-9]{0,5})\/(\w+)$/.exec(rate) ?? [];
+  const per = UNITS.find((one) => one === unit);
+  if (!isRead || per === undefined) return undefined;
+  // The kernel refuses a limit whose burst, in nanoseconds, does not fit into 64 bits (nft_limit_init).
+  if (per === 'day' && Number(burst) / Number(count) > 200_000) return undefined;
+  return enable === '0' ? null : { rate: Number(count), per, burst: Number(burst) };
 }
 
 export const CLUSTER_OPTIONS: readonly OptionFact[] = [

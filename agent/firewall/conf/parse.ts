@@ -78,7 +78,10 @@ export interface FirewallFile {
   readonly unreadable: readonly Unreadable[];
 }
 
-const SHORT: Readonly<Record<string, RuleOption>> = { i: 'iface', p: 'proto' };
+const SHORT = new Map<string, RuleOption>([
+  ['i', 'iface'],
+  ['p', 'proto'],
+]);
 
 export function parseFirewall(text: string): FirewallFile {
   const sections: (Section & { endLine: number })[] = [];
@@ -188,7 +191,7 @@ function ruleOf(words: readonly Word[], all: Word): Rule | Unreadable {
     const [name, value] = [options[index], options[index + 1]];
     if (name === undefined) break;
     const plain = name.text.replace(/^--?/, '').toLowerCase();
-    const option = SHORT[plain] ?? RULE_OPTIONS.find((one) => one === plain);
+    const option = SHORT.get(plain) ?? RULE_OPTIONS.find((one) => one === plain);
     if (!name.text.startsWith('-') || option === undefined)
       return {
         at: name,

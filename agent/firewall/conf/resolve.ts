@@ -4,20 +4,18 @@
  */
 import { err, ok, type Result } from '../../result.ts';
 import { readRange, type AddressRange } from './addresses.ts';
+import { readIcmpKind } from './icmp.ts';
+import { readInterfaceName, type InterfaceName } from './interface-name.ts';
 import { macroTraffic, type Traffic } from './macros.ts';
+import { LOG_LEVELS, readLogLevel, type LogLevel } from './options.ts';
 import type { Alias, FirewallFile, Group, IpSet, Rule, Word } from './parse.ts';
-import { ICMP, ICMPV6, readIcmpType, readPorts, readProtocol, WITH_PORTS } from './protocols.ts';
+import { ICMP, ICMPV6, readPorts, readProtocol, WITH_PORTS } from './protocols.ts';
+import { byLongestPrefix, type AddressMatch } from './set-members.ts';
 
 export const ACTIONS = ['ACCEPT', 'DROP', 'REJECT'] as const;
 export type Action = (typeof ACTIONS)[number];
 export const DIRECTIONS = ['in', 'out', 'forward'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
-
-/** Addresses that match: those in `within`, without those in `except`. */
-export interface AddressMatch {
-  readonly within: readonly AddressRange[];
-  readonly except: readonly AddressRange[];
-}
 
 export interface Match {
   /** The file and line that people wrote. */
@@ -29,8 +27,8 @@ export interface Match {
   readonly traffic: Traffic | null;
   readonly source: AddressMatch | null;
   readonly target: AddressMatch | null;
-  readonly iface: string | null;
-  readonly log: string | null;
+  readonly iface: InterfaceName | null;
+  readonly log: LogLevel | null;
   /** The reason, as a sentence, for a rule that is in no file. The `line` of such a rule is 0. */
   readonly why?: string;
 }
@@ -48,6 +46,8 @@ const unknown = (at: Word, rule: string, message: string): { readonly ok: false;
 /** The aliases and sets of a cluster, which the rules of its nodes use too. */
 export interface Names {
   readonly cluster: FirewallFile;
+  /** The file of a guest. Its aliases and sets come before those of the cluster, unless a name begins with `dc/`. */
+  readonly guest?: FirewallFile;
   /** The addresses of the nodes and of their networks: the alias `local_network`. */
   readonly localNetwork: readonly AddressRange[];
 }
@@ -74,40 +74,65 @@ function definitionsOf(cluster: FirewallFile): Definitions {
   return found;
 }
 
-export function aliasOf({ cluster, localNetwork }: Names, name: string): readonly AddressRange[] | null {
-  const plain = name.replace(/^dc\//, '').toLowerCase();
-  const found = definitionsOf(cluster).aliases.get(plain)?.[0];
+/** Splits `dc/office` and `guest/office` into the files to search, in their order, and the plain name. */
+function scopeOf({ cluster, guest }: Names, name: string): { files: FirewallFile[]; plain: string } {
+  const [, scope, plain = ''] = /^(?:(dc|guest)\/)?(.*)$/s.exec(name) ?? [];
+  const files = [scope === 'dc' ? undefined : guest, scope === 'guest' ? undefined : cluster];
+  return { files: files.filter((file) => file !== undefined), plain: plain.toLowerCase() };
+}
+
+export function aliasOf(names: Names, name: string): readonly AddressRange[] | null {
+  const { files, plain } = scopeOf(names, name);
+  const [found] = files.flatMap((file) => definitionsOf(file).aliases.get(plain)?.[0] ?? []);
   const range = found === undefined ? null : readRange(found.address.text);
   if (range !== null) return [range];
-  return plain === 'local_network' || plain === 'cluster_network' ? localNetwork : null;
+  const isLocal = files.includes(names.cluster) && (plain === 'local_network' || plain === 'cluster_network');
+  return isLocal ? names.localNetwork : null;
 }
+
+const knownClusterNames = new WeakMap<Names, Names>();
+
+/** The sets and groups of the cluster do not see the names of a guest. */
+function ofCluster(names: Names): Names {
+  if (names.guest === undefined) return names;
+  const found = knownClusterNames.get(names) ?? { cluster: names.cluster, localNetwork: names.localNetwork };
+  knownClusterNames.set(names, found);
+  return found;
+}
+
+/** Proxmox VE fills these sets from its software-defined networks. Here they are empty. */
+export const isSdnSet = (text: string): boolean => /^\+sdn\/[A-Za-z][\w-]*$/.test(text);
 
 /** Remembers the sets that were read, because a thousand rules may use the same large one. */
 const knownSets = new WeakMap<Names, Map<string, AddressMatch | null>>();
 
 /** `+office` and `+dc/office`; also the plain name of a set. */
 export function membersOf(names: Names, name: string): AddressMatch | null {
-  const plain = name.replace(/^\+/, '').replace(/^dc\//, '').toLowerCase();
+  const plain = name.replace(/^\+/, '');
   const known = knownSets.get(names) ?? new Map<string, AddressMatch | null>();
   knownSets.set(names, known);
   if (!known.has(plain)) known.set(plain, readMembers(names, plain));
   return known.get(plain) ?? null;
 }
 
-function readMembers(names: Names, plain: string): AddressMatch | null {
-  const found = definitionsOf(names.cluster).sets.get(plain);
-  if (found === undefined) return null;
-  const ranges = (isExcluded: boolean): AddressRange[] =>
-    found.flatMap(({ members }) =>
-      members
-        .filter((member) => member.isExcluded === isExcluded)
-        .flatMap(({ address }) => readRange(address.text) ?? aliasOf(names, address.text) ?? []),
-    );
-  return { within: ranges(false), except: ranges(true) };
+function readMembers(names: Names, name: string): AddressMatch | null {
+  const { files, plain } = scopeOf(names, name);
+  const file = files.find((one) => definitionsOf(one).sets.has(plain));
+  if (file === undefined) return null;
+  const seen = file === names.cluster ? ofCluster(names) : names;
+  // A second section of the same name replaces the first (generic_fw_config_parser in Proxmox VE's Firewall.pm).
+  const members = definitionsOf(file).sets.get(plain)?.at(-1)?.members ?? [];
+  const entries = members.flatMap(({ address, isExcluded }) =>
+    [readRange(address.text) ?? aliasOf(seen, address.text) ?? []].flat().map((range) => ({ range, isExcluded })),
+  );
+  // Proxmox VE adds the local network to this set (compile_ipsets).
+  const added = file === names.cluster && plain === 'management' ? (aliasOf(seen, 'local_network') ?? []) : [];
+  return byLongestPrefix([...entries, ...added.map((range) => ({ range, isExcluded: false }))]);
 }
 
 /** `10.0.0.1,10.0.0.2`, `office`, `+office` */
 export function readAddresses(names: Names, word: Word): Result<AddressMatch, Unknown> {
+  if (isSdnSet(word.text)) return ok({ within: [], except: [] });
   if (word.text.startsWith('+')) {
     const members = membersOf(names, word.text);
     return members === null ? unknown(word, 'unknown-set', `There is no [IPSET ${word.text.slice(1)}].`) : ok(members);
@@ -124,38 +149,53 @@ export function readAddresses(names: Names, word: Word): Result<AddressMatch, Un
 const knownGroups = new WeakMap<Names, Map<string, Result<readonly Match[], Unknown>>>();
 
 /** The matches of a group, before a GROUP line gives them its interface. */
-export function resolveGroup(names: Names, group: Word): Result<readonly Match[], Unknown> {
+function resolveGroup(names: Names, group: Word): Result<readonly Match[], Unknown> {
   const plain = group.text.toLowerCase();
-  const found = definitionsOf(names.cluster).groups.get(plain);
+  const found = definitionsOf(names.cluster).groups.get(plain)?.at(-1);
   if (found === undefined) return unknown(group, 'unknown-group', `There is no [group ${group.text}] in cluster.fw.`);
   const known = knownGroups.get(names) ?? new Map<string, Result<readonly Match[], Unknown>>();
   knownGroups.set(names, known);
-  const matches = known.get(plain) ?? readGroup(names, found);
+  const matches = known.get(plain) ?? readGroup(ofCluster(names), found);
   known.set(plain, matches);
   return matches;
 }
 
-function readGroup(names: Names, sections: readonly Group[]): Result<readonly Match[], Unknown> {
-  const all = sections
-    .flatMap(({ rules }) => rules)
-    .filter(({ isOn }) => isOn)
-    .map((inner) => resolveRule(names, 'cluster.fw', inner, { iface: null }));
+function readGroup(names: Names, { rules }: Group): Result<readonly Match[], Unknown> {
+  const all = rules.filter(({ isOn }) => isOn).map((inner) => resolveRule(names, 'cluster.fw', inner, { iface: null }));
   return all.find((one) => !one.ok) ?? ok(all.flatMap((one) => (one.ok ? one.value : [])));
 }
+
+/** Checks a GROUP line, and returns the matches of its group without its interface. */
+export function resolveGroupLine(names: Names, rule: Rule, group: Word): Result<readonly Match[], Unknown> {
+  for (const [option, word] of rule.options) {
+    if (option !== 'iface')
+      return unknown(
+        word,
+        'group-with-option',
+        `A GROUP line takes only -i. Write -${option} in the rules of the group.`,
+      );
+    if (readInterfaceName(word.text) === null) return noInterface(word);
+  }
+  return resolveGroup(names, group);
+}
+
+const noInterface = (word: Word): ReturnType<typeof unknown> =>
+  unknown(word, 'unknown-interface', `"${word.text}" is no name of a network interface.`);
 
 /** All matches of a line: a macro has several, and a group those of its rules. */
 export function resolveRule(
   names: Names,
   file: Match['file'],
   rule: Rule,
-  outer: { readonly iface: string | null } | null = null,
+  outer: Pick<Match, 'iface'> | null = null,
 ): Result<readonly Match[], Unknown> {
-  const text = (option: 'iface' | 'log'): string | null => rule.options.get(option)?.text ?? null;
-  const iface = text('iface') ?? outer?.iface ?? null;
+  const named = rule.options.get('iface');
+  const iface = named === undefined ? (outer?.iface ?? null) : readInterfaceName(named.text);
+  if (named !== undefined && iface === null) return noInterface(named);
   if (rule.group !== null) {
     const { group } = rule;
     if (outer !== null) return unknown(group, 'nested-group', 'A group has no other groups in it.');
-    const found = resolveGroup(names, group);
+    const found = resolveGroupLine(names, rule, group);
     return found.ok ? ok(found.value.map((match) => ({ ...match, iface: match.iface ?? iface }))) : found;
   }
   const direction = DIRECTIONS.find((one) => one === rule.direction.text.toLowerCase());
@@ -174,15 +214,16 @@ export function resolveRule(
       : `"${written.text}" is no action: ACCEPT, DROP, REJECT, or a macro like SSH(ACCEPT).`;
     return unknown(written, 'unknown-action', message);
   }
-  const named = rule.options.get('iface');
-  if (named !== undefined && !/^[\w.:@-]{1,15}$/.test(named.text))
-    return unknown(named, 'unknown-interface', `"${named.text}" is no name of a network interface.`);
+  const level = rule.options.get('log');
+  const log = level === undefined ? null : readLogLevel(level.text);
+  if (level !== undefined && log === undefined)
+    return unknown(level, 'unknown-log-level', `"${level.text}" is no level: ${LOG_LEVELS.join(', ')}.`);
   const traffic = trafficOf(rule);
   if (!traffic.ok) return traffic;
   const [source, target] = [sideOf(names, rule, 'source'), sideOf(names, rule, 'dest')];
   if (!source.ok) return source;
   if (!target.ok) return target;
-  const common = { file, line: rule.line, direction, action, iface, log: text('log') };
+  const common = { file, line: rule.line, direction, action, iface, log: log ?? null };
   return ok(traffic.value.map((one) => ({ ...common, traffic: one, source: source.value, target: target.value })));
 }
 
@@ -199,7 +240,9 @@ function trafficOf(rule: Rule): Result<readonly (Traffic | null)[], Unknown> {
   if (macro !== null) {
     const found = macroTraffic(macro.text);
     if (found === null) return unknown(macro, 'unknown-macro', `There is no macro "${macro.text}".`);
-    const more = proto ?? toPort ?? icmp;
+    const isOwn = proto !== undefined && found.traffic.every(({ protocol }) => protocol === readProtocol(proto.text));
+    const takesPorts = found.traffic.every((one) => one.fromPorts === null && WITH_PORTS.includes(one.protocol));
+    const more = (isOwn ? undefined : proto) ?? toPort ?? icmp ?? (takesPorts ? undefined : fromPort);
     if (more !== undefined)
       return unknown(more, 'macro-with-ports', `${found.name} says the protocol and the ports already.`);
     const from = fromPort === undefined ? null : readPorts(fromPort.text);
@@ -218,15 +261,19 @@ function trafficOf(rule: Rule): Result<readonly (Traffic | null)[], Unknown> {
   if (protocol === ICMP || protocol === ICMPV6) {
     // Before Proxmox VE had -icmp-type, files named the type of ICMP in -dport.
     const type = icmp ?? toPort;
-    const icmpType = type === undefined ? null : readIcmpType(protocol, type.text);
-    if (type !== undefined && icmpType === null)
-      return unknown(type, 'unknown-icmp-type', `"${type.text}" is no type of ${proto.text}.`);
-    return ok([{ protocol, icmpType, toPorts: null, fromPorts: null }]);
+    const extra = fromPort ?? (icmp === undefined ? undefined : toPort);
+    if (extra !== undefined) return unknown(extra, 'protocol-without-ports', `${proto.text} has no ports.`);
+    if (type === undefined) return ok([{ protocol, icmpType: null, toPorts: null, fromPorts: null }]);
+    const kind = readIcmpKind(protocol, type.text);
+    if (kind === null) return unknown(type, 'unknown-icmp-type', `"${type.text}" is no type of ${proto.text}.`);
+    return ok([{ protocol, ...kind, toPorts: null, fromPorts: null }]);
   }
   if (icmp !== undefined) return unknown(icmp, 'icmp-type-without-icmp', '-icmp-type is for -p icmp and -p icmpv6.');
   const lonely = toPort ?? fromPort;
   if (lonely !== undefined && !WITH_PORTS.includes(protocol))
     return unknown(lonely, 'protocol-without-ports', `${proto.text} has no ports.`);
+  // Protocol 0, `ip`, stands for all protocols (iptables(8)).
+  if (protocol === 0) return ok([null]);
   const [toPorts, fromPorts] = [toPort, fromPort].map((word) => (word === undefined ? null : readPorts(word.text)));
   if (toPort !== undefined && toPorts === null) return unknown(toPort, 'unknown-port', notPorts(toPort.text));
   if (fromPort !== undefined && fromPorts === null) return unknown(fromPort, 'unknown-port', notPorts(fromPort.text));

@@ -3,7 +3,8 @@
  * made.
  */
 import { isWithin } from './addresses.ts';
-import type { Action, AddressMatch, Direction, Match } from './resolve.ts';
+import type { Action, Direction, Match } from './resolve.ts';
+import type { AddressMatch } from './set-members.ts';
 import type { PortRange } from './protocols.ts';
 
 export interface Packet {
@@ -14,6 +15,8 @@ export interface Packet {
   /** Null for protocols without ports. */
   readonly port: number | null;
   readonly icmpType: number | null;
+  /** 0 when it is missing. */
+  readonly icmpCode?: number;
   /** The interface on which the packet arrives or leaves; missing when that is not known. */
   readonly iface?: string | undefined;
 }
@@ -47,6 +50,7 @@ function isAbout({ direction, iface, source, target, traffic }: Match, packet: P
   if (traffic === null) return true;
   if (traffic.protocol !== packet.protocol) return false;
   if (traffic.icmpType !== null && traffic.icmpType !== packet.icmpType) return false;
+  if (traffic.icmpCode !== undefined && traffic.icmpCode !== (packet.icmpCode ?? 0)) return false;
   return traffic.toPorts === null || hasPort(traffic.toPorts, packet.port);
 }
 

@@ -102,7 +102,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
 }
 
 /** `log`: the level with which the packets are logged, or null. */
-export const blacklisted = (source: AddressMatch, log: string | null): Match => ({
+export const blacklisted = (source: AddressMatch, log: Match['log']): Match => ({
   ...given('in', 'The set "blacklist" is refused.', { source }, 'DROP'),
   log,
 });

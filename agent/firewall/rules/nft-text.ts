@@ -2,8 +2,9 @@
  * Writes the rules for `nft -f -`. They are in a table of our own, which nft replaces in one transaction: every packet meets
  * either the old rules or the new ones, and the tables of others stay as they are. Reference: nft(8).
  */
-import { ICMP, ICMPV6, readRange, type Action, type Direction, type Match } from '../conf/index.ts';
+import { readRange, type Action, type Direction, type LogLevel, type Match } from '../conf/index.ts';
 import { LOGGED_IN } from './given.ts';
+import { commentText, conditions, logText, trafficText } from './match-text.ts';
 import { NamedSets } from './named-sets.ts';
 import type { FirewallPlan } from './plan.ts';
 import { addressElements } from './ranges.ts';
@@ -97,55 +98,17 @@ function chain(plan: FirewallPlan, sets: NamedSets, direction: Direction, first:
 
 function ruleLines(plan: FirewallPlan, sets: NamedSets, match: Match): string[] {
   const { action, direction, file, line, log, why } = match;
-  const comment = `comment "${why === undefined ? `${file} line ${line}` : why.replaceAll('"', '')}"`;
+  const comment = commentText(why ?? `${file} line ${line}`);
   if (why === LOGGED_IN)
     return ([4, 6] as const).map((family) => {
       const sender = family === 4 ? 'ip saddr' : 'ip6 saddr';
       return `${trafficText(sets, match)}${sender} @${loggedInSetName(family)} update @${loggedInSetName(family)} { ${sender} } accept ${comment}`;
     });
   return conditions(sets, match).flatMap((condition) => [
-    ...(log === null || log === 'nolog' ? [] : [`${condition}${logOf(plan, direction, action, log)}`]),
+    ...(log === null ? [] : [`${condition}${logOf(plan, direction, action, log)}`]),
     `${condition}${VERDICTS[action]} ${comment}`,
   ]);
 }
 
-/** Returns one condition for each address family of the rule. Each is empty or ends in a space. */
-function conditions(sets: NamedSets, match: Match): string[] {
-  const { direction, iface, source, target } = match;
-  const first = iface === null ? '' : `${direction === 'out' ? 'oifname' : 'iifname'} "${iface}" `;
-  const last = trafficText(sets, match);
-  if (source === null && target === null) return [`${first}${last}`];
-  return ([4, 6] as const).flatMap((family) => {
-    const sides = (
-      [
-        [source, 'saddr'],
-        [target, 'daddr'],
-      ] as const
-    ).map(([side, name]) => {
-      if (side === null) return '';
-      const elements = sets.addresses(side, family);
-      return elements === null ? null : `${family === 4 ? 'ip' : 'ip6'} ${name} ${elements} `;
-    });
-    return sides.includes(null) ? [] : [`${first}${sides.join('')}${last}`];
-  });
-}
-
-/** Protocols whose ports nft(8) names. */
-const PORTS_OF: Readonly<Record<number, string>> = { 6: 'tcp', 17: 'udp', 33: 'dccp', 132: 'sctp', 136: 'udplite' };
-
-function trafficText(sets: NamedSets, { traffic }: Match): string {
-  if (traffic === null) return '';
-  const { fromPorts, icmpType, protocol, toPorts } = traffic;
-  if (icmpType !== null && (protocol === ICMP || protocol === ICMPV6))
-    return `${protocol === ICMP ? 'icmp' : 'icmpv6'} type ${icmpType} `;
-  const name = PORTS_OF[protocol];
-  if (name === undefined || (toPorts === null && fromPorts === null)) return `meta l4proto ${protocol} `;
-  const from = fromPorts === null ? '' : `${name} sport ${sets.ports(fromPorts)} `;
-  return `${from}${toPorts === null ? '' : `${name} dport ${sets.ports(toPorts)} `}`;
-}
-
-/** `warning` is `warn` in nft(8). */
-function logOf({ logLimit }: FirewallPlan, direction: Direction, action: Action, level: string): string {
-  const limit = logLimit === null ? '' : `limit rate ${logLimit.rate} burst ${logLimit.burst} packets `;
-  return `${limit}log prefix "ringmaster ${direction} ${action}: " level ${level === 'warning' ? 'warn' : level}`;
-}
+const logOf = ({ logLimit }: FirewallPlan, direction: Direction, action: Action, level: LogLevel): string =>
+  logText(logLimit, `ringmaster ${direction} ${action}: `, level);

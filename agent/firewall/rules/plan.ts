@@ -3,12 +3,14 @@ import {
   diagnoseFirewall,
   membersOf,
   parseFirewall,
+  readLogLevel,
   readLogLimit,
   readRange,
   resolveRule,
   type Action,
   type Direction,
   type FirewallFile,
+  type LogLevel,
   type LogLimit,
   type Match,
 } from '../conf/index.ts';
@@ -28,7 +30,7 @@ export interface FirewallPlan {
   /** What happens to packets that no rule names. */
   readonly policy: Readonly<Record<Direction, Action>>;
   /** The level with which such packets are logged; null logs none. */
-  readonly log: Readonly<Record<Direction, string | null>>;
+  readonly log: Readonly<Record<Direction, LogLevel | null>>;
   readonly logLimit: LogLimit;
   readonly dropsSmurfs: boolean;
   readonly dropsBadFlags: boolean;
@@ -97,7 +99,5 @@ const optionOf = ({ options }: FirewallFile, name: string): string | null =>
 const policyOf = (cluster: FirewallFile, name: string, otherwise: Action): Action =>
   (['ACCEPT', 'DROP', 'REJECT'] as const).find((one) => one === optionOf(cluster, name)?.toUpperCase()) ?? otherwise;
 
-function levelOf(host: FirewallFile, direction: Direction): string | null {
-  const level = optionOf(host, `log_level_${direction}`) ?? 'nolog';
-  return level === 'nolog' ? null : level;
-}
+const levelOf = (host: FirewallFile, direction: Direction): LogLevel | null =>
+  readLogLevel(optionOf(host, `log_level_${direction}`) ?? 'nolog') ?? null;
