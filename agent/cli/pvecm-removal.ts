@@ -1,5 +1,7 @@
 /** The commands of pvecm by which nodes leave a cluster. */
 import { Argument, type Command, Option } from 'commander';
+import { leavingWarnings } from '../changes/firewall/leaving-words.ts';
+import { firewallState } from '../changes/firewall/read-state.ts';
 import { dissolveCluster, planRemovalOf, removeNodes, standAlone } from '../changes/remove/remove-node.ts';
 import { restoreFormerTree } from '../changes/remove/former-tree.ts';
 import { removedNodes } from '../rollout/news/removed-nodes.ts';
@@ -47,7 +49,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       if (needsAgreement(plan, isOff)) {
         const word = plan.regainsQuorum === true ? '--off' : '--yes';
         if (!(await isAgreed(plan, options, `pvecm delnode ${quoteAll(nodes)} ${word}`))) return;
-      }
+      } else warn(plan.firewallWarnings);
       // As the manual says: "If the operation succeeds no output is returned".
       const traces = await removeNodes(node, { nodes, author: authorOf(node), isOff }, context.watcher({ json: true }));
       answer(options, { changed: true, node: nodes[0], nodes, traces }, '');
@@ -77,6 +79,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
         const { members } = await context.clusterStatus();
         const plan = members.length > 1 ? await planRemovalOf(node, [node.hostname]) : null;
         if (options.dryRun === true) return plan === null ? print('This is the last node.\n') : show(options, plan);
+        if (plan === null) await warnOfAllFirewalls(context);
         if (!(await isAgreed(plan, options, 'pvecm leave --yes'))) return;
         if (plan === null) await dissolveCluster(node, authorOf(node), context.watcher(options));
         else
@@ -102,6 +105,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     .action(async (name: string, options: LeaveOptions) => {
       const { clusterName } = await context.clusterStatus();
       if (name !== clusterName) throw new Error(`this node is in the cluster ${clusterName}, not in ${name}`);
+      await warnOfAllFirewalls(context);
       if (!(await isAgreed(null, options, `pvecm dissolve ${quote(name)} --yes`))) return;
       await dissolveCluster(node, authorOf(node), context.watcher(options));
       answer(options, { changed: true }, `The cluster ${name} does not exist any more.\n`);
@@ -160,6 +164,15 @@ const STORAGE =
 const planText = ({ sentences, warnings }: RemovalPlan): string =>
   [...sentences, ...warnings.map((words) => `warning: ${words}`)].map((line) => `${line}\n`).join('');
 
+function warn(warnings: readonly string[] = []): void {
+  for (const words of warnings) complain(`warning: ${words}\n`);
+}
+
+async function warnOfAllFirewalls({ node }: PvecmContext): Promise<void> {
+  const { nodes } = await firewallState(node, () => null);
+  warn(leavingWarnings(nodes.filter(({ state }) => state === 'on').map((one) => one.node)));
+}
+
 const show = (options: JsonOption, plan: RemovalPlan): void =>
   answer(options, { changed: false, ...plan }, planText(plan));
 
@@ -177,7 +190,10 @@ function needsAgreement({ guests, mayGoOnElsewhere, nodes = [], regainsQuorum }:
  * terminal.
  */
 async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command: string): Promise<boolean> {
-  if (options.yes === true) return true;
+  if (options.yes === true) {
+    warn(plan?.firewallWarnings);
+    return true;
+  }
   complain(plan === null ? `warning: ${STORAGE}\n` : planText(plan));
   if (process.stdin.isTTY !== true)
     throw new Error(`standard input is not a terminal: read the warnings above, and then run: ${command}`);

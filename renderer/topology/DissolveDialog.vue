@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
 import { backend } from '../connection/backend.ts';
+import { useCall } from '../connection/call.ts';
 import { useDrawer } from '../operation/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
@@ -19,6 +20,14 @@ const name = ref(cluster?.name ?? everywhere.cluster);
 const nodes = (cluster?.members ?? []).map((member) => member.name).join(', ');
 const typed = ref('');
 const confirmed = computed(() => typed.value.trim() === name.value);
+
+/** The nodes whose firewall is on. */
+const guarded = ref<readonly string[]>([]);
+void useCall().run(async () => {
+  if (cluster?.adopted !== null) return;
+  const state = await backend.firewall(clusterId);
+  guarded.value = state.nodes.filter((one) => one.state === 'on').map(({ node }) => node);
+});
 
 const dissolve = async (): Promise<void> => drawer.follow(await backend.dissolve(clusterId));
 </script>
@@ -41,6 +50,9 @@ const dissolve = async (): Promise<void> => drawer.follow(await backend.dissolve
     <p data-testid="dissolve-nodes">{{ texts.nodesOfCluster(nodes) }}</p>
     <Banner tone="warn">
       {{ texts.hostsKeepTheirAccess }}
+    </Banner>
+    <Banner v-if="guarded.length > 0" tone="warn" data-testid="dissolve-firewall">
+      {{ texts.firewallEnds(guarded.join(', ')) }}
     </Banner>
     <TextField
       v-model="typed"

@@ -5,6 +5,7 @@ import { err, ok, type Result } from '../../result.ts';
 import { loweredVotes, mayGoOnElsewhere } from '../../rollout/harm-to-ring.ts';
 import { waitingEdits, waitingWarning } from '../edit-conf/waiting-edits.ts';
 import { planApply, type ApplyPlan, type Known } from '../edit-conf/plan.ts';
+import { leavingWarnings } from '../firewall/leaving-words.ts';
 import { modelOf } from '../../this-node/conf-write.ts';
 import { quote } from '../../shell-word.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
@@ -43,6 +44,8 @@ export interface RemovalPlan extends LeavingNode {
   readonly warnings: readonly string[];
   /** Warnings about guests, which `warnings` contains too. Missing from older agents. */
   readonly guestWarnings?: readonly string[];
+  /** What becomes of the nodes' firewall, which `warnings` contains too. Missing when they have none. */
+  readonly firewallWarnings?: readonly string[];
 }
 
 /** The change of corosync.conf that removes the nodes. */
@@ -83,6 +86,9 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
   const waiting = waitingEdits(present, asIfGone(status, leaving).members, known.facts);
   const isContested = mayGoOnElsewhere(status);
   const guestWarnings = guestWarningsOf(nodes, guests);
+  const firewallWarnings = leavingWarnings(
+    nodes.filter(({ nodeId }) => known.facts.get(nodeId)?.firewall?.isOn === true).map(({ name }) => name),
+  );
   return ok({
     apply: applied.value,
     plan: {
@@ -94,10 +100,12 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
       warnings: [
         ...waitingWarning([...waiting.sentences], waiting.nodes),
         ...guestWarnings,
+        ...firewallWarnings,
         ...warningsOf(nodes, after),
         ...(isContested ? [contestedWords(status)] : []),
       ],
       guestWarnings,
+      ...(firewallWarnings.length > 0 && { firewallWarnings }),
     },
   });
 }

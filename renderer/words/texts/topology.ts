@@ -29,6 +29,8 @@ export const texts = {
     'Every node leaves the cluster and becomes a host of its own, with its own files and guests. Each keeps a copy of the whole configuration tree.',
   hostsKeepTheirAccess:
     'The hosts keep their access to shared storage. From then on nothing keeps two of them from using the same disk: take that access away first.',
+  firewallEnds: (names: Shown) =>
+    `The firewall ends with the cluster: all ports of ${names} are open afterwards. Set up another firewall there first.`,
   typeToConfirm: (name: Shown) => `Type ${name} to confirm`,
   nameOfCluster: 'The name of the cluster, so that this does not happen by accident.',
   dissolveWith: (name: Shown) => `Dissolve ${name}`,
