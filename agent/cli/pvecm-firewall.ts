@@ -4,12 +4,16 @@ import { basename, relative } from 'node:path';
 import { type Command, Option } from 'commander';
 import { answerReach } from '../changes/firewall/answer-reach.ts';
 import { confirmFirewall, startFirewall, undoFirewall } from '../changes/firewall/apply.ts';
+import { sshdPorts } from '../changes/firewall/find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from '../changes/firewall/firewall-part.ts';
 import { keptFirewall, type FirewallTrial } from '../changes/firewall/kept-rules.ts';
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
+import { planOfNode } from '../changes/firewall/plan-of-node.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
 import type { FirewallState, FirewallText, NodeFirewall } from '../changes/firewall/state.ts';
+import type { Diagnostic } from '../conf/index.ts';
 import { diagnoseFirewall, MOST_RULES } from '../firewall/conf/index.ts';
+import { rulesInForce, type RuleInForce } from '../firewall/rules/in-force.ts';
 import { nodeLayout } from '../node/layout.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { readOrNull } from '../this-node/tree/tree-files.ts';
@@ -17,6 +21,7 @@ import { visibleLine } from '../visible-text.ts';
 import { manual } from './manual.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatDate } from './pvecm-output.ts';
+import { complain } from './terminal.ts';
 
 const DEFAULT_CONFIRM_S = 60;
 
@@ -52,6 +57,30 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
     ],
   });
 
+  const rules = firewall
+    .command('rules [node]')
+    .description('list every rule of a node in its order, the given ones too, each with its reason')
+    .addOption(jsonOption)
+    .action(async (named: string | undefined, options: JsonOption) => {
+      await context.clusterStatus();
+      const name = named ?? node.hostname;
+      const { facts, plan } = await planOfNode(node, surroundingsFinder(layout, node.tree), { node: name });
+      const { refusal } = facts;
+      const found = plan === 'off' ? [] : rulesInForce(plan);
+      const words = plan === 'off' ? `The firewall of ${name} is off.\n` : formatRules(found);
+      answer(options, { node: name, isOn: plan !== 'off', rules: found, refusal }, words);
+      if (refusal === null) return;
+      complain(`warning: ${name} has older rules than these: ${visibleLine(refusal.reason)}\n`);
+      context.exitCode = 1;
+    });
+  manual(rules, {
+    Notes: ['Without a name it lists the rules of this node. Groups, macros, aliases and sets are written out.'],
+    'Exit codes': [
+      ['0', 'The node has these rules.'],
+      ['1', 'It keeps older ones, or the files have an error. "nft list table inet ringmaster" there shows them.'],
+    ],
+  });
+
   const check = firewall
     .command('check [file]')
     .description('check a cluster.fw or host.fw; without a file, those in /etc/pve')
@@ -59,22 +88,14 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
     .addOption(jsonOption)
     .action(async (file: string | undefined, options: FileOption) => {
       const texts = file === undefined ? await presentTexts(node) : [givenText(node, file, options)];
-      const cluster = texts.find(({ path }) => path === CLUSTER_FILE)?.text ?? (await presentCluster(node));
-      const found = texts.flatMap(({ path, text }) =>
-        diagnoseFirewall(text, { file: path === CLUSTER_FILE ? 'cluster.fw' : 'host.fw', cluster }).map((one) => ({
-          path,
-          ...one,
-        })),
-      );
-      const words = found.map(
-        ({ column, line, message, path, severity }) =>
-          `${path}:${line}:${column}: ${severity}: ${visibleLine(message)}\n`,
-      );
+      const found = await problemsOf(node, texts);
+      const words = found.map(problemLine);
       answer(options, { problems: found }, words.length === 0 ? 'No problems.\n' : words.join(''));
       if (found.some(({ severity }) => severity === 'error')) context.exitCode = 1;
     });
   manual(check, {
     Notes: [
+      'It warns of SSH that is open to all although the rules seem to restrict it, and of a rule whose packets one earlier rule decides. After about a thousand rules it only looks for earlier ones that match everything.',
       `A file may have ${MOST_RULES} rules. A group or a macro counts with all of its rules at each use. A set counts nothing, however many addresses it has.`,
     ],
     'Exit codes': [
@@ -96,6 +117,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
     .action(async (files: string[], options: ApplyOptions) => {
       await context.clusterStatus();
       const texts = files.map((file) => givenText(node, file, options));
+      for (const one of await problemsOf(node, texts)) if (one.severity === 'warning') complain(problemLine(one));
       const order = await Promise.all(
         texts.map(async ({ path, text }): Promise<FirewallText> => {
           const before = await readOrNull(node.tree, path);
@@ -168,6 +190,30 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 interface Text {
   readonly path: string;
   readonly text: string;
+}
+
+type Problem = Diagnostic & { readonly path: string };
+
+async function problemsOf(node: Node, texts: readonly Text[]): Promise<Problem[]> {
+  const cluster = texts.find(({ path }) => path === CLUSTER_FILE)?.text ?? (await presentCluster(node));
+  const sshPorts = await sshdPorts();
+  return texts.flatMap(({ path, text }) => {
+    const file = path === CLUSTER_FILE ? 'cluster.fw' : 'host.fw';
+    return diagnoseFirewall(text, { file, cluster, sshPorts }).map((one) => ({ path, ...one }));
+  });
+}
+
+const problemLine = ({ column, line, message, path, severity, why }: Problem): string =>
+  `${path}:${line}:${column}: ${severity}: ${visibleLine(severity === 'warning' ? `${message} ${why}` : message)}\n`;
+
+function formatRules(rules: readonly RuleInForce[]): string {
+  const lines = rules.map(({ action, direction, hiddenBy, kind, packets, why }, index) => {
+    const heading = direction === rules[index - 1]?.direction ? '' : `${direction.toUpperCase()}\n`;
+    const reason = kind === 'first' || kind === 'last' ? `Given: ${why}` : why;
+    const hidden = hiddenBy === null ? '' : ` Never reached: ${hiddenBy}`;
+    return `${heading}  ${action.padEnd(6)}  ${packets}\n          ${reason}${hidden}\n`;
+  });
+  return lines.join('');
 }
 
 /** Finds the path in the tree from the name of the file, unless --node is given. */

@@ -131,7 +131,31 @@ const TOPICS = {
     ],
     [
       'Then, in this order',
-      'The set "blacklist" is refused. The rules of host.fw follow, then those of cluster.fw. SSH and port 8006 are let through from the set "management"; SSH from everywhere while there is no such set. The policies decide about the rest.',
+      'The set "blacklist" is refused. The rules of host.fw follow, then those of cluster.fw. SSH and port 8006 are let through from the set "management", which holds the local network too; SSH from everywhere while there is no such set. The policies decide about the rest. "pvecm firewall rules" lists all of them.',
+    ],
+    [
+      'SSH for some only',
+      'Allow it for them, and write "IN SSH(DROP)" below. Or write the set "management". Without one of these SSH stays open to all, and "pvecm firewall check" warns of it.',
+    ],
+    [
+      'As in Proxmox VE',
+      'In a set the smallest entry that holds an address decides, with or without "!". A second set or group of the same name replaces the first. Macros and the names of ICMP messages, services and protocols are the same.',
+    ],
+    [
+      'Ports that differ from Proxmox VE',
+      'Its own services do not run here, so 3128, 5900 to 5999 and 60000 to 60050 stay closed, and 8006 is open only to a set "management". SSH is open to all without that set; Proxmox VE opens it to the local network only. With policy_out DROP, SSH goes out to the nodes only. The ports 5403 to 5412 are open between all addresses of the nodes, and for UDP to the local network; Proxmox VE opens 5404 and 5405 within each link. No rule closes what is always let through.',
+    ],
+    [
+      'Lines that differ from Proxmox VE',
+      'A line with an error stops the whole file; Proxmox VE skips the line. Some lines that it skips work here: -i in a rule of a group, FORWARD with REJECT, ranges in sets, and lists with aliases, both families or more than 15 ports. A set "+sdn/NAME" is empty. Port 0 is not "any port". An "enable" above 1 does not expire.',
+    ],
+    [
+      'Upgrades',
+      'An upgrade closes no port. If the new agent reads a line in a way that could close one, or finds an error in it, the node keeps its rules, and "pvecm firewall status" names the line. The new meaning holds once somebody changes or applies a file. The local network gets into the set "management" at once.',
+    ],
+    [
+      'A node that leaves',
+      'It loses its firewall, and all of its ports are open. So does a node whose agent is uninstalled.',
     ],
     [
       'Changes',

@@ -263,7 +263,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     guests: (nodes) => guestReporter.guests(nodes),
     guestMaterial: async () => guestMaterial(await storagesOf(tree), node.hostname),
     changeGuest: (operation, order) => operate(operation, (watcher) => carryOut(node, guestPorts, order, watcher)),
-    firewall: () => firewallState(node, firewallTrial),
+    firewall: () => firewallState(node, firewallTrial, surroundings),
     applyFirewall: (operation, order) => operate(operation, (watcher) => startFirewall(node, order, watcher)),
     confirmFirewall: (author) => confirmFirewall(node, author, firewallTrial),
     undoFirewall: (author) => undoFirewall(node, author),

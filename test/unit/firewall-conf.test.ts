@@ -13,7 +13,7 @@ import {
 
 const CLUSTER = `[OPTIONS]
 enable: 1
-
+[IPSET management]
 [ALIASES]
 office 10.1.0.0/24 # ours
 
@@ -127,7 +127,7 @@ describe('the firewall files', () => {
     assert.deepEqual(labels('I'), ['IN', 'OUT', 'FORWARD', 'GROUP']);
     assert.ok(labels('IN ').includes('SSH'));
     assert.deepEqual(labels('GROUP '), ['web']);
-    assert.deepEqual(labels('IN ACCEPT -source '), ['+admins', 'office']);
+    assert.deepEqual(labels('IN ACCEPT -source '), ['+management', '+admins', 'office']);
     assert.ok(labels('[').includes('[ALIASES]'));
   });
 });

@@ -55,7 +55,9 @@ describe('a large firewall file', () => {
     const file = (uses: number): string =>
       `${ON}[group big]\n${lines(MOST_RULES / 100, () => 'IN DROP -p udp')}[RULES]\n|GROUP big\n${lines(uses, () => 'GROUP big')}`;
     const found = (uses: number): unknown[] =>
-      diagnoseFirewall(file(uses), { file: 'cluster.fw', cluster: '' }).map(({ line, rule }) => [line, rule]);
+      diagnoseFirewall(file(uses), { file: 'cluster.fw', cluster: '' })
+        .filter(({ rule }) => rule !== 'never-asked')
+        .map(({ line, rule }) => [line, rule]);
     assert.deepEqual(found(100), []);
     assert.deepEqual(found(150), [[MOST_RULES / 100 + 106, 'too-many-rules']]);
     const made = compileHere({ cluster: file(150), host: '' }, AROUND);

@@ -331,3 +331,66 @@ describe('the way in', () => {
     assert.deepEqual(loginsIn(printed), [{ from: '10.0.0.1', leftS: 600 }]);
   });
 });
+
+describe('an upgrade of the agent', () => {
+  const OLD_RULES = 'table inet ringmaster { the rules that an earlier agent made }\n';
+
+  /** The record is that of an earlier agent, as in the fixture firewall-1. */
+  async function upgraded(lines: string): Promise<TestNode> {
+    const node = new TestNode();
+    const cluster = rules(80) + lines;
+    node.tree.set(FILE, cluster);
+    node.kept = { ...NO_FIREWALL, texts: { cluster, host: '' }, sinceMs: 1 };
+    [node.kernel, node.atBoot] = [OLD_RULES, OLD_RULES];
+    await node.startProcess().start();
+    await node.pass(5);
+    return node;
+  }
+
+  test('keeps the rules while a line has a new meaning or is now an error, and names it', async () => {
+    for (const [lines, line] of [
+      ['[IPSET a]\n10.0.0.1\n[IPSET a]\n10.0.0.2\n', 7],
+      ['[group a]\n[group a]\n', 6],
+      ['[IPSET blacklist]\n10.0.0.0/8\n!10.1.0.0/16\n10.1.1.1\n', 5],
+      ['IN Trcrt(DROP)\n', 5],
+      ['IN DROP -p 0\n', 5],
+      ['GROUP a -source 10.0.0.1\n[group a]\n', 5],
+    ] as const) {
+      const node = await upgraded(lines);
+      const { isOn, refusal } = node.part.facts().firewall ?? assert.fail();
+      assert.deepEqual([isOn, refusal?.path, refusal?.line], [true, FILE, line], lines);
+      assert.ok(node.kernel.startsWith(OLD_RULES), lines);
+      node.kernel = '';
+      await node.pass(31);
+      assert.ok(node.kernel.startsWith(OLD_RULES), 'they come back after "nft flush ruleset"');
+      assert.equal(node.logged.length, 1);
+    }
+  });
+
+  test('lets a new node in while it keeps the old rules', async () => {
+    const node = await upgraded('IN Trcrt(DROP)\n');
+    node.nodes = ['10.0.0.1', '10.7.0.2'];
+    await node.pass(1);
+    assert.ok(node.kernel.startsWith(OLD_RULES));
+    assert.match(
+      node.kernel,
+      /^insert rule inet ringmaster input ip saddr \{ 10\.7\.0\.2 \} tcp dport \{ 22 \} accept/m,
+    );
+  });
+
+  test('takes the new meaning when somebody changes the file, and keeps it after a restart', async () => {
+    const node = await upgraded('IN Trcrt(DROP)\n');
+    node.tree.set(FILE, `${rules(443)}IN Trcrt(DROP)\n`);
+    await node.pass(20);
+    node.startProcess();
+    await node.pass(2);
+    assert.ok(node.has(443));
+    assert.equal(node.part.facts().firewall?.refusal, null);
+  });
+
+  test('follows a file that means the same as before', async () => {
+    const node = await upgraded('[IPSET a]\n10.0.0.0/8\n!10.1.0.0/16\n');
+    assert.ok(node.has(80));
+    assert.equal(node.part.facts().firewall?.refusal, null);
+  });
+});

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { setPriority } from 'node:os';
 import { nftText } from '../../firewall/rules/nft-text.ts';
-import { planFirewall, type FirewallTexts, type Mistake } from '../../firewall/rules/plan.ts';
+import { newMeaningOf, planFirewall, type FirewallTexts, type Mistake } from '../../firewall/rules/plan.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 import { ownCommand } from '../../node/program.ts';
 import { ok, type Result } from '../../result.ts';
@@ -16,6 +16,8 @@ export interface Compiled {
   readonly isOn: boolean;
   /** For nft(8), without the addresses of administrators. */
   readonly text: string;
+  /** A line that earlier agents read in another way. */
+  readonly newMeaning?: Mistake;
 }
 
 /** Rejects when it cannot be found out. */
@@ -29,7 +31,9 @@ const MOST_KNOWN = 4;
 
 export function compileHere(texts: FirewallTexts, around: Around): Result<Compiled, Mistake> {
   const plan = planFirewall(texts, { ...around, loggedIn: [] });
-  return plan.ok ? ok({ isOn: plan.value !== 'off', text: nftText(plan.value) }) : plan;
+  if (!plan.ok) return plan;
+  const newMeaning = plan.value === 'off' ? null : newMeaningOf(texts, around);
+  return ok({ isOn: plan.value !== 'off', text: nftText(plan.value), ...(newMeaning !== null && { newMeaning }) });
 }
 
 export function compileApart(): Compile {

@@ -98,6 +98,12 @@ export class SurroundingsFinder {
   }
 }
 
+/** The ports of this machine's sshd; 22 when it does not say. */
+export async function sshdPorts(): Promise<number[]> {
+  const ports = await configuredPorts();
+  return ports.length > 0 ? ports : [22];
+}
+
 /** `sshd -T` prints the settings with which sshd would start (sshd(8)). */
 async function configuredPorts(): Promise<number[]> {
   try {

@@ -247,12 +247,12 @@ export class FirewallPart implements Part {
   }
 
   facts(): Pick<NodeFacts, 'firewall'> {
-    const { around, isOn, kept } = this.#ports.rules;
+    const { around, held, isOn, kept } = this.#ports.rules;
     const { loggedIn, refused } = kept;
     const { sinceMs } = kept.trial ?? kept;
     return {
       firewall: {
-        ...{ isOn, sinceMs, refusal: refused?.refusal ?? null },
+        ...{ isOn, sinceMs, refusal: refused?.refusal ?? held },
         ...{ sshPorts: [...around.sshPorts], isWitness: around.isWitness },
         loggedIn: loggedIn.map(({ from }) => from).toSorted(),
         addresses: this.#ports.addresses().map(({ address, interface: iface, prefix }) => ({ iface, address, prefix })),

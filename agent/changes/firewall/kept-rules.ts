@@ -39,6 +39,8 @@ const kept = z.object({
   format: z.literal(1),
   /** The files that this node follows; '' where there is none. */
   texts,
+  /** The node has loaded these files with the meaning that Proxmox VE gives them. Earlier agents write none. */
+  isReadLikeProxmox: z.optional(z.literal(true)),
   /** Since when, in milliseconds since 1970; null when there never were any. */
   sinceMs: z.nullable(z.number()),
   trial: z.nullable(trial),

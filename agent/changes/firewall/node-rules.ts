@@ -2,14 +2,15 @@
  * Loads the rules of this node: the kept ones, and those on trial. Only the kernel has the rules on trial, so that a machine
  * that restarts has the old ones.
  */
-import { loginsText, nftText } from '../../firewall/rules/nft-text.ts';
-import type { FirewallTexts } from '../../firewall/rules/plan.ts';
+import { clusterRulesText, loginsText, nftText } from '../../firewall/rules/nft-text.ts';
+import type { FirewallTexts, Mistake } from '../../firewall/rules/plan.ts';
 import { REMEMBERED_S, type Login } from '../../firewall/rules/surroundings.ts';
 import { sentence } from '../../procedure.ts';
 import { err, type Result } from '../../result.ts';
 import type { Around, Compile, Compiled } from './compile.ts';
 import type { Kernel } from './kernel.ts';
 import { trialLeftMs, type FirewallTrial, type KeptFirewall, type RulesDisk } from './kept-rules.ts';
+import type { FirewallRefusal } from './state.ts';
 
 export interface RulesPorts {
   readonly kernel: Kernel;
@@ -56,7 +57,8 @@ export class NodeRules {
   /** The rules that this node keeps, as they were loaded last; null: none. */
   #former: string | null;
   #said = '';
-  #around: Pick<Around, 'isWitness' | 'sshPorts'> = { isWitness: false, sshPorts: [] };
+  #held: FirewallRefusal | null = null;
+  #around: Around | null = null;
 
   /** `node`: its name, for the path of its host.fw. */
   constructor(ports: RulesPorts, node: string) {
@@ -82,7 +84,11 @@ export class NodeRules {
     return this.#isOn;
   }
   get around(): Pick<Around, 'isWitness' | 'sshPorts'> {
-    return this.#around;
+    return this.#around ?? { isWitness: false, sshPorts: [] };
+  }
+  /** Why this node still has the rules that an earlier agent made from its files. */
+  get held(): FirewallRefusal | null {
+    return this.#kept.trial === null ? this.#held : null;
   }
   get isOverdue(): boolean {
     return this.#deadline !== null && this.#ports.monotonic() >= this.#deadline;
@@ -157,7 +163,8 @@ export class NodeRules {
 
   /** From now on the node has the rules of these files. */
   async follow(texts: FirewallTexts, sinceMs = this.#ports.now()): Promise<void> {
-    this.#note({ texts, sinceMs, trial: null, refused: null });
+    this.#note({ texts, sinceMs, trial: null, refused: null, isReadLikeProxmox: true });
+    this.#held = null;
     this.#deadline = null;
     await this.#load(texts);
   }
@@ -192,6 +199,14 @@ export class NodeRules {
     const { sinceMs, texts, trial } = this.#kept;
     if (sinceMs === null && trial === null) return;
     const compiled = await this.#compile((trial ?? { texts }).texts);
+    if (trial === null && this.#kept.isReadLikeProxmox !== true && this.#former !== null) {
+      const changed = compiled.ok ? compiled.value.newMeaning : undefined;
+      if (changed !== undefined)
+        return this.#hold(this.#former, this.#placed(changed), 'Change the file, or apply it as it is.');
+      if (!compiled.ok && compiled.error.path !== null)
+        return this.#hold(this.#former, compiled.error, 'Correct the file.');
+      if (compiled.ok) this.#note({ isReadLikeProxmox: true });
+    }
     if (!compiled.ok) return this.#say(refusedWords(compiled.error));
     const { isOn, text } = compiled.value;
     const isDue = this.#ports.monotonic() - this.#lookedAt >= LOOK_MS;
@@ -202,6 +217,22 @@ export class NodeRules {
       this.#ports.log('warning', 'somebody has removed the rules of the firewall: this node loads them again');
     if (isGone || text !== this.#loaded) await this.#load((trial ?? { texts }).texts);
     else await this.#noteLogins();
+  }
+
+  /** Keeps the rules from before an upgrade in the kernel, because the new meaning of the files may close a port. */
+  async #hold(former: string, refused: Refused, advice: string): Promise<void> {
+    const { kernel, monotonic, now } = this.#ports;
+    const reason = `${refused.reason} The node keeps the rules from before its upgrade. ${advice}`;
+    this.#held ??= { ...refused, reason, sinceMs: now() };
+    this.#isOn = true;
+    this.#say(refusedWords(this.#held));
+    // The cluster may get other nodes and addresses meanwhile.
+    const text = former + (this.#around === null ? '' : clusterRulesText({ ...this.#around, loggedIn: [] }));
+    if (text === this.#loaded && monotonic() - this.#lookedAt < LOOK_MS) return;
+    this.#lookedAt = monotonic();
+    if (text === this.#loaded && (await kernel.isLoaded())) return;
+    await kernel.load(text + loginsText(await kernel.loggedIn()));
+    this.#loaded = text;
   }
 
   async #load(texts: FirewallTexts): Promise<void> {
@@ -251,9 +282,11 @@ export class NodeRules {
     if (!around.ok) return err({ path: null, line: null, reason: around.error });
     this.#around = around.value;
     const compiled = await this.#ports.compile(texts, around.value);
-    if (compiled.ok) return compiled;
-    const { file, line, message } = compiled.error;
-    return err({ path: file === 'host.fw' ? this.#hostFile : 'firewall/cluster.fw', line, reason: message });
+    return compiled.ok ? compiled : err(this.#placed(compiled.error));
+  }
+
+  #placed({ file, line, message }: Mistake): Refused {
+    return { path: file === 'host.fw' ? this.#hostFile : 'firewall/cluster.fw', line, reason: message };
   }
 
   /** Changes the record in memory even when the disk fails: a full disk must not keep the node from going back. */

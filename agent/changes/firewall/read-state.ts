@@ -5,18 +5,24 @@ import { allFacts, lastRollout } from '../../rollout/store.ts';
 import type { Node } from '../../this-node/node.ts';
 import { engineStatus } from '../../this-node/wait-for.ts';
 import { isOfFirewall } from './apply.ts';
+import type { Around } from './compile.ts';
+import type { SurroundingsFinder } from './find-surroundings.ts';
 import { trialLeftMs, type FirewallTrial } from './kept-rules.ts';
 import type { FirewallState, NodeFirewall, OpenFirewallChange } from './state.ts';
+import { toldSurroundings } from './told-surroundings.ts';
 
 export async function firewallState(
   node: Pick<Node, 'clock' | 'engine' | 'tree'>,
   trial: () => FirewallTrial | null,
+  surroundings?: SurroundingsFinder,
 ): Promise<FirewallState> {
+  const around = await surroundings?.find();
+  const here = around?.ok === true ? around.value : null;
   const status = await engineStatus(node);
   const [facts, rollout] = [await allFacts(node.tree), await lastRollout(node.tree)];
   const ended = isOfFirewall(rollout) ? rollout.outcome : null;
   return {
-    nodes: (status?.members ?? []).map((member) => nodeFirewall(member, facts.get(member.nodeId))),
+    nodes: (status?.members ?? []).map((member) => nodeFirewall(member, facts.get(member.nodeId), here)),
     change: openChange(rollout, trial(), node.clock),
     lastChange:
       rollout === null || ended === null
@@ -26,13 +32,21 @@ export async function firewallState(
 }
 
 function nodeFirewall(
-  { name, nodeId, state }: EngineStatus['members'][number],
+  member: EngineStatus['members'][number],
   facts: NodeFacts | undefined,
+  here: Around | null,
 ): NodeFirewall {
+  const { name, nodeId, state } = member;
   const node = name ?? `node ${nodeId}`;
   const told = state === 'member' ? facts?.firewall : undefined;
   if (told === undefined) return { node, state: 'unknown', sinceMs: null, refusal: null };
-  return { node, state: told.isOn ? 'on' : 'off', sinceMs: told.sinceMs, refusal: told.refusal };
+  return {
+    node,
+    state: told.isOn ? 'on' : 'off',
+    sinceMs: told.sinceMs,
+    refusal: told.refusal,
+    ...(here !== null && { surroundings: toldSurroundings(here, member, told) }),
+  };
 }
 
 const PHASES: Readonly<Partial<Record<string, OpenFirewallChange['phase']>>> = {

@@ -1,5 +1,6 @@
 /** The firewall of all nodes as the app and `pvecm firewall status` show it. Types only. */
 import type { Action } from '../../firewall/conf/index.ts';
+import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 
 /** A file of the firewall in the tree: `firewall/cluster.fw` or `nodes/NODE/host.fw`. */
 export interface FirewallText {
@@ -35,6 +36,8 @@ export interface NodeFirewall {
   /** Since when, in milliseconds since 1970, by that node's clock. */
   readonly sinceMs: number | null;
   readonly refusal: FirewallRefusal | null;
+  /** What its given rules are made from. Missing when that is not known, and from older agents. */
+  readonly surroundings?: Surroundings;
 }
 
 /** A change of the firewall that is not over yet. */

@@ -2,21 +2,34 @@
 import type { Diagnostic } from '../../conf/rules/report.ts';
 import type { Range } from '../../conf/syntax.ts';
 import { readRange } from './addresses.ts';
+import { finding } from './finding.ts';
+import { neverReached } from './never-reached.ts';
+import { openSsh } from './open-ssh.ts';
 import { CLUSTER_OPTIONS, HOST_OPTIONS, readLogLimit, type OptionFact } from './options.ts';
 import { parseFirewall, type FirewallFile, type Rule, type RuleOption, type Word } from './parse.ts';
 import { aliasOf, isSdnSet, resolveGroupLine, resolveRule, type Match, type Names } from './resolve.ts';
+import { linesOf, MOST_RULES } from './rule-lines.ts';
 import type { AddressMatch } from './set-members.ts';
 
 export interface FirewallSubject {
   readonly file: Match['file'];
   /** For host.fw: the cluster.fw whose aliases, sets and groups it uses. For cluster.fw: the text itself. */
   readonly cluster: string;
+  /** The ports on which sshd listens; 22 when they are not known. */
+  readonly sshPorts?: readonly number[];
+  /** Proxmox VE carries the file out. It lets SSH in only from the local network and the set "management". */
+  readonly onProxmox?: boolean;
 }
 
-export function diagnoseFirewall(text: string, { file, cluster }: FirewallSubject): Diagnostic[] {
+/** Each node has its own local network. These numbers lie beyond all addresses, so no written address is taken for a part of it. */
+const SOME_NETWORK = ([4, 6] as const).map((family) => ({ family, first: 1n << 129n, last: 1n << 129n }));
+
+export function diagnoseFirewall(text: string, subject: FirewallSubject): Diagnostic[] {
+  const { cluster, file, onProxmox = false, sshPorts = [22] } = subject;
   const own = parseFirewall(text);
-  // The local network can stay empty, because only missing names are mistakes.
-  const names: Names = { cluster: file === 'cluster.fw' ? own : parseFirewall(cluster), localNetwork: [] };
+  const names: Names = { cluster: file === 'cluster.fw' ? own : parseFirewall(cluster), localNetwork: SOME_NETWORK };
+  const lines = linesOf(names, file, own.rules);
+  const later = file === 'host.fw' ? linesOf(names, 'cluster.fw', names.cluster.rules) : [];
   return [
     ...own.unreadable.map(({ at, message }) => finding('error', 'unreadable', at, message, NOTHING_CHANGES)),
     ...misplaced(own, file),
@@ -26,23 +39,14 @@ export function diagnoseFirewall(text: string, { file, cluster }: FirewallSubjec
     ...replaced(own.sets, 'set'),
     ...replaced(own.groups, 'group'),
     ...rules(own, names, file),
-    ...unlikeProxmox(own),
+    ...openSsh({ text, own, names, lines, later, sshPorts, onProxmox }),
+    ...neverReached(own, names, lines, later),
+    ...unlikeProxmox(own, onProxmox),
     ...(file === 'cluster.fw' ? isOff(own) : []),
   ].sort((a, b) => a.line - b.line || a.column - b.column);
 }
 
 const NOTHING_CHANGES = 'As long as the file has an error, every node keeps the rules that it has.';
-
-const finding = (
-  severity: Diagnostic['severity'],
-  rule: string,
-  { line, column, endLine, endColumn }: Range,
-  message: string,
-  why: string,
-): Diagnostic => ({
-  ...{ severity, rule, line, column, endLine, endColumn, message, why },
-  ...{ key: null, fix: null, timeBomb: false },
-});
 
 function misplaced({ sections }: FirewallFile, file: Match['file']): Diagnostic[] {
   const only = ['aliases', 'ipset', 'group'];
@@ -140,7 +144,7 @@ function replaced(sections: readonly { readonly name: Word }[], kind: 'group' | 
 }
 
 /** Names the lines that Proxmox VE and Ringmaster carry out differently. */
-function unlikeProxmox({ groups, rules: written }: FirewallFile): Diagnostic[] {
+function unlikeProxmox({ groups, rules: written }: FirewallFile, onProxmox: boolean): Diagnostic[] {
   const inGroups = groups.flatMap((group) => group.rules).filter(({ isOn }) => isOn);
   const words = (all: readonly Rule[], ...wanted: RuleOption[]): Word[] =>
     all.flatMap((rule) => wanted.flatMap((option) => rule.options.get(option) ?? []));
@@ -152,7 +156,9 @@ function unlikeProxmox({ groups, rules: written }: FirewallFile): Diagnostic[] {
       words(all, 'source', 'dest').filter(({ text }) => isSdnSet(text)),
       'sdn-set',
       'Only Proxmox VE fills the sets of its SDN.',
-      'On a node of Ringmaster the set is empty, and this rule matches nothing.',
+      onProxmox
+        ? 'Ringmaster does not know the addresses in it, so its answers leave this rule out.'
+        : 'On a node of Ringmaster the set is empty, and this rule matches nothing.',
     ),
     ...warn(
       words(inGroups, 'iface'),
@@ -169,14 +175,11 @@ function unlikeProxmox({ groups, rules: written }: FirewallFile): Diagnostic[] {
   ];
 }
 
-/** Each use of a group repeats its rules, so a small file can ask for more rules than a node has memory for. */
-export const MOST_RULES = 100_000;
-
 function rules({ groups, rules: written }: FirewallFile, names: Names, file: Match['file']): Diagnostic[] {
   const inGroups = groups.flatMap((group) => group.rules.map((rule) => ({ rule, outer: { iface: null } })));
   const all = [...inGroups, ...written.map((rule) => ({ rule, outer: null }))];
   let count = 0;
-  const wrong = all.flatMap(({ rule, outer }) => {
+  return all.flatMap(({ rule, outer }) => {
     const found =
       rule.group !== null && outer === null
         ? resolveGroupLine(names, rule, rule.group)
@@ -190,7 +193,6 @@ function rules({ groups, rules: written }: FirewallFile, names: Names, file: Mat
     const severity = rule.isOn ? 'error' : 'info';
     return finding(severity, found.error.rule, found.error.at, found.error.message, NOTHING_CHANGES);
   });
-  return [...wrong, ...neverAsked(written, names, file)];
 }
 
 const tooMany = (rule: Rule): Diagnostic =>
@@ -224,29 +226,6 @@ function mixedFamilies(rule: Rule, matches: readonly Match[]): Diagnostic[] {
   knownMixed.set(matches, isImpossible);
   const why = 'No packet goes from an IPv4 address to an IPv6 address.';
   return isImpossible ? [finding('warning', 'mixed-families', rule, 'This rule never matches.', why)] : [];
-}
-
-/** Finds rules that can never match, because a rule above them matches everything in their direction. */
-function neverAsked(written: readonly Rule[], names: Names, file: Match['file']): Diagnostic[] {
-  const isWhole = ({ iface, source, target, traffic }: Match): boolean =>
-    [iface, source, target, traffic].every((part) => part === null);
-  /** The first rule of each direction that matches everything. */
-  const whole = new Map<Match['direction'], Rule>();
-  return written.flatMap((rule) => {
-    const found = rule.isOn && rule.group === null ? resolveRule(names, file, rule) : null;
-    const [first] = found?.ok === true ? found.value : [];
-    if (found?.ok !== true || first === undefined) return [];
-    const earlier = whole.get(first.direction);
-    if (earlier === undefined && found.value.some(isWhole)) whole.set(first.direction, rule);
-    if (earlier === undefined) return [];
-    return finding(
-      'warning',
-      'never-asked',
-      rule,
-      'This rule is never reached.',
-      `Line ${earlier.line} decides about every packet before it.`,
-    );
-  });
 }
 
 function isOff({ options: written, rules: all, sections }: FirewallFile): Diagnostic[] {

@@ -1,12 +1,16 @@
 /** The language of cluster.fw and host.fw. Pure: the same code runs on a node, in the app and in the page. */
 export { isWithin, readRange, type AddressRange } from './addresses.ts';
-export { diagnoseFirewall, MOST_RULES, type FirewallSubject } from './diagnose.ts';
+export { diagnoseFirewall, type FirewallSubject } from './diagnose.ts';
 export { firewallCompletions, firewallHover, firewallOutline } from './editor.ts';
 export { readInterfaceName, type InterfaceName } from './interface-name.ts';
 export { MACROS, macroTraffic } from './macros.ts';
+export { newMeaning } from './new-meaning.ts';
 export { readLogLevel, readLogLimit, type LogLevel, type LogLimit } from './options.ts';
-export { parseFirewall, type FirewallFile, type Rule } from './parse.ts';
+export { optionIn, parseFirewall, type FirewallFile, type Rule } from './parse.ts';
 export { ICMP, ICMPV6, protocolName, readPorts, readProtocol, TCP, UDP, type PortRange } from './protocols.ts';
 export { membersOf, resolveRule, type Action, type Direction, type Match, type Names } from './resolve.ts';
+export { linesOf, MOST_RULES } from './rule-lines.ts';
 export { byLongestPrefix, type AddressMatch } from './set-members.ts';
+export { shadowsOf } from './shadows.ts';
+export { joined, spansOf } from './spans.ts';
 export { wouldPass, type Answer, type Packet } from './would-pass.ts';

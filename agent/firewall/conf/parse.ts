@@ -136,6 +136,10 @@ export function parseFirewall(text: string): FirewallFile {
   return { sections, ...file };
 }
 
+/** When an option occurs several times, the last one counts. */
+export const optionIn = ({ options }: FirewallFile, name: string): string | null =>
+  options.findLast(({ key }) => key.text === name)?.value.text ?? null;
+
 /** The words before a comment. */
 function wordsOf(whole: string, line: number): Word[] {
   const hash = whole.indexOf('#');

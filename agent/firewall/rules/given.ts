@@ -22,7 +22,7 @@ export const LOGGED_IN = 'SSH is always let through from where an administrator 
 const ICMP_WHY = 'The ICMP and IGMP that a network needs are always let through.';
 const NEIGHBOURS = 'IPv6 neighbours and routers are let through (ndp).';
 const OWN_ADDRESS = "The answers about this node's own address (DHCP) are always let through.";
-const CLUSTER = 'Cluster traffic is always let through.';
+export const CLUSTER = 'Cluster traffic is always let through.';
 const VOTES = 'The nodes of a cluster are always let through to their witness.';
 /** The port of the witness, for both engines. */
 const WITNESS_PORT = 5403;
@@ -116,7 +116,7 @@ export function wayOfManagement({ sshPorts }: Surroundings, management: AddressM
     ? given('in', 'SSH is let through from everywhere while there is no set "management".', {
         traffic: traffic(TCP, { toPorts: ssh }),
       })
-    : given('in', 'SSH and port 8006 are let through from the set "management".', {
+    : given('in', 'SSH and port 8006 are let through from the set "management", which holds the local network too.', {
         traffic: traffic(TCP, { toPorts: [...ssh, port(MANAGEMENT_PORT)] }),
         source: management,
       });

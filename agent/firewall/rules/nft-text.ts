@@ -3,12 +3,13 @@
  * either the old rules or the new ones, and the tables of others stay as they are. Reference: nft(8).
  */
 import { readRange, type Action, type Direction, type LogLevel, type Match } from '../conf/index.ts';
-import { LOGGED_IN } from './given.ts';
+import { firstRules } from './first-rules.ts';
+import { alwaysLetThrough, CLUSTER, LOGGED_IN } from './given.ts';
 import { commentText, conditions, logText, trafficText } from './match-text.ts';
 import { NamedSets } from './named-sets.ts';
 import type { FirewallPlan } from './plan.ts';
 import { addressElements } from './ranges.ts';
-import { REMEMBERED_S, type Login } from './surroundings.ts';
+import { REMEMBERED_S, type Login, type Surroundings } from './surroundings.ts';
 
 export const TABLE = 'inet ringmaster';
 
@@ -26,14 +27,7 @@ export function nftText(plan: FirewallPlan | 'off'): string {
     '    meta l4proto tcp reject with tcp reset',
     '    reject with icmpx admin-prohibited',
     '  }',
-    ...chain(plan, sets, 'in', [
-      'iifname "lo" accept',
-      ...(plan.dropsInvalid ? ['ct state invalid drop'] : []),
-      ...(plan.dropsSmurfs ? ['fib saddr type broadcast drop', 'ip saddr 224.0.0.0/4 drop'] : []),
-      ...(plan.dropsBadFlags ? BAD_FLAGS.map((flags) => `tcp flags ${flags} drop`) : []),
-    ]),
-    ...chain(plan, sets, 'out', ['oifname "lo" accept']),
-    ...chain(plan, sets, 'forward', []),
+    ...(['in', 'out', 'forward'] as const).flatMap((direction) => chain(plan, sets, direction)),
   ];
   const lines = [
     ...REMOVE,
@@ -45,14 +39,6 @@ export function nftText(plan: FirewallPlan | 'off'): string {
   ];
   return `${lines.join('\n')}\n`;
 }
-
-/** Combinations of flags that no correct TCP packet has. The iptables rules of Proxmox VE drop the same ones. */
-const BAD_FLAGS = [
-  '& (fin | syn | rst | psh | ack | urg) == (fin | psh | urg)',
-  '& (fin | syn | rst | psh | ack | urg) == 0x0',
-  '& (syn | rst) == (syn | rst)',
-  '& (fin | syn) == (fin | syn)',
-];
 
 export const loggedInSetName = (family: 4 | 6): string => `logged-in-${family}`;
 
@@ -79,15 +65,31 @@ export function loginsText(logins: readonly Login[]): string {
   return lines.join('');
 }
 
-function chain(plan: FirewallPlan, sets: NamedSets, direction: Direction, first: readonly string[]): string[] {
+/** Puts the rules for the present nodes at the head of a table that was made for other ones. They only open ports. */
+export function clusterRulesText(around: Surroundings): string {
+  const sets = new NamedSets();
+  const lines = alwaysLetThrough(around, false)
+    .filter(({ why }) => why === CLUSTER)
+    .flatMap((match) => {
+      const side = match.source === null ? 'target' : 'source';
+      // One rule for each address, so that none needs a named set.
+      return (match[side]?.within ?? [])
+        .flatMap((range) => conditions(sets, { ...match, [side]: { within: [range], except: [] } }))
+        .map(
+          (condition) => `insert rule ${TABLE} ${HOOKS[match.direction]} ${condition}accept ${commentText(CLUSTER)}\n`,
+        );
+    });
+  return lines.join('');
+}
+
+function chain(plan: FirewallPlan, sets: NamedSets, direction: Direction): string[] {
   const policy = plan.policy[direction];
   const level = policy === 'ACCEPT' ? null : plan.log[direction];
   return [
     `  chain ${HOOKS[direction]} {`,
     `    type filter hook ${HOOKS[direction]} priority filter; policy ${policy === 'ACCEPT' ? 'accept' : 'drop'}`,
     ...[
-      'ct state established,related accept',
-      ...first,
+      ...firstRules(plan, direction).flatMap((rule) => rule.conditions.map((one) => `${one} ${VERDICTS[rule.action]}`)),
       ...plan.matches.filter((match) => match.direction === direction).flatMap((match) => ruleLines(plan, sets, match)),
       ...(level === null ? [] : [logOf(plan, direction, policy, level)]),
       ...(policy === 'REJECT' ? [VERDICTS.REJECT] : []),

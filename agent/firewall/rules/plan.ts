@@ -1,7 +1,10 @@
 /** Decides what a node does with packets, from cluster.fw, its host.fw and its surroundings. */
 import {
   diagnoseFirewall,
+  linesOf,
   membersOf,
+  newMeaning,
+  optionIn,
   parseFirewall,
   readLogLevel,
   readLogLimit,
@@ -13,6 +16,7 @@ import {
   type LogLevel,
   type LogLimit,
   type Match,
+  type Names,
 } from '../conf/index.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { alwaysLetThrough, blacklisted, wayOfManagement } from './given.ts';
@@ -55,8 +59,8 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
     if (wrong !== undefined) return err({ file, line: wrong.line, message: wrong.message });
   }
   const [cluster, host] = [parseFirewall(texts.cluster), parseFirewall(texts.host)];
-  if (Number(optionOf(cluster, 'enable') ?? 0) === 0 || Number(optionOf(host, 'enable') ?? 1) === 0) return ok('off');
-  const names = { cluster, localNetwork: around.localNetwork.flatMap((text) => readRange(text) ?? []) };
+  if (Number(optionIn(cluster, 'enable') ?? 0) === 0 || Number(optionIn(host, 'enable') ?? 1) === 0) return ok('off');
+  const names = namesOf(cluster, around);
   const matches: Match[] = [];
   for (const [file, { rules }] of [
     ['host.fw', host],
@@ -68,10 +72,36 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
       for (const match of found.value) matches.push(match);
     }
   }
+  return ok(planWith(names, host, matches, around));
+}
+
+/** The plan of files that are being edited: it leaves out the lines with errors, and takes the firewall for switched on. */
+export function draftPlan(texts: FirewallTexts, around: Surroundings): FirewallPlan {
+  const [names, host] = [namesOf(parseFirewall(texts.cluster), around), parseFirewall(texts.host)];
+  const lines = [...linesOf(names, 'host.fw', host.rules), ...linesOf(names, 'cluster.fw', names.cluster.rules)];
+  return planWith(
+    names,
+    host,
+    lines.flatMap(({ matches }) => matches),
+    around,
+  );
+}
+
+/** The first line that earlier agents read in another way. */
+export const newMeaningOf = (texts: FirewallTexts, around: Pick<Surroundings, 'localNetwork'>): Mistake | null =>
+  newMeaning(namesOf(parseFirewall(texts.cluster), around), parseFirewall(texts.host));
+
+const namesOf = (cluster: FirewallFile, { localNetwork }: Pick<Surroundings, 'localNetwork'>): Names => ({
+  cluster,
+  localNetwork: localNetwork.flatMap((text) => readRange(text) ?? []),
+});
+
+function planWith(names: Names, host: FirewallFile, matches: readonly Match[], around: Surroundings): FirewallPlan {
+  const { cluster } = names;
   const isSet = (name: string, otherwise: boolean): boolean =>
-    (optionOf(host, name) ?? (otherwise ? '1' : '0')) !== '0';
+    (optionIn(host, name) ?? (otherwise ? '1' : '0')) !== '0';
   const blacklist = membersOf(names, 'blacklist');
-  return ok({
+  return {
     matches: [
       ...alwaysLetThrough(around, isSet('ndp', true)),
       ...(blacklist === null ? [] : [blacklisted(blacklist, levelOf(host, 'in'))]),
@@ -84,20 +114,16 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
       forward: policyOf(cluster, 'policy_forward', 'ACCEPT'),
     },
     log: { in: levelOf(host, 'in'), out: levelOf(host, 'out'), forward: levelOf(host, 'forward') },
-    logLimit: readLogLimit(optionOf(cluster, 'log_ratelimit') ?? 'enable=1') ?? null,
+    logLimit: readLogLimit(optionIn(cluster, 'log_ratelimit') ?? 'enable=1') ?? null,
     dropsSmurfs: isSet('nosmurfs', true),
     dropsBadFlags: isSet('tcpflags', false),
     dropsInvalid: !isSet('nf_conntrack_allow_invalid', false),
     around,
-  });
+  };
 }
 
-/** When an option occurs several times, the last one counts. */
-const optionOf = ({ options }: FirewallFile, name: string): string | null =>
-  options.findLast(({ key }) => key.text === name)?.value.text ?? null;
-
 const policyOf = (cluster: FirewallFile, name: string, otherwise: Action): Action =>
-  (['ACCEPT', 'DROP', 'REJECT'] as const).find((one) => one === optionOf(cluster, name)?.toUpperCase()) ?? otherwise;
+  (['ACCEPT', 'DROP', 'REJECT'] as const).find((one) => one === optionIn(cluster, name)?.toUpperCase()) ?? otherwise;
 
 const levelOf = (host: FirewallFile, direction: Direction): LogLevel | null =>
-  readLogLevel(optionOf(host, `log_level_${direction}`) ?? 'nolog') ?? null;
+  readLogLevel(optionIn(host, `log_level_${direction}`) ?? 'nolog') ?? null;

@@ -1,0 +1,68 @@
+/** The rules at the head of each chain. They ask for more than addresses and ports, so each has its own text for nft(8). */
+import type { Direction } from '../conf/index.ts';
+import type { FirewallPlan } from './plan.ts';
+
+export interface FirstRule {
+  readonly conditions: readonly string[];
+  readonly action: 'ACCEPT' | 'DROP';
+  readonly packets: string;
+  readonly why: string;
+}
+
+/** Combinations of flags that no correct TCP packet has. The iptables rules of Proxmox VE drop the same ones. */
+const BAD_FLAGS = [
+  '& (fin | syn | rst | psh | ack | urg) == (fin | psh | urg)',
+  '& (fin | syn | rst | psh | ack | urg) == 0x0',
+  '& (syn | rst) == (syn | rst)',
+  '& (fin | syn) == (fin | syn)',
+];
+
+const KNOWN: FirstRule = {
+  conditions: ['ct state established,related'],
+  action: 'ACCEPT',
+  packets: 'packets of open connections',
+  why: 'The rules decide only about the first packet of a connection.',
+};
+
+const loopback = (side: 'iifname' | 'oifname'): FirstRule => ({
+  conditions: [`${side} "lo"`],
+  action: 'ACCEPT',
+  packets: 'all traffic on lo',
+  why: 'A node always reaches itself.',
+});
+
+const INVALID: FirstRule = {
+  conditions: ['ct state invalid'],
+  action: 'DROP',
+  packets: 'packets that fit no connection',
+  why: 'The option nf_conntrack_allow_invalid is 0.',
+};
+
+const SMURFS: FirstRule = {
+  conditions: ['fib saddr type broadcast', 'ip saddr 224.0.0.0/4'],
+  action: 'DROP',
+  packets: 'packets from a broadcast or multicast address',
+  why: 'The option nosmurfs is 1.',
+};
+
+const FLAGS: FirstRule = {
+  conditions: BAD_FLAGS.map((flags) => `tcp flags ${flags}`),
+  action: 'DROP',
+  packets: 'tcp with impossible flags',
+  why: 'The option tcpflags is 1.',
+};
+
+export function firstRules(
+  { dropsBadFlags, dropsInvalid, dropsSmurfs }: FirewallPlan,
+  direction: Direction,
+): FirstRule[] {
+  if (direction === 'forward') return [KNOWN];
+  if (direction === 'out') return [KNOWN, loopback('oifname')];
+  return [
+    KNOWN,
+    loopback('iifname'),
+    ...(dropsInvalid ? [INVALID] : []),
+    ...(dropsSmurfs ? [SMURFS] : []),
+    ...(dropsBadFlags ? [FLAGS] : []),
+  ];
+}
