@@ -107,7 +107,7 @@ module.exports = {
         path: '^(electron|agent|build|test)/',
         pathNot: [
           '^electron/host/api\\.ts$',
-          '^agent/((firewall/)?conf|may-stop|quorum)/',
+          '^agent/(conf|firewall|may-stop|quorum)/',
           '^agent/(result|secret-path|shell-word|visible-text)\\.ts$',
         ],
       },

@@ -49,6 +49,7 @@ const nameOf = (path: string): string => {
   >
     <div class="stack">
       <Banner tone="accent">{{ onProxmox ? texts.trialOnProxmox : texts.always }}</Banner>
+      <slot />
       <section v-for="{ before, path, text } in edits" :key="path">
         <h3>{{ nameOf(path) }} <code>{{ path }}</code></h3>
         <div class="difference">

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { BrickWallShield, FileX, RefreshCw, RotateCcw, Send } from '@lucide/vue';
 import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
+import { applyEdits, type Diagnostic } from '../../agent/conf/index.ts';
 import { diagnoseFirewall, firewallOutline } from '../../agent/firewall/conf/index.ts';
 import type { ClusterView, FirewallState } from '../../electron/host/api.ts';
 import DiffPane from '../configuration/editor/DiffPane.vue';
@@ -28,6 +29,8 @@ import { texts } from '../words/texts/firewall.ts';
 import ApplyFirewall from './ApplyFirewall.vue';
 import AskLine from './AskLine.vue';
 import { firstFile } from './edit-text.ts';
+import FirewallWarnings from './FirewallWarnings.vue';
+import { givenRules, tellingNode } from './given-rules.ts';
 import NodeStates from './NodeStates.vue';
 import { useFirewallFiles } from './open-files.ts';
 import { CLUSTER_FILE, fileOfNode, nodeOfFile } from './paths.ts';
@@ -70,7 +73,7 @@ const text = computed({
 });
 const clusterText = computed(() => clusterFile.text.value);
 const kindOf = (of: string): 'cluster.fw' | 'host.fw' => (of === CLUSTER_FILE ? 'cluster.fw' : 'host.fw');
-const problems = computed(() => diagnoseFirewall(text.value, { file: kindOf(path.value), cluster: clusterText.value }));
+const problems = computed(() => problemsOf(path.value, text.value));
 const before = computed(() => {
   const contents = file.value.present.value?.contents;
   return contents?.kind === 'text' ? contents.text : '';
@@ -157,6 +160,40 @@ useRegularLook(async () => {
   // Nobody tells of changes there. During a trial the files hold the edit, which must outlive a rollback.
   if (onProxmox && !isApplying.value) await files.load();
 });
+
+// --- what the texts mean on the nodes ---
+
+/** A text, so that a look at the nodes that finds the same ports does not check the files again. */
+const sshPorts = computed(() =>
+  [...new Set(state.value?.nodes.flatMap(({ surroundings }) => surroundings?.sshPorts ?? []))].join(),
+);
+const problemsOf = (of: string, written: string): Diagnostic[] =>
+  diagnoseFirewall(written, {
+    file: kindOf(of),
+    cluster: clusterText.value,
+    onProxmox,
+    ...(sshPorts.value !== '' && { sshPorts: sshPorts.value.split(',').map(Number) }),
+  });
+const given = computed(() => {
+  if (onProxmox) return null;
+  const shown = { cluster: clusterText.value, host: node.value === null ? '' : text.value };
+  return givenRules(shown, cluster, tellingNode(state.value?.nodes ?? [], node.value));
+});
+/** cluster.fw is in force also when only the file of a node changes. */
+const warnings = computed(() =>
+  [...new Set([CLUSTER_FILE, ...files.edits.value.map((edit) => edit.path)])].flatMap((of) =>
+    problemsOf(of, files.open(of).text.value)
+      .filter(({ severity }) => severity === 'warning')
+      .map((problem) => ({ path: of, problem })),
+  ),
+);
+
+function fix(of: string, problem: Diagnostic): void {
+  if (problem.fix === null) return;
+  if (readOnly.value !== null) return void toasts.show('warn', readOnly.value);
+  const { text: written } = files.open(of);
+  written.value = applyEdits(written.value, problem.fix.edits);
+}
 
 // --- applying ---
 
@@ -264,6 +301,7 @@ function compareTheirs(): void {
             :cluster="clusterText"
             :node="node"
             :on-proxmox="onProxmox"
+            :given="given"
             :problems="problems"
             :disabled="readOnly !== null"
             @reveal="(line) => reveal(path, line)"
@@ -295,7 +333,7 @@ function compareTheirs(): void {
         </section>
         <section>
           <h2>{{ texts.problems }}</h2>
-          <ProblemList :problems="problems" @reveal="({ line }) => reveal(path, line)" />
+          <ProblemList :problems="problems" @reveal="({ line }) => reveal(path, line)" @fix="(one) => fix(path, one)" />
         </section>
         <section>
           <h2>{{ texts.nodes }}</h2>
@@ -311,7 +349,9 @@ function compareTheirs(): void {
       :on-proxmox="onProxmox"
       @started="started"
       @close="applying = false"
-    />
+    >
+      <FirewallWarnings :warnings="warnings" @fix="fix" />
+    </ApplyFirewall>
     <ConflictDialog
       v-if="comparing"
       :name="path"

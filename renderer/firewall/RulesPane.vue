@@ -3,21 +3,26 @@ import { LockOpen } from '@lucide/vue';
 import { computed } from 'vue';
 import type { Diagnostic } from '../../agent/conf/index.ts';
 import { parseFirewall, type Action } from '../../agent/firewall/conf/index.ts';
+import Fold from '../ui/Fold.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import { texts } from '../words/texts/firewall.ts';
 import AddRule from './AddRule.vue';
 import { addRule, setOption } from './edit-text.ts';
+import type { GivenRules } from './given-rules.ts';
+import GivenList from './GivenList.vue';
 import { isOn, policyOf, type Policy } from './options.ts';
 import RuleList from './RuleList.vue';
 
 /** A firewall file as sentences, from what is asked first to what holds for the rest. */
-const { cluster, disabled, node, onProxmox, problems } = defineProps<{
+const { cluster, disabled, given, node, onProxmox, problems } = defineProps<{
   /** The cluster.fw, for its names. */
   cluster: string;
   /** Whose own file it is; null for that of all nodes. */
   node: string | null;
   onProxmox: boolean;
+  /** Null on Proxmox VE, which gives its own. */
+  given: GivenRules | null;
   problems: readonly Diagnostic[];
   disabled: boolean;
 }>();
@@ -55,10 +60,16 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
     </label>
     <AddRule :cluster="cluster" :disabled="disabled" @add="(line) => (text = addRule(text, line))" />
     <div>
-      <p v-if="!onProxmox" class="given">
-        <LockOpen class="icon" aria-hidden="true" />
-        <span>{{ texts.always }}</span>
-      </p>
+      <Fold
+        v-if="given !== null"
+        :icon="LockOpen"
+        :text="texts.givenComeFirst(given.first.length)"
+        class="first"
+        data-testid="given-first"
+      >
+        <p class="whose">{{ given.node === null ? texts.givenAsUsual : texts.givenAsOn(given.node) }}</p>
+        <GivenList :rules="given.first" />
+      </Fold>
       <RuleList
         v-model="text"
         :rules="file.rules"
@@ -66,6 +77,8 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
         :disabled="disabled"
         @reveal="(line) => emit('reveal', line)"
       />
+      <p v-if="node !== null" class="rest muted">{{ texts.thenRulesOfCluster }}</p>
+      <GivenList v-if="given !== null" :rules="given.last" data-testid="given-last" />
       <template v-if="node === null">
         <p v-if="onProxmox" class="given below">
           <LockOpen class="icon" aria-hidden="true" />
@@ -82,7 +95,6 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
           />
         </label>
       </template>
-      <p v-else class="rest muted">{{ texts.thenRulesOfCluster }}</p>
     </div>
     <section v-for="group in file.groups" :key="`${group.name.line}`">
       <h2>{{ texts.group(group.name.text) }}</h2>
@@ -122,6 +134,18 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
   min-height: 40px;
   padding: var(--gap-1);
   color: var(--text-muted);
+}
+
+.first > :deep(button) {
+  gap: var(--gap-3);
+  min-height: 40px;
+  padding: var(--gap-1);
+}
+
+.whose {
+  padding: 0 0 var(--gap-2) 32px;
+  color: var(--text-muted);
+  font: var(--type-s);
 }
 
 .below {

@@ -1,5 +1,6 @@
 /** The rules of the firewall as sentences. Pure. */
 import { MACROS, macroTraffic, protocolName, readProtocol, type Rule } from '../../agent/firewall/conf/index.ts';
+import type { RuleInForce } from '../../agent/firewall/rules/in-force.ts';
 import { texts } from './texts/firewall.ts';
 
 interface RuleWords {
@@ -38,6 +39,11 @@ export function ruleWords({ action, direction, group, macro, options }: Rule): R
       .join('; '),
   };
 }
+
+export const givenWords = ({ action, direction, packets }: RuleInForce): Omit<RuleWords, 'note'> => ({
+  verb: action === 'ACCEPT' ? texts.allow : texts.refuse,
+  rest: `${DIRECTIONS[direction] ?? direction} ${packets.replace(/^all /, '')}`,
+});
 
 /** `SSH` and `Ping` say it all. */
 const isNameAlone = (macro: string): boolean => MACROS.get(macro)?.toLowerCase() === macro.toLowerCase();

@@ -54,7 +54,7 @@ export const HELP: Readonly<Record<Screen, PageHelp>> = {
       'The first rule that matches a packet decides, and what no rule names is refused on the way in.',
       'Ask at the top who would reach what: the answer is for what you see, before it is applied.',
       'New rules are on trial: you keep them, or every node goes back to the old ones by itself.',
-      'The traffic of the cluster and your SSH are always let through.',
+      'Given rules, which the page shows too, always let through the traffic of the cluster and your SSH.',
     ],
     manual: [MANUAL.firewall],
   },

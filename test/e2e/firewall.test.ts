@@ -4,6 +4,7 @@ import { after, before, test } from 'node:test';
 import { accessibilityProblems } from './accessibility.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot } from './invented-clusters.ts';
+import { LOGGED_IN_FROM } from './invented-firewall.ts';
 import { serveInvented } from './serve-invented.ts';
 
 const FILE = 'firewall/cluster.fw';
@@ -63,5 +64,37 @@ test('a person writes the first rules, asks who gets in, and applies them', asyn
   await at('firewall-node-pve3').getByText('On').waitFor();
   assert.match(await stored(), /\[RULES\]\nIN ACCEPT -p tcp -dport 8006 -source 192\.168\.1\.0\/24\nIN SSH\(ACCEPT\)/);
   await page.getByTestId('unsaved-edit').waitFor({ state: 'detached' });
+  assert.deepEqual(complaints, []);
+});
+
+test('SSH that is open although a rule names one address is shown, and one click closes it', async () => {
+  const { page, complaints } = view;
+  const at = (id: string) => page.getByTestId(id);
+  served.files.write(FILE, '[OPTIONS]\nenable: 1\n[RULES]\nIN SSH(ACCEPT) -source 192.168.1.7\n');
+  await page.reload();
+  await at('firewall-rules-tab').click();
+  await at('problems').getByText('SSH is open to all.').waitFor();
+  await at('given-last').getByText('Allow incoming tcp port 22 from anywhere').waitFor();
+  await view.screenshot('firewall-ssh-open');
+  await at('given-first').getByRole('button').click();
+  await at('given-first').getByText(`Allow incoming tcp port 22 from ${LOGGED_IN_FROM}`).waitFor();
+  await view.screenshot('firewall-given-rules');
+  await at('given-first').getByRole('button').click();
+
+  await at('problems').getByRole('button', { name: 'Refuse SSH from all others' }).click();
+  await at('problems').getByText('No problems found').waitFor();
+  await at('given-last').getByText('Never reached: Line 5 of cluster.fw decides first.').waitFor();
+  await at('firewall-discard').click();
+
+  await at('policy_in').selectOption('REJECT');
+  await at('firewall-apply').click();
+  await at('firewall-warning').getByText('SSH is open to all.').waitFor();
+  await view.screenshot('firewall-apply-warning');
+  await at('firewall-warning').getByRole('button', { name: 'Refuse SSH from all others' }).click();
+  await at('firewall-warning').waitFor({ state: 'detached' });
+  await at('firewall-go').click();
+  await at('trial-keep').click();
+  await at('trial-bar').waitFor({ state: 'detached' });
+  assert.match(await stored(), /-source 192\.168\.1\.7\nIN SSH\(DROP\) # from all others\n$/);
   assert.deepEqual(complaints, []);
 });

@@ -64,7 +64,9 @@ export function inventedFirewall(
         cluster.members.map(async ({ name: node, state }): Promise<NodeFirewall> => {
           if (state === 'absent') return { node, state: 'unknown', sinceMs: null, refusal: null };
           const plan = await planOf(cluster, node, []);
-          if (plan.ok) return { node, state: plan.value === 'off' ? 'off' : 'on', sinceMs: null, refusal: null };
+          const surroundings = around(cluster);
+          if (plan.ok)
+            return { node, state: plan.value === 'off' ? 'off' : 'on', sinceMs: null, refusal: null, surroundings };
           const { file, line, message } = plan.error;
           const path = file === 'cluster.fw' ? CLUSTER_FILE : `nodes/${node}/host.fw`;
           return { node, state: 'on', sinceMs: null, refusal: { path, line, reason: message, sinceMs: Date.now() } };

@@ -93,6 +93,12 @@ export const texts = {
   isAllowed: 'is allowed',
   isRefused: 'is refused',
   isRefusedAndTold: 'is refused, and the sender is told',
+  given: 'Given',
+  neverReached: (reason: Shown) => `Never reached: ${reason}`,
+  givenComeFirst: (count: Shown) =>
+    `${count} given rules come first. They always let through the cluster, and SSH from where you have logged in.`,
+  givenAsOn: (node: Shown) => `The addresses and ports are those of ${node}.`,
+  givenAsUsual: 'No node tells its addresses and ports now. These are the usual ones, without networks and logins.',
   thenRulesOfCluster: 'Then the rules of all nodes are asked.',
 
   // The form for a rule.
@@ -121,6 +127,8 @@ export const texts = {
   applyTo: (name: Shown) => `Apply the firewall to ${name}`,
   everyNodeGoesBack: 'Every node loads the new rules, and goes back to the old ones by itself unless you keep them.',
   tryOnAllNodes: 'Apply with automatic rollback',
+  warningAt: (path: Shown, line: Shown) => `${path}, line ${line}`,
+  moreWarnings: (count: Shown) => `The page lists ${count} more.`,
   rulesOfAllNodes: 'Rules of all nodes',
   rulesOfNode: (name: Shown) => `Rules of ${name} only`,
   now: 'Now',

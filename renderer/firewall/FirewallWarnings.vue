@@ -1,0 +1,30 @@
+<script setup lang="ts">
+import { Wrench } from '@lucide/vue';
+import { computed } from 'vue';
+import type { Diagnostic } from '../../agent/conf/index.ts';
+import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
+import { texts } from '../words/texts/firewall.ts';
+
+/** The warnings of the files that are about to be applied. */
+const { warnings } = defineProps<{ warnings: readonly { readonly path: string; readonly problem: Diagnostic }[] }>();
+const emit = defineEmits<{ fix: [path: string, problem: Diagnostic] }>();
+
+/** More would push the difference out of the dialog. */
+const MOST_SHOWN = 3;
+const shown = computed(() =>
+  warnings
+    .toSorted((a, b) => Number(b.problem.rule === 'ssh-open') - Number(a.problem.rule === 'ssh-open'))
+    .slice(0, MOST_SHOWN),
+);
+</script>
+
+<template>
+  <Banner v-for="({ path, problem }, index) in shown" :key="index" tone="warn" data-testid="firewall-warning">
+    <strong>{{ problem.message }}</strong> {{ problem.why }} ({{ texts.warningAt(path, problem.line) }})
+    <template v-if="problem.fix !== null" #action>
+      <Button size="s" :icon="Wrench" @click="emit('fix', path, problem)">{{ problem.fix.title }}</Button>
+    </template>
+  </Banner>
+  <p v-if="warnings.length > shown.length" class="muted">{{ texts.moreWarnings(warnings.length - shown.length) }}</p>
+</template>
