@@ -145,6 +145,21 @@ IN ACCEPT -p tcp -dport 9104`);
     }
   });
 
+  test('"rules" lists the given rules of another node, and "check" warns of SSH that is open to all', () => {
+    const listed = lab.run('pve1', 'pvecm firewall rules pve2');
+    assert.match(
+      listed,
+      new RegExp(`ACCEPT +tcp port ${state.port}, 8006 from ${state.network}\\.0/24\\n +Given: SSH and port`),
+    );
+    assert.match(listed, /REJECT +tcp port 9104 from fd77::\/64\n +Line 2 of host\.fw\./);
+    const checked = lab.run(
+      'pve1',
+      `printf '[OPTIONS]\\nenable: 1\\n[RULES]\\nIN SSH(ACCEPT) -source 10.1.0.5\\n' > /root/cluster.fw
+       pvecm firewall check /root/cluster.fw`,
+    );
+    assert.match(checked, /^firewall\/cluster\.fw:4:1: warning: SSH is open to all\. /);
+  });
+
   test('a file with an error changes nothing, and each node says so', async () => {
     const good = lab.run('pve1', `cat ${FILE}`);
     write('[OPTIONS]\nenable: 1\n[RULES]\nIN SHS(ACCEPT)');
@@ -242,6 +257,7 @@ IN ACCEPT -p tcp -dport 9104`);
       await until('the trial in the app', 10_000, () => cluster()?.firewallChange?.phase === 'confirm');
       assert.equal(await app.api.confirmFirewall(id), 'Every node keeps the new rules.');
       assert.equal((await app.api.firewall(id)).lastChange?.outcome, 'confirmed');
+      assert.deepEqual((await app.api.firewall(id)).nodes[2]?.surroundings?.localNetwork, [`${state.network}.0/24`]);
       assert.equal((await app.api.reaches(id, { source: '10.99.0.1', node: 'pve3', port: '22' })).action, 'DROP');
 
       const spare = app.snapshot().hosts.find(({ host }) => host.name === 'spare1')?.id ?? assert.fail();
@@ -257,7 +273,9 @@ IN ACCEPT -p tcp -dport 9104`);
   });
 
   test('the rules go with the cluster, with the agent, and when the firewall is switched off', async () => {
-    lab.run('pve1', 'pvecm delnode pve3');
+    const removed = lab.on('pve1', 'pvecm delnode pve3');
+    assert.equal(removed.code, 0, removed.err);
+    assert.match(removed.err, /^warning: pve3 loses its firewall with the cluster/);
     await until('no table on pve3', 60_000, () => lab.run('pve3', 'nft list tables') === '');
     lab.run('spare1', '/var/lib/ringmaster/current/ringmaster-agent uninstall');
     assert.equal(lab.run('spare1', 'nft list tables'), '');

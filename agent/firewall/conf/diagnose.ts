@@ -29,7 +29,7 @@ export function diagnoseFirewall(text: string, subject: FirewallSubject): Diagno
   const own = parseFirewall(text);
   const names: Names = { cluster: file === 'cluster.fw' ? own : parseFirewall(cluster), localNetwork: SOME_NETWORK };
   const lines = linesOf(names, file, own.rules);
-  const later = file === 'host.fw' ? linesOf(names, 'cluster.fw', names.cluster.rules) : [];
+  const later = file === 'host.fw' && lines.length > 0 ? linesOf(names, 'cluster.fw', names.cluster.rules) : [];
   return [
     ...own.unreadable.map(({ at, message }) => finding('error', 'unreadable', at, message, NOTHING_CHANGES)),
     ...misplaced(own, file),
