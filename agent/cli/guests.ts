@@ -5,6 +5,8 @@
  */
 import { backupSchedule } from '../changes/guests/scheduled-backups.ts';
 import { releaseAbandonedFiles } from '../guests/container/container-files.ts';
+import { FirewallFollower } from '../guests/firewall/follow-files.ts';
+import { openFirewalls } from '../guests/firewall/open-firewalls.ts';
 import { thawAbandoned } from '../guests/frozen-guests.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { lookAfterMoves } from '../guests/move/look-after-moves.ts';
@@ -45,10 +47,11 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   }
   if (option === '--with-machine' && !(await isMachineStopping(layout))) return 0;
   const [tree, engine] = [new TreeClient(layout), new NodeEngine(layout)];
-  const ports = openGuests(layout, thisNode(layout, engine, tree, { onTrial: () => openTrial(layout) }));
+  const node = thisNode(layout, engine, tree, { onTrial: () => openTrial(layout) });
+  const ports = openGuests(layout, node);
   try {
     if (isShutdown) await shutDownGuests(ports, (line) => process.stdout.write(`${line}\n`));
-    else await serve(layout, ports, engine, tree);
+    else await serve(layout, ports, engine, tree, new FirewallFollower(openFirewalls(layout, node), ports));
     return 0;
   } finally {
     tree.close();
@@ -59,7 +62,13 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
 const isMachineStopping = async (layout: NodeLayout): Promise<boolean> =>
   underSystemd(layout) && (await systemctl('show', '--property=SystemState')).trim() === 'SystemState=stopping';
 
-async function serve(layout: NodeLayout, ports: GuestPorts, engine: NodeEngine, tree: TreeClient): Promise<void> {
+async function serve(
+  layout: NodeLayout,
+  ports: GuestPorts,
+  engine: NodeEngine,
+  tree: TreeClient,
+  firewalls: FirewallFollower,
+): Promise<void> {
   await prepareLibvirt().catch((error: unknown) => ports.log('warning', `libvirt: ${messageOf(error)}`));
   // Install the resource agent again, because this agent may be newer than the one that set Pacemaker up.
   if (keptGuests().length > 0 && installResourceAgent(underSystemd(layout))) await systemctl('daemon-reload');
@@ -74,7 +83,10 @@ async function serve(layout: NodeLayout, ports: GuestPorts, engine: NodeEngine, 
   });
   tree.watch(
     {
-      changed: (path) => care.noteChange(path),
+      changed: (path) => {
+        care.noteChange(path);
+        firewalls.noteChange(path);
+      },
       statusChanged: () => undefined,
     },
     () => undefined,
@@ -82,6 +94,7 @@ async function serve(layout: NodeLayout, ports: GuestPorts, engine: NodeEngine, 
   const stops = [
     returnSpareMemory(),
     repeat('guests', ports, () => care.look()),
+    repeat('firewalls', ports, () => firewalls.look()),
     repeat('thawing', ports, () => thawAbandoned(ports)),
     repeat('mounts', ports, releaseAbandonedFiles),
     repeat('moves', ports, () => lookAfterMoves(ports)),

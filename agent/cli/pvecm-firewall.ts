@@ -10,10 +10,12 @@ import { keptFirewall, type FirewallTrial } from '../changes/firewall/kept-rules
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { planOfNode } from '../changes/firewall/plan-of-node.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
-import type { FirewallState, FirewallText, NodeFirewall } from '../changes/firewall/state.ts';
+import type { FirewallState, FirewallText, GuestFirewall, NodeFirewall } from '../changes/firewall/state.ts';
 import type { Diagnostic } from '../conf/index.ts';
-import { diagnoseFirewall, MOST_RULES } from '../firewall/conf/index.ts';
+import { diagnoseFirewall, guestFile, guestOfFile, kindOfFile, MOST_RULES } from '../firewall/conf/index.ts';
 import { rulesInForce, type RuleInForce } from '../firewall/rules/in-force.ts';
+import { firewallFiles } from '../guests/firewall/firewall-texts.ts';
+import { refusalWords } from '../guests/firewall/guest-firewalls.ts';
 import { nodeLayout } from '../node/layout.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { readOrNull } from '../this-node/tree/tree-files.ts';
@@ -48,7 +50,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       await context.clusterStatus();
       const state = await firewallState(node, trial);
       answer(options, state, formatFirewall(state));
-      if (state.nodes.some(({ refusal }) => refusal !== null)) context.exitCode = 1;
+      if ([...state.nodes, ...(state.guests ?? [])].some(({ refusal }) => refusal !== null)) context.exitCode = 1;
     });
   manual(status, {
     'Exit codes': [
@@ -83,14 +85,20 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   const check = firewall
     .command('check [file]')
-    .description('check a cluster.fw or host.fw; without a file, those in /etc/pve')
+    .description('check a cluster.fw, host.fw or VMID.fw; without a file, those in /etc/pve')
     .addOption(ofNode)
     .addOption(jsonOption)
     .action(async (file: string | undefined, options: FileOption) => {
       const texts = file === undefined ? await presentTexts(node) : [givenText(node, file, options)];
       const found = await problemsOf(node, texts);
       const words = found.map(problemLine);
-      answer(options, { problems: found }, words.length === 0 ? 'No problems.\n' : words.join(''));
+      const guests = file === undefined ? texts.flatMap(({ path }) => guestOfFile(path) ?? []) : [];
+      const checked = guests.length === 0 ? '' : `The files of these guests were checked too: ${guests.join(', ')}\n`;
+      answer(
+        options,
+        { problems: found, guests },
+        `${words.length === 0 ? 'No problems.\n' : words.join('')}${checked}`,
+      );
       if (found.some(({ severity }) => severity === 'error')) context.exitCode = 1;
     });
   manual(check, {
@@ -138,7 +146,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
     });
   manual(apply, {
     Notes: [
-      'Files are known by their names: cluster.fw, and host.fw of this node, or below /etc/pve of any node.',
+      'Files are known by their names: cluster.fw, VMID.fw, and host.fw of this node, or below /etc/pve of any node.',
       'Every node first checks the rules. Then all load them, and each goes back by its own clock.',
     ],
   });
@@ -170,7 +178,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   const reaches = firewall
     .command('reaches <source> <node> <port>')
-    .description('say whether an address would reach a port of a node, and which line decides')
+    .description('say whether an address would reach a port of a node or guest, and which line decides')
     .addOption(jsonOption)
     .action(async (source: string, name: string, port: string, options: JsonOption) => {
       await context.clusterStatus();
@@ -179,7 +187,10 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       if (found.action !== 'ACCEPT') context.exitCode = 1;
     });
   manual(reaches, {
-    Notes: ['The port is a number or a name, with a protocol unless that is tcp: 8006, ssh, 53/udp. Or it is "ping".'],
+    Notes: [
+      'The port is a number or a name, with a protocol unless that is tcp: 8006, ssh, 53/udp. Or it is "ping".',
+      'For a guest, write its number in place of the node.',
+    ],
     'Exit codes': [
       ['0', 'It would.'],
       ['1', 'It would not, or the question has no answer.'],
@@ -198,7 +209,7 @@ async function problemsOf(node: Node, texts: readonly Text[]): Promise<Problem[]
   const cluster = texts.find(({ path }) => path === CLUSTER_FILE)?.text ?? (await presentCluster(node));
   const sshPorts = await sshdPorts();
   return texts.flatMap(({ path, text }) => {
-    const file = path === CLUSTER_FILE ? 'cluster.fw' : 'host.fw';
+    const file = kindOfFile(path);
     return diagnoseFirewall(text, { file, cluster, sshPorts }).map((one) => ({ path, ...one }));
   });
 }
@@ -224,7 +235,9 @@ function givenText({ hostname, paths }: Node, file: string, { node }: FileOption
   if (inTree === CLUSTER_FILE || /^nodes\/[^/]+\/host\.fw$/.test(inTree)) return { path: inTree, text };
   if (basename(file).startsWith('cluster.fw')) return { path: CLUSTER_FILE, text };
   if (basename(file).startsWith('host.fw')) return { path: hostFile(hostname), text };
-  throw new Error(`is ${file} for all nodes or for one? Call it cluster.fw or host.fw, or add --node NAME`);
+  const vmid = guestOfFile(`firewall/${basename(file).replace(/(?<=\.fw)\..*$/, '')}`);
+  if (vmid !== null) return { path: guestFile(vmid), text };
+  throw new Error(`is ${file} for all nodes or for one? Call it cluster.fw, host.fw or VMID.fw, or add --node NAME`);
 }
 
 const presentCluster = async ({ tree }: Node): Promise<string> =>
@@ -232,15 +245,22 @@ const presentCluster = async ({ tree }: Node): Promise<string> =>
 
 async function presentTexts({ engine, tree }: Node): Promise<Text[]> {
   const names = (engine.status()?.members ?? []).flatMap(({ name }) => name ?? []);
+  const guests = await (await firewallFiles(tree)).guests();
   const found = await Promise.all(
-    [CLUSTER_FILE, ...names.map(hostFile)].map(async (path) => ({ path, text: await readOrNull(tree, path) })),
+    [CLUSTER_FILE, ...names.map(hostFile), ...guests.map(guestFile)].map(async (path) => ({
+      path,
+      text: await readOrNull(tree, path),
+    })),
   );
   return found.flatMap(({ path, text }) => (text === null ? [] : [{ path, text }]));
 }
 
-export function formatFirewall({ change, lastChange, nodes }: FirewallState): string {
+export function formatFirewall({ change, guests = [], lastChange, nodes }: FirewallState): string {
   const width = Math.max(...nodes.map(({ node }) => node.length), 0);
   const lines = nodes.map((one) => `${one.node.padEnd(width)}  ${wordsOf(one)}`);
+  const withFile = guests.filter(({ hasFile }) => hasFile);
+  if (withFile.length > 0)
+    lines.push('', ...withFile.map((one) => `guest ${one.vmid} on ${one.node}  ${guestWords(one)}`));
   if (change !== null) {
     const left = change.remainingMs === null ? '' : `, ${Math.round(change.remainingMs / 1000)} s left`;
     const phase = {
@@ -256,6 +276,13 @@ export function formatFirewall({ change, lastChange, nodes }: FirewallState): st
   } else if (lastChange !== null && lastChange.outcome !== 'confirmed')
     lines.push('', `The last change was undone by ${visibleLine(lastChange.by)}: ${visibleLine(lastChange.reason)}`);
   return `${lines.join('\n')}\n`;
+}
+
+function guestWords({ cards, refusal, state }: GuestFirewall): string {
+  if (state === 'unknown') return 'not known: its node has not reported on these files, is away, or has an older agent';
+  if (refusal !== null) return `${state}. It does not follow the files: ${visibleLine(refusalWords(refusal))}`;
+  const open = cards.filter(({ hasFirewall }) => !hasFirewall).map(({ slot }) => slot);
+  return open.length === 0 ? state : `${state}. These cards lack firewall=1: ${open.join(', ')}`;
 }
 
 function wordsOf({ refusal, sinceMs, state }: NodeFirewall): string {

@@ -163,7 +163,26 @@ const TOPICS = {
     ],
     [
       'Not used here',
-      'The files of guests (VMID.fw), ebtables, and the options for connection tracking and floods. "pvecm firewall check" names them.',
+      'The option ebtables, and the options for connection tracking and floods. "pvecm firewall check" names them.',
+    ],
+  ],
+  'The firewall of guests': [
+    '/etc/pve/firewall/VMID.fw holds on the network cards that have firewall=1, while it and cluster.fw have "enable: 1". It has options, aliases, sets and rules, and may use the groups, aliases and sets of cluster.fw. The rules of cluster.fw and host.fw do not hold for guests. A change needs no restart of the guest. A backup contains the file.',
+    [
+      'In this order',
+      'A guest sends only from the MAC address of its card (macfilter), and with ipfilter or a set "ipfilter-netN" only from its own addresses. Answers are let through. The set "blacklist" of cluster.fw is refused. ARP, DHCP (dhcp) and IPv6 neighbours (ndp) are let through. The rules follow, then the policies.',
+    ],
+    [
+      'No guest without its rules',
+      'A node loads the rules before the guest starts or arrives. When it cannot, the guest does not start, also under high availability, and a move is refused. A running guest keeps the rules that it has, and "pvecm firewall status" says why. Proxmox VE skips a wrong line instead.',
+    ],
+    [
+      'On the node',
+      'The rules are in the tables "bridge ringmaster-guests" and "inet ringmaster-guests", and use the bits 0x0f000000 of the packet mark. The node switches br_netfilter on, as Proxmox VE does. The forward chains of other programs, such as Docker, then see bridged packets too.',
+    ],
+    [
+      'Limits',
+      'REJECT drops without an answer what the node itself sends or routes to a guest. Frames with two VLAN tags are dropped. After a live move, a connection that the guest opened goes on when the guest sends its next packet. "ips" does nothing. A node with an older agent starts a guest without its rules. Bridges with VLANs are untried.',
     ],
   ],
   'Newer and older versions': [

@@ -3,6 +3,7 @@
  * input and output.
  */
 import { createBirpc } from 'birpc';
+import { openFirewalls } from '../guests/firewall/open-firewalls.ts';
 import { installGuestPrograms } from '../guests/install-programs.ts';
 import { receiver } from '../guests/move/receive-guest.ts';
 import { openGuests } from '../guests/open-guests.ts';
@@ -24,6 +25,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
       const channel = jsonLines(process.stdin, process.stdout, () => resolve());
       const calls = receiver(openGuests(layout, context.node), {
         install: (guest) => installGuestPrograms(context.node, guest, () => undefined, null),
+        firewalls: openFirewalls(layout, context.node),
         startService: () => ensureGuestService(context.node),
       });
       createBirpc(calls, { ...channel, timeout: -1 });

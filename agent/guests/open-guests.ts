@@ -4,6 +4,7 @@ import type { MemberStatus } from '../engine/engine.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import type { Node } from '../this-node/node.ts';
 import { containerRunner } from './container/container-runner.ts';
+import { behindFirewall, openFirewalls } from './firewall/open-firewalls.ts';
 import { storagesOf } from './guest-files.ts';
 import { vmRunner, type GuestHost } from './vm/vm-runner.ts';
 import type { GuestPorts } from './start/start-guest.ts';
@@ -15,12 +16,16 @@ export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node)
     run: layout.run,
     storages: () => storagesOf(node.tree),
   };
+  const firewalls = openFirewalls(layout, node);
   const members = (): readonly MemberStatus[] => node.engine.status()?.members ?? [];
   return {
     ...{ journals: join(layout.home, 'moves'), run: layout.run, tasks: node.tasks },
     addressOf: (name) => members().find((one) => one.name === name)?.addresses[0]?.address ?? null,
     ...{ node: node.hostname, tree: node.tree, clock: node.clock },
-    runners: { vm: vmRunner(host), container: containerRunner(host) },
+    runners: {
+      vm: behindFirewall(firewalls, vmRunner(host)),
+      container: behindFirewall(firewalls, containerRunner(host)),
+    },
     present: () => new Set(members().flatMap(({ name, state }) => (state === 'member' && name !== null ? [name] : []))),
     log: (severity, message) => node.log(severity, message),
   };

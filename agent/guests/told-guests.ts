@@ -25,6 +25,17 @@ const lock = z.object({
   process: z.string(),
 });
 
+const refusal = z.object({ path: z.nullable(z.string()), line: z.nullable(z.number()), reason: z.string() });
+
+const firewall = z.object({
+  /** The kernel has rules for the guest. */
+  isOn: z.boolean(),
+  /** A digest of the firewall files that the node has read last. */
+  files: z.string(),
+  /** Why the guest does not have the rules of these files. */
+  refusal: z.nullable(refusal),
+});
+
 const told = z.object({
   format: z.literal(FORMAT),
   /** The epoch of the tree in which the node wrote this. Reports of an earlier epoch may be from before a power cut. */
@@ -35,10 +46,14 @@ const told = z.object({
   starting: z.optional(z.array(z.number())),
   /** Operations that lock a guest of this node, or are about to. */
   locks: z.optional(z.array(lock)),
+  /** The guests that have a firewall file, by their numbers. */
+  firewalls: z.optional(z.record(z.string(), firewall)),
 });
 
 export type ToldGuests = z.infer<typeof told>;
 export type ToldGuest = z.infer<typeof guest>;
+export type ToldFirewall = z.infer<typeof firewall>;
+export type ToldRefusal = z.infer<typeof refusal>;
 export type ToldLock = z.infer<typeof lock>;
 
 const GUESTS = `${FOLDER}/guests`;

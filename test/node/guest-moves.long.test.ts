@@ -86,6 +86,59 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     assert.equal((await goesOn('pve2', was)).boots, was.boots);
   });
 
+  test('a firewall is in force before its guest starts or arrives, or the guest stays away', async () => {
+    const [vm, container] = [
+      { vmid: 110, kind: 'vm', runs: true },
+      { vmid: 111, kind: 'container', runs: true },
+    ] as const;
+    const on = ['[OPTIONS]', 'enable: 1'];
+    const tables = (node: string): string => lab.on(node, 'nft list table bridge ringmaster-guests').out;
+    // Nothing listens in the container. Its kernel refuses a connection that reaches it.
+    const reached = (node: string, port: number): boolean =>
+      lab.on(node, `timeout 1 bash -c ': < /dev/tcp/10.88.0.2/${port}'`).err.includes('refused');
+    for (const node of ['pve1', 'pve2']) {
+      lab.run(node, 'ip link add vmbr1 up type bridge && ip address add 10.88.0.1/24 dev vmbr1');
+      lab.writeConf(`nodes/${node}/host.fw`, 'pve1', ['[OPTIONS]', 'enable: 0']);
+    }
+    lab.writeConf('nodes/pve3/host.fw', 'pve1', ['[OPTIONS]', 'enable: 0']);
+    lab.writeConf('firewall/cluster.fw', 'pve1', on);
+    lab.writeConf('firewall/110.fw', 'pve1', on);
+    lab.writeConf('firewall/111.fw', 'pve1', [...on, '[RULES]', 'IN HTPS(ACCEPT)']);
+    lab.makeVm('pve1', 110, 'net0: virtio,bridge=vmbr1,firewall=1');
+    lab.makeContainer('pve1', 111, 'net0: name=eth0,bridge=vmbr1,hwaddr=02:00:00:00:01:11,ip=10.88.0.2/24,firewall=1');
+    assert.match(lab.on('pve1', `${AGENT} pct start 111`).err, /cannot be loaded on pve1: firewall\/111\.fw line 4/);
+    assert.match(lab.on('pve1', 'pvecm firewall check').out, /^firewall\/111\.fw:4:4: error/);
+    lab.writeConf('firewall/111.fw', 'pve1', [...on, '[RULES]', 'IN HTTPS(ACCEPT)']);
+    lab.run('pve1', `${AGENT} pct start 111 && ${AGENT} qm start 110`);
+    assert.deepEqual([reached('pve1', 443), reached('pve1', 3306)], [true, false]);
+
+    lab.run('pve2', 'mount --bind /bin/false /usr/sbin/nft');
+    assert.match((await move(vm, 'pve1', 'pve2')).err, /the firewall of guest 110 cannot be loaded on pve2/);
+    assert.equal(await cuts.ended(vm, 5_000), 'pve1');
+    lab.run('pve2', 'umount /usr/sbin/nft');
+    await Promise.all([vm, container].map((guest) => good(move(guest, 'pve1', 'pve2'))));
+    assert.match(tables('pve2'), /chain tap110i0-in/);
+    assert.deepEqual([reached('pve2', 443), reached('pve2', 3306)], [true, false]);
+    await until('the end of the rules on pve1', 15_000, () => tables('pve1') === '');
+
+    lab.run(
+      'pve1',
+      `printf '[OPTIONS]\\nenable: 1\\n[RULES]\\nIN MySQL(ACCEPT)\\n' > /root/111.fw; pvecm firewall apply /root/111.fw`,
+    );
+    assert.equal(reached('pve2', 3306), true);
+    assert.equal(lab.run('pve1', 'pvecm firewall reaches 10.88.0.1 111 3306'), 'Yes: line 4 of 111.fw.\n');
+    lab.run('pve1', 'pvecm firewall undo');
+    await until('the old rules', 15_000, () => !reached('pve2', 3306));
+    lab.run('pve2', 'nft flush ruleset');
+    await until('the rules after a flush', 20_000, () => tables('pve2') !== '');
+    assert.match(lab.run('pve1', 'pvecm firewall status'), /^guest 111 on pve2 {2}on$/m);
+    lab.run(
+      'pve2',
+      `${AGENT} qm stop 110 && ${AGENT} pct stop 111 && ${AGENT} qm destroy 110 && ${AGENT} pct destroy 111`,
+    );
+    await until('the end of the rules on pve2', 15_000, () => tables('pve2') === '');
+  });
+
   test('on shared storage only the memory moves', async () => {
     const shared = join(lab.directory, 'shared');
     mkdirSync(join(shared, 'images/103'), { recursive: true });

@@ -7,6 +7,7 @@ import { reached } from '../../firewall/rules/reaches.ts';
 import type { Node } from '../../this-node/node.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from './firewall-part.ts';
+import { answerOfGuest } from './of-guests.ts';
 import { planOfNode } from './plan-of-node.ts';
 import type { ReachAnswer, ReachQuestion } from './state.ts';
 
@@ -16,6 +17,8 @@ export async function answerReach(
   surroundings: SurroundingsFinder,
   { files = [], node: name, port, source }: ReachQuestion,
 ): Promise<ReachAnswer> {
+  if (/^[1-9][0-9]*$/.test(name) && engine.status()?.members.some((one) => one.name === name) !== true)
+    return answerOfGuest({ engine, tree }, Number(name), { files, node: name, port, source });
   const { facts, member, plan } = await planOfNode({ clock, engine, tree }, surroundings, { files, node: name });
   const { refusal } = facts;
   const addresses = member.addresses.map(({ address }) => address);

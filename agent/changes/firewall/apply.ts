@@ -1,4 +1,5 @@
 /** A change of the firewall: a rollout that goes back unless a person confirms it through a new way in. */
+import { guestOfFile } from '../../firewall/conf/index.ts';
 import type { Node } from '../../this-node/node.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import { steered } from '../../rollout/decide.ts';
@@ -11,6 +12,7 @@ import { changeableConf } from '../edit-conf/apply.ts';
 import { CLUSTER_FILE } from './firewall-part.ts';
 import type { FirewallTrial } from './kept-rules.ts';
 import { whyNoNewWayIn } from './new-way-in.ts';
+import { checkGuestFiles, whyGuestsLag } from './of-guests.ts';
 import type { FirewallOrder } from './state.ts';
 
 type FirewallRollout = Rollout & { readonly change: FirewallChange };
@@ -46,6 +48,7 @@ export async function startFirewall(node: Node, order: FirewallOrder, watcher: W
       throw new Error(`the agent on ${names} is older and has no firewall: upgrade it first`);
     }
     const files = await Promise.all(order.files.map((file) => changedFile(node, file)));
+    await checkGuestFiles(node, order.files);
     for (const { path } of files) say(path);
     return newRollout({
       ...{ node, status, author: order.author, change: { kind: 'firewall', files } },
@@ -58,6 +61,12 @@ export async function startFirewall(node: Node, order: FirewallOrder, watcher: W
   });
   const back = { id: 'back', title: 'Give every node its old rules', command: 'pvecm firewall undo' };
   await runRollout(node, rollout, { procedure, signal: watcher.signal }, back);
+  const reason = await whyGuestsLag(node, order.files);
+  if (reason !== null) {
+    await requestUndo(node, rollout.id, { by: node.hostname, reason });
+    await untilUndone(node, rollout.id);
+    throw new Error(reason);
+  }
   node.log('notice', `${order.author} changed the firewall; it waits for confirmation`);
 }
 
@@ -65,8 +74,10 @@ async function changedFile(
   node: Node,
   { path, seen, text }: FirewallOrder['files'][number],
 ): Promise<FirewallChange['files'][number]> {
-  if (path !== CLUSTER_FILE && !/^nodes\/[^/]+\/host\.fw$/.test(path))
-    throw new Error(`${path} is no file of the firewall: it is ${CLUSTER_FILE} or nodes/NAME/host.fw`);
+  if (path !== CLUSTER_FILE && guestOfFile(path) === null && !/^nodes\/[^/]+\/host\.fw$/.test(path))
+    throw new Error(
+      `${path} is no file of the firewall: it is ${CLUSTER_FILE}, nodes/NAME/host.fw or firewall/VMID.fw`,
+    );
   const before = await readOrNull(node.tree, path);
   if ((before === null ? null : node.digest(before)) !== seen)
     throw new Error(`${path} has changed since you opened it. Look at it again.`);

@@ -2,6 +2,7 @@
  * A node's part in a change of the firewall: it checks the files, loads their rules on trial, and goes back by its own clock unless the
  * change is confirmed. Between changes it follows the files that somebody writes into /etc/pve.
  */
+import { CLUSTER_FILE, hostFile } from '../../firewall/conf/paths.ts';
 import type { FirewallTexts } from '../../firewall/rules/plan.ts';
 import type { NetworkAddress } from '../../node/network-addresses.ts';
 import { patienceMs } from '../../rollout/decide.ts';
@@ -34,8 +35,7 @@ export interface FirewallPartPorts {
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
 }
 
-export const CLUSTER_FILE = 'firewall/cluster.fw';
-export const hostFile = (node: string): string => `nodes/${node}/host.fw`;
+export { CLUSTER_FILE, hostFile };
 
 /** How long the ring must hold with new rules. Corosync needs 8 s to notice that a node is gone. Milliseconds. */
 const WATCH_MS = 12_000;

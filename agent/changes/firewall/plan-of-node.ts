@@ -1,12 +1,11 @@
 /** Plans the firewall of any node, from the files in the tree and the facts that the node reports. */
 import type { MemberStatus } from '../../engine/engine.ts';
 import { planFirewall, type FirewallPlan } from '../../firewall/rules/plan.ts';
-import { isOpen, type FirewallFacts } from '../../rollout/record.ts';
-import { allFacts, lastRollout } from '../../rollout/store.ts';
+import { firewallFiles } from '../../guests/firewall/firewall-texts.ts';
+import type { FirewallFacts } from '../../rollout/record.ts';
+import { allFacts } from '../../rollout/store.ts';
 import type { Node } from '../../this-node/node.ts';
-import { readOrNull } from '../../this-node/tree/tree-files.ts';
 import { engineStatus } from '../../this-node/wait-for.ts';
-import { isOfFirewall } from './apply.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from './firewall-part.ts';
 import type { ReachQuestion } from './state.ts';
@@ -22,11 +21,7 @@ export async function planOfNode(
   if (member === undefined) throw new Error(`there is no node ${name} in this cluster`);
   const facts = (await allFacts(tree)).get(member.nodeId);
   if (facts?.firewall === undefined) throw new Error(`${name} has not told of its firewall: its agent may be older`);
-  const texts = [...files, ...(await textsOnTrial(tree))];
-  const textOf = async (path: string): Promise<string> => {
-    const found = texts.find((file) => file.path === path);
-    return (found === undefined ? await readOrNull(tree, path) : found.text) ?? '';
-  };
+  const { textOf } = await firewallFiles(tree, files);
   const around = await surroundings.find();
   if (!around.ok) throw new Error(around.error);
   const plan = planFirewall(
@@ -35,11 +30,4 @@ export async function planOfNode(
   );
   if (!plan.ok) throw new Error(`${plan.error.file} line ${plan.error.line}: ${plan.error.message}`);
   return { plan: plan.value, member, facts: facts.firewall };
-}
-
-/** The texts of an open change, which get into the tree only when they are confirmed. */
-async function textsOnTrial(tree: Node['tree']): Promise<{ readonly path: string; readonly text: string | null }[]> {
-  const rollout = await lastRollout(tree);
-  const isLoaded = isOfFirewall(rollout) && isOpen(rollout) && rollout.stage > 0 && rollout.undo === null;
-  return isLoaded ? rollout.change.files.map(({ after, path }) => ({ path, text: after })) : [];
 }

@@ -8,6 +8,7 @@ import { isOfFirewall } from './apply.ts';
 import type { Around } from './compile.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { trialLeftMs, type FirewallTrial } from './kept-rules.ts';
+import { guestFirewalls } from './of-guests.ts';
 import type { FirewallState, NodeFirewall, OpenFirewallChange } from './state.ts';
 import { toldSurroundings } from './told-surroundings.ts';
 
@@ -23,6 +24,7 @@ export async function firewallState(
   const ended = isOfFirewall(rollout) ? rollout.outcome : null;
   return {
     nodes: (status?.members ?? []).map((member) => nodeFirewall(member, facts.get(member.nodeId), here)),
+    guests: await guestFirewalls(node),
     change: openChange(rollout, trial(), node.clock),
     lastChange:
       rollout === null || ended === null

@@ -2,7 +2,7 @@
 import type { Action } from '../../firewall/conf/index.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 
-/** A file of the firewall in the tree: `firewall/cluster.fw` or `nodes/NODE/host.fw`. */
+/** A file of the firewall in the tree: `firewall/cluster.fw`, `nodes/NODE/host.fw` or `firewall/VMID.fw`. */
 export interface FirewallText {
   readonly path: string;
   /** Null removes the file. */
@@ -62,8 +62,23 @@ export interface EndedFirewallChange {
   readonly by: string;
 }
 
+export interface GuestFirewall {
+  readonly vmid: number;
+  readonly name: string | null;
+  readonly node: string;
+  readonly cards: readonly { readonly slot: string; readonly hasFirewall: boolean }[];
+  /** The guest has a `firewall/VMID.fw`. */
+  readonly hasFile: boolean;
+  /** `unknown`: its node has not reported on the present files. */
+  readonly state: 'on' | 'off' | 'unknown';
+  /** Why the guest keeps older rules, and does not start. */
+  readonly refusal: Omit<FirewallRefusal, 'sinceMs'> | null;
+}
+
 export interface FirewallState {
   readonly nodes: readonly NodeFirewall[];
+  /** Missing where the agent is older, and on Proxmox VE. */
+  readonly guests?: readonly GuestFirewall[];
   readonly change: OpenFirewallChange | null;
   /** Null while one is open, and when there was none. */
   readonly lastChange: EndedFirewallChange | null;
@@ -73,7 +88,7 @@ export interface FirewallState {
 export interface ReachQuestion {
   /** An address. */
   readonly source: string;
-  /** The name of a node. */
+  /** The name of a node, or the number of a guest. */
   readonly node: string;
   /** `8006`, `53/udp`, `ssh` or `ping`. */
   readonly port: string;

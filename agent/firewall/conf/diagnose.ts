@@ -2,10 +2,11 @@
 import type { Diagnostic } from '../../conf/rules/report.ts';
 import type { Range } from '../../conf/syntax.ts';
 import { readRange } from './addresses.ts';
+import { readEtherTypes } from './ether-types.ts';
 import { finding } from './finding.ts';
 import { neverReached } from './never-reached.ts';
 import { openSsh } from './open-ssh.ts';
-import { CLUSTER_OPTIONS, HOST_OPTIONS, readLogLimit, type OptionFact } from './options.ts';
+import { OPTIONS_OF, readLogLimit, type OptionFact } from './options.ts';
 import { parseFirewall, type FirewallFile, type Rule, type RuleOption, type Word } from './parse.ts';
 import { aliasOf, isSdnSet, resolveGroupLine, resolveRule, type Match, type Names } from './resolve.ts';
 import { linesOf, MOST_RULES } from './rule-lines.ts';
@@ -27,7 +28,11 @@ const SOME_NETWORK = ([4, 6] as const).map((family) => ({ family, first: 1n << 1
 export function diagnoseFirewall(text: string, subject: FirewallSubject): Diagnostic[] {
   const { cluster, file, onProxmox = false, sshPorts = [22] } = subject;
   const own = parseFirewall(text);
-  const names: Names = { cluster: file === 'cluster.fw' ? own : parseFirewall(cluster), localNetwork: SOME_NETWORK };
+  const names: Names = {
+    cluster: file === 'cluster.fw' ? own : parseFirewall(cluster),
+    localNetwork: SOME_NETWORK,
+    ...(file === 'guest.fw' && { guest: own }),
+  };
   const lines = linesOf(names, file, own.rules);
   const later = file === 'host.fw' && lines.length > 0 ? linesOf(names, 'cluster.fw', names.cluster.rules) : [];
   return [
@@ -39,17 +44,17 @@ export function diagnoseFirewall(text: string, subject: FirewallSubject): Diagno
     ...replaced(own.sets, 'set'),
     ...replaced(own.groups, 'group'),
     ...rules(own, names, file),
-    ...openSsh({ text, own, names, lines, later, sshPorts, onProxmox }),
+    ...(file === 'guest.fw' ? notForGuests(own) : openSsh({ text, own, names, lines, later, sshPorts, onProxmox })),
     ...neverReached(own, names, lines, later),
     ...unlikeProxmox(own, onProxmox),
-    ...(file === 'cluster.fw' ? isOff(own) : []),
+    ...(file === 'host.fw' ? [] : isOff(own, file)),
   ].sort((a, b) => a.line - b.line || a.column - b.column);
 }
 
 const NOTHING_CHANGES = 'As long as the file has an error, every node keeps the rules that it has.';
 
 function misplaced({ sections }: FirewallFile, file: Match['file']): Diagnostic[] {
-  const only = ['aliases', 'ipset', 'group'];
+  const only = file === 'guest.fw' ? ['group'] : ['aliases', 'ipset', 'group'];
   return file === 'cluster.fw'
     ? []
     : sections
@@ -60,18 +65,26 @@ function misplaced({ sections }: FirewallFile, file: Match['file']): Diagnostic[
             'cluster-only',
             header,
             `${header.text} belongs in cluster.fw.`,
-            'The file of a node has options and rules only.',
+            file === 'guest.fw'
+              ? 'A guest uses the groups of the cluster.'
+              : 'The file of a node has options and rules only.',
           ),
         );
 }
 
 function options({ options: written }: FirewallFile, file: Match['file']): Diagnostic[] {
-  const facts = file === 'cluster.fw' ? CLUSTER_OPTIONS : HOST_OPTIONS;
+  const facts = OPTIONS_OF[file];
   const seen = new Set<string>();
   return written.flatMap(({ key, value }) => {
     const fact = facts.find(({ name }) => name === key.text);
     if (fact === undefined)
-      return finding('error', 'unknown-option', key, `${file} has no option "${key.text}".`, NOTHING_CHANGES);
+      return finding(
+        'error',
+        'unknown-option',
+        key,
+        `${file === 'guest.fw' ? "A guest's file" : file} has no option "${key.text}".`,
+        NOTHING_CHANGES,
+      );
     const isRepeated = seen.has(key.text);
     seen.add(key.text);
     const wrong = wrongValue(fact, value.text);
@@ -93,6 +106,7 @@ function wrongValue({ name, values }: OptionFact, value: string): string | null 
   if (values === 'number') return /^[0-9]+$/.test(value) ? null : `${name} is a number.`;
   if (name === 'log_ratelimit' && readLogLimit(value) === undefined)
     return `${name} is written as "enable=1,rate=1/second,burst=5".`;
+  if (name === 'layer2_protocols' && readEtherTypes(value) === null) return `${name} is written as "ARP,0x88cc".`;
   if (values === 'text') return value === '' ? `${name} needs a value.` : null;
   const isKnown = values.some((one) => one.toLowerCase() === value.toLowerCase());
   return isKnown || (name === 'enable' && /^[0-9]+$/.test(value)) ? null : `${name} is ${listed(values)}.`;
@@ -228,10 +242,26 @@ function mixedFamilies(rule: Rule, matches: readonly Match[]): Diagnostic[] {
   return isImpossible ? [finding('warning', 'mixed-families', rule, 'This rule never matches.', why)] : [];
 }
 
-function isOff({ options: written, rules: all, sections }: FirewallFile): Diagnostic[] {
+function notForGuests({ rules: written }: FirewallFile): Diagnostic[] {
+  return written.flatMap(({ direction, isOn, options: named }) => {
+    const [severity, iface] = [isOn ? 'error' : 'info', named.get('iface')] as const;
+    if (direction.text.toLowerCase() === 'forward')
+      return finding(severity, 'forward-of-guest', direction, 'A guest has only IN and OUT.', NOTHING_CHANGES);
+    if (iface === undefined || /^net(?:0|[1-9][0-9]*)$/.test(iface.text)) return [];
+    return finding(
+      severity,
+      'no-card',
+      iface,
+      `"${iface.text}" is no card: write net0, net1 and so on.`,
+      NOTHING_CHANGES,
+    );
+  });
+}
+
+function isOff({ options: written, rules: all, sections }: FirewallFile, file: Match['file']): Diagnostic[] {
   const enable = written.findLast(({ key }) => key.text === 'enable');
   if (all.length === 0 || Number(enable?.value.text ?? 0) > 0) return [];
   const at: Word | Range = enable?.key ?? sections[0]?.header ?? { line: 1, column: 1, endLine: 1, endColumn: 1 };
-  const why = 'Without "enable: 1" in [OPTIONS], no node has any of these rules.';
+  const why = `Without "enable: 1" in [OPTIONS], ${file === 'guest.fw' ? 'the guest has none' : 'no node has any'} of these rules.`;
   return [finding('info', 'firewall-off', at, 'The firewall is off.', why)];
 }

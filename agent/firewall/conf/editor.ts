@@ -2,7 +2,7 @@
 import type { Completion, Hover, OutlineItem } from '../../conf/editor.ts';
 import { MACROS, macroTraffic } from './macros.ts';
 import { PROTOCOLS, SERVICES } from './netbase.ts';
-import { CLUSTER_OPTIONS, HOST_OPTIONS, LOG_LEVELS } from './options.ts';
+import { OPTIONS_OF, LOG_LEVELS } from './options.ts';
 import { parseFirewall, RULE_OPTIONS, type FirewallFile, type RuleOption, type Section } from './parse.ts';
 import { protocolName } from './protocols.ts';
 import type { Match } from './resolve.ts';
@@ -28,7 +28,11 @@ export function firewallCompletions(
   { cluster, file }: { readonly file: Match['file']; readonly cluster: string },
 ): Completion[] {
   const own = parseFirewall(text);
-  const names = file === 'cluster.fw' ? own : parseFirewall(cluster);
+  const shared = file === 'cluster.fw' ? own : parseFirewall(cluster);
+  const names =
+    file === 'guest.fw'
+      ? { ...shared, aliases: [...own.aliases, ...shared.aliases], sets: [...own.sets, ...shared.sets] }
+      : shared;
   const here = (text.split('\n')[line - 1] ?? '').slice(0, column - 1);
   if (here.includes('#')) return [];
   const section = own.sections.findLast(({ header }) => header.line < line);
@@ -37,17 +41,23 @@ export function firewallCompletions(
   if (section.kind === 'options') return optionCompletions(own, file, line, here);
   if (section.kind === 'aliases') return [];
   if (section.kind === 'ipset') return names.aliases.map(({ address, name }) => plain(name.text, address.text));
-  return ruleCompletions(names, here, section);
+  return ruleCompletions(names, here, section, file);
 }
 
+const SECTIONS = {
+  'cluster.fw': ['OPTIONS', 'ALIASES', 'IPSET ', 'group ', 'RULES'],
+  'host.fw': ['OPTIONS', 'RULES'],
+  'guest.fw': ['OPTIONS', 'ALIASES', 'IPSET ', 'RULES'],
+} as const;
+
 const sectionNames = (file: Match['file'], here: string): Completion[] =>
-  (file === 'cluster.fw' ? ['OPTIONS', 'ALIASES', 'IPSET ', 'group ', 'RULES'] : ['OPTIONS', 'RULES']).map((name) => ({
+  SECTIONS[file].map((name) => ({
     ...{ label: `[${name.trimEnd()}]`, detail: '' },
     insert: here.includes('[') ? name : `[${name}]`,
   }));
 
 function optionCompletions(own: FirewallFile, file: Match['file'], line: number, here: string): Completion[] {
-  const facts = file === 'cluster.fw' ? CLUSTER_OPTIONS : HOST_OPTIONS;
+  const facts = OPTIONS_OF[file];
   const key = /^\s*(\w+)\s*:/.exec(here)?.[1];
   if (key === undefined) {
     const taken = own.options.filter((one) => one.key.line !== line).map((one) => one.key.text);
@@ -60,14 +70,14 @@ function optionCompletions(own: FirewallFile, file: Match['file'], line: number,
   return fact.values.map((value) => plain(value, value === fact.standard ? 'the default' : ''));
 }
 
-function ruleCompletions(names: FirewallFile, here: string, { kind }: Section): Completion[] {
+function ruleCompletions(names: FirewallFile, here: string, { kind }: Section, file: Match['file']): Completion[] {
   const words = here.replace(/^\s*\|?\s*/, '').split(/\s+/);
   const [direction = ''] = words;
   if (words.length === 1)
     return [
-      plain('IN', 'to the node'),
-      plain('OUT', 'from the node'),
-      plain('FORWARD', 'through the node'),
+      ...(file === 'guest.fw'
+        ? [plain('IN', 'to the guest'), plain('OUT', 'from the guest')]
+        : [plain('IN', 'to the node'), plain('OUT', 'from the node'), plain('FORWARD', 'through the node')]),
       ...(kind === 'rules' ? [plain('GROUP', 'the rules of a group')] : []),
     ];
   const isGroup = direction.toUpperCase() === 'GROUP';
@@ -103,12 +113,17 @@ function ruleCompletions(names: FirewallFile, here: string, { kind }: Section): 
   ];
 }
 
-export function firewallHover(text: string, line: number, column: number): Hover | null {
+export function firewallHover(
+  text: string,
+  line: number,
+  column: number,
+  kind: Match['file'] = 'cluster.fw',
+): Hover | null {
   const file = parseFirewall(text);
   const isHere = (range: { readonly line: number; readonly column: number; readonly endColumn: number }): boolean =>
     range.line === line && range.column <= column && column <= range.endColumn;
   const option = file.options.find(({ key }) => isHere(key));
-  const fact = [...CLUSTER_OPTIONS, ...HOST_OPTIONS].find(({ name }) => name === option?.key.text);
+  const fact = OPTIONS_OF[kind].find(({ name }) => name === option?.key.text);
   if (option !== undefined && fact !== undefined)
     return { title: fact.name, body: `${fact.about}. Default: ${fact.standard || 'of the kernel'}`, range: option.key };
   const all = [...file.rules, ...file.groups.flatMap(({ rules }) => rules)];

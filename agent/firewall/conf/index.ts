@@ -2,13 +2,15 @@
 export { isWithin, readRange, type AddressRange } from './addresses.ts';
 export { diagnoseFirewall, type FirewallSubject } from './diagnose.ts';
 export { firewallCompletions, firewallHover, firewallOutline } from './editor.ts';
+export { readEtherTypes } from './ether-types.ts';
 export { readInterfaceName, type InterfaceName } from './interface-name.ts';
 export { MACROS, macroTraffic } from './macros.ts';
 export { newMeaning } from './new-meaning.ts';
 export { readLogLevel, readLogLimit, type LogLevel, type LogLimit } from './options.ts';
 export { optionIn, parseFirewall, type FirewallFile, type Rule } from './parse.ts';
+export { CLUSTER_FILE, guestFile, guestOfFile, hostFile, kindOfFile } from './paths.ts';
 export { ICMP, ICMPV6, protocolName, readPorts, readProtocol, TCP, UDP, type PortRange } from './protocols.ts';
-export { membersOf, resolveRule, type Action, type Direction, type Match, type Names } from './resolve.ts';
+export { membersOf, resolveRule, setEntries, type Action, type Direction, type Match, type Names } from './resolve.ts';
 export { linesOf, MOST_RULES } from './rule-lines.ts';
 export { byLongestPrefix, type AddressMatch } from './set-members.ts';
 export { shadowsOf } from './shadows.ts';

@@ -21,7 +21,7 @@ export function neverReached(
 }
 
 function blacklistOf(names: Names): Match[] {
-  const source = membersOf(names, 'blacklist');
+  const source = membersOf(names, 'dc/blacklist');
   if (source === null) return [];
   const open = { traffic: null, target: null, iface: null, log: null };
   return [{ ...open, file: 'cluster.fw', line: 0, direction: 'in', action: 'DROP', source }];

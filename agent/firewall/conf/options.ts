@@ -108,3 +108,25 @@ export const HOST_OPTIONS: readonly OptionFact[] = [
   { name: 'smurf_log_level', about: 'log them', values: LOG_LEVELS, standard: 'nolog', isIgnored: true },
   { name: 'tcp_flags_log_level', about: 'log them', values: LOG_LEVELS, standard: 'nolog', isIgnored: true },
 ];
+
+const GUEST_OPTIONS: readonly OptionFact[] = [
+  { name: 'enable', about: 'the firewall of this guest, on its cards with firewall=1', values: FLAG, standard: '0' },
+  { name: 'policy_in', about: 'what no rule names, to the guest', values: POLICY, standard: 'DROP' },
+  { name: 'policy_out', about: 'what no rule names, from the guest', values: POLICY, standard: 'ACCEPT' },
+  { name: 'log_level_in', about: 'log what is refused, to the guest', values: LOG_LEVELS, standard: 'nolog' },
+  { name: 'log_level_out', about: 'log what is refused, from the guest', values: LOG_LEVELS, standard: 'nolog' },
+  { name: 'dhcp', about: 'the guest may ask for its address', values: FLAG, standard: '1' },
+  { name: 'ndp', about: 'IPv6 neighbours and routers', values: FLAG, standard: '1' },
+  { name: 'radv', about: 'the guest may advertise itself as an IPv6 router', values: FLAG, standard: '0' },
+  { name: 'macfilter', about: "the guest sends only from its card's MAC address", values: FLAG, standard: '1' },
+  { name: 'ipfilter', about: 'the guest sends only from its own addresses', values: FLAG, standard: '0' },
+  { name: 'layer2_protocols', about: 'what the guest may send beside IP', values: 'text', standard: 'all' },
+  { name: 'ips', about: 'pass packets to Suricata', values: FLAG, standard: '0', isIgnored: true },
+  { name: 'ips_queues', about: 'the queues of Suricata', values: 'text', standard: '0', isIgnored: true },
+];
+
+export const OPTIONS_OF = {
+  'cluster.fw': CLUSTER_OPTIONS,
+  'host.fw': HOST_OPTIONS,
+  'guest.fw': GUEST_OPTIONS,
+} as const;

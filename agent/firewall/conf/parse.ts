@@ -163,7 +163,7 @@ function sectionOf(whole: string, line: number): Omit<Section, 'endLine'> | null
 }
 
 function optionOf(whole: string, line: number): Option | null {
-  const match = /^(\s*)([A-Za-z_]+)(\s*:\s*)([^#]*)/.exec(whole);
+  const match = /^(\s*)([A-Za-z_]\w*)(\s*:\s*)([^#]*)/.exec(whole);
   if (match === null) return null;
   const [, indent = '', key = '', colon = '', value = ''] = match;
   const valueAt = indent.length + key.length + colon.length;

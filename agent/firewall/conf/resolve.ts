@@ -10,7 +10,7 @@ import { macroTraffic, type Traffic } from './macros.ts';
 import { LOG_LEVELS, readLogLevel, type LogLevel } from './options.ts';
 import type { Alias, FirewallFile, Group, IpSet, Rule, Word } from './parse.ts';
 import { ICMP, ICMPV6, readPorts, readProtocol, WITH_PORTS } from './protocols.ts';
-import { byLongestPrefix, type AddressMatch } from './set-members.ts';
+import { byLongestPrefix, type AddressMatch, type SetEntry } from './set-members.ts';
 
 export const ACTIONS = ['ACCEPT', 'DROP', 'REJECT'] as const;
 export type Action = (typeof ACTIONS)[number];
@@ -18,8 +18,8 @@ export const DIRECTIONS = ['in', 'out', 'forward'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
 
 export interface Match {
-  /** The file and line that people wrote. */
-  readonly file: 'cluster.fw' | 'host.fw';
+  /** The file and line that people wrote. `guest.fw` stands for VMID.fw. */
+  readonly file: 'cluster.fw' | 'host.fw' | 'guest.fw';
   readonly line: number;
   readonly direction: Direction;
   readonly action: Action;
@@ -111,11 +111,15 @@ export function membersOf(names: Names, name: string): AddressMatch | null {
   const plain = name.replace(/^\+/, '');
   const known = knownSets.get(names) ?? new Map<string, AddressMatch | null>();
   knownSets.set(names, known);
-  if (!known.has(plain)) known.set(plain, readMembers(names, plain));
+  if (!known.has(plain)) {
+    const entries = setEntries(names, plain);
+    known.set(plain, entries === null ? null : byLongestPrefix(entries));
+  }
   return known.get(plain) ?? null;
 }
 
-function readMembers(names: Names, name: string): AddressMatch | null {
+/** Null when there is no such set. */
+export function setEntries(names: Names, name: string): SetEntry[] | null {
   const { files, plain } = scopeOf(names, name);
   const file = files.find((one) => definitionsOf(one).sets.has(plain));
   if (file === undefined) return null;
@@ -127,7 +131,7 @@ function readMembers(names: Names, name: string): AddressMatch | null {
   );
   // Proxmox VE adds the local network to this set (compile_ipsets).
   const added = file === names.cluster && plain === 'management' ? (aliasOf(seen, 'local_network') ?? []) : [];
-  return byLongestPrefix([...entries, ...added.map((range) => ({ range, isExcluded: false }))]);
+  return [...entries, ...added.map((range) => ({ range, isExcluded: false }))];
 }
 
 /** `10.0.0.1,10.0.0.2`, `office`, `+office` */

@@ -1,5 +1,6 @@
 /** The rules at the head of each chain. They ask for more than addresses and ports, so each has its own text for nft(8). */
 import type { Direction } from '../conf/index.ts';
+import { isMarked } from '../guests/marks.ts';
 import type { FirewallPlan } from './plan.ts';
 
 export interface FirstRule {
@@ -10,7 +11,7 @@ export interface FirstRule {
 }
 
 /** Combinations of flags that no correct TCP packet has. The iptables rules of Proxmox VE drop the same ones. */
-const BAD_FLAGS = [
+export const BAD_FLAGS = [
   '& (fin | syn | rst | psh | ack | urg) == (fin | psh | urg)',
   '& (fin | syn | rst | psh | ack | urg) == 0x0',
   '& (syn | rst) == (syn | rst)',
@@ -22,6 +23,13 @@ const KNOWN: FirstRule = {
   action: 'ACCEPT',
   packets: 'packets of open connections',
   why: 'The rules decide only about the first packet of a connection.',
+};
+
+const BRIDGED: FirstRule = {
+  conditions: [isMarked('bridged')],
+  action: 'ACCEPT',
+  packets: 'packets that stay on a bridge, while a guest here has a firewall',
+  why: 'The node does not route them. The rules of the guests decide.',
 };
 
 const loopback = (side: 'iifname' | 'oifname'): FirstRule => ({
@@ -56,7 +64,7 @@ export function firstRules(
   { dropsBadFlags, dropsInvalid, dropsSmurfs }: FirewallPlan,
   direction: Direction,
 ): FirstRule[] {
-  if (direction === 'forward') return [KNOWN];
+  if (direction === 'forward') return [KNOWN, BRIDGED];
   if (direction === 'out') return [KNOWN, loopback('oifname')];
   return [
     KNOWN,

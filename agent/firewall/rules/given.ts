@@ -30,8 +30,8 @@ const WITNESS_PORT = 5403;
 const [IGMP, ICMP_TYPES] = [2, { [ICMP]: [3, 4, 11, 12], [ICMPV6]: [1, 2, 3, 4, 130, 131, 132, 143] }];
 const NEIGHBOUR_TYPES = [133, 134, 135, 136, 137];
 
-const port = (number: number): PortRange => ({ first: number, last: number });
-const traffic = (protocol: number, known: Partial<Traffic> = {}): Traffic => ({
+export const port = (number: number): PortRange => ({ first: number, last: number });
+export const traffic = (protocol: number, known: Partial<Traffic> = {}): Traffic => ({
   ...{ protocol, toPorts: null, fromPorts: null, icmpType: null },
   ...known,
 });
@@ -41,7 +41,7 @@ const addresses = (texts: readonly string[]): AddressMatch => ({
   except: [],
 });
 
-const given = (
+export const given = (
   direction: Direction,
   why: string,
   about: Partial<Pick<Match, 'traffic' | 'source' | 'target'>>,

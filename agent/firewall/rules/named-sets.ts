@@ -13,6 +13,13 @@ export class NamedSets {
   readonly #addresses = { 4: new Map<AddressMatch, string | null>(), 6: new Map<AddressMatch, string | null>() };
   readonly #ports = new Map<readonly PortRange[], string>();
 
+  readonly #digest: ((text: string) => string) | undefined;
+
+  /** `digest` names each set after its elements, so that several texts for one table can share it. */
+  constructor(digest?: (text: string) => string) {
+    this.#digest = digest;
+  }
+
   /** Returns `{ ELEMENTS }` or `@NAME`; null when the match has no address of this family. */
   addresses(match: AddressMatch, family: 4 | 6): string | null {
     const known = this.#addresses[family];
@@ -37,7 +44,7 @@ export class NamedSets {
 
   #refer(type: string, elements: string): string {
     if (elements.length <= MOST_INLINE) return `{ ${elements} }`;
-    const name = `list-${this.#declarations.length + 1}`;
+    const name = `list-${this.#digest?.(elements) ?? this.#declarations.length + 1}`;
     // Without ranges the kernel can use a hash table, which it fills and searches faster.
     const flags = elements.includes('-') ? ' flags interval;' : '';
     this.#declarations.push(`  set ${name} {\n    type ${type};${flags} elements = { ${elements} }\n  }`);

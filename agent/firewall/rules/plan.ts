@@ -122,8 +122,8 @@ function planWith(names: Names, host: FirewallFile, matches: readonly Match[], a
   };
 }
 
-const policyOf = (cluster: FirewallFile, name: string, otherwise: Action): Action =>
+export const policyOf = (cluster: FirewallFile, name: string, otherwise: Action): Action =>
   (['ACCEPT', 'DROP', 'REJECT'] as const).find((one) => one === optionIn(cluster, name)?.toUpperCase()) ?? otherwise;
 
-const levelOf = (host: FirewallFile, direction: Direction): LogLevel | null =>
+export const levelOf = (host: FirewallFile, direction: Direction): LogLevel | null =>
   readLogLevel(optionIn(host, `log_level_${direction}`) ?? 'nolog') ?? null;

@@ -47,7 +47,7 @@ interface Destination {
   readonly icmpType: number | null;
 }
 
-function readDestination(text: string, family: 4 | 6): Destination | null {
+export function readDestination(text: string, family: 4 | 6): Destination | null {
   if (text.toLowerCase() === 'ping')
     return { protocol: family === 4 ? ICMP : ICMPV6, port: null, icmpType: family === 4 ? 8 : 128 };
   const [name = '', given = 'tcp', more] = text.split('/');
@@ -85,7 +85,11 @@ export function reached(plan: FirewallPlan | 'off', asked: Asked): Result<Reache
   });
 }
 
-const ANSWERS: Readonly<Record<Action, string>> = { ACCEPT: 'Yes', DROP: 'No', REJECT: 'No, and the sender is told' };
+export const ANSWERS: Readonly<Record<Action, string>> = {
+  ACCEPT: 'Yes',
+  DROP: 'No',
+  REJECT: 'No, and the sender is told',
+};
 const placeOf = ({ file, line }: Match): string => `line ${line} of ${file}`;
 const conditionOf = ({ iface, traffic }: Match): string =>
   iface === null

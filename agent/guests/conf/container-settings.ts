@@ -31,6 +31,7 @@ export interface ContainerNetwork {
   readonly vlan: number | null;
   readonly mtu: number | null;
   readonly isDown: boolean;
+  readonly hasFirewall: boolean;
   /** An address with its prefix; "dhcp", "auto" and "manual" are left to the container. */
   readonly ip: string | null;
   readonly gateway: string | null;
@@ -122,6 +123,7 @@ function networkOf(slot: string, index: number, part: Reading): ContainerNetwork
     vlan: bridge === null ? null : part.number('tag'),
     mtu: part.number('mtu'),
     isDown: part.isOn('link_down'),
+    hasFirewall: part.isOn('firewall'),
     // A gateway without a fixed address has no effect.
     gateway: ip?.includes('/') === true ? part.text('gw') : null,
     gateway6: ip6?.includes('/') === true ? part.text('gw6') : null,

@@ -16,6 +16,7 @@ export interface VmNetwork {
   readonly bridge: string | null;
   readonly vlan: number | null;
   readonly isDown: boolean;
+  readonly hasFirewall: boolean;
   /** Null for that of the bridge. */
   readonly mtu: number | null;
 }
@@ -205,6 +206,7 @@ function networkOf(slot: string, index: number, part: Reading): VmNetwork {
     vlan: bridge === null ? null : part.number('tag'),
     mtu: mtu === 1 ? null : mtu,
     isDown: part.isOn('link_down'),
+    hasFirewall: part.isOn('firewall'),
   };
 }
 

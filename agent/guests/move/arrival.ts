@@ -35,6 +35,8 @@ export interface Receiver {
   check(arrival: Arrival): Promise<string | null>;
   /** Notes the move, and makes room for the disks. */
   prepare(arrival: Arrival): Promise<void>;
+  /** Loads the guest's firewall. `started`: the text of the file with which it runs, for a live move. Older agents lack this call. */
+  protect(vmid: number, started: string | null): Promise<void>;
   /** Puts a copied file or folder into its place, if it is what the source has (`measured`, copied-files.ts). */
   place(vmid: number, id: string, path: string, measure: string): Promise<void>;
   /** Writes the copy to stable storage, and notes that it is whole. */

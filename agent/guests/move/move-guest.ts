@@ -9,6 +9,7 @@ import { messageOf } from '../../result.ts';
 import { toBase64 } from '../../this-node/tree/tree-files.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { imageInfo } from '../disks/make-disk.ts';
+import { wantsFirewall } from '../firewall/guest-firewalls.ts';
 import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
 import { stopGuest } from '../start/stop-guest.ts';
@@ -185,6 +186,21 @@ async function prepare({ arrival, guest, order, plan, ports, target }: Move): Pr
     (await tree.changeIf([held], { path, contents: toBase64(locked(text)) }));
   if (!isOpen) throw new Error(`${path} was changed or moved at this moment: try again`);
   await target.calls.prepare(arrival);
+  await protectAtTarget(ports, guest, target, isLive);
+}
+
+/** The target's journal must be written before: without it, the target's service removes the rules of a guest that is not its own. */
+async function protectAtTarget(ports: GuestPorts, guest: GuestFile, target: Target, isLive: boolean): Promise<void> {
+  const started = isLive ? await ports.runners.vm.startedFile(guest.vmid) : null;
+  try {
+    await target.calls.protect(guest.vmid, started);
+  } catch (error) {
+    if (!messageOf(error).includes('"protect" not found')) throw error;
+    if (await wantsFirewall(ports, { guest, started }))
+      throw new Error(`the agent of ${target.node} is older and has no firewall for guests: upgrade it first`, {
+        cause: error,
+      });
+  }
 }
 
 async function copy({ arrival, guest, plan, ports, target }: Move, say: Say, signal: AbortSignal): Promise<void> {

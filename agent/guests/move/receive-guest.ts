@@ -8,6 +8,7 @@ import { syncDirectory, syncLater } from '../../node/durable-file.ts';
 import { messageOf } from '../../result.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
+import { protect, type FirewallHost } from '../firewall/guest-firewalls.ts';
 import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
 import { bridgesFor, type GuestLink } from '../network.ts';
 import { runProgram } from '../run-program.ts';
@@ -39,14 +40,20 @@ export interface TargetNode {
   install(guest: GuestFile): Promise<void>;
   /** Starts the service for guests, which ends the move if the source cannot. */
   startService(): Promise<void>;
+  readonly firewalls: FirewallHost;
 }
 
-export const receiver = (ports: GuestPorts, { install, startService }: TargetNode): Receiver => ({
+export const receiver = (ports: GuestPorts, { firewalls, install, startService }: TargetNode): Receiver => ({
   check: (value) => whyNot(ports, parseArrival(value), install),
   prepare: async (value) => {
     const arrival = parseArrival(value);
     await startService();
     await locked(ports, arrival.vmid, () => prepare(ports, arrival));
+  },
+  protect: async (vmid, started) => {
+    const guest = await findGuest(ports.tree, vmid);
+    if (guest === null) throw new Error(`${ports.node} does not see the file of guest ${vmid}`);
+    await protect(firewalls, { guest, started });
   },
   place: (vmid, id, path, measure) => locked(ports, vmid, () => place(journalOf(ports, vmid, id), path, measure)),
   settle: (vmid, id) => locked(ports, vmid, () => settle(ports, vmid, id)),

@@ -46,7 +46,7 @@ export function domainXml(settings: VmSettings, place: VmPlace): string {
   const { paths, startedFile, vmid } = place;
   const hasKvm = place.hasKvm && settings.wantsKvm;
   const hasHyperV = hasKvm && settings.usesHyperV;
-  const id = settings.uuid ?? uuidOf(`${place.cluster}/${vmid}`);
+  const id = idOf(settings, place);
   const order = (slot: string): string => {
     const index = settings.bootOrder.indexOf(slot);
     return index === -1 ? '' : `<boot order='${index + 1}'/>`;
@@ -74,7 +74,9 @@ export function domainXml(settings: VmSettings, place: VmPlace): string {
       ? [`  <controller type='scsi' index='0' model='${settings.scsiController}'/>`]
       : []),
     ...disks.map((disk) => `  ${diskXml(disk, settings, paths.get(disk.volume ?? ''), order(disk.slot))}`),
-    ...networks.map((network) => `  ${networkXml(network, place, id, order(network.slot))}`),
+    ...networks.map(
+      (network) => `  ${networkXml(network, place, macOfCard(settings, place, network), order(network.slot))}`,
+    ),
     `  <serial type='unix'><source mode='bind' path='${escaped(serialSocket(place.sockets, vmid))}'/><target port='0'/></serial>`,
     ...(settings.hasAgent
       ? ["  <channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>"]
@@ -95,20 +97,27 @@ function firmware(settings: VmSettings, { paths }: VmPlace): string {
   return `<loader readonly='yes' ${hasSecureBoot ? "secure='yes' " : ''}type='pflash'>${firmwareFile(settings)}</loader>${nvram}`;
 }
 
-function networkXml(network: VmNetwork, place: VmPlace, uuid: string, boot: string): string {
+function networkXml(network: VmNetwork, place: VmPlace, mac: string, boot: string): string {
   const { index, isDown, model, mtu, slot } = network;
   const bridge = place.bridges.get(slot);
   const source =
     bridge === undefined ? '' : `<source bridge='${escaped(bridge)}'/><target dev='${tapName(place.vmid, index)}'/>`;
   return [
     `<interface type='${bridge === undefined ? 'user' : 'bridge'}'>`,
-    `<mac address='${network.mac ?? macOf(uuid, index)}'/>${source}<model type='${model}'/>`,
+    `<mac address='${mac}'/>${source}<model type='${model}'/>`,
     `${mtu === null ? '' : `<mtu size='${mtu}'/>`}${isDown ? "<link state='down'/>" : ''}${boot}</interface>`,
   ].join('');
 }
 
 /** The name that Proxmox VE gives to this network card on the node. */
 export const tapName = (vmid: number, index: number): string => `tap${vmid}i${index}`;
+
+type Identity = Pick<VmPlace, 'cluster' | 'vmid'>;
+
+const idOf = ({ uuid }: VmSettings, { cluster, vmid }: Identity): string => uuid ?? uuidOf(`${cluster}/${vmid}`);
+
+export const macOfCard = (settings: VmSettings, guest: Identity, { index, mac }: VmNetwork): string =>
+  mac ?? macOf(idOf(settings, guest), index);
 
 /**
  * Makes a network address for a file without one, which stays the same on every node. Its first byte marks it as made by

@@ -46,7 +46,7 @@ const CARD: Table = {
   }),
   gw6: carriedOut('the gateway for IPv6', { check: matching(exactly(IPV6), 'an IPv6 address') }),
   type: named('the kind of card', { anyway: ['veth'] }),
-  firewall: named("the guest's firewall", OFF_ANYWAY),
+  firewall: carriedOut('the rules of /etc/pve/firewall/VMID.fw hold for it', SWITCH),
   rate: named('a limit in MB a second', { anyway: ['0'] }),
   trunks: named('VLANs that pass with their tags'),
   'host-managed': named('the node runs DHCP for it', OFF_ANYWAY),

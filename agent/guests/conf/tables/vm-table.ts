@@ -61,7 +61,7 @@ const CARD: Table = {
     check: either('1, or a number from 576 to 65520', oneOf('1'), whole(576, 65_520)),
   }),
   link_down: carriedOut('its cable is out', SWITCH),
-  firewall: named("the guest's firewall", OFF_ANYWAY),
+  firewall: carriedOut('the rules of /etc/pve/firewall/VMID.fw hold for it', SWITCH),
   rate: named('a limit in MB a second', { anyway: ['0'] }),
   trunks: named('VLANs that pass with their tags'),
   queues: named('queues for packets', { anyway: ['0', '1'] }),

@@ -1,0 +1,55 @@
+/** Answers whether a new connection would reach a port of a guest, from the rules of that guest. */
+import { addressBits } from '../../conf/address.ts';
+import { err, ok, type Result } from '../../result.ts';
+import { wouldPass, type Match } from '../conf/index.ts';
+import { ANSWERS, readDestination, type Reached } from '../rules/reaches.ts';
+import type { GuestCard, GuestPlan } from './plan.ts';
+
+export interface AskedOfGuest {
+  readonly source: string;
+  readonly vmid: number;
+  /** All cards of the guest. */
+  readonly cards: readonly (GuestCard & { readonly hasFirewall: boolean })[];
+  readonly port: string;
+}
+
+/** Which card a sender comes to is not known, so one open card is enough for a yes. Fails with a sentence. */
+export function guestReached(plan: GuestPlan | 'off', asked: AskedOfGuest): Result<Reached, string> {
+  const { cards, source, vmid } = asked;
+  const from = addressBits(source);
+  if (from === null) return err(`"${source}" is no address.`);
+  const destination = readDestination(asked.port, from.family);
+  if (destination === null) return err(`"${asked.port}" is no port. Write 8006, 53/udp, ssh or ping.`);
+  const placeOf = ({ file, line }: Match): string => `line ${line} of ${file === 'guest.fw' ? `${vmid}.fw` : file}`;
+
+  const answers = cards.map(({ addresses, hasFirewall, slot }): Reached => {
+    const open = (why: string): Reached => ({ action: 'ACCEPT', sentence: `Yes: ${why}.`, by: null });
+    if (!hasFirewall) return open(`${slot} of guest ${vmid} does not have firewall=1`);
+    const matches = plan === 'off' ? undefined : plan.cards.find((card) => card.slot === slot)?.matches;
+    if (plan === 'off' || matches === undefined)
+      return open(`guest ${vmid} has no firewall without "enable: 1" in both cluster.fw and ${vmid}.fw`);
+    const target = addresses.find((address) => addressBits(address)?.family === from.family);
+    const ask = (rules: readonly Match[]): ReturnType<typeof wouldPass> =>
+      wouldPass(rules, plan.policy.in, { ...destination, direction: 'in', source, target: target ?? source });
+    // Only a container's file names its address.
+    const { action, by, unless } = ask(target === undefined ? matches.filter((one) => one.target === null) : matches);
+    const anywhere = target === undefined ? ask(matches.map((one) => ({ ...one, target: null }))).by : null;
+    const why =
+      by === null ? `no rule names it, and policy_in is ${action}` : (by.why?.replace(/\.$/, '') ?? placeOf(by));
+    const doubts = [
+      ...(anywhere === null || anywhere.action === action ? [] : [[anywhere, 'addresses of the guest'] as const]),
+      ...(unless === null || unless.why !== undefined ? [] : [[unless, 'ports of the sender'] as const]),
+    ].map(([match, some]) => ` But ${placeOf(match)} may decide otherwise: it is for some ${some}.`);
+    return {
+      action,
+      sentence: `${ANSWERS[action]}: ${why}.${doubts.join('')}`,
+      by: by === null || by.why !== undefined ? null : { file: by.file, line: by.line },
+    };
+  });
+
+  const chosen = answers.find(({ action }) => action === 'ACCEPT') ?? answers[0];
+  if (chosen === undefined) return ok({ action: 'DROP', sentence: `No: guest ${vmid} has no network card.`, by: null });
+  if (answers.every(({ sentence }) => sentence === chosen.sentence)) return ok(chosen);
+  const each = answers.map(({ sentence }, index) => sentence.replace(':', ` on ${cards[index]?.slot}:`));
+  return ok({ ...chosen, sentence: each.join(' ') });
+}

@@ -1,0 +1,101 @@
+/** Tests what the files of a guest's firewall mean, and which rules a node keeps. test/node sends the packets. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { diagnoseFirewall } from '../../agent/firewall/conf/index.ts';
+import { planGuest } from '../../agent/firewall/guests/plan.ts';
+import { guestReached } from '../../agent/firewall/guests/reaches.ts';
+import { guestTables } from '../../agent/firewall/guests/tables.ts';
+import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
+import { allCards, protectedCards } from '../../agent/guests/firewall/cards.ts';
+import { follow, type FirewallHost, type Wanted } from '../../agent/guests/firewall/guest-firewalls.ts';
+import type { LoadedGuests } from '../../agent/guests/firewall/guest-kernel.ts';
+import type { GuestFile } from '../../agent/guests/guest-files.ts';
+
+const ON = '[OPTIONS]\nenable: 1\n';
+const CARD = 'net0: virtio=02:00:00:00:00:01,bridge=vmbr0,firewall=1\n';
+
+const machine = (vmid: number, text = CARD): GuestFile => {
+  return { vmid, node: 'pve1', kind: 'vm', path: `${vmid}.conf`, text, conf: readGuest(text) };
+};
+
+function answer(guest: string, cluster: string, source: string, port: string, conf = CARD): string {
+  const cards = allCards(machine(100, conf), 'prod');
+  assert.ok(cards.ok);
+  const texts = { cluster, guest, host: '' };
+  const plan = planGuest({ vmid: 100, cards: cards.value.filter((one) => one.hasFirewall), texts, localNetwork: [] });
+  if (!plan.ok) return `${plan.error.path}:${plan.error.line}: ${plan.error.reason}`;
+  const found = guestReached(plan.value, { vmid: 100, cards: cards.value, source, port });
+  return found.ok ? found.value.sentence : found.error;
+}
+
+test("a guest's names come before the cluster's, and a group sees only the cluster's", () => {
+  const cluster = `${ON}[ALIASES]\noffice 10.1.0.0/24\n[group db]\nIN MySQL(ACCEPT) -source office\n[IPSET blacklist]\n10.2.0.66\n`;
+  const guest = `${ON}[ALIASES]\noffice 10.2.0.0/24\n[RULES]\nIN SSH(ACCEPT) -source office\nGROUP db\n`;
+  assert.equal(answer(guest, cluster, '10.2.0.1', 'ssh'), 'Yes: line 6 of 100.fw.');
+  assert.match(answer(guest, cluster, '10.1.0.1', 'ssh'), /^No: no rule/);
+  assert.equal(answer(guest, cluster, '10.1.0.1', '3306'), 'Yes: line 6 of cluster.fw.');
+  assert.match(answer(guest, cluster, '10.2.0.1', '3306'), /^No: no rule/);
+  assert.match(answer(guest, cluster, '10.2.0.66', 'ssh'), /^No: .*blacklist/);
+});
+
+test('the answer names each card, and a rule that depends on an address which nobody knows', () => {
+  const cards = `${CARD}net1: virtio,bridge=vmbr1\n`;
+  assert.match(answer(ON, ON, '10.0.0.1', '22', cards), /^No on net0: .* Yes on net1: .* firewall=1\.$/);
+  const guest = `${ON}[RULES]\nIN SSH(ACCEPT) -dest 10.0.0.2\n`;
+  assert.match(answer(guest, ON, '10.0.0.1', '22'), /^No: .* But line 4 of 100\.fw may decide otherwise/);
+});
+
+test('only a correct file switches the firewall off', () => {
+  assert.match(answer('[OPTIONS]\nenable: 0\n', ON, '10.0.0.1', '22'), /^Yes: guest 100 has no firewall/);
+  assert.match(answer(ON, '', '10.0.0.1', '22'), /^Yes: guest 100 has no firewall/);
+  assert.match(answer('[OPTIONS]\nenabel: 1\n', ON, '10.0.0.1', '22'), /^firewall\/100\.fw:2: /);
+  assert.match(answer(ON, '[OPTIONS]\nenabel: 1\n', '10.0.0.1', '22'), /^firewall\/cluster\.fw:2: /);
+  assert.match(answer(ON, ON, '10.0.0.1', '22', 'net0: virtio,firewall=1\n'), /net0 .* is on no bridge/);
+});
+
+test("the check names what a guest's file cannot have", () => {
+  const text = `${ON}ips: 1\nlayer2_protocols: nonsense\n[group x]\n[RULES]\nFORWARD DROP\nIN DROP -i eth0\nIN DROP -i net0\n`;
+  assert.deepEqual(
+    diagnoseFirewall(text, { file: 'guest.fw', cluster: ON }).map(({ line, rule }) => `${line} ${rule}`),
+    ['3 not-used-here', '4 wrong-value', '5 cluster-only', '7 forward-of-guest', '8 no-card'],
+  );
+});
+
+test('a running guest keeps the address with which it was started, and gets firewall=1 at once', () => {
+  const started = readGuest('net0: virtio=02:00:00:00:00:09,bridge=vmbr0\n');
+  const cards = protectedCards(machine(100), 'prod', started);
+  assert.deepEqual(cards.ok && cards.value.map(({ device, mac }) => [device, mac]), [
+    ['tap100i0', '02:00:00:00:00:09'],
+  ]);
+});
+
+test('a guest whose rules fail keeps its old ones, and holds no other guest back', async () => {
+  let loaded: LoadedGuests = new Map();
+  const text = (guests = loaded): string => guestTables([...guests.values()].map(({ rules }) => rules));
+  const host: Pick<FirewallHost, 'cluster' | 'kernel' | 'localNetwork'> = {
+    cluster: () => 'prod',
+    localNetwork: () => [],
+    kernel: {
+      loaded: () => loaded,
+      isWhole: () => Promise.resolve(true),
+      load: (guests) => {
+        if (text(guests).includes('666')) return Promise.reject(new Error('nft: no'));
+        loaded = guests;
+        return Promise.resolve();
+      },
+    },
+  };
+  const wanted = (vmid: number, port: string): Wanted => ({
+    here: { guest: machine(vmid), started: null },
+    texts: { cluster: ON, host: '', guest: `${ON}[RULES]\nIN ACCEPT -p tcp -dport ${port}\n` },
+  });
+  const ports = (): string[] => [...text().matchAll(/tcp dport \{ (\d+)/g)].map(([, port = '']) => port).sort();
+  await follow(
+    host,
+    [wanted(100, '1'), wanted(101, '2'), wanted(102, '3'), wanted(103, '4'), wanted(104, '5')],
+    new Set(),
+  );
+  const refusals = await follow(host, [wanted(100, 'x'), wanted(101, '666'), wanted(102, '7')], new Set([103]));
+  assert.deepEqual(ports(), ['1', '2', '4', '7']);
+  assert.deepEqual([...refusals.keys()], [100, 101]);
+});
