@@ -35,6 +35,7 @@ import type { GuestOrder } from '../changes/guests/carry-out.ts';
 import type {
   FirewallOrder,
   FirewallState,
+  GuestFirewall,
   OpenFirewallChange,
   ReachAnswer,
   ReachQuestion,

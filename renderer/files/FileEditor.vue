@@ -4,7 +4,7 @@ import { computed, defineAsyncComponent, ref, useTemplateRef, watch } from 'vue'
 import { isSecretPath } from '../../agent/secret-path.ts';
 import type { TreeEntry } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
-import { isFirewallFile, nodeOfFile } from '../firewall/paths.ts';
+import { isFirewallFile, ownerOfFile } from '../firewall/paths.ts';
 import { goTo, type Target } from '../routing/route.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Badge from '../ui/Badge.vue';
@@ -56,7 +56,7 @@ const pane = useTemplateRef<{ focus(): void }>('pane');
 /** The page that edits this file better; null when there is none. */
 const ownPage = computed((): Target | null => {
   if (place.path === 'corosync.conf') return { screen: 'configuration', rest: '' };
-  return isFirewallFile(place.path) ? { screen: 'firewall', rest: nodeOfFile(place.path) ?? '' } : null;
+  return isFirewallFile(place.path) ? { screen: 'firewall', rest: ownerOfFile(place.path) } : null;
 });
 const isSecret = computed(() => isSecretPath(place.path));
 const isLink = computed(() => entry?.kind === 'link');

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { ref } from 'vue';
+import { guestOfFile } from '../../agent/firewall/conf/index.ts';
 import type { ClusterView, FirewallText } from '../../electron/host/api.ts';
 import TrialTime from '../apply/TrialTime.vue';
 import DiffPane from '../configuration/editor/DiffPane.vue';
@@ -34,6 +35,8 @@ const go = (): Promise<boolean> =>
   });
 
 const nameOf = (path: string): string => {
+  const vmid = guestOfFile(path);
+  if (vmid !== null) return texts.rulesOfGuest(vmid);
   const node = nodeOfFile(path);
   return node === null ? texts.rulesOfAllNodes : texts.rulesOfNode(node);
 };

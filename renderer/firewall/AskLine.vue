@@ -9,11 +9,13 @@ import TextInput from '../ui/TextInput.vue';
 import { texts } from '../words/texts/firewall.ts';
 
 /** "Would 192.168.1.7 reach port 8006 on pve2?", answered for the texts as they are edited now. */
-const { about, clusterId, files, nodes } = defineProps<{
-  /** The node whose own rules are shown; null for those of all nodes. */
+const { about, clusterId, files, guests, nodes } = defineProps<{
+  /** The node, or the number of the guest, whose own rules are shown; null for those of all nodes. */
   about: string | null;
   clusterId: string;
   nodes: readonly string[];
+  /** The numbers of the guests. */
+  guests: readonly string[];
   /** The edited files; the others are those of the cluster. */
   files: readonly FirewallText[];
 }>();
@@ -27,12 +29,13 @@ watch(
   },
   { immediate: true },
 );
-watch(
-  () => nodes,
-  () => {
-    if (!nodes.includes(question.node)) question.node = nodes[0] ?? '';
-  },
-);
+watch([() => nodes, () => guests], () => {
+  if (![...nodes, ...guests, about].includes(question.node)) question.node = nodes[0] ?? '';
+});
+const targets = computed(() => [
+  ...nodes.map((name) => ({ value: name, text: name })),
+  ...guests.map((vmid) => ({ value: vmid, text: texts.guest(vmid) })),
+]);
 const isComplete = computed(() => question.source.trim() !== '' && question.port.trim() !== '');
 const answer = shallowRef<ReachAnswer | null>(null);
 const asking = useCall();
@@ -87,12 +90,7 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
         data-testid="ask-port"
       />
       <span>{{ texts.onNode }}</span>
-      <SelectInput
-        v-model="question.node"
-        :options="nodes.map((name) => ({ value: name, text: name }))"
-        :aria-label="texts.node"
-        data-testid="ask-node"
-      />
+      <SelectInput v-model="question.node" :options="targets" :aria-label="texts.node" data-testid="ask-node" />
       <span aria-hidden="true">?</span>
     </div>
     <p class="answer" role="status" data-testid="firewall-answer">

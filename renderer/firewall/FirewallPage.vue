@@ -2,7 +2,13 @@
 import { BrickWallShield, FileX, RefreshCw, RotateCcw, Send } from '@lucide/vue';
 import { computed, nextTick, ref, shallowRef, useTemplateRef, watch } from 'vue';
 import { applyEdits, type Diagnostic } from '../../agent/conf/index.ts';
-import { diagnoseFirewall, firewallOutline } from '../../agent/firewall/conf/index.ts';
+import {
+  diagnoseFirewall,
+  firewallOutline,
+  guestFile,
+  guestOfFile,
+  kindOfFile as kindOf,
+} from '../../agent/firewall/conf/index.ts';
 import type { ClusterView, FirewallState } from '../../electron/host/api.ts';
 import DiffPane from '../configuration/editor/DiffPane.vue';
 import EditorPane from '../configuration/editor/EditorPane.vue';
@@ -31,9 +37,10 @@ import AskLine from './AskLine.vue';
 import { firstFile } from './edit-text.ts';
 import FirewallWarnings from './FirewallWarnings.vue';
 import { givenRules, tellingNode } from './given-rules.ts';
+import GuestRulesPane from './GuestRulesPane.vue';
 import NodeStates from './NodeStates.vue';
 import { useFirewallFiles } from './open-files.ts';
-import { CLUSTER_FILE, fileOfNode, nodeOfFile } from './paths.ts';
+import { CLUSTER_FILE, fileOfNode, ownerOfFile } from './paths.ts';
 import RulesPane from './RulesPane.vue';
 
 /** The firewall of one cluster: the question, the file of all nodes and those of single ones. */
@@ -42,6 +49,11 @@ const { cluster, hostId, onProxmox } = defineProps<{ cluster: ClusterView; hostI
 const fleet = useFleet();
 const files = useFirewallFiles(cluster.id, () => hostId);
 const names = computed(() => cluster.members.map(({ name }) => name));
+const state = shallowRef<FirewallState | null>(null);
+const guests = computed(() => state.value?.guests ?? []);
+const guestStates = computed(() =>
+  guests.value.filter(({ hasFile }) => hasFile).map((one) => ({ ...one, node: texts.guest(one.vmid) })),
+);
 
 // --- the file that is shown ---
 
@@ -50,18 +62,32 @@ const node = computed(() => {
   const { rest, screen } = route.value;
   return screen === 'firewall' && names.value.includes(rest) ? rest : null;
 });
-const path = computed(() => (node.value === null ? CLUSTER_FILE : fileOfNode(node.value)));
+/** The number of the guest whose rules are shown. */
+const guest = computed(() => {
+  const { rest, screen } = route.value;
+  return screen === 'firewall' && node.value === null && !onProxmox ? guestOfFile(`firewall/${rest}.fw`) : null;
+});
+const path = computed(() => {
+  if (guest.value !== null) return guestFile(guest.value);
+  return node.value === null ? CLUSTER_FILE : fileOfNode(node.value);
+});
 const clusterFile = files.open(CLUSTER_FILE);
 const file = shallowRef(clusterFile);
 watch(path, (now) => (file.value = files.open(now)), { immediate: true, flush: 'sync' });
 const shownNode = computed({
-  get: () => node.value ?? '',
+  get: () => ownerOfFile(path.value),
   set: (name) => goTo({ screen: 'firewall', rest: name }),
 });
 const markOf = (of: string): string => (files.edits.value.some((one) => one.path === of) ? texts.isEdited : '');
+/** A file may be there before its guest, or after it. */
+const guestNumbers = computed(() => [...new Set([...guests.value.map(({ vmid }) => vmid), guest.value ?? []].flat())]);
 const places = computed(() => [
   { value: '', text: texts.allNodes + markOf(CLUSTER_FILE) },
   ...names.value.map((name) => ({ value: name, text: texts.onlyNode(name) + markOf(fileOfNode(name)) })),
+  ...guestNumbers.value.map((vmid) => ({
+    value: String(vmid),
+    text: texts.guest(vmid, guests.value.find((one) => one.vmid === vmid)?.name) + markOf(guestFile(vmid)),
+  })),
 ]);
 const text = computed({
   get: () => file.value.text.value,
@@ -72,7 +98,6 @@ const text = computed({
   },
 });
 const clusterText = computed(() => clusterFile.text.value);
-const kindOf = (of: string): 'cluster.fw' | 'host.fw' => (of === CLUSTER_FILE ? 'cluster.fw' : 'host.fw');
 const problems = computed(() => problemsOf(path.value, text.value));
 const before = computed(() => {
   const contents = file.value.present.value?.contents;
@@ -97,7 +122,11 @@ const tabs = computed(() => [
 const writesAlone = ref(false);
 const isEmpty = computed(
   () =>
-    node.value === null && isText.value && text.value.trim() === '' && !file.value.changed.value && !writesAlone.value,
+    path.value === CLUSTER_FILE &&
+    isText.value &&
+    text.value.trim() === '' &&
+    !file.value.changed.value &&
+    !writesAlone.value,
 );
 
 // --- a line that is to be shown, once its file is there ---
@@ -105,7 +134,7 @@ const isEmpty = computed(
 const editor = useTemplateRef<InstanceType<typeof EditorPane>>('editor');
 const wanted = shallowRef<{ readonly path: string; readonly line: number } | null>(null);
 function reveal(where: string, line: number): void {
-  if (where !== path.value) goTo({ screen: 'firewall', rest: nodeOfFile(where) ?? '' });
+  if (where !== path.value) goTo({ screen: 'firewall', rest: ownerOfFile(where) });
   tab.value = 'text';
   wanted.value = { path: where, line };
 }
@@ -130,12 +159,11 @@ watch(
   { immediate: true },
 );
 const addressOf = (line: number): Target => ({
-  ...{ screen: 'firewall', rest: node.value ?? '', query: { line: String(line) } },
+  ...{ screen: 'firewall', rest: ownerOfFile(path.value), query: { line: String(line) } },
 });
 
 // --- the nodes, and a change that is on trial ---
 
-const state = shallowRef<FirewallState | null>(null);
 const looking = useCall();
 const { begin, isApplying } = useOwnApply('apply-firewall');
 const look = (): Promise<void> =>
@@ -232,7 +260,7 @@ function started(operation: string): void {
 
 function compareTheirs(): void {
   const theirs = files.overtaken.value;
-  if (theirs !== null && theirs !== path.value) goTo({ screen: 'firewall', rest: nodeOfFile(theirs) ?? '' });
+  if (theirs !== null && theirs !== path.value) goTo({ screen: 'firewall', rest: ownerOfFile(theirs) });
   comparing.value = true;
 }
 </script>
@@ -280,7 +308,14 @@ function compareTheirs(): void {
       </template>
     </EmptyState>
     <EditorLayout v-else :side-label="texts.aboutFirewall">
-      <AskLine :about="node" :cluster-id="cluster.id" :nodes="names" :files="files.edits.value" @reveal="reveal" />
+      <AskLine
+        :about="path === CLUSTER_FILE ? null : shownNode"
+        :guests="guestNumbers.map(String)"
+        :cluster-id="cluster.id"
+        :nodes="names"
+        :files="files.edits.value"
+        @reveal="reveal"
+      />
       <Banner v-if="onProxmox" class="banner">{{ texts.ownFirewallCarriesItOut }}</Banner>
       <Banner v-if="files.overtaken.value !== null" tone="warn" class="banner" data-testid="firewall-overtaken">
         {{ texts.overtaken(files.overtaken.value) }}
@@ -296,7 +331,18 @@ function compareTheirs(): void {
       </EmptyState>
       <Tabs v-else v-model="tab" :tabs="tabs" :keep="['text']" :label="texts.view" class="tabs">
         <template #rules>
+          <GuestRulesPane
+            v-if="guest !== null"
+            v-model="text"
+            :cluster="clusterText"
+            :vmid="guest"
+            :cards="guests.find(({ vmid }) => vmid === guest)?.cards ?? []"
+            :problems="problems"
+            :disabled="readOnly !== null"
+            @reveal="(line) => reveal(path, line)"
+          />
           <RulesPane
+            v-else
             v-model="text"
             :cluster="clusterText"
             :node="node"
@@ -316,7 +362,7 @@ function compareTheirs(): void {
             :file-key="path"
             :name="path"
             :language="kindOf(path)"
-            :companion="node === null ? '' : clusterText"
+            :companion="path === CLUSTER_FILE ? '' : clusterText"
             :address-of="addressOf"
             :read-only="readOnly"
             @review="tab = 'compare'"
@@ -339,6 +385,10 @@ function compareTheirs(): void {
           <h2>{{ texts.nodes }}</h2>
           <NodeStates v-if="state !== null" :nodes="state.nodes" :on-proxmox="onProxmox" @reveal="reveal" />
           <p v-else class="muted">{{ looking.error.value ?? texts.looking }}</p>
+        </section>
+        <section v-if="guestStates.length > 0">
+          <h2>{{ texts.guests }}</h2>
+          <NodeStates :nodes="guestStates" :on-proxmox="false" data-testid="firewall-guests" @reveal="reveal" />
         </section>
       </template>
     </EditorLayout>

@@ -1,11 +1,13 @@
 <script setup lang="ts">
 import { computed } from 'vue';
-import type { NodeFirewall } from '../../electron/host/api.ts';
+import type { GuestFirewall, NodeFirewall } from '../../electron/host/api.ts';
 import NameWithState from '../ui/NameWithState.vue';
 import { texts } from '../words/texts/firewall.ts';
 
-/** Whether the firewall of each node is on, and why a node keeps the rules that it had. */
-const { nodes, onProxmox } = defineProps<{ nodes: readonly NodeFirewall[]; onProxmox: boolean }>();
+type Shown = Pick<NodeFirewall, 'node' | 'state'> & Pick<GuestFirewall, 'refusal'>;
+
+/** Whether the firewall of each node or guest is on, and why one keeps the rules that it had. */
+const { nodes, onProxmox } = defineProps<{ nodes: readonly Shown[]; onProxmox: boolean }>();
 const emit = defineEmits<{ reveal: [path: string, line: number] }>();
 
 /** Those that need somebody first. */

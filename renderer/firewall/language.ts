@@ -5,7 +5,7 @@ import { registerHelp } from '../configuration/editor/text-help.ts';
 
 /** The names of the languages in Monaco are those of the files. */
 export function registerFirewallLanguages(monaco: typeof Monaco): void {
-  for (const file of ['cluster.fw', 'host.fw'] as const) {
+  for (const file of ['cluster.fw', 'host.fw', 'guest.fw'] as const) {
     monaco.languages.register({ id: file });
     monaco.languages.setLanguageConfiguration(file, {
       comments: { lineComment: '#' },
@@ -38,7 +38,7 @@ export function registerFirewallLanguages(monaco: typeof Monaco): void {
     });
     registerHelp(monaco, file, [' ', '[', '+', ':'], {
       completions: (text, line, column, cluster) => firewallCompletions(text, line, column, { file, cluster }),
-      hover: firewallHover,
+      hover: (text, line, column) => firewallHover(text, line, column, file),
       outline: firewallOutline,
     });
   }

@@ -22,7 +22,7 @@ export interface Address {
   /**
    * What is selected on the screen; '' when nothing is. On `topology` the name of a node, on `guests` the number of a guest, on `files` a
    * path in /etc/pve, on `configuration` a line or a setting such as `totem.token`, on `firewall` the name of the node whose host.fw is
-   * open, on `hosts` the id of a host.
+   * open or the number of a guest, on `hosts` the id of a host.
    */
   readonly rest: string;
   /** The id of the cluster; null for the one that was shown last. */

@@ -2,13 +2,17 @@
  * The firewall of invented clusters. Rules and answers are computed by the product from the files in the invented tree; no
  * packet is sent.
  */
+import { planGuest } from '../../agent/firewall/guests/plan.ts';
+import { guestReached } from '../../agent/firewall/guests/reaches.ts';
 import { planFirewall, type FirewallPlan } from '../../agent/firewall/rules/plan.ts';
 import { reached } from '../../agent/firewall/rules/reaches.ts';
 import type { Surroundings } from '../../agent/firewall/rules/surroundings.ts';
+import { err } from '../../agent/result.ts';
 import type {
   BackendApi,
   ClusterView,
   FirewallText,
+  GuestFirewall,
   NodeFirewall,
   OperationView,
   Snapshot,
@@ -20,6 +24,13 @@ type FirewallCalls = Pick<BackendApi, 'firewall' | 'applyFirewall' | 'confirmFir
 /** The address from which an administrator has logged in. */
 export const LOGGED_IN_FROM = '10.10.10.250';
 const CLUSTER_FILE = 'firewall/cluster.fw';
+const GUEST_FILE = 'firewall/102.fw';
+const GUEST = {
+  vmid: 102,
+  name: 'db',
+  node: 'pve1',
+  cards: [{ slot: 'net0', hasFirewall: true, device: 'veth102i0', mac: '02:00:00:00:01:02', addresses: ['10.7.0.2'] }],
+};
 
 export function inventedFirewall(
   files: Pick<InventedFiles, 'readFile' | 'write'>,
@@ -52,6 +63,17 @@ export function inventedFirewall(
     const texts = { cluster: await read(CLUSTER_FILE), host: await read(`nodes/${node}/host.fw`) };
     return planFirewall(texts, around(cluster));
   };
+  const guestPlan = async (edited: readonly Pick<FirewallText, 'path' | 'text'>[]) => {
+    const read = async (path: string): Promise<string> =>
+      edited.find((one) => one.path === path)?.text ?? (await textOf(path));
+    const texts = { cluster: await read(CLUSTER_FILE), host: '', guest: await read(GUEST_FILE) };
+    return planGuest({ ...GUEST, cards: GUEST.cards.filter((card) => card.hasFirewall), texts, localNetwork: [] });
+  };
+  const guestState = async (): Promise<GuestFirewall> => {
+    const plan = await guestPlan([]);
+    const state = plan.ok && plan.value === 'off' ? 'off' : 'on';
+    return { ...GUEST, hasFile: (await textOf(GUEST_FILE)) !== '', state, refusal: plan.ok ? null : plan.error };
+  };
   const change = (clusterId: string, firewallChange: NonNullable<ClusterView['firewallChange']> | null): void => {
     const present = snapshot();
     const clusters = present.clusters.map((one) => (one.id === clusterId ? { ...one, firewallChange } : one));
@@ -72,7 +94,7 @@ export function inventedFirewall(
           return { node, state: 'on', sinceMs: null, refusal: { path, line, reason: message, sinceMs: Date.now() } };
         }),
       );
-      return { nodes, change: cluster.firewallChange ?? null, lastChange: null };
+      return { nodes, guests: [await guestState()], change: cluster.firewallChange ?? null, lastChange: null };
     },
     applyFirewall: async (clusterId, { confirmWithinMs, files: wanted }) => {
       tried = wanted;
@@ -99,6 +121,16 @@ export function inventedFirewall(
       return 'Every node has its old rules again.';
     },
     reaches: async (clusterId, { files: edited = [], node, port, source }) => {
+      if (node === String(GUEST.vmid)) {
+        const plan = await guestPlan(edited);
+        const found = plan.ok ? guestReached(plan.value, { ...GUEST, port, source }) : err(plan.error.reason);
+        if (!found.ok) throw new Error(found.error);
+        const { by } = found.value;
+        return {
+          ...found.value,
+          by: by && { path: by.file === 'guest.fw' ? GUEST_FILE : CLUSTER_FILE, line: by.line },
+        };
+      }
       const cluster = clusterOf(clusterId);
       const plan = await planOf(cluster, node, edited);
       if (!plan.ok)

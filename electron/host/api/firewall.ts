@@ -5,6 +5,7 @@ export type {
   FirewallRefusal,
   FirewallState,
   FirewallText,
+  GuestFirewall,
   NodeFirewall,
   OpenFirewallChange,
   ReachAnswer,

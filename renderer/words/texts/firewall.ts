@@ -101,6 +101,15 @@ export const texts = {
   givenAsUsual: 'No node tells its addresses and ports now. These are the usual ones, without networks and logins.',
   thenRulesOfCluster: 'Then the rules of all nodes are asked.',
 
+  // The rules of a guest.
+  guests: 'Guests',
+  guest: (vmid: Shown, name: string | null = null) => `guest ${vmid}${name === null ? '' : ` (${name})`}`,
+  rulesOfGuest: (vmid: Shown) => `Rules of guest ${vmid}`,
+  cardsWithoutFirewall: (slots: Shown) =>
+    `These rules do not hold on ${slots}. Add firewall=1 to the network card in the guest's configuration.`,
+  givenToGuest: (dhcp: boolean, ndp: boolean) =>
+    `Let through before these rules: ${['answers', 'ARP', ...(dhcp ? ['DHCP'] : []), ...(ndp ? ['IPv6 neighbour discovery'] : [])].join(', ')}. The rules of the nodes do not hold for a guest.`,
+
   // The form for a rule.
   addRule: 'Add the rule',
   refuseAndTell: 'Refuse and tell',
