@@ -174,7 +174,7 @@ const TOPICS = {
     ],
     [
       'No guest without its rules',
-      'A node loads the rules before the guest starts or arrives. When it cannot, the guest does not start, also under high availability, and a move is refused. A running guest keeps the rules that it has, and "pvecm firewall status" says why. Proxmox VE skips a wrong line instead.',
+      'A node loads the rules before the guest starts or arrives. When it cannot, the guest does not start, also under high availability, and a move is refused. A running guest keeps the rules that it has, and "pvecm firewall status" says why. It also keeps them while its node has no quorum, even those on trial. Proxmox VE skips a wrong line instead.',
     ],
     [
       'On the node',
