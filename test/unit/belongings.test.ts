@@ -41,3 +41,11 @@ describe('a new node brings its guests and files along', () => {
     assert.deepEqual(targets(former), {});
   });
 });
+
+test('the firewall of a guest gets its new number, and never falls to a guest of the cluster', () => {
+  const paths = ['nodes/new/lxc/100.conf', 'firewall/100.fw', 'firewall/101.fw', 'firewall/102.fw'];
+  assert.deepEqual(planArrival(paths, { vmids: new Set([100, 101]), has: () => false }).moves, [
+    { from: 'firewall/100.fw', to: 'firewall/102.fw' },
+    { from: 'nodes/new/lxc/100.conf', to: 'nodes/new/lxc/102.conf' },
+  ]);
+});

@@ -2,6 +2,7 @@
  * Takes the guests and files of a new node into the cluster. A join replaces the node's tree by that of the cluster; afterwards
  * the node writes its own files back where their paths are free. A guest whose number is taken gets a free one.
  */
+import { guestFile, guestOfFile } from '../../firewall/conf/paths.ts';
 import { GUEST_FOLDERS } from '../../guests/guests.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { errnoOf, makeFolder } from '../../this-node/tree/tree-files.ts';
@@ -47,6 +48,7 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
   });
   // Guests that keep their number come first, so that none of them loses it to another one.
   const keeping = guests.filter(({ vmid }) => !vmids.has(vmid));
+  const numbers = new Map(keeping.map(({ vmid }) => [vmid, vmid]));
   for (const { path, vmid } of keeping) {
     vmids.add(vmid);
     moves.push({ from: path, to: path });
@@ -56,14 +58,23 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
     let free = FIRST_VMID;
     while (vmids.has(free)) free += 1;
     vmids.add(free);
+    numbers.set(vmid, free);
     moves.push({ from: path, to: path.replace(/[0-9]+\.conf$/, `${free}.conf`) });
     sentences.push(
       `guest ${vmid} comes along as ${free}, because the cluster has a guest ${vmid}. Its disks keep their names; on storage that both use, back it up with vzdump and restore it as ${free} instead`,
     );
   }
   for (const path of own.filter((one) => !guests.some((guest) => guest.path === one))) {
-    if (taken.has(path)) sentences.push(`${path} stays in the copy of the old tree: the cluster has its own`);
-    else moves.push({ from: path, to: path });
+    const owner = guestOfFile(path);
+    const number = owner === null ? undefined : numbers.get(owner);
+    const to = number === undefined ? path : guestFile(number);
+    // The firewall of a guest that is gone must not fall to another guest with its number.
+    const isOfAnother = owner !== null && number === undefined && vmids.has(owner);
+    if (taken.has(to) || isOfAnother)
+      sentences.push(`${path} stays in the copy of the old tree: the cluster has its own`);
+    // A guest must not be there before its firewall.
+    else if (owner === null) moves.push({ from: path, to });
+    else moves.unshift({ from: path, to });
   }
   return { moves, sentences };
 }
