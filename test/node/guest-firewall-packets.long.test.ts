@@ -34,7 +34,7 @@ function load(files: { readonly web?: string; readonly db?: string }, cluster = 
     const cards = [{ slot: 'net0', device: place, mac: macOf(place), addresses: [v4(place), v6(place)] }];
     const texts = { cluster, host: '', guest: files[place] ?? '' };
     const plan = planGuest({ vmid: PLACES[place].host, cards, texts, localNetwork: [] });
-    assert.ok(plan.ok, JSON.stringify(plan));
+    if (!plan.ok) assert.fail(plan.error.reason);
     return plan.value === 'off' ? [] : [guestRules(plan.value, digestOf)];
   });
   inside('node', 'nft -f -', guestTables(rules));
