@@ -170,7 +170,7 @@ const TOPICS = {
     '/etc/pve/firewall/VMID.fw holds on the network cards that have firewall=1, while it and cluster.fw have "enable: 1". It has options, aliases, sets and rules, and may use the groups, aliases and sets of cluster.fw. The rules of cluster.fw and host.fw do not hold for guests. A change needs no restart of the guest. A backup contains the file.',
     [
       'In this order',
-      'A guest sends only from the MAC address of its card (macfilter), and with ipfilter or a set "ipfilter-netN" only from its own addresses. Answers are let through. The set "blacklist" of cluster.fw is refused. ARP, DHCP (dhcp) and IPv6 neighbours (ndp) are let through. The rules follow, then the policies.',
+      'A guest sends only from the MAC address of its card (macfilter), and with ipfilter or a set "ipfilter-netN" only from its own addresses, also when it answers, which Proxmox VE does not check. Other answers are let through. The set "blacklist" of cluster.fw is refused. ARP, DHCP (dhcp) and IPv6 neighbours (ndp) are let through. The rules follow, then the policies.',
     ],
     [
       'No guest without its rules',
