@@ -35,7 +35,6 @@ import type { GuestOrder } from '../changes/guests/carry-out.ts';
 import type {
   FirewallOrder,
   FirewallState,
-  GuestFirewall,
   OpenFirewallChange,
   ReachAnswer,
   ReachQuestion,

@@ -2,7 +2,7 @@
 import { listed } from './findings.ts';
 
 export const firewall = {
-  notAFirewallFile: 'is no file of the firewall: firewall/cluster.fw or nodes/NAME/host.fw',
+  notAFirewallFile: 'is no file of the firewall: firewall/cluster.fw, nodes/NAME/host.fw or firewall/VMID.fw',
   firewallIsNotOurs: (cluster: string) =>
     `${cluster} does not have our agent, so this app does not change its firewall.`,
   olderAgentKnowsNoFirewall: (cluster: string) =>

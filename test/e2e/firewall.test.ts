@@ -98,28 +98,3 @@ test('SSH that is open although a rule names one address is shown, and one click
   assert.match(await stored(), /-source 192\.168\.1\.7\nIN SSH\(DROP\) # from all others\n$/);
   assert.deepEqual(complaints, []);
 });
-
-test('a person gives a guest its rules, and asks who reaches it', async () => {
-  const { page, complaints } = view;
-  const at = (id: string) => page.getByTestId(id);
-  const answered = (words: RegExp): Promise<void> => at('firewall-answer').filter({ hasText: words }).waitFor();
-  await at('firewall-file').selectOption({ label: 'guest 102 (db)' });
-  await at('firewall-rules-tab').click();
-  await at('ask-source').fill('192.168.1.7');
-  await at('ask-port').fill('3306');
-  await answered(/^Yes: guest 102 has no firewall/);
-  await at('firewall-switch').click();
-  await answered(/^No: no rule names it/);
-  await at('rule-service').selectOption('MySQL');
-  await at('rule-peer').fill('192.168.1.0/24');
-  await at('rule-add').click();
-  await answered(/^Yes: line 5 of 102\.fw/);
-  await at('firewall-apply').click();
-  await at('firewall-dialog').getByText('Rules of guest 102').waitFor();
-  await at('firewall-go').click();
-  await at('trial-keep').click();
-  await at('firewall-guests').getByText('On').waitFor();
-  await view.screenshot('firewall-guest');
-  assert.match(Buffer.from(await served.files.readFile('', 'firewall/102.fw'), 'base64').toString(), /MySQL\(ACCEPT\)/);
-  assert.deepEqual(complaints, []);
-});

@@ -108,7 +108,7 @@ export const texts = {
   cardsWithoutFirewall: (slots: Shown) =>
     `These rules do not hold on ${slots}. Add firewall=1 to the network card in the guest's configuration.`,
   givenToGuest: (dhcp: boolean, ndp: boolean) =>
-    `Let through before these rules: ${['answers', 'ARP', ...(dhcp ? ['DHCP'] : []), ...(ndp ? ['IPv6 neighbour discovery'] : [])].join(', ')}. The rules of the nodes do not hold for a guest.`,
+    `Let through before these rules: ${['answers', 'ARP', ...(dhcp ? ['DHCP'] : []), ...(ndp ? ['IPv6 neighbour discovery'] : [])].join(', ')}.`,
 
   // The form for a rule.
   addRule: 'Add the rule',
