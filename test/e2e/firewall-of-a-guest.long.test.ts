@@ -9,6 +9,7 @@ let served: Awaited<ReturnType<typeof serveInvented>>;
 let view: OpenPage;
 before(async () => {
   served = await serveInvented(inventedSnapshot([{ name: 'prod', nodes: 3 }], 0));
+  served.files.write('firewall/cluster.fw', '[OPTIONS]\nenable: 1\n');
   view = await openPage(served.address());
 });
 after(async () => {
@@ -20,7 +21,7 @@ test('a person gives a guest its rules, and asks who reaches it', async () => {
   const { page, complaints } = view;
   const at = (id: string) => page.getByTestId(id);
   const answered = (words: RegExp): Promise<void> => at('firewall-answer').filter({ hasText: words }).waitFor();
-  served.files.write('firewall/cluster.fw', '[OPTIONS]\nenable: 1\n');
+  await page.getByText('pve1').first().waitFor();
   await page.getByRole('navigation').getByText('Firewall').click();
   await at('firewall-file').selectOption({ label: 'guest 102 (db)' });
   await at('firewall-rules-tab').click();
