@@ -100,7 +100,10 @@ const liveOrder = z.discriminatedUnion('kind', [
 
 const confText = z.string().max(1024 * 1024, words.confTooLarge);
 const digest = z.string().regex(/^[0-9a-f]{64}$/, words.notADigest);
-const firewallPath = treePath.regex(/^(?:firewall\/(?:cluster|[1-9][0-9]{2,8})\.fw|nodes\/[^/]+\/host\.fw)$/, words.notAFirewallFile);
+const firewallPath = treePath.regex(
+  /^(?:firewall\/(?:cluster|[1-9][0-9]{2,8})\.fw|nodes\/[^/]+\/host\.fw)$/,
+  words.notAFirewallFile,
+);
 const firewallText = z.union([z.null(), confText]);
 const seenFile = z.union([z.null(), digest]);
 
