@@ -22,6 +22,7 @@ import ConflictDialog from '../files/ConflictDialog.vue';
 import { useRegularLook } from '../files/regular-look.ts';
 import { goTo, route, type Target } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { useToasts } from '../stores/toasts.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
@@ -47,6 +48,7 @@ import RulesPane from './RulesPane.vue';
 const { cluster, hostId, onProxmox } = defineProps<{ cluster: ClusterView; hostId: string; onProxmox: boolean }>();
 
 const fleet = useFleet();
+const toasts = useToasts();
 const files = useFirewallFiles(cluster.id, () => hostId);
 const names = computed(() => cluster.members.map(({ name }) => name));
 const state = shallowRef<FirewallState | null>(null);
