@@ -238,7 +238,12 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     if (isLooking) return;
     isLooking = true;
     lookAfterJoin({
-      ...{ disk: joining, tree, status, log, instant, waitedMs: monotonic },
+      disk: joining,
+      tree,
+      status,
+      log,
+      instant,
+      waitedMs: monotonic,
       ask: async () => {
         const present = own();
         return present === null ? [] : (await askMembers(present, ASK_MS)).answers;
@@ -252,7 +257,13 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       .finally(() => (isLooking = false));
   });
   const lastGood = keepLastGood({
-    ...{ status, engine: kind, record, onTrial: isUnsettled, monotonic, instant, log },
+    status,
+    engine: kind,
+    record,
+    onTrial: isUnsettled,
+    monotonic,
+    instant,
+    log,
     regularly: calm.regularly,
     conf: () => restoreMissingConf(layout, log),
     restartEngine: () => services.restart('engine'),

@@ -118,7 +118,8 @@ export class GuestReporter {
     const { cores, memory } = settingsOf({ conf, kind });
     const used = this.#last.usage.get(vmid)?.memory ?? 0;
     return {
-      ...{ state: here.state, detail: here.heldBy ?? null },
+      state: here.state,
+      detail: here.heldBy ?? null,
       // A container without cgroups has no measurement, and QEMU itself takes a little more memory than the machine has.
       memoryUsed: used === 0 ? null : Math.min(used, memory),
       cpu: cpuBetween(this.#before, this.#last, vmid, cores),
@@ -149,7 +150,8 @@ export class GuestReporter {
     );
     this.#before = this.#last;
     this.#last = {
-      ...{ atMs: this.#ports.clock.monotonic(), faults },
+      atMs: this.#ports.clock.monotonic(),
+      faults,
       local: new Map(found.flatMap(({ local }) => local.map((one) => [one.vmid, one] as const))),
       usage: new Map(found.flatMap(({ usage }) => usage.map((one) => [one.vmid, one] as const))),
     };

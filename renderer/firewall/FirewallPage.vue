@@ -161,7 +161,9 @@ watch(
   { immediate: true },
 );
 const addressOf = (line: number): Target => ({
-  ...{ screen: 'firewall', rest: ownerOfFile(path.value), query: { line: String(line) } },
+  screen: 'firewall',
+  rest: ownerOfFile(path.value),
+  query: { line: String(line) },
 });
 
 // --- the nodes, and a change that is on trial ---

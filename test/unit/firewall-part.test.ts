@@ -38,7 +38,10 @@ class TestNode {
     const monotonic = (): number => this.nowMs;
     const nodeRules = new NodeRules(
       {
-        ...{ log, monotonic, now: () => this.nowMs + this.jumpMs, boot: this.boot },
+        log,
+        monotonic,
+        now: () => this.nowMs + this.jumpMs,
+        boot: this.boot,
         compile: (texts, around) => Promise.resolve(compileHere(texts, around)),
         kernel: {
           check: (text) => Promise.resolve(text.includes('6666') ? 'nft: no' : null),

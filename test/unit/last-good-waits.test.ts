@@ -34,7 +34,9 @@ async function restarts(isAwaited: boolean): Promise<number> {
     restartEngine: async () => void (count += 1),
     isAwaited: async () => isAwaited,
     ask: async () => [],
-    ...{ monotonic: () => now, instant: () => instantAt(now), log: () => undefined },
+    monotonic: () => now,
+    instant: () => instantAt(now),
+    log: () => undefined,
   });
   for (; now < 120_000; now += 1_000) await lastGood.look();
   return count;

@@ -252,7 +252,9 @@ export class FirewallPart implements Part {
     const { sinceMs } = kept.trial ?? kept;
     return {
       firewall: {
-        ...{ isOn, sinceMs, refusal: refused?.refusal ?? held },
+        isOn,
+        sinceMs,
+        refusal: refused?.refusal ?? held,
         ...{ sshPorts: [...around.sshPorts], isWitness: around.isWitness },
         loggedIn: loggedIn.map(({ from }) => from).toSorted(),
         addresses: this.#ports.addresses().map(({ address, interface: iface, prefix }) => ({ iface, address, prefix })),

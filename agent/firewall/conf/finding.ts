@@ -9,6 +9,15 @@ export const finding = (
   message: string,
   why: string,
 ): Diagnostic => ({
-  ...{ severity, rule, line, column, endLine, endColumn, message, why },
-  ...{ key: null, fix: null, timeBomb: false },
+  severity,
+  rule,
+  line,
+  column,
+  endLine,
+  endColumn,
+  message,
+  why,
+  key: null,
+  fix: null,
+  timeBomb: false,
 });

@@ -152,7 +152,13 @@ async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Pro
   return {
     ...{ ports, guest, order, plan: planned.value },
     arrival: {
-      ...{ id: randomUUID(), vmid, kind, source: node, isLive, runs, hasKvm: isLive && hasKvm() },
+      id: randomUUID(),
+      vmid,
+      kind,
+      source: node,
+      isLive,
+      runs,
+      hasKvm: isLive && hasKvm(),
       ...{ disks, needed: [...needed], renamed: Object.fromEntries(renamed) as Record<string, string> },
     },
   };

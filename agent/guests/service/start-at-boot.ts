@@ -83,7 +83,10 @@ export class BootStarter {
     // Ignore reports from an earlier epoch, which may be from before a power cut.
     const told = new Map([...(await allTold(tree))].filter(([, one]) => one.epoch === epoch));
     const { start } = nextToStart({
-      ...{ self: node, guests: files.map(bootGuest), quorateMs, nowMs: clock.monotonic() },
+      self: node,
+      guests: files.map(bootGuest),
+      quorateMs,
+      nowMs: clock.monotonic(),
       begunMs: (guest) => this.#begun(guest.vmid, begunMs(told, guest)),
       present: new Set(told.keys()),
     });

@@ -64,7 +64,10 @@ export function readResources(text: string, silent: ReadonlySet<string>): GuestV
     const runs = state === 'running' || state === 'paused';
     return {
       ...{ vmid: one.vmid, kind: one.type === 'qemu' ? 'vm' : 'container', node: one.node, name: one.name ?? null },
-      ...{ state, detail, cores: one.maxcpu ?? 1, memory: one.maxmem ?? 0 },
+      state,
+      detail,
+      cores: one.maxcpu ?? 1,
+      memory: one.maxmem ?? 0,
       cpu: runs ? Math.min(1, one.cpu ?? 0) : null,
       memoryUsed: runs ? (one.mem ?? null) : null,
       upMs: runs && one.uptime !== undefined ? one.uptime * 1000 : null,

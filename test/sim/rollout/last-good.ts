@@ -87,7 +87,8 @@ export function watchConf(machine: Keeper, { process, log, change, restart }: Po
     restartEngine: restart,
     isAwaited: async () => false,
     ask: () => answersTo(machine),
-    ...{ monotonic: () => schedule.now, instant: () => instantAt(schedule.now) },
+    monotonic: () => schedule.now,
+    instant: () => instantAt(schedule.now),
   });
   machine.lastGood = lastGood;
   const again = (): void => {
