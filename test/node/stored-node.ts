@@ -37,7 +37,7 @@ export class StoredNode {
     this.#supervisor = supervisor;
     for (const end = Date.now() + START_MS; Date.now() < end && supervisor.exitCode === null;) {
       if (/^Quorate: +Yes$/m.test(this.run('pvecm', 'status').out)) return;
-      await new Promise((resolve) => setTimeout(resolve, 200));
+      await new Promise((resolve) => setTimeout(resolve, 1_000));
     }
     throw new Error(`the node has no quorum: ${readFileSync(log, 'utf8')}`);
   }
