@@ -152,7 +152,7 @@ export async function bringUp(options: BringUpOptions, onProgress: Progress): Pr
       });
     }
     if (options.guests === true) {
-      await startGuests((name, command) => enterNode(paths.directory, name, command), onProgress);
+      await startGuests(options.nodes, (name, command) => enterNode(paths.directory, name, command), onProgress);
     }
     return openedLab(paths);
   });

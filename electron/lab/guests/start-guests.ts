@@ -11,6 +11,7 @@ const GUESTS = [
 
 /** Starts the guests that are missing; those of an earlier start stay as they are. Rejects with a sentence. */
 export async function startGuests(
+  members: number,
   enter: (node: string, command: readonly string[]) => ReturnType<LabBackend['enter']>,
   onProgress: (line: string) => void,
 ): Promise<void> {
@@ -26,5 +27,5 @@ export async function startGuests(
       throw new Error(`The guest ${vmid} did not start on ${node}: ${started.stderr.trim() || started.stdout.trim()}`);
     onProgress(`${node}: guest ${vmid} runs`);
   };
-  await Promise.all(GUESTS.map(begin));
+  await Promise.all(GUESTS.filter(({ node }) => node === 'pve1' || members > 1).map(begin));
 }
