@@ -181,8 +181,13 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
     const undo = (await findRollout(node.tree, rollout.id).catch(() => null))?.undo ?? null;
     if (undo !== null) {
       const present = await readTreeConf(node);
-      if (present !== before && present !== after) return { found: false };
-      throw new Error(undo.reason);
+      if (present === before || present === after) throw new Error(undo.reason);
+      // A person may have edited the file that had the new nodes already. They need no second place then.
+      const { nodelist } = modelOf(present ?? '');
+      const isListed = joiningOf(rollout).every(({ name, nodeId }) =>
+        nodelist.some((one) => one.name === name && one.nodeId === nodeId),
+      );
+      return { found: isListed };
     }
     const status = node.engine.status();
     if (status === null || status.state.kind === 'down') return { missing: 'the engine does not answer' };
@@ -190,7 +195,11 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
       ? { found: true }
       : { missing: `the engine runs version ${status.configVersion}` };
   });
-  say(isRunning ? `this node runs version ${version}` : 'somebody else has changed corosync.conf meanwhile');
+  say(
+    isRunning
+      ? `this node runs version ${node.engine.status()?.configVersion ?? version}`
+      : 'somebody else has changed corosync.conf meanwhile',
+  );
   return isRunning;
 }
 
