@@ -80,11 +80,15 @@ export async function unpackRoot(archive: Readable, root: string, idMap: IdMap, 
   // pipe.
   const fed = pipeline(archive, child.stdin).then(
     () => null,
-    (error: unknown) => error as NodeJS.ErrnoException,
+    (error: NodeJS.ErrnoException) => {
+      // Node closes the pipe when tar has ended, unless a write has met the broken pipe first.
+      const isClosed = error.code === 'ERR_STREAM_PREMATURE_CLOSE' && child.exitCode !== null;
+      return isClosed || error.code === 'EPIPE' ? null : error;
+    },
   );
   await ended;
   const failure = await fed;
-  if (failure !== null && failure.code !== 'EPIPE') throw failure;
+  if (failure !== null) throw failure;
 }
 
 /** Reads one small file out of an archive. Null when it has none of this name. */
