@@ -242,7 +242,10 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
       const open = await lastRollout(self.tree);
       const isJoining = isOpen(open) && joiningOf(open).some((one) => one.nodeId === nodeId);
       if (isJoining) await takeBack(self, open, 'the node will not come', say);
-      return { isUndone: isJoining, version: isJoining ? null : await takeOut(self, nodeId, watcher.signal, say) };
+      // A file that a person has written during the join outlasts its rollback, and may have the node.
+      const isGone =
+        isJoining && !modelOf((await readTreeConf(self)) ?? '').nodelist.some((one) => one.nodeId === nodeId);
+      return { isUndone: isJoining, version: isGone ? null : await takeOut(self, nodeId, watcher.signal, say) };
     });
     await procedure.step('reload', async (say) => {
       if (version === null) return say('nothing to do');
