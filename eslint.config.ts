@@ -91,7 +91,7 @@ const config: Linter.Config[] = [
     // All texts of the back end and the window are in electron/words. A lab speaks to developers only.
     files: ['electron/*.ts', 'electron/host/**/*.ts'],
     // It names the fields in the output of corosync-quorumtool.
-    ignores: ['electron/host/adopt/read-tools.ts'],
+    ignores: ['electron/host/inspect/read-tools.ts'],
     rules: {
       'no-restricted-syntax': [
         'error',

@@ -12,7 +12,7 @@ import { agentParts, packedAgent } from './packed-agent.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { rootAt } from './ssh-root.ts';
 
-/** The app waits for the same time (electron/host/procedures/upgrade-in-turn.ts). */
+/** The app waits for the same time (electron/host/drivers/agent/upgrade-in-turn.ts). */
 const WITHIN_MS = 90_000;
 
 const HOME = '"${RINGMASTER_ROOT:-}/var/lib/ringmaster"';

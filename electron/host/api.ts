@@ -41,7 +41,7 @@ import type { EngineKind } from '../../agent/node/engine-preference.ts';
 import type { HostAddress, ConfiguredHost, SecretQuestion, HostView } from './api/hosts.ts';
 import type { ClusterView } from './api/clusters.ts';
 import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from './api/firewall.ts';
-import type { HaCalls } from './api/keep-running.ts';
+import type { HaCalls } from './api/ha.ts';
 import type { StopDetails } from './api/may-stop.ts';
 import type {
   ClusterGuests,
@@ -56,7 +56,7 @@ export type * from './api/hosts.ts';
 export type * from './api/clusters.ts';
 export type * from './api/firewall.ts';
 export type * from './api/guests.ts';
-export type * from './api/keep-running.ts';
+export type * from './api/ha.ts';
 export type * from './api/may-stop.ts';
 export type { GuestOrder } from '../../agent/rpc/api.ts';
 export type { ApplyMethod, ApplyPlan, Check, ConfFile, EndedApply, EventEntry, LinkStatus, NodeReport, OpenApply };

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
-import type { PlacedStep } from './procedures/join.ts';
+import type { PlacedStep } from './drivers/agent/join.ts';
 import { words } from '../words/index.ts';
 
 export interface Running {

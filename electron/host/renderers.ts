@@ -2,7 +2,7 @@
 import { createBirpc } from 'birpc';
 import type { BirpcReturn } from 'birpc';
 import type { BackendApi, HostEvent, BackendEvents, Snapshot } from './api.ts';
-import { checkedApi } from './guarded-api.ts';
+import { checkedApi } from './calls/guarded-api.ts';
 
 /** The connection to one page; each message is a JSON document. */
 export interface RendererChannel {

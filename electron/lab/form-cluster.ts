@@ -3,7 +3,7 @@ import type { AgentEvents, NodeReport } from '../../agent/rpc/api.ts';
 import { bootstrapAgent } from '../host/agent/bootstrap.ts';
 import { openAgent } from '../host/agent/client.ts';
 import type { AgentClient } from '../host/agent/client.ts';
-import { joinHosts, requestOf } from '../host/procedures/join.ts';
+import { joinHosts, requestOf } from '../host/drivers/agent/join.ts';
 import { openConnection } from '../host/ssh/connection.ts';
 import type { SshConnection } from '../host/ssh/connection.ts';
 import type { LabNode, LabStatus } from './lab.ts';

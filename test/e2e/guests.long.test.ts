@@ -1,7 +1,7 @@
 /** Tests the page Guests: it finds, selects, creates and moves guests, and shows the screen of one. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { proxmoxHaView } from '../../electron/host/keep-running/read-proxmox.ts';
+import { proxmoxHaView } from '../../electron/host/drivers/adopted/proxmox/ha-view.ts';
 import { stateAt } from '../unit/recorded-proxmox.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot } from './invented-clusters.ts';

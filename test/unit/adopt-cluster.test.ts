@@ -5,13 +5,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../agent/conf/index.ts';
-import { adoptedCluster } from '../../electron/host/adopt/adopted-cluster.ts';
-import { asReport } from '../../electron/host/adopt/as-report.ts';
-import { readFacts, readStanding } from '../../electron/host/adopt/facts.ts';
-import type { AdoptedFacts } from '../../electron/host/adopt/facts.ts';
-import { planAdopted } from '../../electron/host/adopt/plan.ts';
-import { whyNotRemoved } from '../../electron/host/adopt/remove-proxmox.ts';
-import type { Answer } from '../../electron/host/adopt/sections.ts';
+import { adoptedCluster } from '../../electron/host/inspect/adopted-cluster.ts';
+import { asReport } from '../../electron/host/inspect/as-report.ts';
+import { readFacts, readStanding } from '../../electron/host/inspect/facts.ts';
+import type { AdoptedFacts } from '../../electron/host/inspect/facts.ts';
+import { planAdopted } from '../../electron/host/drivers/adopted/plan.ts';
+import { whyNotRemoved } from '../../electron/host/drivers/adopted/proxmox/remove-node.ts';
+import type { Answer } from '../../electron/host/inspect/sections.ts';
 import { clusterView } from '../../electron/host/fleet/cluster-view.ts';
 
 const recorded = (name: string): string =>

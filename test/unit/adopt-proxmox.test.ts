@@ -6,11 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
-import { loginResult, loginScript, refusalOf } from '../../electron/host/adopt/join-proxmox.ts';
-import { NODE_SHELL } from '../../electron/host/adopt/node-shell.ts';
-import { checkNewcomer, type Newcomer, whyLinksRefused } from '../../electron/host/adopt/proxmox-rules.ts';
-import { reachResult } from '../../electron/host/adopt/reach-members.ts';
-import { guestsLeft, readGuests } from '../../electron/host/adopt/remove-proxmox.ts';
+import { loginResult, loginScript, refusalOf } from '../../electron/host/drivers/adopted/proxmox/join.ts';
+import { NODE_SHELL } from '../../electron/host/inspect/node-shell.ts';
+import {
+  checkNewcomer,
+  type Newcomer,
+  whyLinksRefused,
+} from '../../electron/host/drivers/adopted/proxmox/join-rules.ts';
+import { reachResult } from '../../electron/host/drivers/adopted/reach-members.ts';
+import { guestsLeft, readGuests } from '../../electron/host/drivers/adopted/proxmox/remove-node.ts';
 
 const nodes = [1, 2, 3].map((id) => {
   return { name: `pve${id}`, nodeId: id, votes: 1, addresses: [{ link: 0, address: `10.0.0.${id}` }] };

@@ -13,8 +13,8 @@ import {
   readObjects,
   ringStatistics,
   runtimeMembers,
-} from '../../electron/host/adopt/read-cmap.ts';
-import { readCfgTool, readQuorumTool } from '../../electron/host/adopt/read-tools.ts';
+} from '../../electron/host/inspect/read-cmap.ts';
+import { readCfgTool, readQuorumTool } from '../../electron/host/inspect/read-tools.ts';
 import {
   corosyncVersion,
   dialectOf,
@@ -22,9 +22,9 @@ import {
   managerOf,
   packageVersions,
   proxmoxVersion,
-} from '../../electron/host/adopt/read-versions.ts';
-import { readSections, textOf } from '../../electron/host/adopt/sections.ts';
-import { readTrialState } from '../../electron/host/adopt/trial-state.ts';
+} from '../../electron/host/inspect/read-versions.ts';
+import { readSections, textOf } from '../../electron/host/inspect/sections.ts';
+import { readTrialState } from '../../electron/host/inspect/trial-state.ts';
 
 const recorded = (name: string): string =>
   readFileSync(join(import.meta.dirname, '../fixtures/adopt', `${name}.txt`), 'utf8');

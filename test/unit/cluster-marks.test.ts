@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { BackendApi } from '../../electron/host/api.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../../electron/host/cluster-marks.ts';
-import { withoutChanges } from '../../electron/host/guarded-api.ts';
+import { withoutChanges } from '../../electron/host/calls/guarded-api.ts';
 
 const host = (id: string, clusterId: string | null, report: unknown = {}) => ({ id, clusterId, report });
 const PRODUCTION = { colour: 'red', readOnly: true } as const;

@@ -28,7 +28,7 @@ import { historyRule } from '../../agent/tree/history-rule.ts';
 import { Tree } from '../../agent/tree/tree.ts';
 import type { Operation } from '../../agent/tree/types.ts';
 import type { HistoryEntry } from '../../electron/host/api.ts';
-import { mergeHistories } from '../../electron/host/procedures/file-history.ts';
+import { mergeHistories } from '../../electron/host/drivers/agent/file-history.ts';
 import { fileStamp } from '../../agent/node/durable-file.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AddNodeRequest, AddPreflight } from '../../agent/rpc/api.ts';
 import type { AgentClient } from '../../electron/host/agent/client.ts';
-import { membersChecks, requestOf } from '../../electron/host/procedures/join.ts';
+import { membersChecks, requestOf } from '../../electron/host/drivers/agent/join.ts';
 
 const requests = ['a', 'b'].map((name, index) => requestOf(name, [{ address: `10.0.0.${index + 2}`, prefix: 24 }]));
 const check = (id: string, state: 'pass' | 'fail' = 'pass') => ({ id, title: id, state, detail: '' });

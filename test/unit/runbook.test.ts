@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import type { HostView, OperationView } from '../../electron/host/api.ts';
-import { guestsLeft } from '../../electron/host/adopt/remove-proxmox.ts';
+import { guestsLeft } from '../../electron/host/drivers/adopted/proxmox/remove-node.ts';
 import { removalSteps } from '../../agent/changes/remove/remove-node.ts';
 import { runbook } from '../../renderer/operation/runbook.ts';
 

@@ -18,8 +18,8 @@ import { judgeProxmoxReset, judgeSelfReset } from '../../agent/pacemaker/fencing
 import { fencingTimes } from '../../agent/pacemaker/fencing/times.ts';
 import type { Result } from '../../agent/result.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
-import { fencingOfPacemaker, withSbd } from '../../electron/host/adopt/fencing.ts';
-import { whyNoNewcomer } from '../../electron/host/adopt/self-reset.ts';
+import { fencingOfPacemaker, withSbd } from '../../electron/host/drivers/adopted/fencing.ts';
+import { whyNoNewcomer } from '../../electron/host/drivers/adopted/pacemaker/self-reset.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
 const [ONE, TWO, THREE] = [confOf(1), confOf(2), confOf(3)];

@@ -11,8 +11,8 @@ import type {
   LabView,
   SecretQuestion,
 } from '../api.ts';
-import { adoptedCluster } from '../adopt/adopted-cluster.ts';
-import type { AdoptedFacts } from '../adopt/facts.ts';
+import { adoptedCluster } from '../inspect/adopted-cluster.ts';
+import type { AdoptedFacts } from '../inspect/facts.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld, shownReport } from './cluster-view.ts';
 import { emptyClusters, wasRemoved } from './clusters.ts';

@@ -1,10 +1,10 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
 import type { EventEntry, NodeReport, Step } from '../../../agent/rpc/api.ts';
 import type { AdoptedNode, AgentState, ConnectionState, ForeignSoftware, HostAddress, SecretQuestion } from '../api.ts';
-import { adoptedNode } from '../adopt/adopted-cluster.ts';
-import { asReport } from '../adopt/as-report.ts';
-import { askHost } from '../adopt/ask.ts';
-import type { AdoptedFacts } from '../adopt/facts.ts';
+import { adoptedNode } from '../inspect/adopted-cluster.ts';
+import { asReport } from '../inspect/as-report.ts';
+import { askHost } from '../inspect/ask.ts';
+import type { AdoptedFacts } from '../inspect/facts.ts';
 import {
   bootstrapAgent,
   detectAgent,

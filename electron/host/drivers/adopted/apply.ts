@@ -1,0 +1,201 @@
+/** corosync.conf of an adopted cluster: opened, planned, put on trial, confirmed, rolled back. */
+import { hostname } from 'node:os';
+import { Procedure } from '../../../../agent/procedure.ts';
+import { model, parse } from '../../../../agent/conf/index.ts';
+import type { ApplyOrder, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import type { PlacedStep } from '../agent/join.ts';
+import { versionOf } from '../../inspect/as-report.ts';
+import { askFencing, withSbd, type Fencing } from './fencing.ts';
+import type { AdoptedHistory, BegunApply } from './history.ts';
+import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './survey.ts';
+import { planAdopted } from './plan.ts';
+import { askSbd, judgeReset, stepOf } from './pacemaker/self-reset.ts';
+import { confirmTrial, revertTrial } from './trial/trial-end.ts';
+import { awaitConfirmation, runTrial, trialSteps } from './trial/trial.ts';
+import type { TrialMeta } from '../../inspect/trial-state.ts';
+import type { TrialTexts } from './trial/file-state.ts';
+import { words } from '../../../words/index.ts';
+
+const fileOf = (text: string): ConfFile => ({ text, digest: digestOf(text), configVersion: versionOf(text) });
+
+/** The cluster's file, and what every node has. Rejects when no node answers. */
+export async function openAdopted(fleet: Fleet, clusterId: string): Promise<OpenedConf> {
+  const ground = await survey(fleet, clusterId);
+  const nodes = ground.view.members.map((member): NodeConf => {
+    const facts = ground.nodes.find(({ nodeId }) => nodeId === member.nodeId)?.facts ?? null;
+    const { name: nodeName, hostId, runningVersion } = member;
+    const tree = facts === null ? null : facts.manager === 'proxmox' ? facts.treeConf : ground.present;
+    return {
+      nodeName,
+      hostId,
+      tree: tree === null ? null : { digest: digestOf(tree), configVersion: versionOf(tree) },
+      local: facts === null || facts.conf === null ? null : fileOf(facts.conf),
+      runningVersion,
+    };
+  });
+  return { clusterId, file: fileOf(ground.present), nodes };
+}
+
+/** Plans an apply of this text. Changes nothing; rejects with why it cannot be done. */
+export async function planAdoptedConf(
+  fleet: Fleet,
+  history: AdoptedHistory,
+  clusterId: string,
+  wanted: { readonly text: string; readonly baseDigest: string },
+): Promise<{ ground: Ground; plan: ApplyPlan; fencing: Fencing | null }> {
+  const ground = await survey(fleet, clusterId);
+  const open = ground.view.apply;
+  if (open !== null) throw new Error(words.trialIsOpen(open.version, open.author));
+  if (ground.view.firewallChange) throw new Error(words.anotherTrialIsOpen);
+  const why = whyNotChanged(ground);
+  if (why !== null) throw new Error(why);
+  const records = history.of(ground.view.name);
+  const plan = planAdopted(ground, { ...wanted, editedMs: null }, records, digestOf);
+  if (!plan.ok) throw new Error(plan.error);
+  const [sbd, fencing] = await Promise.all([askSbd(ground), askFencing(ground.manager, ground.nodes[0])]);
+  const { refusal, warnings } = await judgeReset(ground, stepOf(ground, plan.value), sbd);
+  if (refusal !== null) throw new Error(refusal);
+  return {
+    ground,
+    plan: { ...plan.value, warnings: [...plan.value.warnings, ...warnings] },
+    fencing: withSbd(fencing, sbd),
+  };
+}
+
+/** Puts the text on trial. Resolves when every node runs it; from then on each goes back unless it is confirmed. */
+export async function applyAdopted(
+  fleet: Fleet,
+  history: AdoptedHistory,
+  clusterId: string,
+  order: ApplyOrder & { readonly author: string },
+  watch: { readonly onStep: (step: PlacedStep) => void; readonly signal: AbortSignal },
+): Promise<void> {
+  const { ground, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, order);
+  if (plan.method !== order.method) throw new Error(words.planHasChanged);
+  if (digestOf(ground.present) !== plan.baseDigest) throw new Error(words.confHasChanged);
+  const where = ground.nodes[0]?.name ?? ground.view.name;
+  const disarm = order.disarmHa === true ? (fencing?.disarm ?? null) : null;
+  const procedure = new Procedure(trialSteps(ground, plan, disarm), {
+    onStep: (step) => watch.onStep({ ...step, where }),
+    signal: watch.signal,
+  });
+  const { author, confirmWithinMs } = order;
+  const listed = new Set(model(parse(plan.text)).nodelist.map(({ nodeId }) => nodeId));
+  const without = ground.nodes.filter(({ nodeId }) => !listed.has(nodeId)).map(({ nodeId }) => nodeId);
+  const texts = { before: ground.present, after: plan.text };
+  const begun: string[] = [];
+  const onArmed = (meta: TrialMeta): void => {
+    history.begin(ground.view.name, { ...applyOf(meta), ...texts, confirmWithinMs });
+    begun.push(meta.id);
+  };
+  const startedMs = Date.now();
+  try {
+    const trial = await runTrial(
+      ground,
+      { plan, author, leader: hostname(), confirmWithinMs, without, disarm, onArmed },
+      procedure,
+      watch.signal,
+    );
+    await awaitConfirmation(trial);
+    await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
+  } catch (error) {
+    const reason = error instanceof Error ? error.message : String(error);
+    const { fromVersion, version, method } = plan;
+    const changes = plan.changes.map((change) => change.sentence);
+    const unarmed = {
+      id: `failed-${startedMs}`,
+      author,
+      leader: hostname(),
+      startedMs,
+      fromVersion,
+      version,
+      method,
+      changes,
+    };
+    // How a trial ended is learned from the nodes (note-ended.ts).
+    if (begun.length === 0) {
+      history.add(ground.view.name, {
+        ...unarmed,
+        ...texts,
+        endedMs: Date.now(),
+        outcome: 'refused',
+        reason,
+        by: author,
+      });
+    }
+    throw error;
+  }
+}
+
+/** The part of a trial that the history keeps. */
+function applyOf(meta: TrialMeta): Omit<BegunApply, 'before' | 'after' | 'confirmWithinMs'> {
+  const { id, author, leader, startedMs, fromVersion, version, method, changes } = meta;
+  return { id, author, leader, startedMs, fromVersion, version, method, changes };
+}
+
+interface OpenTrial {
+  readonly meta: TrialMeta;
+  readonly texts: TrialTexts;
+  readonly ground: Ground;
+  readonly nodes: readonly GroundNode[];
+  readonly ended: (outcome: EndedApply['outcome'], reason: string, by: string) => void;
+}
+
+/** The trial that waits on the nodes, whoever began it, and from whichever computer. */
+async function openTrial(fleet: Fleet, history: AdoptedHistory, clusterId: string): Promise<OpenTrial> {
+  const ground = await survey(fleet, clusterId);
+  const found = ground.nodes.find(({ facts }) => facts.trial?.decided === 'open')?.facts.trial ?? null;
+  if (found === null || found.meta.firewall !== undefined) throw new Error(words.nothingOnTrial);
+  const { meta } = found;
+  const nodes = ground.nodes.filter(({ facts }) => facts.trial?.meta.id === meta.id);
+  const begun = history.open().find((one) => one.begun.id === meta.id)?.begun;
+  const texts = begun ?? { before: (await nodes[0]?.host.oldFile()) ?? '', after: ground.present };
+  return {
+    meta,
+    texts,
+    ground,
+    nodes,
+    ended: (outcome, reason, by) => {
+      const { before, after } = texts;
+      history.add(ground.view.name, { ...applyOf(meta), endedMs: Date.now(), outcome, reason, by, before, after });
+    },
+  };
+}
+
+/** Keeps what waits for it. Resolves to a sentence. */
+export async function confirmAdopted(
+  fleet: Fleet,
+  history: AdoptedHistory,
+  clusterId: string,
+  by: string,
+): Promise<string> {
+  const { meta, nodes, ground, ended } = await openTrial(fleet, history, clusterId);
+  if (nodes[0]?.facts.trial?.phase === 'effect') throw new Error(words.notYetEverywhere);
+  // A node that takes part and is not told would go back alone.
+  const told = new Set(nodes.filter(({ facts }) => facts.trial?.decided === 'open').map(({ nodeId }) => nodeId));
+  const silent = meta.nodes.filter((nodeId) => !told.has(nodeId));
+  if (silent.length > 0) {
+    const nameOf = (nodeId: number): string =>
+      ground.view.members.find((member) => member.nodeId === nodeId)?.name ?? words.node(nodeId);
+    throw new Error(words.wouldGoBackAlone(silent.map(nameOf)));
+  }
+  await confirmTrial(meta.id, nodes);
+  ended('confirmed', '', by);
+  await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
+  const stays = words.confStays(nodes.map(({ name }) => name));
+  return meta.disarmed ? `${stays} ${words.haArmedAgain}` : stays;
+}
+
+/** Takes back what is not confirmed. Resolves to what the nodes have afterwards. */
+export async function revertAdopted(
+  fleet: Fleet,
+  history: AdoptedHistory,
+  clusterId: string,
+  by: string,
+): Promise<string> {
+  const { meta, texts, nodes, ended } = await openTrial(fleet, history, clusterId);
+  const { now } = await revertTrial(meta.id, words.rolledBackBy(by), nodes, texts);
+  ended('reverted', `${words.rolledBackBy(by)} ${now}`, by);
+  return now;
+}

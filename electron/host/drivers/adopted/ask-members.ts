@@ -1,0 +1,70 @@
+/** Asks a cluster without our agent: one member after the other, until one answers. */
+import { messageOf } from '../../../../agent/result.ts';
+import type { ClusterView } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import type { SshConnection } from '../../ssh/connection.ts';
+import { words } from '../../../words/index.ts';
+import { lacksTree } from '../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import { NODE_SHELL } from '../../inspect/node-shell.ts';
+
+export interface Member {
+  readonly name: string;
+  readonly ssh: Pick<SshConnection, 'exec'>;
+}
+
+/** The members that can be asked. Those with quorum and a working /etc/pve come first: the others tell old news. */
+export function membersOf(fleet: Fleet, clusterId: string): Member[] {
+  const isInformed = (facts: AdoptedFacts | null): number =>
+    Number(facts?.quorum?.quorate === true && !lacksTree(facts));
+  const members = fleet
+    .adoptedMembers(clusterId)
+    .toSorted((a, b) => isInformed(b.adopted) - isInformed(a.adopted))
+    .flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
+  if (members.length === 0) throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+  return members;
+}
+
+/** Names the nodes whose state the cluster cannot know now: they are out of the ring, or their /etc/pve does not work. */
+export const silentNodes = ({ members }: Pick<ClusterView, 'members'>): ReadonlySet<string> =>
+  new Set(members.filter(({ state, trouble }) => state === 'absent' || trouble !== null).map(({ name }) => name));
+
+/** A node that has lost its power keeps its connection for a while, and ends no command. */
+const ANSWER_MS = 45_000;
+
+/**
+ * Runs a script that changes nothing. `read` throws on an answer that is of no use, and returns null where the member has nothing
+ * to tell. Resolves to null when no member has. Rejects with the reason of each member that failed.
+ */
+export async function askMembers<T>(
+  members: readonly Member[],
+  script: string,
+  read: (printed: string, member: Member) => T,
+): Promise<T> {
+  const reasons: string[] = [];
+  let nothing: T | undefined;
+  for (const member of members) {
+    try {
+      const answer = read(await runOn(member, script, ANSWER_MS), member);
+      if (answer !== null) return answer;
+      nothing = answer;
+    } catch (error) {
+      reasons.push(`${member.name}: ${messageOf(error).replace(/\.?$/, '.')}`);
+    }
+  }
+  if (reasons.length > 0 || nothing === undefined) throw new Error(words.noMemberTells(reasons.join(' ')));
+  return nothing;
+}
+
+/** Resolves to what the script printed. Rejects with its last line when it fails. */
+export async function runOn({ ssh }: Member, script: string, withinMs: number): Promise<string> {
+  let timer: NodeJS.Timeout | undefined;
+  const late = new Promise<never>((_, reject) => {
+    timer = setTimeout(() => reject(new Error(words.hostSilent)), withinMs);
+  });
+  const running = ssh.exec(`${NODE_SHELL}\n${script}`);
+  const { code, stderr, stdout } = await Promise.race([running, late]).finally(() => clearTimeout(timer));
+  if (code === 0) return stdout;
+  const last = (stderr.trim() || stdout.slice(stdout.lastIndexOf('\f') + 1).trim()).split('\n').at(-1) ?? '';
+  throw new Error(last === '' ? words.stepFailed(code) : last);
+}

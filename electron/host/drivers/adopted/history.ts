@@ -1,0 +1,123 @@
+/**
+ * The record of applies on adopted clusters, kept by this app: their nodes have no tree to keep it in. One file, one
+ * JSON document a line, for each beginning and each end. A line that cannot be read, or only by a newer app, is passed over.
+ */
+import { readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { messageOf } from '../../../../agent/result.ts';
+import type { EndedApply } from '../../api.ts';
+import { saveLine } from '../../saving.ts';
+
+const trial = z.object({
+  id: z.string(),
+  author: z.string(),
+  leader: z.string(),
+  startedMs: z.number(),
+  fromVersion: z.number(),
+  version: z.number(),
+  method: z.enum(['reload', 'rolling-restart', 'whole-restart']),
+  changes: z.array(z.string()).readonly(),
+  before: z.string(),
+  after: z.string(),
+});
+const end = trial.extend({
+  endedMs: z.number(),
+  outcome: z.enum(['confirmed', 'reverted', 'refused']),
+  reason: z.string(),
+  by: z.string(),
+});
+/** Number of the stored format: raised when an older app would misread a line. The first release wrote none. */
+const format = z.literal(1).optional();
+const line = z.union([
+  z.object({ format, cluster: z.string(), ended: end }),
+  z.object({ format, cluster: z.string(), begun: trial.extend({ confirmWithinMs: z.number() }) }),
+]);
+
+type Line = z.infer<typeof line>;
+/** An apply as it was when the nodes were armed: the nodes keep no text of it once it is over. */
+export type BegunApply = Extract<Line, { begun: unknown }>['begun'];
+
+const FILE = 'adopted-applies.jsonl';
+const KEPT = 50;
+
+export class AdoptedHistory {
+  readonly #file: string;
+  readonly #warn: (message: string) => void;
+  #size = -1;
+  #lines: Line[] = [];
+  /** Lines that could not be written yet. */
+  #unsaved: Line[] = [];
+
+  /** `warn` gets a sentence when an end cannot be written. */
+  constructor(directory: string, warn: (message: string) => void) {
+    this.#file = join(directory, FILE);
+    this.#warn = warn;
+  }
+
+  /**
+   * Records the beginning before the first node is changed, so that an app that ends now knows of the apply when it is back.
+   * Throws a sentence.
+   */
+  begin(cluster: string, begun: BegunApply): void {
+    saveLine(this.#file, JSON.stringify({ format: 1, cluster, begun } satisfies Line));
+  }
+
+  /** Begun here, with no end that this app has seen. */
+  open(): { readonly cluster: string; readonly begun: BegunApply }[] {
+    const ended = new Set(this.#read().flatMap((one) => ('ended' in one ? [one.ended.id] : [])));
+    return this.#read().flatMap((one) => ('begun' in one && !ended.has(one.begun.id) ? [one] : []));
+  }
+
+  /** The applies of one cluster, by its name; the newest first. */
+  of(cluster: string): EndedApply[] {
+    return this.#read()
+      .flatMap((one) => ('ended' in one && one.cluster === cluster ? [one.ended] : []))
+      .slice(-KEPT)
+      .reverse();
+  }
+
+  /** The applies of all clusters. */
+  all(): EndedApply[] {
+    return this.#read().flatMap((one) => ('ended' in one ? [one.ended] : []));
+  }
+
+  /** Only the first end of an apply counts: a confirmation after a node has rolled back is too late. */
+  add(cluster: string, ended: EndedApply): void {
+    if (this.of(cluster).some(({ id }) => id === ended.id)) return;
+    this.#unsaved.push({ format: 1, cluster, ended });
+    try {
+      while (this.#unsaved[0] !== undefined) {
+        saveLine(this.#file, JSON.stringify(this.#unsaved[0]));
+        this.#unsaved.shift();
+      }
+    } catch (error) {
+      // The nodes have carried out the change already, so only warn. The next end tries to write this line again.
+      this.#warn(messageOf(error));
+    }
+  }
+
+  /** Another running app may have added lines. */
+  #read(): Line[] {
+    const size = statSync(this.#file, { throwIfNoEntry: false })?.size ?? 0;
+    if (size !== this.#size) this.#lines = readLines(this.#file);
+    this.#size = size;
+    return [...this.#lines, ...this.#unsaved];
+  }
+}
+
+function readLines(file: string): Line[] {
+  let text: string;
+  try {
+    text = readFileSync(file, 'utf8');
+  } catch {
+    return [];
+  }
+  return text.split('\n').flatMap((one) => {
+    try {
+      return line.parse(JSON.parse(one));
+    } catch {
+      return [];
+    }
+  });
+}

@@ -1,0 +1,56 @@
+/** Learns from the nodes how applies ended that this app did not end itself. */
+import { asReport, clusterConf } from '../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import type { AdoptedHistory } from './history.ts';
+import type { SshConnection } from '../../ssh/connection.ts';
+import { TrialHost } from './trial/trial-host.ts';
+import { sameSettings } from './trial/file-state.ts';
+import { words } from '../../../words/index.ts';
+
+/** The watchdogs have gone back by then, in milliseconds after the time for a confirmation. */
+const SETTLED_MS = 10 * 60_000;
+
+/** Has a node remove the files of a trial whose end this app has recorded. */
+export async function releaseEnded(history: AdoptedHistory, ssh: SshConnection, facts: AdoptedFacts): Promise<void> {
+  const { trial, hostname } = facts;
+  if (trial?.decided !== 'reverted' || trial.outcome === '' || trial.outcome.startsWith('waits ')) return;
+  const cluster = asReport(facts).engine?.clusterName ?? '';
+  if (!history.of(cluster).some(({ id }) => id === trial.meta.id)) return;
+  // The next look at the host tries again.
+  await new TrialHost(hostname, 0, ssh).release(trial.meta.id).catch(() => undefined);
+}
+
+/** Records what a node's watchdog has ended, and what ended unseen. Resolves to a node's word that is new. */
+export function noteEnded(
+  history: AdoptedHistory,
+  nodeName: string,
+  facts: AdoptedFacts,
+  nowMs: number,
+): string | null {
+  const { trial } = facts;
+  let news: string | null = null;
+  for (const { cluster, begun } of history.open()) {
+    const { confirmWithinMs, ...what } = begun;
+    if (trial?.meta.id === begun.id) {
+      if (trial.decided !== 'reverted' || trial.outcome === '' || trial.outcome.startsWith('waits ')) continue;
+      news = trial.outcome;
+      history.add(cluster, { ...what, endedMs: nowMs, outcome: 'reverted', reason: trial.outcome, by: nodeName });
+    } else if (
+      nowMs - begun.startedMs > confirmWithinMs + SETTLED_MS &&
+      asReport(facts).engine?.clusterName === cluster
+    ) {
+      const present = clusterConf(facts) ?? '';
+      const stayed = sameSettings(present, begun.after);
+      const isKnown = stayed || sameSettings(present, begun.before);
+      const reason = isKnown ? words.endedWithoutApp : words.endedUnknown(nodeName);
+      history.add(cluster, {
+        ...what,
+        endedMs: nowMs,
+        outcome: stayed ? 'confirmed' : 'reverted',
+        reason,
+        by: nodeName,
+      });
+    }
+  }
+  return news;
+}

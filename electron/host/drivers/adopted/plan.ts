@@ -1,0 +1,111 @@
+/** Plans an apply on an adopted cluster: the agent's own plan, changed where there is no agent. Pure. */
+import { planApply, type PastApply, type Wanted } from '../../../../agent/changes/edit-conf/plan.ts';
+import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.ts';
+import type { NodeFacts } from '../../../../agent/rollout/record.ts';
+import { model, parse } from '../../../../agent/conf/index.ts';
+import { keptSettings } from '../../../../agent/engine/kept-settings.ts';
+import type { EngineStatus } from '../../../../agent/engine/engine.ts';
+import { quote } from '../../../../agent/shell-word.ts';
+import { err, ok, type Result } from '../../../../agent/result.ts';
+import type { AdoptedManager, ApplyPlan } from '../../api.ts';
+import { clusterConf, versionOf } from '../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import { strangeAddresses } from '../../inspect/own-addresses.ts';
+import { words } from '../../../words/index.ts';
+
+export interface PlanGround {
+  readonly manager: AdoptedManager;
+  readonly nodes: readonly { readonly name: string; readonly nodeId: number; readonly facts: AdoptedFacts }[];
+  readonly status: EngineStatus;
+  readonly present: string;
+}
+
+/** The plan, or why it cannot be done: ready for a person. `digest` gives SHA-256 in hexadecimal. */
+export function planAdopted(
+  ground: PlanGround,
+  wanted: Wanted,
+  history: readonly PastApply[],
+  digest: (text: string) => string,
+): Result<ApplyPlan, string> {
+  const { manager, nodes, status, present } = ground;
+  const facts = factsOf(nodes, digest);
+  const proxmox = manager === 'proxmox';
+  const planned = planApply({ status, present, facts, history, digest, proxmox, hasTree: proxmox }, wanted);
+  if (!planned.ok) return planned;
+  const known = strangeAddresses(present, nodes).map(({ address }) => address);
+  const strange = strangeAddresses(planned.value.text, nodes).find(({ address }) => !known.includes(address));
+  if (strange !== undefined) {
+    const { name, link, address, own } = strange;
+    return err(`${words.addressNotThere(name, link, address)} ${words.correctAddress(name, own)}`);
+  }
+  const refusal = proxmox ? whyNotOnProxmox(ground, planned.value) : null;
+  if (refusal !== null) return err(refusal);
+  const older = nodes.filter(({ facts: { major } }) => major !== null && major < 3);
+  const { transport } = model(parse(planned.value.text)).totem;
+  if (older.length > 0 && (transport === 'knet' || transport === 'sctp')) {
+    const names = older.map(({ name, facts: { versions } }) => `${name} (${versions.corosync ?? 'Corosync 2'})`);
+    return err(words.cannotSpeakKnet(names.join(', ')));
+  }
+  const warnings = [...planned.value.warnings, ...ofManager(manager, planned.value, nodes)];
+  const [oldName, newName] = [present, planned.value.text].map((text) => model(parse(text)).totem.clusterName);
+  if (proxmox && oldName !== newName) warnings.push(words.clusterKeepsName);
+  if (older.length > 0) warnings.push(words.reloadReadBack);
+  // Corosync 2 reads its redundant rings only when it starts. The plan of the agent is for Corosync 3, which has no such rings.
+  const { rrpMode } = model(parse(planned.value.text)).totem;
+  const others = older.filter(({ facts: { cmap } }) => rrpMode !== null && cmap.get('totem.rrp_mode') !== rrpMode);
+  if (others.length > 0) warnings.push(words.rrpWaits(others.map(({ name }) => name)));
+  const nodesOf = planned.value.nodes.map((node) =>
+    node.state === 'absent' && manager !== 'proxmox'
+      ? {
+          ...node,
+          effect: words.keepsOldFile,
+        }
+      : node,
+  );
+  return ok({ ...planned.value, warnings, nodes: nodesOf });
+}
+
+/**
+ * Refuses a change after which a node of Proxmox VE would be without its cluster. Corosync ends on a node whose file is older than that of the others
+ * (seen with 3.1.7), and its file system looks for each node by the name of the host.
+ */
+function whyNotOnProxmox({ present }: PlanGround, { nodes, text }: ApplyPlan): string | null {
+  const away = nodes.filter(({ state }) => state === 'absent').map(({ name }) => name);
+  if (away.length > 0) return words.couldNotReturn(away.join(', '), away.length);
+  const [old, next] = [model(parse(present)), model(parse(text))];
+  // `qdevice setup` and `qdevice remove` of Proxmox VE do more than change the file (PVE/CLI/pvecm.pm).
+  const hosts = [old, next].map(({ quorum }) => quorum.device?.host ?? null);
+  if (hosts[0] !== hosts[1]) return words.qdeviceByPvecm(quote(hosts[1] ?? hosts[0] ?? ''));
+  const before = new Map(old.nodelist.map(({ name, nodeId }) => [nodeId, name]));
+  const renamed = next.nodelist.find(({ name, nodeId }) => before.has(nodeId) && before.get(nodeId) !== name);
+  return renamed === undefined ? null : words.keepsHostName(before.get(renamed.nodeId) ?? `${renamed.nodeId}`);
+}
+
+/** Why a reload would fail to make this change now; null when it would work. */
+export const whyNoReloadAdopted = (
+  { nodes, status, present }: PlanGround,
+  digest: (text: string) => string,
+): string | null => whyNoReload({ present, status, facts: factsOf(nodes, digest) });
+
+const factsOf = (nodes: PlanGround['nodes'], digest: (text: string) => string): Map<number, NodeFacts> =>
+  new Map(nodes.map((node) => [node.nodeId, nodeFacts(node, digest)]));
+
+function nodeFacts({ nodeId, name, facts }: PlanGround['nodes'][number], digest: (text: string) => string): NodeFacts {
+  const text = clusterConf(facts);
+  const running = Number(facts.cmap.get('totem.config_version') ?? 'NaN');
+  return {
+    nodeId,
+    name,
+    disk: text === null ? null : { version: versionOf(text), digest: digest(text) },
+    running: Number.isSafeInteger(running) ? running : null,
+    ...(facts.cmap.size > 0 && { kept: keptSettings((key) => facts.cmap.get(key) ?? null) }),
+  };
+}
+
+function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanGround['nodes']): string[] {
+  if (manager === 'proxmox') {
+    return [words.goesBackThroughTree];
+  }
+  if (method === 'reload' || !nodes.some(({ facts }) => facts.running.pacemaker)) return [];
+  return [words.pacemakerStopsResources];
+}

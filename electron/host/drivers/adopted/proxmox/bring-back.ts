@@ -1,0 +1,70 @@
+/** Gives a stranded node of Proxmox VE the cluster's corosync.conf, and starts its Corosync. pmxcfs then brings /etc/pve up to date. */
+import { Procedure } from '../../../../../agent/procedure.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { words } from '../../../../words/index.ts';
+import { digestOf, type GroundNode, survey } from '../survey.ts';
+import { strangeAddresses } from '../../../inspect/own-addresses.ts';
+import { LOCAL_CONF } from '../../../inspect/questions.ts';
+import { strandedOf } from '../../../inspect/stranded.ts';
+import { firstMissing, until } from '../wait.ts';
+import type { Watch } from '../watch.ts';
+
+const SEEN_MS = 45_000;
+
+/** The row of inode 0 counts the changes of /etc/pve (src/pmxcfs/database.c). The package pve-cluster depends on sqlite3. */
+const TREE_VERSION = `sqlite3 -readonly /var/lib/pve-cluster/config.db 'SELECT version FROM tree WHERE inode = 0'`;
+
+export async function bringBack(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {
+  const ground = await survey(fleet, clusterId);
+  const found = strandedOf(ground.nodes).find((one) => one.nodeId === nodeId);
+  if (found === undefined) throw new Error(words.isNotStranded);
+  const { node, source, text, version } = found;
+  const { host, name } = node;
+  const kept = `${LOCAL_CONF}.version-${version}`;
+  const procedure = new Procedure(
+    [
+      { id: 'check', title: words.compareTrees(name), command: TREE_VERSION },
+      { id: 'install', title: words.giveConf(name, source.name), command: `cp -p ${LOCAL_CONF} ${kept}` },
+      { id: 'restart', title: words.startCorosyncAgain(name), command: 'systemctl restart corosync' },
+      { id: 'verify', title: words.checkEveryMemberSees(name), command: 'pvecm status' },
+    ],
+    { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: name }) },
+  );
+  try {
+    await procedure.step('check', async () => {
+      const [strange] = strangeAddresses(text, [{ ...node, nodeId }]);
+      if (strange !== undefined) throw new Error(words.addressNotThere(name, strange.link, strange.address));
+      // The copy with the most changes replaces all others (dcdb_select_leader in src/pmxcfs/dcdb.c).
+      if ((await treeVersion(node)) >= (await treeVersion(source))) throw new Error(words.treeWouldWin(name));
+    });
+    await procedure.step('install', async (say) => {
+      await host.shell(installScript(digestOf(node.facts.conf ?? ''), digestOf(text), kept), 30_000, text);
+      say(words.oldConfIsKept(kept));
+    });
+    await procedure.step('restart', () => host.shell('restart_engine 2>&1', 120_000));
+    const ring = [node, ...ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true)];
+    await procedure.step('verify', () => until(SEEN_MS, () => notBack(ring, nodeId, name, text)));
+  } finally {
+    procedure.end();
+  }
+}
+
+async function treeVersion({ host, name }: GroundNode): Promise<number> {
+  const said = await host.shell(`limited 10 ${TREE_VERSION} 2>&1; exit 0`, 20_000);
+  if (!/^\d+$/.test(said)) throw new Error(words.treeVersionUnknown(name, said));
+  return Number(said);
+}
+
+const installScript = (before: string, after: string, kept: string): string => `new=${LOCAL_CONF}.ringmaster
+trap 'rm -f $new' EXIT
+cp -p ${LOCAL_CONF} $new && cat > $new || exit 74
+[ "$(digest $new)" = ${after} ] || { echo 'the file did not arrive whole'; exit 74; }
+[ "$(digest ${LOCAL_CONF})" = ${before} ] || { echo 'its corosync.conf is another by now'; exit 75; }
+cp -p ${LOCAL_CONF} ${kept} && durable $new ${kept} && mv -f $new ${LOCAL_CONF}`;
+
+const notBack = (ring: readonly GroundNode[], nodeId: number, name: string, text: string): Promise<string | null> =>
+  firstMissing(ring, (asked, { quorum, treeConf }) => {
+    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return words.doesNotSee(asked.name, name);
+    if (!quorum.quorate) return words.hasNoQuorum(asked.name);
+    return treeConf === text ? null : words.treeIsBehind(asked.name);
+  });

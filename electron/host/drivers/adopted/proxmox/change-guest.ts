@@ -1,0 +1,71 @@
+/** Changes a guest of Proxmox VE with its own tools, and follows the change until the cluster shows it. */
+import { messageOf } from '../../../../../agent/result.ts';
+import { askMembers, membersOf } from '../ask-members.ts';
+import { proxmoxCommand, runOnProxmox, type ProxmoxOrder } from './guests.ts';
+import { untilSeen, type Waiting } from '../until-seen.ts';
+import type { GuestView } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { proxmoxState } from '../ha.ts';
+import { isMigrating, serviceOfGuest } from './ha-status.ts';
+import type { Running } from '../../../operations.ts';
+import { words } from '../../../../words/index.ts';
+import { progressOf, taskError, whyRefused } from './guest-progress.ts';
+
+export interface ProxmoxChange {
+  readonly clusterId: string;
+  /** The host of the guest's node. */
+  readonly hostId: string;
+  readonly guest: GuestView;
+  readonly order: ProxmoxOrder;
+}
+
+const LIST_TASKS = 'limited 20 pvesh get /cluster/tasks --output-format json';
+
+export async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxChange): Promise<void> {
+  const { clusterId, guest, hostId, order } = change;
+  const { vmid } = guest;
+  const before = await proxmoxState(fleet, clusterId, order.kind === 'move');
+  const now = before.guests.find((one) => one.vmid === vmid) ?? guest;
+  const service = serviceOfGuest(before.ha, vmid);
+  // HA takes a guest along when it migrates another one that must run on the same node.
+  const isTakenAlong = order.kind === 'move' && (now.node === order.target || (service && isMigrating(service)));
+  if (!isTakenAlong) {
+    const why = whyRefused(before, vmid, order);
+    if (why !== null) throw new Error(why);
+    await runCommand(fleet, running, { ...change, guest: now });
+  }
+  const shown = { id: `${vmid}-seen`, title: words.waitForGuest(vmid), command: null, where: guest.node, hostId };
+  const output: string[] = [];
+  const tell = ({ kind, why }: Waiting): void => {
+    if (output.at(-1) === why) return;
+    output.push(why);
+    running.step({ ...shown, state: 'running', output: [...output], ...(kind === 'queued' && { queuedGuest: vmid }) });
+  };
+  const progress = progressOf(now, order);
+  try {
+    await untilSeen(async () => progress(await proxmoxState(fleet, clusterId, false)), tell);
+    running.step({ ...shown, state: 'done', output });
+  } catch (error) {
+    const askTasks = async (): Promise<string> =>
+      askMembers(membersOf(fleet, clusterId), LIST_TASKS, (printed) => taskError(printed, vmid, before.time) ?? '');
+    const why = `${messageOf(error)} ${await askTasks().catch(() => '')}`.trim();
+    running.step({ ...shown, state: 'failed', output: [...output, why] });
+    throw new Error(why, { cause: error });
+  }
+}
+
+async function runCommand(fleet: Fleet, { step }: Running, { guest, hostId, order }: ProxmoxChange): Promise<void> {
+  const { entry, ssh } = fleet.host(hostId);
+  if (ssh === null) throw new Error(words.notConnected(entry.name));
+  const command = proxmoxCommand(guest, order);
+  const shown = { id: `${guest.vmid}`, title: command, command, where: guest.node, hostId };
+  let output: readonly string[] = [];
+  step({ ...shown, state: 'running', output });
+  try {
+    await runOnProxmox(ssh, command, (lines) => step({ ...shown, state: 'running', output: (output = lines) }));
+    step({ ...shown, state: 'done', output });
+  } catch (error) {
+    step({ ...shown, state: 'failed', output: output.length > 0 ? output : [messageOf(error)] });
+    throw error;
+  }
+}

@@ -1,0 +1,57 @@
+/** A trial of the firewall on Proxmox VE as an operation, which also shows how the trial has ended. */
+import type { FirewallChange } from '../../../api.ts';
+import { author } from '../../../author.ts';
+import type { ProcedureContext } from '../../agent/cluster-operations.ts';
+import { words } from '../../../../words/index.ts';
+import { hasFilesOf, proxmoxCluster } from './firewall.ts';
+import { tryFirewall } from './firewall-trial.ts';
+import { endOfTrial } from './firewall-trial-end.ts';
+import type { TrialMeta } from '../../../inspect/trial-state.ts';
+
+const POLL_MS = 1_000;
+/** A rollback may wait for the ring and for pve-firewall, in milliseconds. */
+const BACK_MS = 300_000;
+
+export function applyProxmoxFirewall(context: ProcedureContext, clusterId: string, change: FirewallChange): string {
+  const { fleet, operations } = context;
+  return operations.start(
+    {
+      kind: 'apply-firewall',
+      title: words.applyFirewall(proxmoxCluster(fleet, clusterId).name),
+      result: words.firewallOnTrial,
+      cancellable: true,
+      locks: [clusterId],
+      clusterId,
+    },
+    async ({ id, step, signal }) => {
+      const meta = await tryFirewall(fleet, clusterId, change, { onStep: step, signal, author: author() });
+      void follow(context, clusterId, id, meta);
+    },
+  );
+}
+
+async function follow(
+  { fleet, operations }: ProcedureContext,
+  clusterId: string,
+  operation: string,
+  meta: TrialMeta,
+): Promise<void> {
+  for (const end = Date.now() + meta.confirmWithinMs + BACK_MS; Date.now() < end;) {
+    await new Promise((resolve) => setTimeout(resolve, POLL_MS).unref());
+    try {
+      const ended = endOfTrial(fleet, clusterId, meta.id);
+      if (ended === null) continue;
+      if (ended.outcome === 'reverted')
+        return operations.endTrial(operation, { state: 'cancelled', error: ended.report });
+      // The nodes remove their report after a while, so only the files tell whether the rules were kept.
+      return operations.endTrial(
+        operation,
+        (await hasFilesOf(fleet, clusterId, meta))
+          ? { state: 'done', result: words.rulesWereKept }
+          : { state: 'cancelled', error: words.rulesWereNotKept },
+      );
+    } catch {
+      // No node may be reachable at this moment.
+    }
+  }
+}

@@ -1,0 +1,97 @@
+/** The end of a trial of the firewall on Proxmox VE: the rules stay, or every node goes back. */
+import { sentence } from '../../../../../agent/procedure.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { words } from '../../../../words/index.ts';
+import { type Ground, type GroundNode, survey } from '../survey.ts';
+import { confirmTrial, onAll } from '../trial/trial-end.ts';
+import type { TrialState } from '../../../inspect/trial-state.ts';
+
+/** Nodes to which the app logs in at the same time. */
+const AT_ONCE = 8;
+/** A node may wait for its ring, and then for pve-firewall, in milliseconds. */
+const BACK_MS = 90_000;
+
+/** An open connection goes on working under rules that let nobody in again (conntrack). So only a new one proves anything. */
+export async function logInAnew(nodes: readonly GroundNode[]): Promise<void> {
+  for (let from = 0; from < nodes.length; from += AT_ONCE) {
+    const tried = await Promise.all(
+      nodes.slice(from, from + AT_ONCE).map(async ({ link, name }) => ({ name, why: await link.whyNoNewLogin() })),
+    );
+    const shut = tried.filter(({ why }) => why !== null);
+    // Only the first sentence: the advice after it is for a mistyped address.
+    const [why] = shut[0]?.why?.split(/\.(?: |$)/) ?? [];
+    if (why !== undefined)
+      throw new Error(
+        words.locksOut(
+          shut.map(({ name }) => name),
+          why,
+        ),
+      );
+  }
+}
+
+/** Has every node go back now. Resolves to what the nodes report. */
+export async function rollBackFirewall(id: string, reason: string, nodes: readonly GroundNode[]): Promise<string> {
+  const byReport = new Map<string, string[]>();
+  const failures: string[] = [];
+  const results = await Promise.allSettled(nodes.map(({ host }) => host.revert(id, reason, BACK_MS)));
+  for (const [index, { link, name }] of nodes.entries()) {
+    const result = results[index];
+    if (result?.status !== 'fulfilled') {
+      failures.push(`${sentence(result?.reason)}.`);
+      continue;
+    }
+    // The report begins with the reason, which the caller knows.
+    const why = (await link.inspect().catch(() => null))?.trial?.why ?? '';
+    const report = result.value.replace(reason.startsWith(why) ? why : '', '').trim();
+    byReport.set(report, [...(byReport.get(report) ?? []), name]);
+  }
+  await Promise.allSettled(nodes.map(({ host }) => host.release(id)));
+  return [...[...byReport].map(([report, names]) => `${names.join(', ')}: ${report}`), ...failures].join(' ');
+}
+
+/** The trial that waits on the nodes, whoever began it. */
+async function openTrial(
+  fleet: Fleet,
+  clusterId: string,
+): Promise<{ ground: Ground; trial: TrialState; nodes: GroundNode[] }> {
+  const ground = await survey(fleet, clusterId);
+  const trials = ground.nodes.flatMap(({ facts }) => facts.trial ?? []);
+  const trial = trials.find(({ decided, meta }) => decided === 'open' && meta.firewall !== undefined);
+  if (trial === undefined) throw new Error(words.noRulesOnTrial);
+  return { ground, trial, nodes: ground.nodes.filter(({ facts }) => facts.trial?.meta.id === trial.meta.id) };
+}
+
+/** Keeps the rules, if every node of the trial still has them and lets this computer in anew. */
+export async function keepFirewall(fleet: Fleet, clusterId: string): Promise<string> {
+  const { ground, trial, nodes } = await openTrial(fleet, clusterId);
+  const { meta, phase } = trial;
+  if (phase === 'effect') throw new Error(words.notYetEverywhere);
+  const silent = meta.nodes.filter((id) => !nodes.some(({ nodeId }) => nodeId === id));
+  const nameOf = (id: number): string =>
+    ground.view.members.find(({ nodeId }) => nodeId === id)?.name ?? words.node(id);
+  if (silent.length > 0) throw new Error(words.wouldGoBackAlone(silent.map(nameOf)));
+  await logInAnew(nodes);
+  await onAll(nodes, ({ host }) => host.seeFirewallFiles(meta.id));
+  await confirmTrial(meta.id, nodes);
+  await Promise.allSettled(nodes.map(({ link }) => link.inspect()));
+  return words.rulesStay(nodes.map(({ name }) => name));
+}
+
+export async function undoFirewall(fleet: Fleet, clusterId: string, by: string): Promise<string> {
+  const { trial, nodes } = await openTrial(fleet, clusterId);
+  return rollBackFirewall(trial.meta.id, words.rolledBackBy(by), nodes);
+}
+
+/** How the trial has ended, from the app's last look at the nodes; null while it has not, or no node answers. */
+export function endOfTrial(
+  fleet: Fleet,
+  clusterId: string,
+  id: string,
+): { readonly outcome: 'gone' } | { readonly outcome: 'reverted'; readonly report: string } | null {
+  const hosts = fleet.adoptedMembers(clusterId);
+  const trials = hosts.flatMap(({ adopted }) => (adopted?.trial?.meta.id === id ? [adopted.trial] : []));
+  const report = trials.find(({ outcome }) => outcome !== '' && !outcome.startsWith('waits '))?.outcome;
+  if (report !== undefined) return { outcome: 'reverted', report };
+  return hosts.length > 0 && trials.every(({ decided }) => decided === 'confirmed') ? { outcome: 'gone' } : null;
+}

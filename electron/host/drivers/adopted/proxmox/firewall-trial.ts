@@ -1,0 +1,239 @@
+/**
+ * Puts firewall files of Proxmox VE on trial. The watchdog that guards a new corosync.conf is armed on every node first, so each
+ * node restores the old files by its own clock.
+ */
+import { createHash, randomUUID } from 'node:crypto';
+import { hostname } from 'node:os';
+import { model, parse } from '../../../../../agent/conf/index.ts';
+import { fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
+import type { FirewallChange } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { words } from '../../../../words/index.ts';
+import { fileScript } from './file-script.ts';
+import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
+import { hostOption, readLoading } from './firewall-rules.ts';
+import { logInAnew, rollBackFirewall } from './firewall-trial-end.ts';
+import { absentOf, type Ground, type GroundNode, survey, whyNotChanged } from '../survey.ts';
+import { patienceS } from '../trial/patience.ts';
+import { onAll } from '../trial/trial-end.ts';
+import { TrialOver } from '../trial/trial-host.ts';
+import type { TrialMeta } from '../../../inspect/trial-state.ts';
+import { until, WentBack } from '../wait.ts';
+import type { Watch } from '../watch.ts';
+
+/** pve-firewall loads the files every 10 s, and needs some seconds more for many guests. Milliseconds. */
+const LOAD_MS = 45_000;
+/** For writing the files, loading them and logging in, in seconds. */
+const EFFECT_S = 120;
+const STATUS_MS = 30_000;
+const STATUS = 'limited 20 pve-firewall status 2>&1; exit 0';
+
+/** Null stands for no file. */
+interface Edit {
+  readonly path: string;
+  readonly before: Buffer | null;
+  readonly after: Buffer | null;
+}
+
+/** What is on trial: each file's path, and its SHA-256 before and after. */
+type Files = NonNullable<TrialMeta['firewall']>;
+
+const digestOf = (contents: Buffer | null): string | null =>
+  contents === null ? null : createHash('sha256').update(contents).digest('hex');
+
+/** Resolves when the rules are in force and every node has let this computer in again. From then on a person is waited for. */
+export async function tryFirewall(
+  fleet: Fleet,
+  clusterId: string,
+  change: FirewallChange,
+  watch: Watch,
+): Promise<TrialMeta> {
+  const ground = await survey(fleet, clusterId);
+  const nodes = ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true).sort((a, b) => a.nodeId - b.nodeId);
+  const [first] = nodes;
+  const why = whyNotChanged(ground);
+  if (why !== null || first === undefined) throw new Error(why ?? words.noQuorumForTree);
+  if (nodes.some(({ facts }) => facts.trial?.decided === 'open')) throw new Error(words.anotherTrialIsOpen);
+  const procedure = new Procedure(
+    [
+      { id: 'check', title: words.checkFirewallService, command: 'pve-firewall status' },
+      { id: 'arm', title: words.armForFirewall, command: null },
+      { id: 'install', title: words.writeFirewallFiles, command: null },
+      { id: 'effect', title: words.waitForPveFirewall, command: 'pve-firewall status' },
+      { id: 'login', title: words.logInAnew, command: null },
+    ],
+    { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: first.name }) },
+  );
+  let armed: { readonly meta: TrialMeta; readonly edits: readonly Edit[] } | null = null;
+  try {
+    const { edits, skipped } = await procedure.step('check', (say) => check(ground, nodes, first, change, say));
+    const files = edits.map(({ path, before, after }) => ({ path, before: digestOf(before), after: digestOf(after) }));
+    const meta = metaOf(ground, nodes, files, { author: watch.author, confirmWithinMs: change.confirmWithinMs });
+    await procedure.step('arm', () => arm(ground, nodes, meta, edits));
+    armed = { meta, edits };
+    await procedure.step('install', async () => {
+      await onAll(nodes, ({ host }) => host.markInstalled(meta.id));
+      for (const { path, before, after } of edits) await replace(first, path, before, after);
+    });
+    await procedure.step('effect', (say) =>
+      onAll(nodes, async (node) => {
+        await until(LOAD_MS, () => notLoaded(node, meta.id, files, skipped));
+        say(words.rulesAreLoaded(node.name));
+      }),
+    );
+    await procedure.step('login', () => logInAnew(nodes));
+    await onAll(nodes, ({ host }) => host.extend(meta.id, change.confirmWithinMs / 1000, 'confirm'));
+    return meta;
+  } catch (error) {
+    procedure.end();
+    if (armed === null) throw error;
+    const { meta, edits } = armed;
+    const back = await procedure.undo({ id: 'back', title: words.returnToOldRules, command: null }, async () => {
+      const said = await rollBackFirewall(meta.id, fullSentence(error), nodes);
+      // A node may have gone back just before the files were written. Where they are old already, this changes nothing.
+      await Promise.allSettled(edits.map(({ path, before, after }) => replace(first, path, after, before)));
+      return said;
+    });
+    throw new Error(`${fullSentence(error)} ${back}`, { cause: error });
+  } finally {
+    await Promise.allSettled(nodes.map(({ link }) => link.inspect()));
+  }
+}
+
+function filesOf({ name, link: { ssh } }: GroundNode): ProxmoxNode {
+  if (ssh === null) throw new Error(words.notConnected(name));
+  return { name, ssh };
+}
+
+async function contentsOf(node: GroundNode, path: string): Promise<Buffer | null> {
+  try {
+    return Buffer.from(await readFile(filesOf(node), path), 'base64');
+  } catch (error) {
+    if (error instanceof Error && error.message.startsWith('ENOENT')) return null;
+    throw error;
+  }
+}
+
+async function replace(node: GroundNode, path: string, old: Buffer | null, next: Buffer | null): Promise<void> {
+  const outcome = await (next === null
+    ? removeFile(filesOf(node), path, digestOf(old))
+    : writeFile(filesOf(node), path, next.toString('base64'), digestOf(old)));
+  if (outcome.kind === 'changed') throw new Error(words.firewallFileHasChanged(path));
+  if (outcome.kind === 'refused') throw new Error(words.firewallFileRefused(path, outcome.errno));
+}
+
+/** Refuses what cannot be tried. `skipped` has the lines that pve-firewall skips already. */
+async function check(
+  { status }: Ground,
+  nodes: readonly GroundNode[],
+  first: GroundNode,
+  { files }: FirewallChange,
+  say: Say,
+): Promise<{ edits: Edit[]; skipped: Set<string> }> {
+  // Rules that cut the ring would stay for good on a node without a watchdog.
+  const unguarded = status.members
+    .filter(({ nodeId, state }) => state === 'member' && !nodes.some((node) => node.nodeId === nodeId))
+    .map(({ name, nodeId }) => name ?? words.node(nodeId));
+  if (unguarded.length > 0) throw new Error(words.needsEveryNode(unguarded));
+  const untried = absentOf({ status }).map(({ name }) => name);
+  const edits: Edit[] = [];
+  for (const { path, seen, text } of files) {
+    const owner = /^nodes\/([^/]+)\//.exec(path)?.[1];
+    if (owner !== undefined && !nodes.some(({ name }) => name === owner)) throw new Error(words.cannotTryOn(owner));
+    const before = await contentsOf(first, path);
+    if (digestOf(before) !== seen) throw new Error(words.firewallFileHasChanged(path));
+    const after = text === null ? null : Buffer.from(text);
+    if (digestOf(after) !== seen) edits.push({ path, before, after });
+  }
+  if (edits.length === 0) throw new Error(words.firewallIsUnchanged);
+  const skipped = new Set<string>();
+  await onAll(nodes, async ({ host, name }) => {
+    const path = `nodes/${name}/host.fw`;
+    const texts = [await contentsOf(first, path), edits.find((edit) => edit.path === path)?.after];
+    if (texts.some((text) => hostOption(text?.toString() ?? '', 'nftables') === true))
+      throw new Error(words.usesNftables(name));
+    const loading = readLoading(await host.shell(STATUS, STATUS_MS));
+    // Rules that nobody loads now would come into force later, without a trial.
+    if (loading.state === 'stopped' || loading.state === 'unknown') throw new Error(words.pveFirewallIsStopped(name));
+    for (const { what } of loading.skipped) skipped.add(what);
+  });
+  if (untried.length > 0) say(words.getRulesUntried(untried));
+  return { edits, skipped };
+}
+
+function metaOf(
+  { status: { configVersion } }: Ground,
+  nodes: readonly GroundNode[],
+  firewall: Files,
+  order: Pick<TrialMeta, 'author' | 'confirmWithinMs'>,
+): TrialMeta {
+  return {
+    ...order,
+    id: randomUUID(),
+    leader: hostname(),
+    startedMs: Date.now(),
+    fromVersion: configVersion,
+    version: configVersion,
+    method: 'reload',
+    changes: [],
+    nodes: nodes.map(({ nodeId }) => nodeId),
+    disarmed: false,
+    firewall,
+  };
+}
+
+/** When a node cannot be armed, the others are let go. */
+async function arm(
+  { present }: Ground,
+  nodes: readonly GroundNode[],
+  meta: TrialMeta,
+  edits: readonly Edit[],
+): Promise<void> {
+  const { nodelist, totem } = model(parse(present));
+  // Link N uses port 5405 + N unless the file names one (corosync.conf(5), mcastport).
+  const ports = ['5404:5412', ...totem.interfaces.flatMap(({ mcastport }) => mcastport ?? [])];
+  const peers = nodelist.flatMap(({ addresses }) =>
+    addresses.flatMap(({ address }) => ports.map((port) => `${address} ${port}\n`)),
+  );
+  const list = edits.map(
+    ({ path, before, after }, number) =>
+      `${number} ${digestOf(before) ?? 'none'} ${digestOf(after) ?? 'none'} ${path}\n`,
+  );
+  try {
+    await onAll(nodes, ({ host, nodeId }) => {
+      const undo = edits.flatMap((edit, number): [string, string | Buffer][] => [
+        [`before.${number}`, edit.before ?? ''],
+        [`undo.${number}`, undoScript(edit, `${nodeId}-${meta.id}`)],
+      ]);
+      const files = { ...Object.fromEntries(undo), files: list.join(''), peers: peers.join('') };
+      return host.armForFirewall(meta, files, { patienceS: patienceS(present, present), withinS: EFFECT_S });
+    });
+  } catch (error) {
+    await Promise.allSettled(nodes.map(({ host }) => host.revert(meta.id, words.notEveryNodeTookPart, 5_000)));
+    throw error;
+  }
+}
+
+function undoScript({ path, before, after }: Edit, unique: string): string {
+  const [digest, seen] = [digestOf(before), digestOf(after)];
+  return fileScript(
+    digest === null ? { kind: 'remove', path, seen: seen ?? '' } : { kind: 'write', path, seen, digest },
+    unique,
+  );
+}
+
+/** Null once the node has the new files, and its pve-firewall has loaded them. */
+async function notLoaded(
+  { host, name }: GroundNode,
+  id: string,
+  files: Files,
+  skippedBefore: ReadonlySet<string>,
+): Promise<string | null> {
+  await host.seeFirewallFiles(id).catch((error: unknown) => {
+    throw error instanceof TrialOver ? new WentBack(error.message) : error;
+  });
+  const { state, skipped } = readLoading(await host.shell(STATUS, STATUS_MS));
+  const line = skipped.find(({ path, what }) => !skippedBefore.has(what) && files.some((one) => one.path === path));
+  if (line !== undefined) throw new WentBack(words.pveFirewallSkips(line.path, line.line, line.reason));
+  return state === 'loaded' ? null : words.rulesAreNotLoaded(name);
+}

@@ -1,0 +1,101 @@
+/** Reads the firewall of a cluster of Proxmox VE. Its own service pve-firewall carries out the files. */
+import { networkOf } from '../../../../../agent/conf/index.ts';
+import { reached } from '../../../../../agent/firewall/rules/reaches.ts';
+import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { filesOn } from '../../agent/files.ts';
+import { words } from '../../../../words/index.ts';
+import { localNetworkOf, proxmoxPlan, readStatus } from './firewall-rules.ts';
+import { digestOf } from '../survey.ts';
+import type { TrialMeta } from '../../../inspect/trial-state.ts';
+
+/** The time limit is long, because pve-firewall compiles all rules for its answer. */
+const STATUS = 'LC_ALL=C timeout 20 pve-firewall status';
+
+const CLUSTER_FILE = 'firewall/cluster.fw';
+
+export async function firewallState(fleet: Fleet, clusterId: string): Promise<FirewallState> {
+  const { members } = proxmoxCluster(fleet, clusterId);
+  const nodes = await Promise.all(
+    members.map(async ({ hostId, name }): Promise<NodeFirewall> => {
+      const ssh = hostId === null ? null : fleet.host(hostId).ssh;
+      // A node that does not answer counts as unknown, like one that is off.
+      const said = await ssh?.exec(STATUS).catch(() => null);
+      const hostFile =
+        said && hostId !== null ? await readText(fleet, hostId, `nodes/${name}/host.fw`).catch(() => null) : null;
+      if (!said || hostFile === null) return readStatus(name, { stdout: '', stderr: '' }, Date.now());
+      return readStatus(name, said, Date.now(), hostFile);
+    }),
+  );
+  return { nodes, change: null, lastChange: null };
+}
+
+export async function reaches(
+  fleet: Fleet,
+  clusterId: string,
+  { files = [], node, port, source }: ReachQuestion,
+): Promise<ReachAnswer> {
+  const { members, name, reportedBy } = proxmoxCluster(fleet, clusterId);
+  const member = members.find((one) => one.name === node);
+  if (member === undefined) throw new Error(words.hasNoNodeNamed(node, name));
+  if (reportedBy === null) throw new Error(words.noMemberReachable(name));
+  const host = `nodes/${node}/host.fw`;
+  const textOf = async (path: string): Promise<string> => {
+    const edited = files.find((file) => file.path === path);
+    return edited === undefined ? readText(fleet, reportedBy, path) : (edited.text ?? '');
+  };
+  const addressesOf = (hostId: string | null) => fleet.hosts().find(({ id }) => id === hostId)?.report?.addresses ?? [];
+  const own = addressesOf(member.hostId).map(({ address, interface: iface, prefix }) => ({
+    address,
+    iface,
+    network: networkOf(address, prefix),
+  }));
+  const addresses = member.addresses.map(({ address }) => address);
+  const plan = proxmoxPlan(
+    { cluster: await textOf(CLUSTER_FILE), host: await textOf(host) },
+    {
+      nodes: members.flatMap((one) => one.addresses.map(({ address }) => address)),
+      localNetwork: localNetworkOf(
+        node,
+        await readText(fleet, reportedBy, '.members'),
+        [member.hostId, reportedBy].flatMap(addressesOf),
+      ),
+    },
+  );
+  if (!plan.ok) throw new Error(words.firewallLineHasError(plan.error.file, plan.error.line, plan.error.message));
+  const found = reached(plan.value, {
+    ...{ source, node, port, networks: own },
+    targets: [...addresses, ...own.map(({ address }) => address)],
+  });
+  if (!found.ok) throw new Error(found.error);
+  const { action, by, sentence } = found.value;
+  return {
+    ...{ action, sentence },
+    by: by === null ? null : { path: by.file === 'host.fw' ? host : CLUSTER_FILE, line: by.line },
+  };
+}
+
+/** Whether /etc/pve has the files of this trial. */
+export async function hasFilesOf(fleet: Fleet, clusterId: string, { firewall = [] }: TrialMeta): Promise<boolean> {
+  const { name, reportedBy } = proxmoxCluster(fleet, clusterId);
+  if (reportedBy === null) throw new Error(words.noMemberReachable(name));
+  for (const { path, after } of firewall)
+    if (digestOf(await readText(fleet, reportedBy, path)) !== (after ?? digestOf(''))) return false;
+  return true;
+}
+
+export function proxmoxCluster(fleet: Fleet, clusterId: string): ReturnType<Fleet['cluster']> {
+  const cluster = fleet.cluster(clusterId);
+  if (cluster.adopted?.manager !== 'proxmox') throw new Error(words.firewallIsNotOurs(cluster.name));
+  return cluster;
+}
+
+/** '' where there is no such file. */
+async function readText(fleet: Fleet, hostId: string, path: string): Promise<string> {
+  try {
+    return Buffer.from(await filesOn(fleet, hostId).read(path), 'base64').toString();
+  } catch (error) {
+    if (error instanceof Error && error.message.startsWith('ENOENT')) return '';
+    throw error;
+  }
+}

@@ -1,0 +1,130 @@
+/** Reads and changes the guests of a cluster of Proxmox VE, through its own tools. */
+import { z } from 'zod';
+import { quote } from '../../../../../agent/shell-word.ts';
+import type { GuestView } from '../../../api.ts';
+import { sanitized } from '../../../agent/received.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import type { SshConnection } from '../../../ssh/connection.ts';
+import { words } from '../../../../words/index.ts';
+import { askMembers, membersOf, silentNodes } from '../ask-members.ts';
+
+/** GET /cluster/resources: extract_vm_stats in PVE/API2Tools.pm of pve-manager. */
+const resource = z.looseObject({
+  vmid: z.number(),
+  type: z.enum(['qemu', 'lxc']),
+  node: z.string(),
+  name: z.string().optional(),
+  status: z.string().optional(),
+  cpu: z.number().optional(),
+  maxcpu: z.number().optional(),
+  mem: z.number().optional(),
+  maxmem: z.number().optional(),
+  uptime: z.number().optional(),
+  template: z.union([z.number(), z.boolean()]).optional(),
+  lock: z.string().optional(),
+  hastate: z.string().optional(),
+});
+
+/** pvestatd reports QEMU's own state where it has one: RunState in qapi/run-state.json of QEMU. */
+const STATES = new Map<string, GuestView['state']>([
+  ['stopped', 'off'],
+  ...['running', 'finish-migrate', 'save-vm'].map((status) => [status, 'running'] as const),
+  ...['paused', 'suspended', 'prelaunch', 'inmigrate', 'postmigrate', 'restore-vm', 'shutdown', 'debug'].map(
+    (status) => [status, 'paused'] as const,
+  ),
+]);
+
+/** QEMU still runs in these states, and holds the guest's memory. */
+const FAULTS = new Map([
+  ['io-error', words.guestIoError],
+  ['internal-error', words.guestHalted('internal-error')],
+  ['guest-panicked', words.guestHalted('guest-panicked')],
+  ['watchdog', words.guestHalted('watchdog')],
+]);
+
+function stateOf(
+  { node, status = 'unknown' }: z.infer<typeof resource>,
+  silent: ReadonlySet<string>,
+): Pick<GuestView, 'detail' | 'state'> {
+  // The list repeats the last report of a node for some minutes.
+  if (silent.has(node)) return { state: 'unknown', detail: words.guestLastKnown(node, status) };
+  const fault = FAULTS.get(status);
+  if (fault !== undefined) return { state: 'paused', detail: fault };
+  const state = STATES.get(status);
+  return state === undefined
+    ? { state: 'unknown', detail: words.guestUnreported(node, status) }
+    : { state, detail: null };
+}
+
+/** `silent`: the nodes that do not answer. Throws when it is not the list of guests. */
+export function readResources(text: string, silent: ReadonlySet<string>): GuestView[] {
+  const found = z.array(resource).parse(sanitized(JSON.parse(text)));
+  return found.map((one): GuestView => {
+    const { detail, state } = stateOf(one, silent);
+    const runs = state === 'running' || state === 'paused';
+    return {
+      ...{ vmid: one.vmid, kind: one.type === 'qemu' ? 'vm' : 'container', node: one.node, name: one.name ?? null },
+      state,
+      detail,
+      cores: one.maxcpu ?? 1,
+      memory: one.maxmem ?? 0,
+      cpu: runs ? Math.min(1, one.cpu ?? 0) : null,
+      memoryUsed: runs ? (one.mem ?? null) : null,
+      upMs: runs && one.uptime !== undefined ? one.uptime * 1000 : null,
+      // The list of Proxmox VE does not have these fields.
+      ...{ onBoot: false, startup: null, isProtected: false },
+      ...{ lock: one.lock ?? null, isTemplate: Boolean(one.template) },
+      ...(one.hastate !== undefined && { haState: one.hastate }),
+    };
+  });
+}
+
+export const LIST_GUESTS = 'limited 20 pvesh get /cluster/resources --type vm --output-format json';
+
+export async function guestsOnProxmox(fleet: Fleet, clusterId: string): Promise<GuestView[]> {
+  const read = (printed: string): GuestView[] => readResources(printed, silentNodes(fleet.cluster(clusterId)));
+  return (await askMembers(membersOf(fleet, clusterId), LIST_GUESTS, read)).sort((a, b) => a.vmid - b.vmid);
+}
+
+export type ProxmoxOrder =
+  | { readonly kind: 'start' | 'shut-down' | 'stop' }
+  | { readonly kind: 'move'; readonly target: string };
+
+/** qm(1) and pct(1). */
+export function proxmoxCommand(
+  { kind, state, vmid }: Pick<GuestView, 'kind' | 'state' | 'vmid'>,
+  order: ProxmoxOrder,
+): string {
+  const tool = kind === 'vm' ? 'qm' : 'pct';
+  if (order.kind !== 'move') return `${tool} ${order.kind === 'shut-down' ? 'shutdown' : order.kind} ${vmid}`;
+  const running = kind === 'vm' ? ' --online --with-local-disks' : ' --restart';
+  return `${tool} migrate ${vmid} ${quote(order.target)}${state === 'running' || state === 'paused' ? running : ''}`;
+}
+
+const KEPT_LINES = 40;
+
+/** Runs a command of Proxmox VE to its end, and passes on what it prints. Rejects with its last line. */
+export async function runOnProxmox(
+  ssh: SshConnection,
+  command: string,
+  onOutput: (lines: readonly string[]) => void,
+): Promise<void> {
+  const running = await ssh.open(`PATH=$PATH:/usr/sbin:/sbin LC_ALL=C ${command} 2>&1 </dev/null`);
+  running.stderr.resume();
+  running.stdin.end();
+  let text = '';
+  running.stdout.setEncoding('utf8').on('data', (chunk: string) => {
+    text = `${text}${chunk}`.slice(-20_000);
+    onOutput(linesOf(text));
+  });
+  const code = await running.closed;
+  if (code !== 0) throw new Error(lastLine(text));
+}
+
+const linesOf = (text: string): string[] =>
+  text
+    .split(/[\r\n]+/)
+    .filter((line) => line.trim() !== '')
+    .slice(-KEPT_LINES);
+
+const lastLine = (text: string): string => linesOf(text).at(-1) ?? words.failedSilently;

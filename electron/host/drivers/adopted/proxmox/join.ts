@@ -1,0 +1,115 @@
+/** Joins a host to a cluster of Proxmox VE: runs its own pvecm on the host, which logs in at a member over SSH. */
+import { Procedure } from '../../../../../agent/procedure.ts';
+import { model, parse } from '../../../../../agent/conf/index.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
+import type { LinkAddress } from '../../../../../agent/changes/join/new-node.ts';
+import { words } from '../../../../words/index.ts';
+import type { Check } from '../../../api.ts';
+import type { Watch } from '../watch.ts';
+import type { Ground } from '../survey.ts';
+import type { TrialHost } from '../trial/trial-host.ts';
+import { until } from '../wait.ts';
+
+const PVECM_MS = 180_000;
+/** /etc/pve lists the new node at most this long after pvecm has ended. Milliseconds. */
+const LISTED_MS = 45_000;
+
+/** ssh(1) must neither add a member's other keys to known_hosts (UpdateHostKeys) nor leave a master process behind. */
+const SSH = 'ssh -o BatchMode=yes -o ConnectTimeout=5 -o UpdateHostKeys=no -o ControlMaster=no -o ControlPath=none';
+
+const memberOf = ({ nodes }: Pick<Ground, 'nodes'>): string => nodes[0]?.link.entry.address ?? '';
+
+/**
+ * Checks whether root can log in at a member. Otherwise pvecm would ask for a password, and nobody is at its terminal. The
+ * member's host key may be unknown here: the join adds it, and not this check.
+ */
+export async function loginCheck(ground: Pick<Ground, 'nodes'>, host: TrialHost): Promise<Check> {
+  const member = memberOf(ground);
+  return loginResult(await host.shell(loginScript(member), 30_000), host.name, member);
+}
+
+/** An account without ~/.ssh has no key to log in with, and older versions of ssh(1) would make the folder. */
+export const loginScript = (member: string): string => `[ -d ~/.ssh ] || { echo 'no key'; exit 0; }
+log_in() { limited 12 ${SSH} "$@" root@${quote(member)} true 2>&1 </dev/null; }
+if said=$(log_in -o StrictHostKeyChecking=yes); then echo ok; exit 0; fi
+case $said in
+  *'HAS CHANGED'*) echo changed; exit 0 ;;
+  *'Host key verification failed'*) if said=$(log_in -o StrictHostKeyChecking=no -o UserKnownHostsFile=/dev/null); then echo ok; exit 0; fi ;;
+esac
+echo "$said" | tail -n 1`;
+
+export function loginResult(said: string, name: string, member: string): Check {
+  const check = { id: 'ssh', title: words.pvecmLogsIn };
+  if (said === 'ok') return { ...check, state: 'pass', detail: words.mayLogIn(name, member) };
+  const detail =
+    said === 'changed'
+      ? words.otherKeyKnown(name, member)
+      : /refused/i.test(said)
+        ? words.refusesSsh(member)
+        : /timed out|no route|unreachable/i.test(said)
+          ? words.nobodyAt(member)
+          : /not resolve|not known/i.test(said)
+            ? words.nameUnknown(member)
+            : words.mayNotLogIn(name, member, quote(member));
+  return { ...check, state: 'fail', detail };
+}
+
+export interface ProxmoxAddition {
+  readonly ground: Ground;
+  readonly name: string;
+  /** Given explicitly, because pvecm would take the lowest free number, which may have been that of a removed node. */
+  readonly nodeId: number;
+  readonly addresses: readonly LinkAddress[];
+  /** Version of Proxmox VE on the new host. */
+  readonly version: string | null;
+}
+
+/** pvecm(1): run on the new node. Since Proxmox VE 6 a link is `--link0`, before it was `-ring0_addr`. */
+export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, watch: Watch): Promise<void> {
+  const { ground, name, nodeId, addresses, version } = addition;
+  const member = memberOf(ground);
+  const old = Number.parseInt(version ?? '6', 10) < 6;
+  const links = addresses.map(({ link, address }) =>
+    old ? `-ring${link}_addr ${quote(address)}` : `--link${link} ${quote(address)}`,
+  );
+  const command = ['pvecm add', quote(member), `--nodeid ${nodeId}`, ...links, '--use_ssh 1'].join(' ');
+  const trust = `${SSH} -o StrictHostKeyChecking=accept-new root@${quote(member)} true`;
+  const where = ground.nodes[0]?.name ?? '';
+  const procedure = new Procedure(
+    [
+      { id: 'trust', title: words.trustHostKey(name, member), command: `ssh ${quote(`root@${member}`)} true` },
+      { id: 'pvecm', title: words.proxmoxAdds(name), command },
+      { id: 'verify', title: words.checkListed(name), command: 'pvecm nodes' },
+    ],
+    { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: step.id === 'verify' ? where : name }) },
+  );
+  try {
+    await procedure.step('trust', () => host.shell(`${trust} 2>&1 </dev/null`, 20_000));
+    await procedure.step('pvecm', async (say) => {
+      const said = await host.shell(`${command} </dev/null 2>&1`, PVECM_MS);
+      for (const line of said.split('\n')) say(line);
+      const refusal = refusalOf(said);
+      if (refusal !== null) throw new Error(words.pvecmRefuses(refusal));
+    });
+    await procedure.step('verify', () => until(LISTED_MS, () => notListed(ground, name)));
+  } catch (error) {
+    procedure.end();
+    throw error;
+  }
+}
+
+/**
+ * Finds the error in the output of pvecm. It starts a worker for `add`, and ends with 0 even when that has failed (seen;
+ * PVE/CLI/pvecm.pm). Returns null when the output names no failure.
+ */
+export function refusalOf(said: string): string | null {
+  if (/successfully added node/.test(said)) return null;
+  const reasons = said.split('\n').flatMap((line) => /^\* (.+)$/.exec(line)?.[1] ?? []);
+  if (reasons.length > 0) return reasons.join('; ');
+  return /^(?:.*\b(?:failed|aborted)!|unable to .*|can't .*|error: .*|TASK ERROR: .*)$/m.exec(said)?.[0] ?? null;
+}
+
+async function notListed({ nodes }: Ground, name: string): Promise<string | null> {
+  const text = (await nodes[0]?.link.inspect())?.treeConf ?? '';
+  return model(parse(text)).nodelist.some((node) => node.name === name) ? null : words.notListedInTree(name);
+}

@@ -1,0 +1,80 @@
+/** Asks a cluster for the facts about a node that is to stop which only its nodes know. Changes nothing. */
+import { ownStoragesIn } from '../../../../../agent/guests/own-storages.ts';
+import { forecastScript, readForecast } from '../../../../../agent/may-stop/forecast.ts';
+import { freeMemory } from '../../../../../agent/may-stop/measured.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
+import { words } from '../../../../words/index.ts';
+import { askMembers, membersOf } from '../ask-members.ts';
+import { sanitized } from '../../../agent/received.ts';
+import type { StopDetails } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { proxmoxState } from '../ha.ts';
+import { limitsOf } from './migration-limits.ts';
+
+export async function askBeforeStop(fleet: Fleet, clusterId: string, nodeId: number): Promise<StopDetails> {
+  const { adopted, members, name: cluster } = fleet.cluster(clusterId);
+  const node = members.find((one) => one.nodeId === nodeId);
+  if (node === undefined) throw new Error(words.noMemberReachable(cluster));
+  if (adopted?.manager === 'proxmox') return sanitized(await askProxmox(fleet, clusterId, node.name));
+  const asked =
+    adopted === null
+      ? fleet.reachableMembers(clusterId).flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]))
+      : membersOf(fleet, clusterId);
+  if (asked.length === 0) throw new Error(words.noMemberReachable(cluster));
+  let doubt: string | null = null;
+  // Our own clusters have Pacemaker on all nodes or on none, so one answer is enough there.
+  const forecast = await askMembers(asked, forecastScript(node), (printed) => {
+    const pacemaker = readForecast(printed);
+    if (typeof pacemaker === 'string') doubt = pacemaker;
+    const isFinal = typeof pacemaker !== 'string' && (pacemaker !== null || adopted?.manager !== 'pacemaker');
+    return isFinal ? { pacemaker } : null;
+  });
+  return sanitized({ pacemaker: forecast?.pacemaker ?? doubt, free: {}, ownStorages: {} });
+}
+
+async function askProxmox(fleet: Fleet, clusterId: string, node: string): Promise<StopDetails> {
+  const [printed, state] = await Promise.all([
+    askMembers(membersOf(fleet, clusterId), proxmoxScript(node), (text) => text),
+    proxmoxState(fleet, clusterId, true),
+  ]);
+  const files = filesIn(printed);
+  const others = fleet.cluster(clusterId).members.flatMap(({ name }) => (name === node ? [] : [name]));
+  const limits = state.guests
+    .filter((guest) => guest.node === node)
+    .map((guest) => {
+      const conf = files.get(`nodes/${node}/qemu-server/${guest.vmid}.conf`) ?? '';
+      return [guest.vmid, limitsOf(state, guest, conf, others)] as const;
+    });
+  return { ...readProxmox(printed), limits: Object.fromEntries(limits) };
+}
+
+/**
+ * Prints the files of the guests and storages. A form feed and its path come before each file, because no line of these files
+ * has a form feed.
+ */
+const proxmoxScript = (node: string): string =>
+  `cd /etc/pve && limited 5 ls nodes >/dev/null || exit 1
+for file in .rrd storage.cfg nodes/${quote(node)}/qemu-server/*.conf nodes/${quote(node)}/lxc/*.conf; do
+  [ -f "$file" ] && printf '\\f%s\\n' "$file" && timeout -k 1 5 cat "$file"
+done; exit 0`;
+
+const filesIn = (printed: string): ReadonlyMap<string, string> =>
+  new Map(
+    printed.split('\f').map((part): [string, string] => {
+      const end = part.indexOf('\n');
+      return [part.slice(0, end), part.slice(end + 1)];
+    }),
+  );
+
+export function readProxmox(printed: string): StopDetails {
+  const files = filesIn(printed);
+  const own = [...files].flatMap(([path, text]) => {
+    const [, folder, vmid] = /\/(qemu-server|lxc)\/(\d+)\.conf$/.exec(path) ?? [];
+    const kind = folder === 'lxc' ? 'container' : 'vm';
+    return vmid === undefined ? [] : [[vmid, ownStoragesIn(text, kind, files.get('storage.cfg') ?? '')] as const];
+  });
+  return {
+    ...{ pacemaker: null, ownStorages: Object.fromEntries(own) },
+    free: Object.fromEntries(freeMemory(files.get('.rrd') ?? '')),
+  };
+}

@@ -1,0 +1,122 @@
+/**
+ * Removes a node from a cluster of Proxmox VE with its own pvecm. The node must be off (pvecm(1), "Remove a Cluster Node"). The
+ * configuration of its guests stays in /etc/pve: the plan and the result name these guests, with the commands that move or
+ * remove them (pmxcfs(8), "Recovery").
+ */
+import { Procedure } from '../../../../../agent/procedure.ts';
+import { model, parse } from '../../../../../agent/conf/index.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
+import { words } from '../../../../words/index.ts';
+import type { RemovalPlan } from '../../../api.ts';
+import type { Watch } from '../watch.ts';
+import { absentOf, type Ground, type GroundNode } from '../survey.ts';
+import { until } from '../wait.ts';
+
+const PVECM_MS = 60_000;
+const GONE_MS = 30_000;
+
+/** The parts of a guest's path below the folder of its node. */
+interface Guest {
+  readonly kind: 'qemu-server' | 'lxc';
+  readonly id: number;
+}
+
+/** Why this node cannot be removed now; null when it can. */
+export function whyNotRemoved(
+  { nodes, status, present }: Pick<Ground, 'nodes' | 'status' | 'present'>,
+  nodeId: number,
+  name: string,
+): string | null {
+  const seen = status.members.find((one) => one.nodeId === nodeId);
+  if (seen?.state === 'member') return words.powerOffFirst(name);
+  if (nodes.some((node) => node.nodeId === nodeId)) return words.runsOutsideRing(name);
+  const others = absentOf({ status }).flatMap((one) => (one.nodeId === nodeId ? [] : [one.name]));
+  if (others.length > 0) {
+    const commands = [name, ...others].map((one) => `pvecm delnode ${quote(one)}`);
+    return words.wouldStrand(others, commands.join('; '));
+  }
+  const { device } = model(parse(present)).quorum;
+  // `pvecm qdevice remove` refuses while a node is off (PVE/CLI/pvecm.pm).
+  return device === null ? null : words.qdeviceBeforeRemoval(device.host, name, quote(name));
+}
+
+async function guestsOf({ host }: GroundNode, name: string): Promise<Guest[]> {
+  const script = `cd /etc/pve/nodes/${quote(name)} 2>/dev/null || exit 0
+for one in qemu-server/*.conf lxc/*.conf; do [ ! -e "$one" ] || echo "$one"; done`;
+  return readGuests(await host.shell(script, 10_000));
+}
+
+export const readGuests = (output: string): Guest[] =>
+  output.split('\n').flatMap((line) => {
+    const [, kind, id] = /^(qemu-server|lxc)\/(\d+)\.conf$/.exec(line) ?? [];
+    return kind === 'qemu-server' || kind === 'lxc' ? [{ kind, id: Number(id) }] : [];
+  });
+
+/** Which guests stay behind, and the commands that move or remove them. Null when there are none. */
+export function guestsLeft(guests: readonly Guest[], name: string, to: string): string | null {
+  if (guests.length === 0) return null;
+  const folder = quote(`/etc/pve/nodes/${name}`);
+  const kinds = [...new Set(guests.map(({ kind }) => kind))];
+  const moves = kinds.map((kind) => `mv ${folder}/${kind}/*.conf ${quote(`/etc/pve/nodes/${to}/${kind}/`)}`);
+  const ids = guests
+    .map(({ id }) => id)
+    .sort((a, b) => a - b)
+    .map(String);
+  return words.guestsStayBehind(name, ids, moves.join(' && '), `rm -r ${folder}`);
+}
+
+/** Says what the removal would do. Rejects with why it cannot be done. Changes nothing. */
+export async function planProxmoxRemoval(ground: Ground, nodeId: number, name: string): Promise<RemovalPlan> {
+  const why = whyNotRemoved(ground, nodeId, name);
+  if (why !== null) throw new Error(why);
+  const [first] = ground.nodes;
+  if (first === undefined) throw new Error(words.noNodeReachable);
+  const guests = await guestsOf(first, name);
+  const { totalVotes, expectedVotes, quorum } = ground.status.quorum;
+  const votes = ground.status.members.find((one) => one.nodeId === nodeId)?.votes ?? 0;
+  const expected = expectedVotes - votes;
+  const left = guestsLeft(guests, name, first.name);
+  return {
+    ...{ nodeId, name, state: 'absent', nodes: [{ nodeId, name, state: 'absent' }], isLocal: false },
+    before: { present: totalVotes, expected: expectedVotes, quorum },
+    after: { present: totalVotes, expected, quorum: Math.floor(expected / 2) + 1 },
+    guests: guests.map(({ id }) => id),
+    sentences: [],
+    warnings: left === null ? [] : [left],
+  };
+}
+
+export async function removeProxmox(ground: Ground, nodeId: number, name: string, watch: Watch): Promise<void> {
+  const why = whyNotRemoved(ground, nodeId, name);
+  if (why !== null) throw new Error(why);
+  const [first] = ground.nodes;
+  if (first === undefined) throw new Error(words.noNodeReachable);
+  const command = `pvecm delnode ${quote(name)}`;
+  const procedure = new Procedure(
+    [
+      { id: 'pvecm', title: words.proxmoxRemoves(name), command },
+      { id: 'verify', title: words.checkNotListed(name), command: 'pvecm nodes' },
+      { id: 'guests', title: words.lookForGuests(name), command: `ls ${quote(`/etc/pve/nodes/${name}`)}/*/*.conf` },
+    ],
+    { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: first.name }) },
+  );
+  try {
+    await procedure.step('pvecm', async (say) => {
+      const said = await first.host.shell(`${command} </dev/null 2>&1`, PVECM_MS);
+      // pvecm tries to stop Corosync on the node, which fails when the node is off.
+      if (said !== '') say(/CS_ERR_NOT_EXIST/.test(said) ? words.wasOffAlready(name) : said);
+    });
+    await procedure.step('verify', () =>
+      until(GONE_MS, async () => {
+        const text = (await first.link.inspect())?.treeConf ?? '';
+        return model(parse(text)).nodelist.some((node) => node.name === name) ? words.stillLists(name) : null;
+      }),
+    );
+    await procedure.step('guests', async (say) => {
+      say(guestsLeft(await guestsOf(first, name), name, first.name) ?? words.noGuestsLeft);
+    });
+  } catch (error) {
+    procedure.end();
+    throw error;
+  }
+}

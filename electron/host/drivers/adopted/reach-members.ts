@@ -1,0 +1,89 @@
+/**
+ * Finds out which hosts answer at the members' addresses, as a new host sees it. A ping alone does not tell whose answer it is, so the SSH
+ * host keys are compared. Writes nothing anywhere.
+ */
+import type { ConfNode } from '../../../../agent/conf/index.ts';
+import { quote } from '../../../../agent/shell-word.ts';
+import { words } from '../../../words/index.ts';
+import type { Check } from '../../api.ts';
+import type { Ground } from './survey.ts';
+import type { TrialHost } from './trial/trial-host.ts';
+
+export interface Expected {
+  readonly address: string;
+  /** The node that corosync.conf gives the address to. */
+  readonly name: string;
+  /** The host keys that this node offers; empty where it could not be asked. */
+  readonly keys: readonly string[];
+}
+
+/** `refused`: a machine is there, and it refuses SSH. `other`: it has the host keys of another machine. */
+export type Answering = 'expected' | 'refused' | 'other' | 'nobody';
+
+/** These options keep ssh(1) from adding a key or making a folder. */
+const KNOCK =
+  'ssh -F /dev/null -o BatchMode=yes -o ConnectTimeout=3 -o StrictHostKeyChecking=yes -o UserKnownHostsFile=/dev/null -o GlobalKnownHostsFile=/dev/null';
+
+const KEYS = 'ssh-keyscan -T 3';
+
+export function knockScript(addresses: readonly string[]): string {
+  const targets = addresses.map(quote).join(' ');
+  return `for one in ${targets}; do (
+  ! ping -c 1 -W 2 "$one" >/dev/null 2>&1 || echo "ping $one"
+  said=$(limited 5 ${KNOCK} root@"$one" true 2>&1 </dev/null | tail -n 1)
+  echo "ssh $one $said"
+) & done
+wait
+limited 8 ${KEYS} ${targets} 2>/dev/null | sed 's/^/key /'
+exit 0`;
+}
+
+/** Reads the output of knockScript. */
+export function whoAnswers(output: string, { address, keys }: Expected): Answering {
+  const lines = output.split('\n');
+  const after = (start: string): string[] =>
+    lines.flatMap((line) =>
+      line.startsWith(`${start} ${address} `) ? [line.slice(start.length + address.length + 2)] : [],
+    );
+  const seen = after('key').map(keyOf);
+  if (seen.length > 0 && keys.length > 0 && !seen.some((key) => keys.includes(key))) return 'other';
+  const said = after('ssh').join(' ');
+  if (seen.length > 0 || lines.includes(`ping ${address}`) || /host key|denied/i.test(said)) return 'expected';
+  return /refused/i.test(said) ? 'refused' : 'nobody';
+}
+
+/** `ssh-ed25519 AAAA...`, without a comment. */
+const keyOf = (line: string): string => line.split(' ').slice(0, 2).join(' ');
+
+async function keysOf(host: TrialHost): Promise<string[]> {
+  const said = await host.shell(`limited 5 ${KEYS} 127.0.0.1 2>/dev/null; exit 0`, 10_000).catch(() => '');
+  return said.split('\n').flatMap((line) => {
+    const [, ...key] = line.split(' ');
+    return key.length < 2 ? [] : [keyOf(key.join(' '))];
+  });
+}
+
+/** Adds the host keys of each node that can be asked to its addresses. */
+export async function expectedAt({ nodes }: Pick<Ground, 'nodes'>, listed: readonly ConfNode[]): Promise<Expected[]> {
+  const keys = new Map(await Promise.all(nodes.map(async (node) => [node.nodeId, await keysOf(node.host)] as const)));
+  return listed.flatMap(({ nodeId, name, addresses }) =>
+    addresses.map(({ address }) => {
+      return { address, name: name ?? words.node(nodeId ?? 0), keys: keys.get(nodeId ?? 0) ?? [] };
+    }),
+  );
+}
+
+export async function reachCheck(cluster: string, host: TrialHost, expected: readonly Expected[]): Promise<Check> {
+  const addresses = expected.map(({ address }) => address);
+  return reachResult(cluster, await host.shell(knockScript(addresses), 60_000), expected);
+}
+
+export function reachResult(cluster: string, output: string, expected: readonly Expected[]): Check {
+  const check = { id: 'network', title: words.reachesMembers };
+  const sentences = { expected: null, refused: words.refusesSsh, other: words.otherHostAt, nobody: words.nobodyAt };
+  const found = expected.map((one) => ({ ...one, answering: whoAnswers(output, one) }));
+  const faults = found.flatMap(({ address, answering, name }) => sentences[answering]?.(address, name) ?? []);
+  if (faults.length === 0) return { ...check, state: 'pass', detail: words.everyAddressAnswers(cluster) };
+  const isWrong = found.some(({ answering }) => answering === 'other');
+  return { ...check, state: isWrong ? 'fail' : 'warn', detail: faults.join(' ') };
+}

@@ -1,0 +1,181 @@
+/**
+ * Takes a node out of an adopted cluster for good: Corosync is stopped there first, the others see it gone, and then
+ * load a file without it, on trial. On Proxmox VE its own pvecm does it, and the node must be off (the manual's rule).
+ */
+import { hostname } from 'node:os';
+import { Procedure, type Say, sentence } from '../../../../agent/procedure.ts';
+import { removeNode } from '../../../../agent/conf/index.ts';
+import type { ApplyPlan, RemovalPlan } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import { quote } from '../../../../agent/shell-word.ts';
+import type { Watch } from './watch.ts';
+import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './survey.ts';
+import { planAdopted, whyNoReloadAdopted } from './plan.ts';
+import { planProxmoxRemoval, removeProxmox } from './proxmox/remove-node.ts';
+import { judgeReset, stepOf } from './pacemaker/self-reset.ts';
+import { PACEMAKER_STOP_S, STOP_SHELL } from './stop-shell.ts';
+import { confirmTrial } from './trial/trial-end.ts';
+import { runTrial, trialSteps } from './trial/trial.ts';
+import { firstMissing, until } from './wait.ts';
+import { words } from '../../../words/index.ts';
+
+/** Corosync takes a clean leave note of within a second; a dead node up to 17 s (measured on nine). */
+const GONE_MS = 30_000;
+
+/** Resolves to null when there is nothing to say beforehand. Rejects with the reason when the node cannot be removed. */
+export async function planRemovalAdopted(
+  fleet: Fleet,
+  clusterId: string,
+  nodeIds: readonly number[],
+): Promise<RemovalPlan | null> {
+  const [nodeId = 0] = nodeIds;
+  const view = fleet.cluster(clusterId);
+  if (view.adopted?.manager !== 'proxmox') return null;
+  const ground = await survey(fleet, clusterId);
+  const why = whyNotChanged(ground);
+  if (why !== null) throw new Error(why);
+  const member = ground.view.members.find((one) => one.nodeId === nodeId);
+  if (member === undefined) throw new Error(words.noSuchNode(view.name, nodeId));
+  return planProxmoxRemoval(ground, nodeId, member.name);
+}
+
+/** Rejects with a sentence; a node that was stopped for it is started again. */
+export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {
+  const ground = await survey(fleet, clusterId);
+  const member = ground.view.members.find((one) => one.nodeId === nodeId);
+  if (member === undefined) throw new Error(words.noSuchNode(ground.view.name, nodeId));
+  const { name } = member;
+  const why = whyNotChanged(ground);
+  if (why !== null) throw new Error(why);
+  const leaving = ground.nodes.find((node) => node.nodeId === nodeId) ?? null;
+  if (ground.manager === 'proxmox') return removeProxmox(ground, nodeId, name, watch);
+  const waits = whyNoReloadAdopted(ground, digestOf);
+  if (waits !== null) throw new Error(waits);
+  const staying = ground.nodes.filter((node) => node.nodeId !== nodeId);
+  if (staying.length === 0) throw new Error(words.onlyNodeLeft(name));
+  const { totalVotes, quorum } = ground.status.quorum;
+  const pausesQuorum = member.state === 'member' && totalVotes - member.votes < quorum;
+  // The file without it has quorum again, or planned() refuses. Pacemaker would stop all resources until then.
+  if (pausesQuorum && ground.nodes.some(({ facts }) => facts.running.pacemaker)) {
+    throw new Error(words.wouldLoseQuorum(name, quorum));
+  }
+  const first = await planned(ground, nodeId);
+  const { refusal } = await judgeReset(ground, stepOf(ground, first));
+  if (refusal !== null) throw new Error(refusal);
+  const hasPacemaker = staying.some(({ facts }) => facts.running.pacemaker);
+  const sketch: Pick<ApplyPlan, 'method'> = { method: 'reload' };
+  const where = staying[0]?.name ?? '';
+  const own = new Set(['stop', 'clear', 'undo']);
+  const procedure = new Procedure(
+    [
+      { id: 'stop', title: words.stopCorosync(name), command: 'systemctl disable --now pacemaker corosync' },
+      { id: 'gone', title: words.waitUntilGone(name), command: 'corosync-quorumtool -l' },
+      ...trialSteps(ground, { ...first, ...sketch }),
+      { id: 'keep', title: words.confirmEverywhere, command: null },
+      ...(hasPacemaker
+        ? [{ id: 'forget', title: words.pacemakerForgets(name), command: `crm_node -R ${quote(name)} --force` }]
+        : []),
+      {
+        id: 'clear',
+        title: words.putFilesAside(name),
+        command: 'cd /etc/corosync && mv corosync.conf corosync.conf.removed && mv authkey authkey.removed',
+      },
+    ],
+    { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: own.has(step.id) ? name : where }) },
+  );
+  let stopped = false;
+  try {
+    await procedure.step('stop', async (say) => {
+      if (leaving === null) {
+        if (member.state === 'member') throw new Error(words.stopByHandFirst(name));
+        return say(words.mustNotStartAgain);
+      }
+      stopped = true;
+      if (leaving.facts.running.pacemaker) say(words.pacemakerMovesFirst);
+      await leaving.host.shell(STOP_SHELL, (PACEMAKER_STOP_S + 120) * 1000);
+      return say(pausesQuorum ? words.stoppedWithoutQuorum : 'stopped');
+    });
+    await procedure.step('gone', () => until(GONE_MS, () => stillSeen(staying, nodeId, name)));
+    const after = await survey(fleet, clusterId);
+    const plan = await planned(after, nodeId);
+    const order = { plan, author: watch.author, leader: hostname(), confirmWithinMs: 120_000, without: [nodeId] };
+    const trial = await runTrial(after, order, procedure, watch.signal);
+    await procedure.step('keep', () => confirmTrial(trial.meta.id, trial.nodes));
+  } catch (error) {
+    procedure.end();
+    const reason = error instanceof Error ? error.message : String(error);
+    const back = stopped && leaving !== null ? await startAgain(leaving, procedure) : '';
+    throw new Error(`${reason}${/[.!?]$/.test(reason) ? '' : '.'}${back}`, { cause: error });
+  }
+  if (hasPacemaker) await procedure.step('forget', (say) => forget(staying, name, say));
+  await procedure.step('clear', async (say) => {
+    if (leaving === null) return say(words.removeFilesByHand(name));
+    await leaving.host.shell(
+      'cd /etc/corosync && for one in corosync.conf authkey; do if [ -e "$one" ]; then mv -f "$one" "$one.removed"; fi; done',
+      15_000,
+    );
+    return say(words.endInRemoved);
+  });
+  await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
+}
+
+/** Without this it stays in Pacemaker's list as lost. The others have the change from the one that is told. */
+async function forget(staying: readonly GroundNode[], name: string, say: Say): Promise<void> {
+  const node = staying.find(({ facts }) => facts.running.pacemaker);
+  const command = `crm_node -R ${quote(name)} --force`;
+  try {
+    await node?.host.shell(`limited 30 ${command} 2>&1`, 40_000);
+    say('done');
+  } catch (error) {
+    // The node is out of the cluster all the same.
+    say(words.staysAsLost(command, sentence(error)));
+  }
+}
+
+async function planned(ground: Ground, nodeId: number): Promise<ApplyPlan> {
+  const edited = removeNode(ground.present, nodeId);
+  if (!edited.ok) throw new Error(edited.error);
+  // Seen as if it had left: whether it has is looked at when it matters.
+  const members = ground.status.members.map((one) =>
+    one.nodeId === nodeId ? { ...one, state: 'absent' as const } : one,
+  );
+  const asIf = { ...ground, status: { ...ground.status, members } };
+  const wanted = { text: edited.value, baseDigest: digestOf(ground.present), editedMs: null };
+  const plan = planAdopted(asIf, wanted, [], digestOf);
+  if (!plan.ok) throw new Error(plan.error);
+  return plan.value;
+}
+
+async function startAgain({ host, name }: GroundNode, procedure: Procedure): Promise<string> {
+  const planned = { id: 'undo', title: words.startCorosyncAgain(name), command: 'systemctl enable --now corosync' };
+  const script = `if [ -d /run/systemd/system ]; then
+  systemctl enable corosync 2>/dev/null; limited 90 systemctl start corosync
+  if systemctl cat pacemaker.service >/dev/null 2>&1; then systemctl enable pacemaker 2>/dev/null; limited 90 systemctl start pacemaker; fi
+else restart_engine; fi
+pidof corosync >/dev/null`;
+  try {
+    await procedure.undo(planned, () => host.shell(script, 150_000));
+    return ` ${words.startedAgain(name)}`;
+  } catch {
+    return ` ${words.startByHand(name)}`;
+  }
+}
+
+/** The last node of two has no quorum now. It gets quorum with the new file, whose plan has counted the votes. */
+const stillSeen = (staying: readonly GroundNode[], nodeId: number, name: string): Promise<string | null> =>
+  firstMissing(staying, (node, _facts, { members }) =>
+    members.some((one) => one.nodeId === nodeId && one.state === 'member') ? words.stillSees(node.name, name) : null,
+  );
+
+/** votequorum's `expected`, on one node and with it in its part of the cluster. */
+export async function expectVotesAdopted(ground: Ground, nodeId: number, votes: number): Promise<void> {
+  const node = ground.nodes.find((one) => one.nodeId === nodeId);
+  if (node === undefined) throw new Error(words.nodeUnreachable);
+  const command = ground.manager === 'proxmox' ? `pvecm expected ${votes}` : `corosync-quorumtool -e ${votes}`;
+  await node.host.shell(`limited 10 ${command} 2>&1`, 20_000);
+  await until(5_000, async () => {
+    const expected = (await node.link.inspect())?.quorum?.votes?.expected;
+    if (expected === undefined) return words.silentNode(node.name);
+    return expected === votes ? null : words.stillExpects(node.name, expected);
+  });
+}

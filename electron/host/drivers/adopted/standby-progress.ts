@@ -1,0 +1,76 @@
+/** Tells from the state of HA how far the maintenance of a node has come. Pure. */
+import type { HaView } from '../../api.ts';
+import { whyBarred } from './proxmox/ha-rules.ts';
+import type { ProxmoxState } from './proxmox/state.ts';
+import { isMigrating, type Service } from './proxmox/ha-status.ts';
+import { words } from '../../../words/index.ts';
+import { failed, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progress } from './until-seen.ts';
+
+/** How long a resource may stay where it is while the manager does nothing with it. */
+const IDLE_MS = 60_000;
+/** The manager tries a migration that fails again and again. */
+const MOST_TRIES = 3;
+
+/** Give the returned function each state after the request, in order. */
+export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
+  let stalls = 0;
+  let wasMigrating = false;
+  let count = Infinity;
+  const ran = new Set<string>();
+  return ({ ha }) => {
+    if (ha.isDisarmed) return failed(words.haIsPaused);
+    for (const one of ha.services) if (one.node === node && one.state !== 'error') ran.add(one.sid);
+    if (!ha.nodes.some(({ name, state }) => name === node && state === 'standby')) return queued(words.haQueued);
+    // Services that are stopped, or in error, stay on the node: next_state_stopped in src/PVE/HA/Manager.pm.
+    const left = ha.services.filter(
+      (one) => one.node === node && !one.isIgnored && (isMigrating(one) || one.state === 'started'),
+    );
+    if (left.length === 0) return arrival(ha.services.filter(({ sid }) => ran.has(sid)));
+    const names = left.map(({ sid }) => sid);
+    const migrates = left.some(isMigrating);
+    stalls = left.length < count ? 0 : stalls + Number(wasMigrating && !migrates);
+    [wasMigrating, count] = [migrates, left.length];
+    if (stalls >= MOST_TRIES) return failed(words.stillRunOn(names, node));
+    if (migrates) return working(words.haMovesAway(names, node), MIGRATION_MS);
+    const others = ha.nodes.filter(({ name }) => name !== node);
+    const isTied = (one: Service): boolean => others.every(({ name }) => whyBarred(ha, one, name) !== null);
+    return left.every(isTied)
+      ? failed(words.noOtherNodeFor(names, node))
+      : working(words.stillRunOn(names, node), IDLE_MS);
+  };
+}
+
+function arrival(moved: readonly Service[]): Progress {
+  const lost = moved.find(({ state }) => state === 'error');
+  if (lost !== undefined) return failed(`${lost.sid}: ${words.haGaveUp(lost.sid)}`);
+  const starting = moved.filter((one) => one.verbose === 'starting' || isMigrating(one)).map(({ sid }) => sid);
+  return starting.length === 0 ? SEEN : working(words.haStarts(starting), START_STOP_MS);
+}
+
+/** A node that is off keeps the mode "maintenance" until it is back; the manager has dropped the request by then. */
+export const proxmoxEnds = ({ ha, maintained }: ProxmoxState, node: string): Progress =>
+  maintained.includes(node) || ha.nodes.some(({ name, state }) => name === node && state === 'standby')
+    ? queued(words.haQueued)
+    : SEEN;
+
+/** `before`: the state before the node was put into standby. */
+export function pacemakerBegins(before: HaView, { nodes, resources }: HaView, node: string): Progress {
+  const state = nodes.find(({ name }) => name === node)?.state;
+  if (state === 'online') return queued(words.haQueued);
+  const moved = resources.filter(({ id }) => before.resources.some((one) => one.id === id && one.nodes.includes(node)));
+  const left = resources.filter((one) => one.nodes.includes(node));
+  const ids = (some: typeof resources): string[] => some.map(({ id }) => id);
+  const busy = moved.filter((one) => ['starting', 'stopping', 'moving'].includes(one.state));
+  if (busy.length > 0) {
+    const withinMs = busy.some((one) => one.state === 'moving') ? MIGRATION_MS : START_STOP_MS;
+    return working(words.haMovesAway(ids(busy), node), withinMs);
+  }
+  const stuck = left.filter((one) => !one.isManaged || one.state === 'blocked');
+  if (stuck.length > 0) return failed(words.pacemakerLeavesAlone(ids(stuck), node));
+  if (left.length > 0) return working(words.stillRunOn(ids(left), node), START_STOP_MS);
+  const lost = moved.filter((one) => one.isWanted && one.state !== 'running');
+  return lost.length === 0 ? SEEN : working(words.runNowhere(ids(lost)), IDLE_MS);
+}
+
+export const pacemakerEnds = ({ nodes }: HaView, node: string): Progress =>
+  nodes.some(({ name, state }) => name === node && state === 'standby') ? queued(words.haQueued) : SEEN;

@@ -1,0 +1,90 @@
+/** The cluster that a procedure works on: its nodes as they are now, and whether it can be changed from here. */
+import { createHash } from 'node:crypto';
+import type { EngineStatus } from '../../../../agent/engine/engine.ts';
+import type { AdoptedManager, ClusterView } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { managerOf, whyReadOnly } from '../../inspect/adopted-cluster.ts';
+import { asReport, clusterConf, lacksTree } from '../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import { TrialHost } from './trial/trial-host.ts';
+import { words } from '../../../words/index.ts';
+
+export interface GroundNode {
+  readonly name: string;
+  readonly nodeId: number;
+  readonly link: RemoteHost;
+  readonly facts: AdoptedFacts;
+  readonly host: TrialHost;
+}
+
+export interface Ground {
+  readonly view: ClusterView;
+  readonly manager: AdoptedManager;
+  /** Nodes that answer, the best informed first. */
+  readonly nodes: readonly GroundNode[];
+  /** As the first of them sees the cluster. */
+  readonly status: EngineStatus;
+  /** The cluster's corosync.conf, of the first of them. */
+  readonly present: string;
+}
+
+export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
+
+/** Looks at every reachable node anew. Rejects with a sentence when nobody answers. */
+export async function survey(fleet: Fleet, clusterId: string): Promise<Ground> {
+  const view = fleet.cluster(clusterId);
+  const looked = await Promise.all(
+    fleet.adoptedMembers(clusterId).map(async (link): Promise<GroundNode | null> => {
+      const facts = await link.inspect().catch(() => null);
+      const status = facts === null ? null : asReport(facts).engine;
+      if (facts === null || status === null || link.ssh === null) return null;
+      const member = status.members.find(({ local }) => local);
+      const name = member?.name ?? facts.hostname;
+      return { name, nodeId: status.localNode, link, facts, host: new TrialHost(name, status.localNode, link.ssh) };
+    }),
+  );
+  const nodes = looked.filter((node) => node !== null);
+  nodes.sort((a, b) => knows(b) - knows(a));
+  const [first] = nodes;
+  const status = first === undefined ? null : asReport(first.facts).engine;
+  const present = first === undefined ? null : clusterConf(first.facts);
+  if (first === undefined || status === null) throw new Error(words.noMemberReachable(view.name));
+  if (present === null) throw new Error(words.hasNoConf(first.name));
+  return { view, manager: managerOf(asked(nodes)), nodes, status, present };
+}
+
+/** A node that is stopped has its file to tell of, and nothing of the ring. */
+const knows = ({ facts }: GroundNode): number => (facts.quorum?.quorate === true ? 2 : facts.running.corosync ? 1 : 0);
+
+const asked = (nodes: readonly GroundNode[]) => nodes.map(({ name, facts }) => ({ name, facts, live: true }));
+
+/** The nodes that would miss a new corosync.conf now. */
+export const absentOf = ({ status }: Pick<Ground, 'status'>): { nodeId: number; name: string }[] =>
+  status.members.flatMap(({ nodeId, name, state }) =>
+    state === 'absent' ? [{ nodeId, name: name ?? words.node(nodeId) }] : [],
+  );
+
+/** Why this cluster cannot be changed from here; null when it can. */
+export function whyNotChanged({ nodes, status, manager }: Ground): string | null {
+  const readOnly = whyReadOnly(asked(nodes));
+  if (readOnly !== null) return readOnly;
+  const lacking = nodes.find(({ facts }) => facts.toolsMissing.length > 0);
+  if (lacking !== undefined) {
+    return words.lacksTools(lacking.name, lacking.facts.toolsMissing.join(', '));
+  }
+  if (status.state.kind === 'down') return words.corosyncSilentBecause(status.state.reason);
+  const withoutTree = nodes.find(({ facts }) => lacksTree(facts));
+  if (withoutTree !== undefined) return `${words.treeNotMounted(withoutTree.name)} ${words.startPveCluster}`;
+  if (manager === 'proxmox' && !status.quorum.quorate) {
+    return words.noQuorumForTree;
+  }
+  if (!status.quorum.quorate) return words.noQuorumToChange;
+  const known = new Set(nodes.map(({ nodeId }) => nodeId));
+  const strangers = status.members.filter(({ nodeId, state }) => state === 'member' && !known.has(nodeId));
+  // pmxcfs carries the file to nodes that we do not reach; elsewhere nobody would.
+  if (manager !== 'proxmox' && strangers.length > 0) {
+    return words.inRingUnreachable(strangers.map(({ nodeId, name }) => name ?? words.node(nodeId)));
+  }
+  return null;
+}

@@ -1,0 +1,46 @@
+/** Which file the nodes have after a trial, as they say themselves. Pure. */
+import { setConfigVersion } from '../../../../../agent/conf/index.ts';
+import { clusterConf } from '../../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import { words } from '../../../../words/index.ts';
+
+export interface SeenNode {
+  readonly name: string;
+  /** Null: it could not be asked. */
+  readonly facts: AdoptedFacts | null;
+}
+
+export interface TrialTexts {
+  readonly before: string;
+  readonly after: string;
+}
+
+/** pmxcfs takes a file under a new number only: the same settings are the same file. */
+export const sameSettings = (one: string, other: string): boolean =>
+  setConfigVersion(one, 0).trim() === setConfigVersion(other, 0).trim();
+
+/** Sentences, one for each thing that is to be said. */
+export function whereabouts(nodes: readonly SeenNode[], { before, after }: TrialTexts): string {
+  const of = (which: (facts: AdoptedFacts | null) => boolean): string[] =>
+    nodes.filter(({ facts }) => which(facts)).map(({ name }) => name);
+  const has = (facts: AdoptedFacts | null, text: string): boolean => {
+    const own = facts === null ? null : clusterConf(facts);
+    return own !== null && sameSettings(own, text);
+  };
+  const back = of((facts) => has(facts, before));
+  const ahead = of((facts) => !has(facts, before) && has(facts, after));
+  const other = of((facts) => facts !== null && !has(facts, before) && !has(facts, after));
+  const silent = of((facts) => facts === null);
+  const down = of((facts) => facts !== null && !facts.running.corosync);
+  const apart = of((facts) => facts !== null && facts.running.corosync && facts.quorum?.quorate !== true);
+  return [
+    back.length > 0 ? words.haveOldFile(back) : null,
+    ahead.length > 0 ? words.haveNewFile(ahead) : null,
+    other.length > 0 ? words.haveAnotherFile(other) : null,
+    silent.length > 0 ? words.areUnreachable(silent) : null,
+    down.length > 0 ? words.corosyncDownOn(down) : null,
+    apart.length > 0 ? words.areWithoutQuorum(apart) : null,
+  ]
+    .filter((sentence) => sentence !== null)
+    .join(' ');
+}

@@ -1,0 +1,87 @@
+/** The end of a trial on an adopted cluster: the file stays, or every node goes back. */
+import { type Procedure, sentence } from '../../../../../agent/procedure.ts';
+import type { Ground, GroundNode } from '../survey.ts';
+import { type TrialTexts, whereabouts } from './file-state.ts';
+import type { WatchdogSettings } from './rollback-timer.ts';
+import { TrialOver } from './trial-host.ts';
+import type { TrialMeta } from '../../../inspect/trial-state.ts';
+import { words } from '../../../../words/index.ts';
+
+export interface RunningTrial {
+  readonly meta: TrialMeta;
+  readonly nodes: readonly GroundNode[];
+  readonly settings: ReadonlyMap<number, WatchdogSettings>;
+  /** The file on each node before the trial, by node id. */
+  readonly before: ReadonlyMap<number, string>;
+  readonly after: string;
+  readonly ground: Ground;
+  readonly quorumComesLater: boolean;
+}
+
+/** A node may wait for a ring, restart Corosync, and wait for another one, in milliseconds. */
+const BACK_MS = 90_000;
+
+/**
+ * The file stays, on every node. Each is asked first whether it can be reached: one that is not told would go back
+ * alone. Rejects with who was not told.
+ */
+export async function confirmTrial(id: string, nodes: readonly Pick<GroundNode, 'host' | 'name'>[]): Promise<void> {
+  await onAll(nodes, ({ host }) => host.extend(id, 60, 'confirm'));
+  const results = await Promise.allSettled(nodes.map(({ host }) => retried(3, () => host.confirm(id))));
+  const failed = results.flatMap((result) => (result.status === 'rejected' ? [sentence(result.reason)] : []));
+  if (failed.length > 0) {
+    throw new Error(words.notEveryNodeConfirmed(failed.join('; ')));
+  }
+}
+
+type Told = Pick<GroundNode, 'host' | 'name' | 'link'>;
+
+/** Every node goes back now. Resolves to what each of them did, and to what they have afterwards. */
+export async function revertTrial(
+  id: string,
+  reason: string,
+  nodes: readonly Told[],
+  texts: TrialTexts,
+): Promise<{ readonly did: readonly string[]; readonly now: string }> {
+  const did = await Promise.all(
+    nodes.map(({ host, name }) => host.revert(id, reason, BACK_MS).then((words) => `${name}: ${words}`, sentence)),
+  );
+  const seen = await Promise.all(
+    nodes.map(async ({ name, link }) => ({ name, facts: await link.inspect().catch(() => null) })),
+  );
+  const known = nodes.filter(({ name }) => seen.some((one) => one.name === name && one.facts !== null));
+  await Promise.allSettled(known.map(({ host }) => host.release(id)));
+  return { did, now: whereabouts(seen, texts) };
+}
+
+/** Has every node go back, as a step of the way back. Resolves to what they have afterwards. */
+export async function takeBack(
+  { meta, nodes, ground, after }: RunningTrial,
+  reason: string,
+  procedure: Procedure,
+): Promise<string> {
+  procedure.end();
+  const planned = { id: 'back', title: words.returnToOldFile, command: null };
+  return procedure.undo(planned, async (say) => {
+    const { did, now } = await revertTrial(meta.id, reason, nodes, { before: ground.present, after });
+    for (const line of did) say(line);
+    return now;
+  });
+}
+
+/** Does it on all nodes at once. Rejects with every failure, when all have ended. */
+export async function onAll<T>(nodes: readonly T[], work: (node: T) => Promise<unknown>): Promise<void> {
+  const results = await Promise.allSettled(nodes.map(work));
+  const failed = results.flatMap((result) => (result.status === 'rejected' ? [sentence(result.reason)] : []));
+  if (failed.length > 0) throw new Error(failed.join('; '));
+}
+
+async function retried<T>(times: number, work: () => Promise<T>): Promise<T> {
+  for (let left = times; ; left -= 1) {
+    try {
+      return await work();
+    } catch (error) {
+      if (left <= 1 || error instanceof TrialOver) throw error;
+    }
+  }
+}

@@ -1,0 +1,271 @@
+/** One node's part of a trial, over SSH: its watchdog is armed before anything is changed there. */
+import { createHash } from 'node:crypto';
+import type { SshConnection } from '../../../ssh/connection.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
+import { FENCING_SHELL } from '../fencing-shell.ts';
+import { FIREWALL_SHELL } from '../proxmox/firewall-shell.ts';
+import { NODE_SHELL, TRIAL_DIRECTORY, TRIAL_PID } from '../../../inspect/node-shell.ts';
+import { LOCAL_CONF, TREE_CONF } from '../../../inspect/questions.ts';
+import type { TrialMeta } from '../../../inspect/trial-state.ts';
+import { INIT, SERVICE_SHELL, UNIT } from './rollback-timer-service.ts';
+import { firewallSettingsFile, settingsFile, WATCHDOG } from './rollback-timer.ts';
+import type { WatchdogSettings } from './rollback-timer.ts';
+import { words } from '../../../../words/index.ts';
+
+export interface ArmOrder {
+  readonly meta: TrialMeta;
+  readonly settings: WatchdogSettings;
+  /** SHA-256 of the file that lies there now: another one is refused. */
+  readonly before: string;
+  /** The file on trial. */
+  readonly afterText: string;
+  /** On Proxmox VE what it goes back to: the old settings under a version that pmxcfs takes. Null: the file that is there. */
+  readonly backText: string | null;
+  /** Seconds from now until it goes back, unless that is put off. */
+  readonly withinS: number;
+}
+
+type TrialFiles = Readonly<Record<string, string | Buffer>>;
+
+const dir = TRIAL_DIRECTORY;
+/** A step that takes longer than this has failed, in milliseconds. */
+const STEP_MS = 20_000;
+const RESTART_MS = 120_000;
+const DISARM_MS = 110_000;
+
+const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().slice(0, 400);
+
+/** Exit codes of the steps. */
+const EXIT = { otherTrial: 72, wentBack: 78 } as const;
+
+const NOT_GONE_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has gone back already'; exit ${EXIT.wentBack}; }`;
+
+/** The node has gone back already, or another trial has begun there: trying again does not help. */
+export class TrialOver extends Error {
+  override readonly name = 'TrialOver';
+}
+
+export class TrialHost {
+  readonly name: string;
+  readonly nodeId: number;
+  readonly #ssh: SshConnection;
+
+  constructor(name: string, nodeId: number, ssh: SshConnection) {
+    this.name = name;
+    this.nodeId = nodeId;
+    this.#ssh = ssh;
+  }
+
+  /**
+   * Checks that the node would take the file, and starts its watchdog. Resolves to what Corosync itself says of the
+   * file. Rejects with why not; nothing is left there then.
+   */
+  async arm({ meta, settings, before, afterText, backText, withinS }: ArmOrder): Promise<string> {
+    const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
+    const files = {
+      settings: settingsFile(settings),
+      'after.conf': afterText,
+      ...(backText === null ? {} : { 'back.conf': backText }),
+    };
+    const checks = `[ "$(digest ${dir}/after.conf)" = ${settings.after} ] || give_up 74 'the file did not arrive whole'
+[ "$(digest ${conf})" = ${before} ] || give_up 75 'its corosync.conf is another by now'
+${backText === null ? `cp -p ${conf} ${dir}/back.conf || give_up 74 'its corosync.conf cannot be copied'` : ':'}
+# Corosync 3 judges a file itself; older ones do not know the option.
+checked='Corosync here cannot judge a file beforehand.'
+if limited 10 corosync -h 2>&1 | grep -q -- '-t '; then
+  said=$(limited 10 corosync -t -c ${dir}/after.conf 2>&1) || give_up 76 "Corosync refuses it: $(echo "$said" | tail -n 1)"
+  checked='Corosync would take it.'
+fi`;
+    return this.#arm(meta, files, checks, withinS);
+  }
+
+  /** Starts the watchdog for a trial of the firewall. firewall-shell.ts names the files. */
+  async armForFirewall(
+    meta: TrialMeta,
+    files: TrialFiles,
+    { patienceS, withinS }: { readonly patienceS: number; readonly withinS: number },
+  ): Promise<void> {
+    const all = { ...files, settings: firewallSettingsFile(meta.id, patienceS) };
+    const sums = Object.entries(all).map(
+      ([name, text]) => `${createHash('sha256').update(text).digest('hex')}  ${name}\n`,
+    );
+    const checks = `(cd ${dir} && sha256sum --status -c sums) || give_up 74 'the files did not arrive whole'`;
+    await this.#arm(meta, { ...all, sums: sums.join('') }, checks, withinS);
+  }
+
+  /** `checks` is shell that runs once the files are there. It may call `give_up`, and set `checked` for the answer. */
+  #arm(meta: TrialMeta, own: TrialFiles, checks: string, withinS: number): Promise<string> {
+    const files: TrialFiles = { 'meta.json': JSON.stringify(meta), watchdog: WATCHDOG, unit: UNIT, init: INIT, ...own };
+    const stdin = Object.entries(files)
+      .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
+      .join('');
+    const script = `${NODE_SHELL}${SERVICE_SHELL}
+umask 077
+give_up() { leave_no_trace; echo "$2"; exit "$1"; }
+decided() { [ -e ${dir}/decided ]; }
+over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome; }
+# A trial that is decided is over within seconds: its own watchdog takes it away, or says how it went back.
+for _ in 1 2 3 4 5 6 7 8; do decided && ! over || break; sleep 1; done
+if over; then leave_no_trace; fi
+# Broken off before anything was changed.
+if [ ! -s ${dir}/meta.json ] && ! watchdog_runs; then leave_no_trace; fi
+if decided; then echo 'it is still on its way back from another change'; exit 73; fi
+if ! mkdir ${dir} 2>/dev/null; then
+  # Without its watchdog the other change would stay for good.
+  watchdog_runs || start_watchdog
+  echo 'another change is on trial here'; exit 73
+fi
+echo starting > ${TRIAL_PID}
+while read -r name data; do printf %s "$data" | base64 -d > "${dir}/$name" || give_up 74 'the files did not arrive'; done
+${checks}
+ring > ${dir}/ring
+[ -s ${dir}/ring ] || give_up 77 'Corosync does not answer'
+echo effect > ${dir}/phase
+echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline
+start_watchdog >/dev/null 2>&1 || give_up 77 'its watchdog cannot be started'
+durable ${dir}/* ${dir} ${dir}/.. /etc/systemd/system /etc/systemd/system/multi-user.target.wants
+for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40; do
+  watchdog_runs && { echo "$checked"; exit 0; }
+  sleep 0.2 2>/dev/null || sleep 1
+done
+give_up 77 'its watchdog does not start'
+`;
+    return this.#must(script, STEP_MS, stdin);
+  }
+
+  /** Puts the file on trial into its place. On Proxmox VE `here` says which one node does it for all. */
+  async install(settings: WatchdogSettings, before: string, here: boolean): Promise<void> {
+    const plain = `cp -p ${LOCAL_CONF} ${LOCAL_CONF}.bak && cp -p ${LOCAL_CONF} ${LOCAL_CONF}.new && cat ${dir}/after.conf > ${LOCAL_CONF}.new &&
+durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
+    const proxmox = `cat ${dir}/after.conf > ${TREE_CONF}.new && cat ${TREE_CONF} > ${TREE_CONF}.bak && mv -f ${TREE_CONF}.new ${TREE_CONF}`;
+    const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
+    const check = `[ "$(digest ${conf})" = ${before} ] || { echo 'its corosync.conf has been changed meanwhile'; exit 75; }`;
+    const work = !settings.proxmox ? plain : here ? proxmox : ':';
+    await this.#step(
+      settings.id,
+      `${here || !settings.proxmox ? check : ':'}\ntouch ${dir}/installed; durable ${dir}\n${work}`,
+      STEP_MS,
+    );
+  }
+
+  /** From now on going back means to restore the firewall files. */
+  async markInstalled(id: string): Promise<void> {
+    await this.#step(id, `${NOT_GONE_BACK}\ntouch ${dir}/installed; durable ${dir}`, STEP_MS);
+  }
+
+  /** Rejects unless /etc/pve has the firewall files of the trial here. Notes when they were written. */
+  async seeFirewallFiles(id: string): Promise<void> {
+    const script = `${FIREWALL_SHELL}${NOT_GONE_BACK}
+while read -r _ _ new path; do
+  [ "$(state_of "$path")" = "$new" ] || { echo "$path is not the file on trial"; exit 75; }
+done < ${dir}/files
+[ ! -e ${dir}/mtime.0 ] || exit 0
+# FUSE may answer with the attributes of the old file for a second (attr_timeout in mount.fuse(8)).
+sleep 2
+while read -r number _ _ path; do stat -c %Y "/etc/pve/$path" > ${dir}/mtime.$number 2>/dev/null; done < ${dir}/files
+durable ${dir}/mtime.*`;
+    await this.#step(id, script, STEP_MS);
+  }
+
+  /** On Proxmox VE: has pmxcfs put it into /etc/corosync here? */
+  async hasLocal(digest: string): Promise<boolean> {
+    return (await this.#run(`${NODE_SHELL}\n[ "$(digest ${LOCAL_CONF})" = ${digest} ]`, STEP_MS)).code === 0;
+  }
+
+  /** No node is reset or stopped by its high availability from now on; the watchdog of every node arms it again. */
+  async disarm(id: string): Promise<void> {
+    await this.#step(id, `. ${dir}/settings\n${FENCING_SHELL}\ndisarm_ha`, DISARM_MS);
+  }
+
+  /** From now on going back means to load the old file too. */
+  async markLoaded(id: string): Promise<void> {
+    await this.#step(id, `touch ${dir}/loaded`, STEP_MS);
+  }
+
+  /** Every Corosync of the cluster reads its file anew (corosync-cfgtool(8), -R). */
+  async reload(id: string): Promise<void> {
+    await this.#step(id, 'limited 25 corosync-cfgtool -R 2>&1', 30_000);
+  }
+
+  async restart(id: string): Promise<void> {
+    await this.#step(id, `touch ${dir}/loaded; restart_engine 2>&1`, RESTART_MS);
+  }
+
+  /** Puts the deadline off, to so many seconds from now. */
+  async extend(id: string, withinS: number, phase: 'effect' | 'confirm'): Promise<void> {
+    const script = `${NOT_GONE_BACK}
+echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline.new && mv ${dir}/deadline.new ${dir}/deadline && echo ${phase} > ${dir}/phase`;
+    await this.#step(id, script, STEP_MS);
+  }
+
+  /** The file that a rollback restores. */
+  async oldFile(): Promise<string> {
+    return this.#must(`cat ${dir}/back.conf`, STEP_MS);
+  }
+
+  /** The file stays. Rejects when the node has gone back already, or cannot be reached. */
+  async confirm(id: string): Promise<void> {
+    await this.#step(
+      id,
+      `decide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has gone back already'; exit ${EXIT.wentBack}; }`,
+      STEP_MS,
+    );
+  }
+
+  /** The watchdog takes the file back now, for this reason. Resolves to what it did. */
+  async revert(id: string, reason: string, withinMs: number): Promise<string> {
+    const seconds = Math.ceil(withinMs / 1000);
+    const script = `echo ${quote(oneLine(reason))} > ${dir}/revert.new && mv ${dir}/revert.new ${dir}/revert
+end=$(( $(now) + ${seconds} ))
+while [ "$(now)" -lt "$end" ]; do
+  [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome && { cat ${dir}/outcome; exit 0; }
+  sleep 1
+done
+echo 'it is still on its way back'
+exit 79`;
+    return this.#step(id, script, withinMs + 5000);
+  }
+
+  /**
+   * Tells the host that an app knows how the trial has ended. Its watchdog then removes the trial's files; where the watchdog
+   * has ended, this function removes them.
+   */
+  async release(id: string): Promise<void> {
+    const script = `${SERVICE_SHELL}
+[ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome || exit 0
+touch ${dir}/read
+watchdog_runs || leave_no_trace`;
+    await this.#step(id, script, STEP_MS);
+  }
+
+  /** Runs any other step of a procedure on this node. Rejects with its last words. */
+  async shell(script: string, withinMs: number, stdin = ''): Promise<string> {
+    return this.#must(`${NODE_SHELL}\n${script}`, withinMs, stdin);
+  }
+
+  /** Only while this trial is the one on the node. */
+  #step(id: string, script: string, withinMs: number): Promise<string> {
+    const mine = `grep -qx id=${quote(id)} ${dir}/settings 2>/dev/null || { echo 'this trial is over there'; exit ${EXIT.otherTrial}; }`;
+    return this.#must(`${NODE_SHELL}\n${mine}\n${script}`, withinMs);
+  }
+
+  async #must(script: string, withinMs: number, stdin = ''): Promise<string> {
+    const { code, text } = await this.#run(script, withinMs, stdin);
+    if (code === 0) return text;
+    const reason = `${this.name}: ${text === '' ? words.stepFailed(code) : text}`;
+    throw code === EXIT.otherTrial || code === EXIT.wentBack ? new TrialOver(reason) : new Error(reason);
+  }
+
+  async #run(script: string, withinMs: number, stdin = ''): Promise<{ code: number; text: string }> {
+    let timer: NodeJS.Timeout | undefined;
+    const late = new Promise<never>((_, reject) => {
+      timer = setTimeout(() => reject(new Error(words.doesNotAnswer(this.name))), withinMs);
+    });
+    try {
+      const done = await Promise.race([this.#ssh.exec(script, Buffer.from(stdin, 'utf8')), late]);
+      return { code: done.code, text: `${done.stdout}${done.code === 0 ? '' : done.stderr}`.trim() };
+    } finally {
+      clearTimeout(timer);
+    }
+  }
+}

@@ -1,0 +1,262 @@
+/**
+ * A file on trial on an adopted cluster, from the app's side: every node's watchdog is armed before the first file is
+ * changed, so whatever happens to this app or to the network, each node goes back by its own clock.
+ */
+import { randomUUID } from 'node:crypto';
+import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
+import { type Procedure, type Say, sentence } from '../../../../../agent/procedure.ts';
+import { setConfigVersion } from '../../../../../agent/conf/index.ts';
+import type { ApplyPlan } from '../../../api.ts';
+import { versionOf } from '../../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import { digestOf, type Ground, type GroundNode } from '../survey.ts';
+import { patienceS } from './patience.ts';
+import { onAll, type RunningTrial, takeBack } from './trial-end.ts';
+import type { TrialMeta } from '../../../inspect/trial-state.ts';
+import { firstMissing, until, WentBack } from '../wait.ts';
+import type { Disarmed, Method, WatchdogSettings } from './rollback-timer.ts';
+import { words } from '../../../../words/index.ts';
+
+/** How long a node may take until it runs the file and the ring is whole (measured on nine nodes), in seconds. */
+const EFFECT_S: Readonly<Record<Method, number>> = { reload: 15, 'rolling-restart': 60, 'whole-restart': 60 };
+/** Checks, copies and the way to the nodes, in seconds. */
+const INSTALL_S = 45;
+/** pmxcfs installs a new file within 2 s (measured). */
+const PMXCFS_MS = 15_000;
+/** Until every node of Proxmox VE has released its watchdog, in seconds. */
+const DISARM_S = 110;
+
+export interface TrialOrder {
+  readonly plan: ApplyPlan;
+  readonly author: string;
+  readonly leader: string;
+  /** Milliseconds in which it must be confirmed once it runs everywhere. */
+  readonly confirmWithinMs: number;
+  /** Nodes that the new file does not name: they take no part. */
+  readonly without?: readonly number[];
+  /** A node that joins brings the votes that are missing: the members alone are not asked for quorum. */
+  readonly quorumComesLater?: boolean;
+  /** High availability that is to be disarmed for the time of the trial. */
+  readonly disarm?: Disarmed | null;
+  /** Every node is armed, and nothing is changed yet. */
+  readonly onArmed?: (meta: TrialMeta) => void;
+}
+
+/** The steps of a trial, for the procedure's list. */
+export function trialSteps(
+  { manager }: Pick<Ground, 'manager'>,
+  { method }: ApplyPlan,
+  disarm: Disarmed | null = null,
+) {
+  const conf = manager === 'proxmox' ? '/etc/pve/corosync.conf' : '/etc/corosync/corosync.conf';
+  const effect = {
+    reload: { title: words.loadEverywhere, command: 'corosync-cfgtool -R' },
+    'rolling-restart': { title: words.restartInTurn, command: 'systemctl restart corosync' },
+    'whole-restart': { title: words.restartTogether, command: 'systemctl restart corosync' },
+  }[method];
+  return [
+    {
+      id: 'arm',
+      title: words.armEveryNode,
+      command: 'corosync -t -c corosync.conf.new',
+    },
+    ...(disarm === null ? [] : [{ id: 'disarm', ...DISARM_STEP[disarm.by] }]),
+    {
+      id: 'install',
+      title: words.writeConf,
+      command: `cp ${conf} ${conf}.bak && mv ${conf}.new ${conf}`,
+    },
+    { id: 'effect', ...effect },
+    { id: 'read-back', title: words.readBack, command: 'corosync-cmapctl' },
+  ];
+}
+
+const DISARM_STEP = {
+  proxmox: { title: words.disarmHa, command: 'ha-manager crm-command disarm-ha freeze' },
+  pacemaker: {
+    title: words.disarmPacemaker,
+    command: 'pcs property set maintenance-mode=true',
+  },
+} as const;
+
+/** Arms every node. When one cannot, those that are armed are let go and nothing is changed. */
+export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Promise<RunningTrial> {
+  const { plan, confirmWithinMs, without = [], quorumComesLater = false, disarm = null } = order;
+  const proxmox = ground.manager === 'proxmox';
+  // A node that is not in the ring keeps its old file, as the plan says.
+  const nodes = ground.nodes.filter(({ nodeId, facts }) => !without.includes(nodeId) && facts.running.corosync);
+  const meta: TrialMeta = {
+    id: randomUUID(),
+    author: order.author,
+    leader: order.leader,
+    startedMs: Date.now(),
+    fromVersion: plan.fromVersion,
+    version: plan.version,
+    method: plan.method,
+    changes: plan.changes.map((change) => change.sentence),
+    confirmWithinMs,
+    nodes: nodes.map(({ nodeId }) => nodeId),
+    disarmed: disarm !== null,
+  };
+  const withinS =
+    (disarm === null ? 0 : DISARM_S) +
+    INSTALL_S +
+    EFFECT_S[plan.method] * (plan.method === 'rolling-restart' ? nodes.length : 1);
+  // pmxcfs takes a higher config_version only (measured): what it goes back to is the old file under a new number.
+  const backText = proxmox ? setConfigVersion(ground.present, plan.version + 1) : null;
+  const settings = new Map<number, WatchdogSettings>();
+  const before = new Map<number, string>();
+  for (const [index, { nodeId, facts }] of nodes.entries()) {
+    const own = (proxmox ? (facts.treeConf ?? facts.conf) : facts.conf) ?? '';
+    before.set(nodeId, digestOf(own));
+    settings.set(nodeId, {
+      id: meta.id,
+      proxmox,
+      method: plan.method,
+      after: digestOf(plan.text),
+      backVersion: versionOf(backText ?? own) ?? 0,
+      // The first one waits until the others have loaded the old file too.
+      staggerS: plan.method === 'rolling-restart' ? 3 + index * 12 : 0,
+      patienceS: patienceS(ground.present, plan.text),
+      quorumComesLater,
+      disarmed: disarm,
+    });
+  }
+  const trial: RunningTrial = { meta, nodes, settings, before, after: plan.text, ground, quorumComesLater };
+  const results = await Promise.allSettled(
+    nodes.map(async ({ host, nodeId, name }) => {
+      const own = settingsOf(trial, nodeId);
+      const text = before.get(nodeId) ?? '';
+      say(`${name}: ${await host.arm({ meta, settings: own, before: text, afterText: plan.text, backText, withinS })}`);
+    }),
+  );
+  const failed = results.flatMap((result) => (result.status === 'rejected' ? [sentence(result.reason)] : []));
+  try {
+    if (failed.length === 0) {
+      order.onArmed?.(meta);
+      return trial;
+    }
+  } catch (error) {
+    failed.push(sentence(error));
+  }
+  await Promise.allSettled(nodes.map(({ host }) => host.revert(meta.id, words.notEveryNodeTookPart, 5_000)));
+  throw new Error(failed.join('; '));
+}
+
+function settingsOf({ settings }: RunningTrial, nodeId: number): WatchdogSettings {
+  const found = settings.get(nodeId);
+  if (found === undefined) throw new Error(`node ${nodeId} takes no part in this trial`);
+  return found;
+}
+
+/** Puts the file on every node. */
+export async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
+  const { nodes, before, ground, after } = trial;
+  if (ground.manager !== 'proxmox') {
+    await onAll(nodes, async ({ host, nodeId, name }) => {
+      await host.install(settingsOf(trial, nodeId), before.get(nodeId) ?? '', true);
+      say(words.isOnDisk(name));
+    });
+    return;
+  }
+  const [first, ...others] = nodes;
+  if (first === undefined) return;
+  // Marked on the others first: from here on each of them is able to take it back.
+  await onAll(others, ({ host, nodeId }) => host.install(settingsOf(trial, nodeId), before.get(nodeId) ?? '', false));
+  await first.host.install(settingsOf(trial, first.nodeId), before.get(first.nodeId) ?? '', true);
+  say(words.isInTree(first.name));
+  const digest = digestOf(after);
+  await onAll(nodes, async ({ host, name }) => {
+    await until(PMXCFS_MS, async () => ((await host.hasLocal(digest)) ? null : words.notInstalledByPmxcfs(name)));
+    say(words.installedByPmxcfs(name));
+  });
+}
+
+/** Brings it into effect: by a reload, or by restarts. */
+export async function effectTrial(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
+  const { nodes, meta, ground } = trial;
+  const { id, method } = meta;
+  if (method === 'reload') {
+    await onAll(nodes, ({ host }) => host.markLoaded(id));
+    const [first] = nodes;
+    if (ground.manager !== 'proxmox') await first?.host.reload(id);
+    say(ground.manager === 'proxmox' ? words.loadedByPmxcfs : `${first?.name ?? ''}: corosync-cfgtool -R`);
+    return;
+  }
+  if (method === 'whole-restart') {
+    await onAll(nodes, async ({ host, name }) => {
+      await host.restart(id);
+      say(words.restarted(name));
+    });
+    return;
+  }
+  for (const node of nodes) {
+    if (signal.aborted) throw new Error(words.cancelled);
+    await node.host.restart(id);
+    await until(EFFECT_S[method] * 1000, () => notRunning(trial, [node]));
+    await until(EFFECT_S[method] * 1000, () => ringNotWhole(trial));
+    say(words.backInRing(node.name));
+  }
+}
+
+/** Every node runs what the file asks for, and all of them are in one ring. */
+export async function readBackTrial(trial: RunningTrial, say: Say): Promise<void> {
+  const withinMs = EFFECT_S[trial.meta.method] * 1000;
+  await until(withinMs, () => notRunning(trial, trial.nodes));
+  await until(withinMs, () => ringNotWhole(trial));
+  say(words.runsVersion(trial.nodes.map(({ name }) => name).join(', '), trial.meta.version));
+}
+
+/** From now on a person is waited for. */
+export async function awaitConfirmation(trial: RunningTrial): Promise<void> {
+  const seconds = trial.meta.confirmWithinMs / 1000;
+  await onAll(trial.nodes, ({ host }) => host.extend(trial.meta.id, seconds, 'confirm'));
+}
+
+/** Puts the deadline off while a procedure has something else to do. */
+export async function holdTrial(trial: RunningTrial, seconds: number): Promise<void> {
+  await onAll(trial.nodes, ({ host }) => host.extend(trial.meta.id, seconds, 'effect'));
+}
+
+function stillOnTrial({ meta }: RunningTrial, name: string, { trial }: AdoptedFacts): void {
+  if (trial?.meta.id === meta.id && trial.decided === 'reverted')
+    throw new WentBack(words.nodeWentBack(name, trial.why));
+}
+
+/** Null, or what a node does not run yet. */
+const notRunning = (trial: RunningTrial, nodes: readonly GroundNode[]): Promise<string | null> =>
+  firstMissing(nodes, ({ name }, facts, status) => {
+    stillOnTrial(trial, name, facts);
+    const found = readBackCorosync(trial.after, status, (key) => facts.cmap.get(key) ?? null);
+    return found.length === 0 ? null : `${name}: ${found.slice(0, 3).join('; ')}`;
+  });
+
+/** Null, or who is missing in whose ring. */
+const ringNotWhole = (trial: RunningTrial): Promise<string | null> =>
+  firstMissing(trial.nodes, ({ name }, facts, { members, quorum }) => {
+    stillOnTrial(trial, name, facts);
+    const inRing = new Set(members.flatMap(({ nodeId, state }) => (state === 'member' ? [Number(nodeId)] : [])));
+    const away = trial.nodes.filter(({ nodeId }) => !inRing.has(nodeId)).map((node) => node.name);
+    if (away.length > 0) return words.doesNotSee(name, away.join(', '));
+    return quorum.quorate || trial.quorumComesLater ? null : words.hasNoQuorum(name);
+  });
+
+/** Runs a planned trial up to the moment in which it waits for its confirmation; goes back when something fails. */
+export async function runTrial(
+  ground: Ground,
+  order: TrialOrder,
+  procedure: Procedure,
+  signal: AbortSignal,
+): Promise<RunningTrial> {
+  const trial = await procedure.step('arm', (say) => armTrial(ground, order, say));
+  try {
+    if (trial.meta.disarmed) await procedure.step('disarm', () => trial.nodes[0]?.host.disarm(trial.meta.id));
+    await procedure.step('install', (say) => installTrial(trial, say));
+    await procedure.step('effect', (say) => effectTrial(trial, say, signal));
+    await procedure.step('read-back', (say) => readBackTrial(trial, say));
+    return trial;
+  } catch (error) {
+    const reason = /[.!?]$/.test(sentence(error)) ? sentence(error) : `${sentence(error)}.`;
+    throw new Error(`${reason} ${await takeBack(trial, reason, procedure)}`, { cause: error });
+  }
+}

@@ -1,0 +1,41 @@
+/** Looks at the nodes of an adopted cluster until something is as it should be. */
+import { sentence } from '../../../../agent/procedure.ts';
+import type { EngineStatus } from '../../../../agent/engine/engine.ts';
+import { asReport } from '../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import type { GroundNode } from './survey.ts';
+import { words } from '../../../words/index.ts';
+
+const POLL_MS = 400;
+
+/** Looks at all nodes at once; null, or the first thing that is missing. */
+export async function firstMissing(
+  nodes: readonly GroundNode[],
+  missing: (node: GroundNode, facts: AdoptedFacts, status: EngineStatus) => string | null,
+): Promise<string | null> {
+  const found = await Promise.all(
+    nodes.map(async (node) => {
+      const facts = await node.link.inspect();
+      const status = facts === null ? null : asReport(facts).engine;
+      return facts === null || status === null ? words.silentNode(node.name) : missing(node, facts, status);
+    }),
+  );
+  return found.find((words) => words !== null) ?? null;
+}
+
+/** The awaited state cannot come any more. */
+export class WentBack extends Error {
+  override readonly name = 'WentBack';
+}
+
+/** Looks until nothing is missing. Rejects with what was, and at once when a node has gone back. */
+export async function until(withinMs: number, look: () => Promise<string | null>): Promise<void> {
+  for (const end = Date.now() + withinMs; ; await new Promise((resolve) => setTimeout(resolve, POLL_MS))) {
+    const missing = await look().catch((error: unknown) => {
+      if (error instanceof WentBack) throw error;
+      return sentence(error);
+    });
+    if (missing === null) return;
+    if (Date.now() > end) throw new Error(words.waited(missing, Math.round(withinMs / 1000)));
+  }
+}

@@ -1,0 +1,51 @@
+/**
+ * The history of a file in /etc/pve from all reachable nodes: each node keeps the versions that it has seen, and a node that
+ * was away has gaps.
+ */
+import type { AgentClient } from '../../agent/client.ts';
+import type { FileHistory, HistoryEntry, KeptVersion } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import { agentOn } from './cluster-operations.ts';
+import { words } from '../../../words/index.ts';
+
+export async function fileHistory(fleet: Fleet, hostId: string, path: string): Promise<FileHistory> {
+  const [own, ...others] = agentsBeside(fleet, hostId);
+  const first = await own.fileHistory(path);
+  const rest = await Promise.all(others.map((agent) => agent.fileHistory(path).catch(() => null)));
+  return mergeHistories([first, ...rest.flatMap((one) => one ?? [])]);
+}
+
+export async function fileVersion(fleet: Fleet, hostId: string, id: string): Promise<KeptVersion> {
+  for (const agent of agentsBeside(fleet, hostId)) {
+    const version = await agent.fileVersion(id).catch(() => null);
+    if (version !== null) return version;
+  }
+  throw new Error(words.versionGone);
+}
+
+/** The agent of the host, and those of the other reachable nodes of its cluster. */
+function agentsBeside(fleet: Fleet, hostId: string): [AgentClient, ...AgentClient[]] {
+  const { clusterId = null } = fleet.hosts().find(({ id }) => id === hostId) ?? {};
+  const members = clusterId === null ? [] : fleet.reachableMembers(clusterId);
+  const others = members.filter(({ id }) => id !== hostId);
+  return [agentOn(fleet, hostId), ...others.flatMap(({ client }) => client ?? [])];
+}
+
+/** The first one decides whether the file has a history at all. */
+export function mergeHistories(histories: readonly FileHistory[]): FileHistory {
+  const versions = new Map<string, HistoryEntry>();
+  for (const version of histories.flatMap((one) => one.versions)) {
+    const known = versions.get(version.id);
+    versions.set(version.id, known === undefined ? version : better(known, version));
+  }
+  return {
+    rule: histories[0]?.rule ?? 'kept',
+    versions: [...versions.values()].sort((left, right) => right.endedMs - left.endedMs),
+  };
+}
+
+/** A node that was away does not know how a version ended. */
+function better(left: HistoryEntry, right: HistoryEntry): HistoryEntry {
+  if (left.end === 'replaced' || (left.lines === null && right.end !== 'replaced')) return right;
+  return left.leftOut <= right.leftOut ? left : right;
+}

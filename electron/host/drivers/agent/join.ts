@@ -1,0 +1,236 @@
+/** Joins hosts to a cluster with the agent's lead-join.ts, whose ports call the agents of both sides. */
+import { leadJoin, type Findings } from '../../../../agent/changes/join/lead-join.ts';
+import type { NewPlace } from '../../../../agent/changes/join/new-node.ts';
+import type { OwnAddress, AddNodeRequest, Check, NodeReport, Step } from '../../../../agent/rpc/api.ts';
+import type { AgentClient } from '../../agent/client.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { author } from '../../author.ts';
+import { words } from '../../../words/index.ts';
+
+/** A step with the name of the host it runs on, and the host's id where it is known. */
+export type PlacedStep = Step & {
+  readonly where: string;
+  readonly hostId?: string | undefined;
+  readonly queuedGuest?: number;
+};
+
+/** A host that is to join. */
+export interface Newcomer {
+  readonly agent: AgentClient;
+  /** Its name, and the addresses among which the members choose. */
+  readonly request: AddNodeRequest;
+}
+
+interface JoinOptions {
+  /** A reachable member of the quorate cluster. */
+  readonly member: AgentClient;
+  readonly newcomers: readonly Newcomer[];
+  /** The other reachable members. At the end all of them must see the new nodes. */
+  readonly others: readonly AgentClient[];
+  /** Tests the network between the new nodes, with these addresses, and the members. */
+  readonly checkNetwork?: (places: readonly NewPlace[]) => Promise<Check[]>;
+  /** Identifies the operation on the agents, which report their own steps through AgentEvents.step. */
+  readonly operation: string;
+  /** Reports the steps of this app: the checks before and after the join. */
+  readonly onStep: (step: PlacedStep) => void;
+  readonly signal: AbortSignal;
+}
+
+/** pmxcfs starts anew after a join that was undone. Until then the guests of the node cannot be seen. */
+const FILES_MS = 15_000;
+
+/** Suffix of the operation id while a failed join is undone: the member has used its step ids already. */
+const UNDO = '.undo';
+
+/**
+ * How long to wait for a read-only cluster, in milliseconds. During another join a small cluster has no quorum for a
+ * while, because the vote of the new node counts before it is in the ring.
+ */
+const READ_ONLY_MS = 20_000;
+const POLL_MS = 500;
+
+const clock = {
+  now: () => Date.now(),
+  monotonic: () => performance.now(),
+  sleep: (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms)),
+};
+
+export const requestOf = (name: string, offered: AddNodeRequest['offered']): AddNodeRequest => ({
+  ...{ name, addresses: [], offered, nodeId: null, votes: 1, author: author() },
+});
+
+/** Rejects with a sentence when the join fails or is cancelled (agent/changes/join/lead-join.ts). */
+export async function joinHosts(options: JoinOptions): Promise<void> {
+  const { member, newcomers, operation, others, onStep, signal } = options;
+  const agents = [member, ...newcomers.map(({ agent }) => agent)];
+  const cancel = (): void => {
+    for (const agent of agents) void agent.cancel(operation).catch(() => undefined);
+  };
+  signal.addEventListener('abort', cancel);
+  try {
+    await leadJoin({
+      member: {
+        name: member.greeting.hostname,
+        addNode: (first, more) =>
+          more.length === 0 ? member.addNode(operation, first) : member.addNode(operation, first, more),
+        undoAddNode: (nodeId) => member.undoAddNode(`${operation}${UNDO}`, { nodeId }),
+      },
+      hosts: newcomers.map(({ agent, request }) => ({
+        request,
+        installCorosync: () => agent.installCorosync(operation, author()),
+        join: (ticket) => agent.joinCluster(operation, ticket, author()),
+      })),
+      check: () => findings(options),
+      onlookers: [...agents, ...others].map((agent) => ({
+        name: agent.greeting.hostname,
+        voters: () => votersSeenBy(agent),
+      })),
+      ...{ clock, signal },
+      onStep: (where, step) => onStep({ ...step, where }),
+    });
+  } finally {
+    signal.removeEventListener('abort', cancel);
+  }
+}
+
+const votersSeenBy = async (agent: AgentClient): Promise<number[] | null> => {
+  try {
+    const { engine } = await agent.watch();
+    return (engine?.members ?? []).flatMap(({ nodeId, state, votes }) =>
+      state === 'member' && votes > 0 ? [nodeId] : [],
+    );
+  } catch {
+    return null;
+  }
+};
+
+async function findings({ checkNetwork, member, newcomers, signal }: JoinOptions): Promise<Findings> {
+  const hasFiles = ({ fileSystem, services }: NodeReport): boolean =>
+    fileSystem !== null || services.every(({ name }) => name !== 'pmxcfs');
+  for (const end = clock.now() + FILES_MS; clock.now() < end && !signal.aborted; await clock.sleep(POLL_MS)) {
+    const reports = await Promise.all(newcomers.map(({ agent }) => agent.watch()));
+    if (reports.every(hasFiles)) break;
+  }
+  let found = await joinChecks(member, newcomers);
+  for (const end = clock.now() + READ_ONLY_MS; isOnlyReadOnly(found.checks) && clock.now() < end && !signal.aborted;) {
+    await clock.sleep(POLL_MS);
+    found = await joinChecks(member, newcomers);
+  }
+  const network = found.places.length === 0 ? [] : await checkNetwork?.(found.places);
+  return {
+    checks: [...found.checks, ...(network ?? [])],
+    engine: (await member.watch()).engine?.engine ?? null,
+    isTogether: found.apart === null,
+  };
+}
+
+/** Is the only failed check that /etc/pve is read-only? */
+function isOnlyReadOnly(checks: readonly Check[]): boolean {
+  const failed = checks.filter(({ state }) => state === 'fail');
+  return failed.length > 0 && failed.every(({ id }) => id === 'writable');
+}
+
+export interface JoinFindings {
+  readonly checks: readonly Check[];
+  /** In the order of the hosts; empty when one of them has none. */
+  readonly places: readonly NewPlace[];
+  /** Why they can only join one after the other; null when they can join together. */
+  readonly apart: string | null;
+}
+
+/** The checks of both sides. Changes nothing. */
+async function joinChecks(member: AgentClient, newcomers: readonly Newcomer[]): Promise<JoinFindings> {
+  const [ofMember, ofHosts] = await Promise.all([
+    membersChecks(
+      member,
+      newcomers.map(({ request }) => request),
+    ),
+    newcomersChecks(member, newcomers, newcomers.length > 1),
+  ]);
+  return { ...ofMember, checks: [...ofHosts, ...ofMember.checks] };
+}
+
+/** Asks each host to check itself. `isNamed`: each check names its host. */
+export async function newcomersChecks(
+  member: AgentClient,
+  newcomers: readonly Newcomer[],
+  isNamed: boolean,
+): Promise<Check[]> {
+  const { engine, hostname } = await member.watch();
+  if (engine === null) throw new Error(words.notAMember(hostname));
+  const memberAddresses = engine.members.flatMap((one) =>
+    one.addresses.filter(({ link }) => link === 0).map(({ address }) => address),
+  );
+  const found = await Promise.all(
+    newcomers.map(async ({ agent, request: { name } }) => {
+      const [checks, arrival] = await Promise.all([
+        agent.preflightJoin({ clusterName: engine.clusterName, memberAddresses, withGuests: true }),
+        agent.belongings().then((paths) => (paths.length === 0 ? [] : member.planArrival(paths))),
+      ]);
+      return checks.map((check) => ofHost(withArrival(check, arrival), isNamed ? name : null));
+    }),
+  );
+  return found.flat();
+}
+
+/** Asks a member to check the cluster and to choose the places of the hosts. */
+export async function membersChecks(
+  member: Pick<AgentClient, 'preflightAdd'>,
+  requests: readonly AddNodeRequest[],
+): Promise<JoinFindings> {
+  const [first, ...more] = requests;
+  if (first === undefined) return { checks: [], places: [], apart: null };
+  const found = await (more.length === 0 ? member.preflightAdd(first) : member.preflightAdd(first, more));
+  const { apart, checks, place, places } = found;
+  if (more.length === 0) return { checks, places: place === null ? [] : [place], apart: null };
+  if (places !== undefined || (apart === undefined && place === null))
+    return { checks, places: places ?? [], apart: null };
+  // An older agent has looked at the first host only.
+  const rest = await Promise.all(more.map((request) => member.preflightAdd(request)));
+  const all = [place, ...rest.map((one) => one.place)].flatMap((one, index) =>
+    one === null ? [] : [{ ...one, nodeId: one.nodeId + index }],
+  );
+  const ofRest = rest.flatMap((one, index) =>
+    one.checks
+      .filter(({ id }) => id === 'nodelist' || id === 'route')
+      .map((check) => ofHost(check, more[index]?.name ?? null)),
+  );
+  return {
+    checks: [...checks, ...ofRest],
+    places: all.length === requests.length ? all : [],
+    apart: apart ?? words.membersAreOlder,
+  };
+}
+
+/** Adds the name of the host to a check, when there are several hosts. */
+const ofHost = (check: Check, name: string | null): Check =>
+  name === null ? check : { ...check, id: `${check.id}-${name}`, title: `${name}: ${check.title}` };
+
+/** The cluster knows which of the newcomer's guests need another number. */
+const withArrival = (check: Check, arrival: readonly string[]): Check =>
+  check.id !== 'guests' || check.state !== 'warn' || arrival.length === 0
+    ? check
+    : {
+        ...check,
+        detail: `${arrival.map((words) => words.replace(/^./, (first) => first.toUpperCase())).join('. ')}.`,
+      };
+
+interface HostFacts {
+  readonly name: string;
+  readonly addresses: readonly OwnAddress[];
+}
+
+/** Its name and addresses, from the report of its agent, or over SSH. Rejects when it is not connected. */
+export async function newcomerFacts(host: RemoteHost): Promise<HostFacts> {
+  if (host.reachable && host.report !== null) {
+    return { name: host.report.hostname, addresses: host.report.addresses };
+  }
+  if (host.ssh === null) throw new Error(words.notConnected(host.entry.name));
+  const { stdout } = await host.ssh.exec('uname -n; ip -o addr show scope global 2>/dev/null; exit 0');
+  const [name = '', ...lines] = stdout.split('\n');
+  const addresses = lines.flatMap((line) => {
+    const [, address, prefix] = / inet6? ([0-9a-f.:]+)\/([0-9]+)/.exec(line) ?? [];
+    return address === undefined ? [] : [{ address, prefix: Number(prefix) }];
+  });
+  return { name: name.trim() === '' ? host.entry.name : name.trim(), addresses };
+}

@@ -1,0 +1,47 @@
+/** "Upgrade all nodes": installs this app's version of the agent on all nodes of a cluster. */
+import { detectAgent, readManifest } from '../../agent/bootstrap.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import type { Running } from '../../operations.ts';
+import { installStep, refuseAdopted, type ProcedureContext } from './cluster-operations.ts';
+import { upgradeInTurn, type UpgradedNode } from './upgrade-in-turn.ts';
+import { words } from '../../../words/index.ts';
+
+export function upgradeAgents(context: ProcedureContext, clusterId: string): string {
+  const { bundleDirectory, fleet, operations } = context;
+  const cluster = fleet.cluster(clusterId);
+  refuseAdopted(cluster);
+  const hosts = cluster.members.flatMap(({ hostId }) => (hostId === null ? [] : [fleet.host(hostId)]));
+  const away = cluster.members.filter(({ hostId }) => hosts.find(({ id }) => id === hostId)?.reachable !== true);
+  if (away.length > 0) throw new Error(words.upgradeNeedsAll(away.map(({ name }) => name).join(', ')));
+  return operations.start(
+    {
+      kind: 'upgrade-agents',
+      title: words.upgradeAgents(cluster.name),
+      result: words.agentsUpgraded(cluster.name),
+      cancellable: true,
+      locks: [clusterId, ...hosts.map(({ id }) => id)],
+      clusterId,
+      again: () => upgradeAgents(context, clusterId),
+    },
+    async (running) => {
+      const { version } = await readManifest(bundleDirectory);
+      const nodes = hosts.map((host) => nodeOn(running, host));
+      await upgradeInTurn({ nodes, version, onStep: (step) => running.step(step), signal: running.signal });
+    },
+  );
+}
+
+const nodeOn = (running: Running, host: RemoteHost): UpgradedNode => ({
+  name: host.entry.name,
+  hostId: host.id,
+  version: async () => {
+    if (host.ssh === null) throw new Error(words.notConnected(host.entry.name));
+    return (await detectAgent(host.ssh)).version;
+  },
+  report: async () => {
+    if (host.client === null) throw new Error(words.agentUnreachable(host.entry.name));
+    return host.client.watch();
+  },
+  install: () => installStep(running, host),
+  returnTo: (version) => host.returnToAgent(version),
+});

@@ -1,0 +1,139 @@
+/** Upgrades the agents of a cluster one after the other, so that the cluster stays quorate. */
+import { afterFailures, decidingOn } from '../../../../agent/quorum/failures.ts';
+import type { NodeReport } from '../../../../agent/rpc/api.ts';
+import type { PlacedStep } from './join.ts';
+import { words } from '../../../words/index.ts';
+
+export interface UpgradedNode {
+  readonly name: string;
+  readonly hostId: string;
+  /** The version that the host runs now. Rejects when it is not connected. */
+  version(): Promise<string | null>;
+  /** Rejects when its agent does not answer. */
+  report(): Promise<NodeReport>;
+  /** Installs the new version, and resolves when its agent answers. */
+  install(): Promise<void>;
+  /** Installs a version that is still on the host. */
+  returnTo(version: string): Promise<void>;
+}
+
+export interface UpgradeOptions {
+  /** All nodes of the cluster. */
+  readonly nodes: readonly UpgradedNode[];
+  readonly version: string;
+  readonly onStep: (step: PlacedStep) => void;
+  readonly signal: AbortSignal;
+  /** How long the other nodes may take to be in sync, and an upgraded node to return. Milliseconds. */
+  readonly withinMs?: number;
+}
+
+/** A node returned after 3 to 8 s on two busy cores (test/node/upgrade-suite.ts). One that lacks much of the tree needs longer. */
+const WITHIN_MS = 90_000;
+const LOOK_EVERY_MS = 500;
+
+/** Stops at the first node that cannot be upgraded. That node has its former version again. */
+export async function upgradeInTurn(options: UpgradeOptions): Promise<void> {
+  for (const node of options.nodes) {
+    if (options.signal.aborted) throw new Error(words.cancelled);
+    const former = await node.version();
+    if (former === options.version) continue;
+    await awaitOthers(options, node);
+    await upgrade(options, node, former);
+  }
+}
+
+async function awaitOthers(options: UpgradeOptions, node: UpgradedNode): Promise<void> {
+  const { nodes, signal } = options;
+  const others = nodes.filter((one) => one !== node);
+  const { nodeId } = (await node.report()).engine?.members.find(({ local }) => local) ?? { nodeId: 0 };
+  const look = async (): Promise<string | null> => {
+    if (signal.aborted) throw new Error(words.cancelled);
+    const missing = await whyNotServing(others);
+    if (missing !== null) return missing;
+    // This reason does not go away by waiting.
+    const impossible = whyNotWithout(node.name, nodeId, await others[0]?.report());
+    if (impossible !== null) throw new Error(impossible);
+    return null;
+  };
+  await watched(options, node, { id: 'others', title: words.checkOthers(node.name) }, look);
+}
+
+async function upgrade(options: UpgradeOptions, node: UpgradedNode, former: string | null): Promise<void> {
+  const isBack = { id: 'back', title: words.checkIsBack(node.name) };
+  try {
+    await node.install();
+    await watched(options, node, isBack, () => whyNotServing(options.nodes));
+  } catch (error) {
+    const reason = (error as Error).message;
+    if (former === null || (await node.version()) === former) throw error;
+    const undo = { id: 'former', title: words.returnToFormer(node.name, former) };
+    await watched(options, node, undo, async () => {
+      await node.returnTo(former);
+      return null;
+    });
+    throw new Error(words.hasFormerAgain(node.name, former, reason), { cause: error });
+  }
+}
+
+/**
+ * Repeats `look` until it finds nothing missing, as one step. Rejects with the missing part when that takes too long.
+ */
+async function watched(
+  { onStep, withinMs = WITHIN_MS }: UpgradeOptions,
+  { name, hostId }: UpgradedNode,
+  step: { readonly id: string; readonly title: string },
+  look: () => Promise<string | null>,
+): Promise<void> {
+  const shown = { ...step, command: null, where: name, hostId };
+  let missing: string | null = null;
+  onStep({ ...shown, state: 'running', output: [] });
+  try {
+    for (const end = Date.now() + withinMs; ;) {
+      const now = await look();
+      if (now === null) break;
+      if (now !== missing) onStep({ ...shown, state: 'running', output: [now] });
+      missing = now;
+      if (Date.now() > end) throw new Error(now);
+      await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+    }
+    onStep({ ...shown, state: 'done', output: [] });
+  } catch (error) {
+    onStep({ ...shown, state: 'failed', output: [(error as Error).message] });
+    throw error;
+  }
+}
+
+/** Resolves to a sentence that says why one of these nodes does not serve its cluster; null when all do. */
+async function whyNotServing(nodes: readonly UpgradedNode[]): Promise<string | null> {
+  const found = await Promise.all(
+    nodes.map(async (node) => {
+      try {
+        return whyNotInService(node.name, await node.report());
+      } catch (error) {
+        return (error as Error).message;
+      }
+    }),
+  );
+  return found.find((one) => one !== null) ?? null;
+}
+
+/** Says why a node is not in the ring or accepts no writes; null when it is in service. Pure. */
+export function whyNotInService(name: string, { engine, fileSystem }: NodeReport): string | null {
+  if (engine?.state.kind !== 'operational') return words.notInRing(name);
+  if (!engine.quorum.quorate) return words.notQuorate(name);
+  const absent = engine.members.find(({ state }) => state === 'absent');
+  if (absent !== undefined) return words.doesNotSeeInRing(name, absent.name ?? String(absent.nodeId));
+  if (fileSystem === null) return words.filesSilent(name);
+  if (fileSystem.writability.kind === 'read-only') return words.filesReadOnly(name, fileSystem.writability.reason);
+  // Older agents do not report `accepting`.
+  return fileSystem.synced && fileSystem.accepting !== false ? null : words.notInSync(name);
+}
+
+/** Why the others cannot go on without this node, by the report of one of them; null when they can. Pure. */
+export function whyNotWithout(name: string, nodeId: number, other: NodeReport | undefined): string | null {
+  const engine = other?.engine ?? null;
+  if (engine === null) return words.quorumNeeds(name);
+  const ring = engine.members.filter(({ state }) => state === 'member');
+  const { quorate } = afterFailures([nodeId], ring, engine.quorum, decidingOn(engine.engine, true));
+  return quorate ? null : words.quorumNeeds(name);
+}

@@ -1,0 +1,106 @@
+/** A host outside of a cluster becomes its witness, over the app's own connections. */
+import { BlockList, isIP } from 'node:net';
+import { forgetScript, witnessRecipe, type HostStep } from '../../../../agent/node/witness-host.ts';
+import type { NodeReport, WitnessPlan } from '../../../../agent/rpc/api.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import type { Running } from '../../operations.ts';
+import { author } from '../../author.ts';
+import { agentOf, cancellable, memberOf, refuseAdopted, type ProcedureContext } from './cluster-operations.ts';
+import { newcomerFacts } from './join.ts';
+import { words } from '../../../words/index.ts';
+
+export async function planWitness(
+  { fleet }: ProcedureContext,
+  clusterId: string,
+  hostId: string,
+): Promise<WitnessPlan> {
+  refuseAdopted(fleet.cluster(clusterId));
+  const member = memberOf(fleet, clusterId);
+  return member.planWitness({ host: await addressFor(await member.watch(), fleet.host(hostId)), force: false });
+}
+
+export function addWitness(context: ProcedureContext, clusterId: string, hostId: string): string {
+  const { fleet, operations } = context;
+  const cluster = fleet.cluster(clusterId);
+  refuseAdopted(cluster);
+  const host = fleet.host(hostId);
+  const member = memberOf(fleet, clusterId);
+  return operations.start(
+    {
+      kind: 'add-witness',
+      title: words.addWitness(host.entry.name, cluster.name),
+      result: words.witnessAdded(host.entry.name, cluster.name),
+      cancellable: true,
+      locks: [clusterId, hostId],
+      ...{ clusterId, hostIds: [hostId] },
+      again: () => addWitness(context, clusterId, hostId),
+    },
+    (running) =>
+      cancellable(running, [member], async () => {
+        const request = { host: await addressFor(await member.watch(), host), force: false };
+        const { greet, accept } = witnessRecipe(cluster.engine, request.host, cluster.name);
+        if (cluster.engine === 'totem') await agentOf(running, host);
+        const greeting = await runOn(running, host, { id: 'host', ...greet });
+        const letter = await member.greetWitness({ ...request, greeting });
+        const answer = await runOn(running, host, { id: 'certificate', ...accept }, letter);
+        await member.addWitness(running.id, { ...request, greeting, answer, author: author() });
+      }),
+  );
+}
+
+export function removeWitness(context: ProcedureContext, clusterId: string): string {
+  const { fleet, operations } = context;
+  const cluster = fleet.cluster(clusterId);
+  const member = memberOf(fleet, clusterId);
+  return operations.start(
+    {
+      kind: 'remove-witness',
+      title: words.removeWitness(cluster.name),
+      result: words.witnessRemoved(cluster.name),
+      cancellable: true,
+      locks: [clusterId],
+      clusterId,
+      again: () => removeWitness(context, clusterId),
+    },
+    async (running) => {
+      await cancellable(running, [member], () => member.removeWitness(running.id, author()));
+      const host = fleet.hosts().find((one) => one.report?.services.some(({ name }) => name === 'witness') === true);
+      if (cluster.engine !== 'totem' || host === undefined) return;
+      // The cluster works without it, so what is left on its host is no failure.
+      await fleet
+        .host(host.id)
+        .ssh?.exec(forgetScript(cluster.name))
+        .catch(() => undefined);
+    },
+  );
+}
+
+/** Runs a script there as root, and resolves to its standard output. */
+async function runOn(
+  { signal, step }: Pick<Running, 'signal' | 'step'>,
+  { id: hostId, entry, ssh }: RemoteHost,
+  { id, title, command, script }: HostStep & { readonly id: string },
+  input = '',
+): Promise<string> {
+  if (signal.aborted) throw new Error(words.cancelled);
+  if (ssh === null) throw new Error(words.notConnected(entry.name));
+  const shown = { id, title, command, where: entry.name, hostId };
+  step({ ...shown, state: 'running', output: [] });
+  const { code, stderr, stdout } = await ssh.exec(script, Buffer.from(input));
+  const output = stderr.split('\n').filter((line) => line.trim() !== '');
+  step({ ...shown, state: code === 0 ? 'done' : 'failed', output });
+  if (code !== 0) throw new Error(`${entry.name}: ${output.at(-1) ?? words.exitCode(code)}`);
+  return stdout.trim();
+}
+
+/** Its address on a network of the nodes; otherwise the one that the app connects to. */
+async function addressFor({ addresses, engine }: NodeReport, host: RemoteHost): Promise<string> {
+  const used = new Set(engine?.members.flatMap((member) => member.addresses.map(({ address }) => address)));
+  const networks = new BlockList();
+  for (const { address, prefix } of addresses)
+    if (used.has(address)) networks.addSubnet(address, prefix, family(address));
+  const offered = [host.entry.address, ...(await newcomerFacts(host)).addresses.map(({ address }) => address)];
+  return offered.find((one) => isIP(one) !== 0 && networks.check(one, family(one))) ?? host.entry.address;
+}
+
+const family = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
