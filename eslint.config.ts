@@ -4,6 +4,7 @@ import vue from 'eslint-plugin-vue';
 import globals from 'globals';
 import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
+import { noLiteralSpread } from './build/lint/no-literal-spread.ts';
 
 /** Rooms that are plain functions and state machines: the simulator and the browser run them too. */
 const pureRooms = ['agent/conf', 'agent/quorum', 'agent/totem', 'agent/tree', 'agent/replica'];
@@ -31,7 +32,9 @@ const config: Linter.Config[] = [
   ...(vue.configs['flat/recommended'] as Linter.Config[]),
   {
     languageOptions: { globals: { ...globals.node } },
+    plugins: { local: { rules: { 'no-literal-spread': noLiteralSpread } } },
     rules: {
+      'local/no-literal-spread': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
       '@typescript-eslint/no-dynamic-delete': 'off',

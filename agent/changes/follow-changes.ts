@@ -113,7 +113,11 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       () => engine.reload(),
     );
   const witness = openWitnessClient({
-    ...{ services, tree, monotonic, log, packages: nodePackages(layout) },
+    services,
+    tree,
+    monotonic,
+    log,
+    packages: nodePackages(layout),
     putKey: (key) => {
       const file = witnessKeyFile(layout);
       if (key === null) rmSync(file, { force: true });
@@ -122,7 +126,14 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     engine: { kind, status: () => engine.status() },
   });
   const conf = new ConfPart({
-    ...{ self, tree, clock: nodeClock, monotonic, holdWrites, log, disk: trialDisk(layout), witness },
+    self,
+    tree,
+    clock: nodeClock,
+    monotonic,
+    holdWrites,
+    log,
+    disk: trialDisk(layout),
+    witness,
     instant,
     engine: {
       kind,
@@ -158,7 +169,10 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     sealingKey: () => keyDisk(layout).read().sealing,
   });
   const key = new KeyPart({
-    ...{ self, tree, log, disk: keyDisk(layout) },
+    self,
+    tree,
+    log,
+    disk: keyDisk(layout),
     engine: { kind, reload },
     rank: () =>
       engine.status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
@@ -173,7 +187,9 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     return text === null ? null : { hostname: layout.hostname, addresses, conf: text, key: clusterKey, missed };
   };
   const departure = new Departure({
-    ...{ clock: nodeClock, monotonic, log },
+    clock: nodeClock,
+    monotonic,
+    log,
     note: {
       read: () => readLeftCluster(layout),
       write: (note) => writeLeftCluster(layout, note),
@@ -191,7 +207,13 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     restartPmxcfs: () => services.restart('pmxcfs'),
   });
   const traces = new Traces({
-    ...{ self, tree, clock: nodeClock, status, readConf: files.readConf, newKey: newAuthkey, log },
+    self,
+    tree,
+    clock: nodeClock,
+    status,
+    readConf: files.readConf,
+    newKey: newAuthkey,
+    log,
     key: () => {
       const base64 = files.readAuthkey();
       return base64 === null ? null : { base64, digest: digestOfKey(base64) };
@@ -209,13 +231,22 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   });
   const firewall = openFirewall(layout, { self, tree, status, log, calm });
   const follower = new Follower({
-    ...{ self, tree, clock: nodeClock, monotonic, status, log, calm },
+    self,
+    tree,
+    clock: nodeClock,
+    monotonic,
+    status,
+    log,
+    calm,
     parts: { conf, key, firewall: firewall.part, dissolution: new Dissolution() },
     agent: agentVersion(),
     beforeFacts: () => noteTold(joining),
     leave: ({ author: by, change }) =>
       departure.leave({
-        ...{ clusterName: status().clusterName, by, atMs: Date.now(), isDissolution: change.kind === 'dissolution' },
+        clusterName: status().clusterName,
+        by,
+        atMs: Date.now(),
+        isDissolution: change.kind === 'dissolution',
       }),
     tidy: async (look) => (await votes.give(look)) || traces.tidy(look),
     interfaces: () => networkAddresses().map(({ address, prefix }) => `${address}/${prefix}`),
@@ -279,7 +310,12 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
   });
   const version = new RegainVersion({
-    ...{ conf: files.readConf, record: record.read, status, facts: () => allFacts(tree), monotonic, log },
+    conf: files.readConf,
+    record: record.read,
+    status,
+    facts: () => allFacts(tree),
+    monotonic,
+    log,
     install: async (text) => {
       localConf(layout).replace(text);
       await reload();
@@ -297,7 +333,15 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     return { news: { kind: 'fruitless', from: layout.hostname, nodeId: self.nodeId, conf: found.conf }, address };
   };
   const news = watchNews({
-    ...{ hostname: layout.hostname, status, engine: kind, own, tree, isUnsettled, fruitless, monotonic, log },
+    hostname: layout.hostname,
+    status,
+    engine: kind,
+    own,
+    tree,
+    isUnsettled,
+    fruitless,
+    monotonic,
+    log,
     regularly: calm.regularly,
     newerFile: (heard) => {
       conf.hear(heard);

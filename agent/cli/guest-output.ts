@@ -28,8 +28,12 @@ export function listed({ conf, kind, vmid }: GuestFile, local: LocalGuest | unde
   const size = readProperties(options.get(bootDisk) ?? '', 'volume').get('size') ?? '';
   const usual = kind === 'vm' ? `VM ${vmid}` : `CT${vmid}`;
   return {
-    ...{ vmid, name: options.get(kind === 'vm' ? 'name' : 'hostname') ?? usual, status: stateWord(local) },
-    ...{ lock: options.get('lock') ?? '', pid: local?.pid ?? 0, maxdisk: readSize(size) ?? 0 },
+    vmid,
+    name: options.get(kind === 'vm' ? 'name' : 'hostname') ?? usual,
+    status: stateWord(local),
+    lock: options.get('lock') ?? '',
+    pid: local?.pid ?? 0,
+    maxdisk: readSize(size) ?? 0,
     maxmem:
       Number.parseInt(readProperties(options.get('memory') ?? '512', 'current').get('current') ?? '0', 10) * 1024 ** 2,
   };

@@ -36,15 +36,24 @@ export function haText(state: HaState): string {
 }
 
 const NODE_WORDS: Readonly<Record<HaNode['state'], string>> = {
-  ...{ online: 'online', pending: 'starts', standby: 'gives away what it runs', maintenance: 'is left alone' },
-  ...{ offline: 'off', unclean: 'failed; it is about to be reset' },
+  online: 'online',
+  pending: 'starts',
+  standby: 'gives away what it runs',
+  maintenance: 'is left alone',
+  offline: 'off',
+  unclean: 'failed; it is about to be reset',
 };
 
 const RESET_WORDS = { done: 'was reset', failed: 'could NOT be reset', running: 'is being reset' } as const;
 
 const STATE_WORDS: Readonly<Record<HaResource['state'], string>> = {
-  ...{ running: 'runs', starting: 'starts', stopping: 'stops', moving: 'moves', stopped: 'off' },
-  ...{ failed: 'FAILED', blocked: 'FAILED, and needs a person' },
+  running: 'runs',
+  starting: 'starts',
+  stopping: 'stops',
+  moving: 'moves',
+  stopped: 'off',
+  failed: 'FAILED',
+  blocked: 'FAILED, and needs a person',
 };
 
 function resourceWords({ isManaged, isWanted, nodes, onlyOn, state }: HaResource): string {

@@ -166,7 +166,9 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
     const following =
       engine &&
       openFollower(layout, {
-        ...{ self: { nodeId: self, name: layout.hostname }, engine, log },
+        self: { nodeId: self, name: layout.hostname },
+        engine,
+        log,
         tree: ownTree(() => serving?.calls ?? null),
         holdWrites: () => serving?.pauseWrites(),
       });

@@ -24,8 +24,11 @@ export async function run(_args: string[], layout: NodeLayout): Promise<number> 
   const engine = new NodeEngine(layout);
   try {
     await takePart({
-      ...{ plan, self: self.nodeId, key: testKeyOf(Buffer.from(key, 'base64')) },
-      ...{ signal: controller.signal, engineLinks: () => engine.status()?.links ?? [] },
+      plan,
+      self: self.nodeId,
+      key: testKeyOf(Buffer.from(key, 'base64')),
+      signal: controller.signal,
+      engineLinks: () => engine.status()?.links ?? [],
     });
     return 0;
   } finally {

@@ -66,7 +66,8 @@ export async function addThisNode(ports: Node, request: AddThisNode, watcher: Wa
       },
       // Nobody else has to see the new node: `joinCluster` already waits for a quorate ring.
       onlookers: [],
-      ...{ clock: ports.clock, signal: watcher.signal },
+      clock: ports.clock,
+      signal: watcher.signal,
       onStep: (_where, step) => watcher.onStep(step),
     });
     return true;

@@ -75,7 +75,10 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
     const trouble = await troubleFinder(layout, node)({ status, services, fileSystem });
     const present = quorateWithTree(presentStatus(status, trouble), fileSystem);
     return {
-      ...{ status: present, tree: fileSystem, trouble, unusedDatabase: unusedDatabase(layout) },
+      status: present,
+      tree: fileSystem,
+      trouble,
+      unusedDatabase: unusedDatabase(layout),
       guestsWaiting: guestsWaiting(layout, present),
     };
   };

@@ -53,7 +53,11 @@ const newerTasks = (count: number): string =>
   `${count} lines of the log have a newer format than ${TASK_FORMAT}, which this agent reads. They are kept: install the newer agent to see them.\n`;
 
 const STATE: Readonly<Record<Task['outcome'], string>> = {
-  ...{ running: 'runs', done: 'done', failed: 'failed', cancelled: 'cancelled', undone: 'undone' },
+  running: 'runs',
+  done: 'done',
+  failed: 'failed',
+  cancelled: 'cancelled',
+  undone: 'undone',
   'broken-off': 'broken off',
 };
 

@@ -73,7 +73,11 @@ function addCreate(program: Command, context: PvecmContext): void {
         );
       }
       const request: CreateRequest = {
-        ...{ clusterName, links, nodeId: nodeid, engine: engine ?? 'totem', votes: options.votes ?? 1 },
+        clusterName,
+        links,
+        nodeId: nodeid,
+        engine: engine ?? 'totem',
+        votes: options.votes ?? 1,
         linkMode: mode === 'none' ? null : mode,
       };
       if (options.dryRun === true) {

@@ -39,7 +39,9 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
       const plan = await planWitness(node, { host, force: options.force ?? false });
       if (options.dryRun === true) return answer(options, plan, dryRun(plan));
       const access = {
-        ...{ member: target, sshPort: options.port ?? null, sshOptions: options.sshOption ?? [] },
+        member: target,
+        sshPort: options.port ?? null,
+        sshOptions: options.sshOption ?? [],
         mayAsk: options.json !== true,
       };
       const changed = plan.changes && (await setUpFrom(node, plan, access, options, context.watcher(options)));

@@ -45,10 +45,18 @@ export async function stopFacts(
     return serves ? 'works' : 'behind';
   };
   const nodes = status.members.map((one) => ({
-    ...{ nodeId: one.nodeId, name: nameOf(one), votes: one.votes, state: stateOf(one) },
+    nodeId: one.nodeId,
+    name: nameOf(one),
+    votes: one.votes,
+    state: stateOf(one),
   }));
   return {
-    ...{ kind: 'off', nodeId: wanted.nodeId, nodes, quorum, hasFiles: true, deciding: decidingOn(engine, true) },
+    kind: 'off',
+    nodeId: wanted.nodeId,
+    nodes,
+    quorum,
+    hasFiles: true,
+    deciding: decidingOn(engine, true),
     apart: detours.map(({ from, to }) => [from, to] as const),
     linksDown: brokenLinks(status),
     witnessAway: witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes),

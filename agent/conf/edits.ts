@@ -217,7 +217,11 @@ function insertLines(document: ConfDocument, section: Section, lines: readonly s
 const nodesOf = (text: string): Section[] => sectionsAt(parse(text), 'nodelist.node');
 /** Deletes whole lines, `first` to `last`. */
 export const deletionOfLines = (first: number, last = first): TextEdit => ({
-  ...{ line: first, column: 1, endLine: last + 1, endColumn: 1, text: '' },
+  line: first,
+  column: 1,
+  endLine: last + 1,
+  endColumn: 1,
+  text: '',
 });
 
 /** Adds a link. `addresses` must have an address for every node, by nodeid. */

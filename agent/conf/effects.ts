@@ -236,7 +236,14 @@ export function reloadFindings(running: string, text: string, dialect: Dialect =
     const { sentence, effect, reload, advice, at } = change;
     const rest = advice === null ? '' : ` ${advice}`;
     const made = (rule: string, message: string, why: string): Diagnostic => ({
-      ...{ rule, severity: 'warning', ...at, message, why: why + rest, fix: null, key: null, timeBomb: false },
+      rule,
+      severity: 'warning',
+      ...at,
+      message,
+      why: why + rest,
+      fix: null,
+      key: null,
+      timeBomb: false,
     });
     switch (reload) {
       case 'takes':

@@ -19,9 +19,13 @@ export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node)
   const firewalls = openFirewalls(layout, node);
   const members = (): readonly MemberStatus[] => node.engine.status()?.members ?? [];
   return {
-    ...{ journals: join(layout.home, 'moves'), run: layout.run, tasks: node.tasks },
+    journals: join(layout.home, 'moves'),
+    run: layout.run,
+    tasks: node.tasks,
     addressOf: (name) => members().find((one) => one.name === name)?.addresses[0]?.address ?? null,
-    ...{ node: node.hostname, tree: node.tree, clock: node.clock },
+    node: node.hostname,
+    tree: node.tree,
+    clock: node.clock,
     runners: {
       vm: behindFirewall(firewalls, vmRunner(host)),
       container: behindFirewall(firewalls, containerRunner(host)),

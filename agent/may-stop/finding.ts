@@ -24,9 +24,15 @@ export interface Finding {
 export type Weighed = Finding & { readonly short?: string };
 
 export const prevents = (id: Finding['id'], short: string, sentence: string): Weighed => ({
-  ...{ id, weight: 'prevents', sentence, short },
+  id,
+  weight: 'prevents',
+  sentence,
+  short,
 });
 export const costs = (id: Finding['id'], short: string, sentence: string): Weighed => ({
-  ...{ id, weight: 'costs', sentence, short },
+  id,
+  weight: 'costs',
+  sentence,
+  short,
 });
 export const fact = (id: Finding['id'], sentence: string): Weighed => ({ id, weight: 'fact', sentence });

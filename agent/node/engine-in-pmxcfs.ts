@@ -19,12 +19,18 @@ export const NO_ENGINE: EngineInPmxcfs = { engineState: () => null, changeEngine
 
 /** The state of the engine while pmxcfs does not run, or is starting. */
 export const WITHOUT_PMXCFS: ServiceState = {
-  ...{ name: 'engine', state: 'stopped', pid: null, restarts: 0 },
+  name: 'engine',
+  state: 'stopped',
+  pid: null,
+  restarts: 0,
   reason: 'it runs in pmxcfs while the node is in a cluster',
 };
 /** The state of the engine while pmxcfs runs and does not answer. */
 export const SILENT_PMXCFS: ServiceState = {
-  ...{ name: 'engine', state: 'failed', pid: null, restarts: 0 },
+  name: 'engine',
+  state: 'failed',
+  pid: null,
+  restarts: 0,
   reason: 'pmxcfs, in which it runs, does not answer',
 };
 

@@ -56,6 +56,8 @@ function readMachine(): Sample {
   const memoryTotal = totalmem();
   return {
     busyMs: wholeMs - times.reduce((sum, { idle }) => sum + idle, 0),
-    ...{ wholeMs, memoryTotal, memoryUsed: memoryTotal - freemem() },
+    wholeMs,
+    memoryTotal,
+    memoryUsed: memoryTotal - freemem(),
   };
 }

@@ -40,8 +40,13 @@ function load(koffi: Koffi): SocketCalls {
   const libc = loadLibc();
   const piece = koffi.struct({ base: 'void *', length: 'size_t' });
   const message = koffi.struct({
-    ...{ name: 'void *', nameLength: 'uint32_t', iov: koffi.pointer(piece), iovLength: 'size_t' },
-    ...{ control: 'void *', controlLength: 'size_t', flags: 'int' },
+    name: 'void *',
+    nameLength: 'uint32_t',
+    iov: koffi.pointer(piece),
+    iovLength: 'size_t',
+    control: 'void *',
+    controlLength: 'size_t',
+    flags: 'int',
   });
   const socket = libc.func('int socket(int, int, int)');
   const bind = libc.func('int bind(int, const void *, uint32_t)');
@@ -58,8 +63,11 @@ function load(koffi: Koffi): SocketCalls {
 }
 
 const messageWith = (control: Uint8Array): Message => ({
-  ...{ iov: [{ base: new Uint8Array(1), length: 1 }], iovLength: 1 },
-  ...{ control, controlLength: CONTROL_BYTES, flags: 0 },
+  iov: [{ base: new Uint8Array(1), length: 1 }],
+  iovLength: 1,
+  control,
+  controlLength: CONTROL_BYTES,
+  flags: 0,
 });
 
 /** Returns false when nobody has opened an inbox at `path`. */

@@ -26,8 +26,13 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
         const found = seen.get(primitive.id) ?? UNSEEN;
         const own = failures.filter(({ resource }) => resource === primitive.id).map(({ failure }) => failure);
         return {
-          ...{ id: primitive.id, name: nameOfResource(primitive), vmid: guestOf(primitive)?.vmid ?? null },
-          ...{ group: primitive.group, nodes: found.nodes, isManaged: found.isManaged, isWanted: found.isWanted },
+          id: primitive.id,
+          name: nameOfResource(primitive),
+          vmid: guestOf(primitive)?.vmid ?? null,
+          group: primitive.group,
+          nodes: found.nodes,
+          isManaged: found.isManaged,
+          isWanted: found.isWanted,
           state: found.state === 'stopped' && found.isWanted && own.length > 0 ? 'failed' : found.state,
           onlyOn:
             configuration.rules.find(
@@ -76,7 +81,9 @@ function seenResources(list: Element | null): ReadonlyMap<string, Seen> {
  * States of a resource that is about to change. Older versions write them into the attribute `pending`, newer ones into `role`.
  */
 const PENDING: Readonly<Record<string, HaResource['state']>> = {
-  ...{ Starting: 'starting', Stopping: 'stopping', Migrating: 'moving' },
+  Starting: 'starting',
+  Stopping: 'stopping',
+  Migrating: 'moving',
 };
 
 function seenIn(element: Element): Seen {

@@ -26,7 +26,9 @@ export async function lookAtPacemaker(): Promise<Seen> {
 
 export async function presentConfiguration(): Promise<Configuration> {
   const { code, err, out } = await runTool('cibadmin', ['--query'], { timeoutMs: 20_000 }).catch((error: unknown) => ({
-    ...{ code: null, out: '', err: messageOf(error) },
+    code: null,
+    out: '',
+    err: messageOf(error),
   }));
   if (code !== 0) throw new Error(`Pacemaker does not answer on this node: ${err.trim()}`);
   return readConfiguration(out);

@@ -38,7 +38,9 @@ const stops = ({ rule, severity }: Problem): boolean => severity === 'bad' && ST
 
 /** The test could not begin. */
 export const notTested = ({ message }: Error): Check => ({
-  ...{ id: 'network', title, state: 'warn' },
+  id: 'network',
+  title,
+  state: 'warn',
   detail: `It could not be tested: ${message}`,
 });
 

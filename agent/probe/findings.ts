@@ -78,7 +78,10 @@ export function resultOf(plan: ProbePlan, reports: readonly HostReport[]): Probe
       const sure = atPort === 0 && !hasLooked ? 0 : counted;
       const worth = isOld ? oldWorthOf(plan, ...both) : worthOf(plan, sure, lostHere, ...both);
       return {
-        ...{ from, to, link, counted },
+        from,
+        to,
+        link,
+        counted,
         worth,
         loss: isDeaf ? 1 : known ? lossOf(there.packets, counted, lostHere) : null,
         latency: (worth.kind === 'late' ? undisturbed(back, there) : back?.latency) ?? null,

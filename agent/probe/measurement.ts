@@ -142,8 +142,16 @@ export class Measurement {
     this.#pulseAt = now.ms;
     this.#turnAt = now.ms;
     this.#paths = pathsFrom(options.plan, options.self).map(({ to, link }) => ({
-      ...{ to, link, arrivals: new Arrivals(options.plan), roundTrips: new RoundTrips(), largestSent: 0, turn: 0 },
-      ...{ heardAt: null, heardFrom: null, sureEnd: 0, engineLooks: 0 },
+      to,
+      link,
+      arrivals: new Arrivals(options.plan),
+      roundTrips: new RoundTrips(),
+      largestSent: 0,
+      turn: 0,
+      heardAt: null,
+      heardFrom: null,
+      sureEnd: 0,
+      engineLooks: 0,
       headers: to.addresses.some((one) => one.link === link && one.address.includes(':')) ? 48 : 28,
     }));
   }
@@ -413,13 +421,19 @@ export class Measurement {
     const { to, link, headers, roundTrips } = path;
     const now = clock();
     const packet: Packet = {
-      ...{ test: plan.id, from: self, link, kind, number, text, isOver: this.#isOver, ageMs: this.#age(now) },
-      ...{
-        pulse: this.#pulse,
-        first: this.#first,
-        sent: this.#hasClosed ? packetsOf(plan) + 1 : number === null ? this.#next : number + 1,
-      },
-      ...{ sentAt: now.wallMs, ...roundTrips.fields(now.wallMs) },
+      test: plan.id,
+      from: self,
+      link,
+      kind,
+      number,
+      text,
+      isOver: this.#isOver,
+      ageMs: this.#age(now),
+      pulse: this.#pulse,
+      first: this.#first,
+      sent: this.#hasClosed ? packetsOf(plan) + 1 : number === null ? this.#next : number + 1,
+      sentAt: now.wallMs,
+      ...roundTrips.fields(now.wallMs),
     };
     const bytes = encodePacket(key, packet, (size ?? headers) - headers);
     yield { link, to: kind === 'multicast' ? null : to, port, bytes, size };
@@ -433,9 +447,16 @@ export class Measurement {
     const since = this.#startedAt - (this.#begunAt ?? now.ms);
     const heard = this.#paths.map(
       ({ to, link, arrivals, roundTrips, largestSent, engineLooks, heardFrom, sureEnd }) => ({
-        ...{ from: to.id, link, sent: largestSent, engineHears: engineHears(to.id, link), engineLooks },
-        ...{ sentTo: { from: this.#first, end: this.#next, heardFrom, sureEnd }, hasAll: this.#hasAllOf(to.id, now) },
-        ...{ latency: roundTrips.summary(), clockMs: roundTrips.clockMs, ...arrivals.result(since, age) },
+        from: to.id,
+        link,
+        sent: largestSent,
+        engineHears: engineHears(to.id, link),
+        engineLooks,
+        sentTo: { from: this.#first, end: this.#next, heardFrom, sureEnd },
+        hasAll: this.#hasAllOf(to.id, now),
+        latency: roundTrips.summary(),
+        clockMs: roundTrips.clockMs,
+        ...arrivals.result(since, age),
       }),
     );
     const heldUpMs = Math.round(Math.max(this.#heldUpMs, now.ms - this.#turnAt));

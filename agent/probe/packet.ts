@@ -122,8 +122,20 @@ export const invitationTo = (plan: ProbePlan): string => `${INVITATION}${pack(pl
 /** Says that `self` has begun to start its part in the test. */
 export const comingPacket = (key: KeyObject, test: string, self: number, link: number): Buffer =>
   encodePacket(key, {
-    ...{ test, from: self, link, kind: 'unicast', isOver: false, ageMs: null, pulse: 0 },
-    ...{ number: null, first: 0, sent: 0, sentAt: Date.now(), echo: null, wasLate: false, text: COMING },
+    test,
+    from: self,
+    link,
+    kind: 'unicast',
+    isOver: false,
+    ageMs: null,
+    pulse: 0,
+    number: null,
+    first: 0,
+    sent: 0,
+    sentAt: Date.now(),
+    echo: null,
+    wasLate: false,
+    text: COMING,
   });
 export const isComing = ({ text }: Packet): boolean => text === COMING;
 export const isInvitation = (text: string): boolean => text.startsWith(INVITATION);

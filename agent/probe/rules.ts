@@ -230,7 +230,10 @@ function cellProblems(rule: CellRule, plan: ProbePlan, { cells }: ProbeResult, l
   if (faulty.length === 0) return [];
   const on = linkOf(plan, link);
   return placesOf(faulty, all, on.name).map((place) => ({
-    ...{ rule: rule.id, severity: rule.severity, link, hosts: [] },
+    rule: rule.id,
+    severity: rule.severity,
+    link,
+    hosts: [],
     cells: place.cells.map(({ from, to }) => ({ from, to, link })),
     ...rule.say(place, on),
   }));
@@ -255,7 +258,10 @@ function unmeasured(plan: ProbePlan, { cells, absent }: ProbeResult, link: numbe
       const busy = new Set(place.cells.flatMap(({ worth }) => (worth.kind === 'whole' ? [] : worth.busy)));
       const why = busy.size === 0 ? '' : `: ${list([...busy].map(on.name))} ${busy.size === 1 ? 'was' : 'were'} busy`;
       return {
-        ...{ rule: 'unmeasured', severity: 'warn', link, hosts: [] },
+        rule: 'unmeasured',
+        severity: 'warn',
+        link,
+        hosts: [],
         cells: place.cells.map(({ from, to }) => ({ from, to, link })),
         sentence: `${what(place)}${on.words} could not be measured${why}.`,
         remedy: busy.size === 0 ? 'Test again, and let the test run to its end.' : remedy,
@@ -316,7 +322,11 @@ function absentHosts(plan: ProbePlan, { absent }: ProbeResult, reasons: Readonly
   return plan.hosts
     .filter(({ id }) => absent.includes(id))
     .map(({ id, name }) => ({
-      ...{ rule: 'absent', severity: 'bad', link: null, cells: [], hosts: [id] },
+      rule: 'absent',
+      severity: 'bad',
+      link: null,
+      cells: [],
+      hosts: [id],
       sentence: `${name} did not take part${reasons.has(id) ? `: ${reasons.get(id)}` : '.'}`,
       remedy: reasons.has(id)
         ? 'Test again when this is solved.'
@@ -339,7 +349,11 @@ function clocks(plan: ProbePlan, result: ProbeResult): Problem[] {
       ? `The clocks of ${list(hosts.map(nameOf))} differ by ${by}.`
       : `The clock of ${nameOf(host)} is ${by} ${offsetMs > 0 ? 'ahead of' : 'behind'} the others.`;
     return {
-      ...{ rule: 'clock', severity: apart >= LIMITS.clockStopMs ? 'bad' : 'warn', link: null, cells: [], hosts },
+      rule: 'clock',
+      severity: apart >= LIMITS.clockStopMs ? 'bad' : 'warn',
+      link: null,
+      cells: [],
+      hosts,
       sentence,
       remedy: 'Synchronise the clocks, for instance with the package chrony.',
     } as const;
@@ -360,7 +374,11 @@ function subnets(plan: ProbePlan, { links }: ProbeResult, link: number): Problem
   const [odd] = smallFirst;
   return [
     {
-      ...{ rule: 'subnet', severity: 'warn', link, cells: [], hosts: odd?.[1] ?? [] },
+      rule: 'subnet',
+      severity: 'warn',
+      link,
+      cells: [],
+      hosts: odd?.[1] ?? [],
       sentence: `The hosts are in different networks${on.words}: ${smallFirst
         .map(([network, hosts]) => `${list(hosts.map(on.name))} in ${network}`)
         .join(', ')}.`,
@@ -377,7 +395,11 @@ function storage(plan: ProbePlan, { links }: ProbeResult, link: number): Problem
   const kinds = list(sharing.flatMap((one) => one.storage).slice(0, 3));
   return [
     {
-      ...{ rule: 'storage', severity: 'warn', link, cells: [], hosts },
+      rule: 'storage',
+      severity: 'warn',
+      link,
+      cells: [],
+      hosts,
       sentence: `Storage uses the same network${on.words} on ${list(hosts.map(on.name))}: ${kinds}.`,
       remedy: 'Give the cluster a network of its own: a busy storage delays its messages, and nodes drop out.',
     },

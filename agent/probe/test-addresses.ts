@@ -47,12 +47,20 @@ export async function testAddresses(
     .update(JSON.stringify([numbers, settings]))
     .digest();
   const plan: ProbePlan = {
-    ...{ id: digest.toString('hex', 0, 8), hosts, centre: null, gatherMs: GATHER_MS, leader: null },
+    id: digest.toString('hex', 0, 8),
+    hosts,
+    centre: null,
+    gatherMs: GATHER_MS,
+    leader: null,
     ...settings,
   };
   // These hosts share no secret. The key only keeps other tests apart.
   const reports = await takePart({
-    ...{ plan, self: self.id, key: testKeyOf(digest), signal, engineLinks: () => [] },
+    plan,
+    self: self.id,
+    key: testKeyOf(digest),
+    signal,
+    engineLinks: () => [],
     onReports: (all) => onReports?.(plan, all),
   });
   const result = resultOf(plan, reports);

@@ -135,7 +135,11 @@ async function testNodes(
   const { authkey, engineLinks, self } = cluster;
   const plan = await planFor(cluster, request);
   const reports = await takePart({
-    ...{ plan, self, key: testKeyOf(Buffer.from(authkey, 'base64')), signal, engineLinks },
+    plan,
+    self,
+    key: testKeyOf(Buffer.from(authkey, 'base64')),
+    signal,
+    engineLinks,
     onReports: (all) => onReports?.(plan, all),
   });
   const result = resultOf(plan, reports);
@@ -155,7 +159,8 @@ async function planFor(
   const endpoints = (await endpointsOf(nodes, 'ipv4-6')).filter(({ link }) => only === null || link === only);
   if (endpoints.length === 0) throw new Error(`no node has an address on link ${only ?? 0}`);
   const hosts = nodes.map(({ nodeId: id, name }) => ({
-    ...{ id, name: name ?? `node ${id}` },
+    id,
+    name: name ?? `node ${id}`,
     addresses: endpoints
       .filter((one) => one.nodeId === id)
       .map(({ link, ip: address }) => {
@@ -167,7 +172,12 @@ async function planFor(
   }));
   if (hosts.length < 2) throw new Error('the cluster has only one node, so there is no network to test');
   return {
-    ...{ id: randomBytes(8).toString('hex'), hosts, packets, soakS, centre: newcomer, leader: self },
+    id: randomBytes(8).toString('hex'),
+    hosts,
+    packets,
+    soakS,
+    centre: newcomer,
+    leader: self,
     intervalMs: Math.max(intervalMs, leastInterval({ hosts })),
     multicast: multicast ?? bundledTransport(parse(conf)) === 'udp',
     gatherMs: GATHER_MS,

@@ -75,8 +75,13 @@ async function load(): Promise<Libc | null> {
   const library = loadLibc();
   koffi.struct('probe_iovec', { base: 'void *', length: 'size_t' });
   const message = koffi.struct('probe_msghdr', {
-    ...{ name: 'void *', nameLength: 'uint32_t', iov: 'probe_iovec *', iovLength: 'size_t' },
-    ...{ control: 'void *', controlLength: 'size_t', flags: 'int' },
+    name: 'void *',
+    nameLength: 'uint32_t',
+    iov: 'probe_iovec *',
+    iovLength: 'size_t',
+    control: 'void *',
+    controlLength: 'size_t',
+    flags: 'int',
   });
   const socket = library.func('int socket(int, int, int)');
   const connect = library.func('int connect(int, const void *, uint32_t)');
@@ -87,8 +92,13 @@ async function load(): Promise<Libc | null> {
   const control = Buffer.alloc(64);
   const clock = Buffer.alloc(16);
   const header = {
-    ...{ name: null, nameLength: 0, iov: [{ base: buffer, length: buffer.length }], iovLength: 1 },
-    ...{ control, controlLength: control.length, flags: 0 },
+    name: null,
+    nameLength: 0,
+    iov: [{ base: buffer, length: buffer.length }],
+    iovLength: 1,
+    control,
+    controlLength: control.length,
+    flags: 0,
   };
   const timeIn = (bytes: Buffer, at: number): number =>
     Number(bytes.readBigInt64LE(at)) * 1000 + Number(bytes.readBigInt64LE(at + 8)) / 1e6;

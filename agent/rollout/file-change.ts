@@ -33,9 +33,17 @@ export async function fileChange(node: Filing, change: FiledChange): Promise<voi
   const dialect = node.engine.choice() === 'corosync' ? 'corosync3' : 'ringmaster';
   const sentences = plannedChanges(before, setConfigVersion(after, fromVersion), dialect).map((one) => one.sentence);
   const ended: Rollout = {
-    ...{ id, author, from: node.login.from, startedOn: node.hostname, startedMs },
+    id,
+    author,
+    from: node.login.from,
+    startedOn: node.hostname,
+    startedMs,
     change: { kind: 'conf', fromVersion, version, before, after, method: 'reload', sentences, asked },
-    ...{ nodes: [], stages: [], stage: 0, turn: null, undo: null },
+    nodes: [],
+    stages: [],
+    stage: 0,
+    turn: null,
+    undo: null,
     outcome: { ...outcome, by: author, atMs: node.clock.now() },
   };
   await fileEnded(node.tree, ended);

@@ -198,9 +198,17 @@ export class Follower {
     const votes = (node: number): number => members.find(({ nodeId }) => nodeId === node)?.votes ?? 0;
     const ring = new Set<number>(members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId));
     const progress = {
-      ...{ ring, arrived: arrivedIn(rollout, ring, facts) },
-      ...{ self: self.nodeId, rollout, now, since: this.#record.since, facts, answers },
-      ...{ trial: conf.trial, deadline: conf.deadline, treeConf },
+      ring,
+      arrived: arrivedIn(rollout, ring, facts),
+      self: self.nodeId,
+      rollout,
+      now,
+      since: this.#record.since,
+      facts,
+      answers,
+      trial: conf.trial,
+      deadline: conf.deadline,
+      treeConf,
       treeWritable: treeStatus?.writability.kind === 'writable' && treeStatus.mode === 'cluster',
       configured: members.map(({ nodeId }) => nodeId),
       nameOf: (node: number) => members.find(({ nodeId }) => nodeId === node)?.name ?? `node ${node}`,
@@ -258,7 +266,11 @@ export class Follower {
     const told = await Promise.all(Object.values(parts).map((part) => part.facts()));
     const own: Partial<NodeFacts> = Object.assign({}, ...told, { interfaces: [...interfaces()] });
     const facts: NodeFacts = {
-      ...{ disk: null, running: null, ...own, ...self, agent },
+      disk: null,
+      running: null,
+      ...own,
+      ...self,
+      agent,
       ...(this.#answer === undefined ? {} : { answer: this.#answer }),
     };
     const text = JSON.stringify(facts);

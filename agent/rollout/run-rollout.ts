@@ -25,18 +25,20 @@ export interface Begun {
 
 /** The record of a rollout that begins, with every node of the ring. */
 export const newRollout = ({ node, status, author, change, stages }: Begun): Rollout => ({
-  ...{
-    id: randomUUID(),
-    author,
-    from: node.login?.from ?? null,
-    startedOn: node.hostname,
-    startedMs: node.clock.now(),
-    change,
-  },
+  id: randomUUID(),
+  author,
+  from: node.login?.from ?? null,
+  startedOn: node.hostname,
+  startedMs: node.clock.now(),
+  change,
   nodes: status.members
     .filter((one) => one.state === 'member' && !isRemoved(change, one.nodeId))
     .map(({ nodeId }) => nodeId),
-  ...{ stages: [...stages], stage: 0, turn: null, undo: null, outcome: null },
+  stages: [...stages],
+  stage: 0,
+  turn: null,
+  undo: null,
+  outcome: null,
 });
 
 /** The nodes that stay carry the removal out. */

@@ -245,7 +245,10 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
         probes.set(operation, []);
         try {
           return await takePart({
-            ...{ plan, self, key: createSecretKey(key, 'base64'), signal },
+            plan,
+            self,
+            key: createSecretKey(key, 'base64'),
+            signal,
             engineLinks: () => engine.status()?.links ?? [],
             onReports: (reports) => probes.set(operation, reports),
           });

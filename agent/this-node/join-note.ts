@@ -87,8 +87,14 @@ export function noteJoin(
   join: Pick<JoinNote, 'nodeId' | 'deadlineWallMs' | 'steady' | 'process'>,
 ): void {
   disk.write({
-    ...{ format: FORMAT, ...join, engine, hasTold: false, isGoingBack: false },
-    ...{ hadTree: files.hasTree(), copies: files.treeCopies(), authkey: files.readAuthkey() },
+    format: FORMAT,
+    ...join,
+    engine,
+    hasTold: false,
+    isGoingBack: false,
+    hadTree: files.hasTree(),
+    copies: files.treeCopies(),
+    authkey: files.readAuthkey(),
     conf: files.readConf(),
   });
 }

@@ -52,6 +52,8 @@ export function thisNode(
         ? { ownKeys: () => ownSshKeys(layout), copyKeys: async () => void (await copyKeys(layout, tree)) }
         : null,
     digest: (text) => createHash('sha256').update(text, 'utf8').digest('hex'),
-    ...{ log, login, tasks: ownTaskLog(layout, (message) => log('warning', message), login) },
+    log,
+    login,
+    tasks: ownTaskLog(layout, (message) => log('warning', message), login),
   };
 }

@@ -45,7 +45,9 @@ export function troubleFinder(layout: NodeLayout, node: Node): FindTrouble {
     const pmxcfs = services.find(({ name }) => name === 'pmxcfs') ?? null;
     return troubleOf(
       {
-        ...{ status, fileSystem, needsMount: !node.rootless },
+        status,
+        fileSystem,
+        needsMount: !node.rootless,
         pmxcfs: { service: pmxcfs, process: stateOf(pmxcfs), silence: await silenceOfPmxcfs(layout, node.clock.now()) },
         corosync: isOwn ? null : { service: engine, process: stateOf(engine), silence: silenceOfCorosync(status) },
         ownEngine: isOwn && engine !== WITHOUT_PMXCFS && engine !== SILENT_PMXCFS ? engine : null,

@@ -92,7 +92,9 @@ export class HostApp {
       warn,
     });
     this.api = this.#answers({
-      ...{ fleet: this.#fleet, operations: this.#operations, history: this.#adopted },
+      fleet: this.#fleet,
+      operations: this.#operations,
+      history: this.#adopted,
       bundleDirectory: options.bundleDirectory,
     });
   }

@@ -148,12 +148,21 @@ const guestsOrder = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('back-up'), vmids, to: storageId, mode: z.enum(['snapshot', 'suspend', 'stop']) }),
   z.object({ kind: z.literal('change'), vmid, set: guestOptions, remove: z.array(optionName).max(100) }),
   z.object({
-    ...{ kind: z.literal('create'), node: presentName, guest: z.enum(['vm', 'container']), name: nodeName },
-    ...{ options: guestOptions, storage: storageId.nullable(), start: z.boolean() },
+    kind: z.literal('create'),
+    node: presentName,
+    guest: z.enum(['vm', 'container']),
+    name: nodeName,
+    options: guestOptions,
+    storage: storageId.nullable(),
+    start: z.boolean(),
   }),
   z.object({
-    ...{ kind: z.literal('restore'), node: presentName, archive: word(words.theValue, 4096) },
-    ...{ storage: storageId.nullable(), start: z.boolean(), unique: z.boolean() },
+    kind: z.literal('restore'),
+    node: presentName,
+    archive: word(words.theValue, 4096),
+    storage: storageId.nullable(),
+    start: z.boolean(),
+    unique: z.boolean(),
   }),
 ]);
 
@@ -324,7 +333,9 @@ export const calls: Readonly<Record<keyof BackendApi, Call>> = {
   reaches: always(
     id,
     z.object({
-      ...{ source: address, node: presentName, port: z.string().max(40, words.tooLong) },
+      source: address,
+      node: presentName,
+      port: z.string().max(40, words.tooLong),
       files: z
         .array(z.object({ path: firewallPath, text: firewallText }))
         .max(400)

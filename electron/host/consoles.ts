@@ -39,7 +39,12 @@ export class Consoles {
   add(terminal: Terminal): string {
     const id = randomBytes(16).toString('hex');
     const one: Console = {
-      ...{ terminal, text: '', start: 0, shown: 0, ended: null, readMs: performance.now() },
+      terminal,
+      text: '',
+      start: 0,
+      shown: 0,
+      ended: null,
+      readMs: performance.now(),
       waiting: new Set(),
     };
     this.#open.set(id, one);

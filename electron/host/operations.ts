@@ -86,9 +86,19 @@ export class Operations {
     }
     const id = `op${randomBytes(8).toString('hex')}`;
     const view: OperationView = {
-      ...{ id, kind: plan.kind, title: plan.title, result: plan.result, cancellable: plan.cancellable },
-      ...{ state: 'running', error: null, canRetry: false, steps: [], startedMs: Date.now(), endedMs: null },
-      ...{ clusterId: plan.clusterId ?? null, hostIds: plan.hostIds ?? [] },
+      id,
+      kind: plan.kind,
+      title: plan.title,
+      result: plan.result,
+      cancellable: plan.cancellable,
+      state: 'running',
+      error: null,
+      canRetry: false,
+      steps: [],
+      startedMs: Date.now(),
+      endedMs: null,
+      clusterId: plan.clusterId ?? null,
+      hostIds: plan.hostIds ?? [],
       ...(plan.guests !== undefined && { guests: plan.guests }),
     };
     const entry: Entry = {

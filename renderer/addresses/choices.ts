@@ -21,7 +21,10 @@ export const rowsFor = (cluster: ClusterView, hosts: readonly HostView[], link: 
     const hint =
       machine.addresses === null ? texts.notConnectedItsInterfaces : machine.old ? texts.unreachableLastKnown : null;
     return {
-      ...{ nodeId: member.nodeId, name: member.name, offers: offersFor(machine, link), hint },
+      nodeId: member.nodeId,
+      name: member.name,
+      offers: offersFor(machine, link),
+      hint,
       now: member.addresses.find((one) => one.link === link)?.address ?? null,
     };
   });

@@ -24,7 +24,10 @@ const entries = computed<readonly MenuEntry[]>(() => [
   { kind: 'line' },
   { kind: 'label', text: texts.examples },
   ...TEMPLATES.map(({ id, title, text }): MenuEntry => ({
-    ...{ kind: 'item', text: title, icon: FileText, testId: `template-${id}` },
+    kind: 'item',
+    text: title,
+    icon: FileText,
+    testId: `template-${id}`,
     run: () => emit('take', text),
   })),
 ]);

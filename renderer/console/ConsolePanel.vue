@@ -28,7 +28,9 @@ onUnmounted(() => {
 });
 useShortcuts([
   {
-    ...{ keys: 'Mod+`', group: texts.everywhere, text: texts.showOrHideConsoles },
+    keys: 'Mod+`',
+    group: texts.everywhere,
+    text: texts.showOrHideConsoles,
     run: () => (consoles.shown ? void hide() : (consoles.shown = true)),
   },
 ]);

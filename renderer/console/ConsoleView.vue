@@ -28,7 +28,11 @@ const MOST_INPUT = 50_000;
 const RETRY_MS = 500;
 
 const terminal = new Terminal({
-  ...{ cursorBlink: true, scrollback: 10_000, minimumContrastRatio: 4.5, fontSize: 12, lineHeight: 1.25 },
+  cursorBlink: true,
+  scrollback: 10_000,
+  minimumContrastRatio: 4.5,
+  fontSize: 12,
+  lineHeight: 1.25,
   fontFamily: getComputedStyle(document.documentElement).getPropertyValue('--font-mono'),
 });
 const fit = new FitAddon();

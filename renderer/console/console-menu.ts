@@ -9,7 +9,8 @@ import { texts } from '../words/texts/console.ts';
 export function consoleEntries(
   { id, host, connection }: HostView,
   commandsFor: (name: string) => { shell: string; root: string } = () => ({
-    ...{ shell: texts.openConsole, root: texts.openConsoleAsRoot },
+    shell: texts.openConsole,
+    root: texts.openConsoleAsRoot,
   }),
 ): MenuEntry[] {
   const { shell, root } = commandsFor(host.name);
@@ -20,7 +21,11 @@ export function consoleEntries(
       : [];
   return [
     {
-      ...{ kind: 'item', text: shell, icon: SquareTerminal, disabled: !isConnected, testId: 'open-console' },
+      kind: 'item',
+      text: shell,
+      icon: SquareTerminal,
+      disabled: !isConnected,
+      testId: 'open-console',
       run: () => openConsole(id),
     },
     ...asRoot,

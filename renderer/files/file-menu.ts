@@ -36,46 +36,64 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
   const note = disabled ? { note: 'read-only' } : {};
   const copy: MenuEntry[] = [
     {
-      ...{ kind: 'item', text: texts.copyPath, icon: Copy },
+      kind: 'item',
+      text: texts.copyPath,
+      icon: Copy,
       run: () =>
         void useToasts().attempt(texts.couldNotCopyPath, () => navigator.clipboard.writeText(`/etc/pve/${path}`)),
     },
     copyAddressEntry({ screen: 'files', rest: path }),
   ];
   const history: MenuEntry = {
-    ...{ kind: 'item', text: texts.history, icon: History, testId: 'menu-file-history' },
+    kind: 'item',
+    text: texts.history,
+    icon: History,
+    testId: 'menu-file-history',
     run: () => open({ kind: 'history', path }),
   };
   const change: MenuEntry[] = [
     { kind: 'line' },
     {
-      ...{ kind: 'item', text: texts.renameOrMoveMenu, icon: Pencil, disabled, ...note, testId: 'menu-file-rename' },
+      kind: 'item',
+      text: texts.renameOrMoveMenu,
+      icon: Pencil,
+      disabled,
+      ...note,
+      testId: 'menu-file-rename',
       run: () => open({ kind: 'rename', path }),
     },
     {
-      ...{
-        kind: 'item',
-        text: texts.deleteItMenu,
-        icon: Trash2,
-        danger: true,
-        disabled,
-        ...note,
-        testId: 'menu-file-delete',
-      },
+      kind: 'item',
+      text: texts.deleteItMenu,
+      icon: Trash2,
+      danger: true,
+      disabled,
+      ...note,
+      testId: 'menu-file-delete',
       run: () => open({ kind: 'delete', path, isFolder: node?.entry.kind === 'directory' }),
     },
   ];
   if (node === null || node.entry.kind === 'directory') {
     return [
       {
-        ...{ kind: 'item', text: texts.newFileMenu, icon: FilePlus, disabled, ...note, testId: 'menu-new-file' },
+        kind: 'item',
+        text: texts.newFileMenu,
+        icon: FilePlus,
+        disabled,
+        ...note,
+        testId: 'menu-new-file',
         run: () => open({ kind: 'new-file', path }),
       },
       {
-        ...{ kind: 'item', text: texts.newFolderMenu, icon: FolderPlus, disabled, ...note, testId: 'menu-new-folder' },
+        kind: 'item',
+        text: texts.newFolderMenu,
+        icon: FolderPlus,
+        disabled,
+        ...note,
+        testId: 'menu-new-folder',
         run: () => open({ kind: 'new-folder', path }),
       },
-      { ...{ kind: 'item', text: texts.uploadMenu, icon: Upload, disabled, ...note }, run: () => upload(path) },
+      { kind: 'item', text: texts.uploadMenu, icon: Upload, disabled, ...note, run: () => upload(path) },
       { kind: 'line' },
       history,
       ...copy,
@@ -84,16 +102,22 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
   }
   if (node.entry.kind === 'link') return copy;
   const download: MenuEntry = {
-    ...{ kind: 'item', text: texts.download, icon: Download },
+    kind: 'item',
+    text: texts.download,
+    icon: Download,
     run: () => void useToasts().attempt(texts.couldNotDownloadFile, () => downloadFile(hostId, path)),
   };
   if (path === 'corosync.conf') {
     const edit: MenuEntry = {
-      ...{ kind: 'item', text: texts.openEditor, icon: Settings2 },
+      kind: 'item',
+      text: texts.openEditor,
+      icon: Settings2,
       run: () => goTo({ screen: 'configuration', rest: '' }),
     };
     const applies: MenuEntry = {
-      ...{ kind: 'item', text: texts.history, icon: History },
+      kind: 'item',
+      text: texts.history,
+      icon: History,
       run: () => goTo({ screen: 'configuration', rest: '', query: { history: 'yes' } }),
     };
     return [edit, applies, download, ...copy];

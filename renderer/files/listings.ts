@@ -198,9 +198,16 @@ export function useListings(hostId: Readonly<Ref<string | null>>): Listings {
 
   return {
     rows: computed(() => new Rows(folders.value, expanded.value)),
-    ...{ expanded, filter },
+    expanded,
+    filter,
     loading: computed(() => !folders.value.has('')),
     failure: computed(() => rootFailure.value),
-    ...{ find, lookUp, reveal, show, changed, reload, look },
+    find,
+    lookUp,
+    reveal,
+    show,
+    changed,
+    reload,
+    look,
   };
 }

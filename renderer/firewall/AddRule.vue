@@ -42,7 +42,11 @@ const SERVICES: readonly Choice<string>[] = [
 ];
 
 const rule = reactive<{ -readonly [Name in keyof NewRule]: NewRule[Name] }>({
-  ...{ action: 'ACCEPT', direction: 'IN', service: 'SSH', ports: '', peer: '' },
+  action: 'ACCEPT',
+  direction: 'IN',
+  service: 'SSH',
+  ports: '',
+  peer: '',
 });
 const line = computed(() => ruleLine(rule));
 const names = computed(() => {

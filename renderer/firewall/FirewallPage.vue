@@ -116,7 +116,9 @@ const tabs = computed(() => [
   { value: 'rules' as const, text: texts.rules, testId: 'firewall-rules-tab' },
   { value: 'text' as const, text: texts.text, testId: 'firewall-text-tab' },
   {
-    ...{ value: 'compare' as const, text: texts.compare, testId: 'firewall-compare-tab' },
+    value: 'compare' as const,
+    text: texts.compare,
+    testId: 'firewall-compare-tab',
     ...(file.value.changed.value && { note: texts.edited }),
   },
 ]);

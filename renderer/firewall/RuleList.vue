@@ -36,7 +36,10 @@ const problemOf = (rule: Rule): Diagnostic | null => problems.find(({ line }) =>
 
 function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
   const move = (other: Rule | undefined, words: string, icon: typeof ArrowUp): MenuEntry => ({
-    ...{ kind: 'item', text: words, icon, disabled: disabled || other === undefined },
+    kind: 'item',
+    text: words,
+    icon,
+    disabled: disabled || other === undefined,
     run: () => {
       if (other !== undefined) text.value = swapLines(text.value, rule.line, other.line);
     },
@@ -45,13 +48,21 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
     move(rules[index - 1], texts.moveUp, ArrowUp),
     move(rules[index + 1], texts.moveDown, ArrowDown),
     {
-      ...{ kind: 'item', text: rule.isOn ? texts.switchOff : texts.switchOn, icon: Power, disabled },
+      kind: 'item',
+      text: rule.isOn ? texts.switchOff : texts.switchOn,
+      icon: Power,
+      disabled,
       run: () => (text.value = switchRule(text.value, rule.line)),
     },
     { kind: 'item', text: texts.showInText, icon: TextCursorInput, run: () => emit('reveal', rule.line) },
     { kind: 'line' },
     {
-      ...{ kind: 'item', text: texts.remove, icon: Trash2, danger: true, disabled, testId: 'remove-rule' },
+      kind: 'item',
+      text: texts.remove,
+      icon: Trash2,
+      danger: true,
+      disabled,
+      testId: 'remove-rule',
       run: () => (text.value = removeLine(text.value, rule.line)),
     },
   ];

@@ -54,8 +54,12 @@ const unique = ref(true);
 const start = ref(false);
 const restore = (): Promise<boolean> =>
   send({
-    ...{ kind: 'restore', node: node.value, archive: archive.value, storage: null },
-    ...{ start: start.value, unique: unique.value },
+    kind: 'restore',
+    node: node.value,
+    archive: archive.value,
+    storage: null,
+    start: start.value,
+    unique: unique.value,
   });
 </script>
 

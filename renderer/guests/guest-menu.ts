@@ -54,13 +54,19 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
           ...(one.kind === 'vm'
             ? [
                 {
-                  ...{ kind: 'item' as const, text: texts.showScreen, icon: Monitor, disabled: !runs(one) },
+                  kind: 'item' as const,
+                  text: texts.showScreen,
+                  icon: Monitor,
+                  disabled: !runs(one),
                   run: () => goTo({ screen: 'guests', rest: `${one.vmid}`, cluster: cluster.id }),
                 },
               ]
             : []),
           {
-            ...{ kind: 'item', text: texts.openConsole, icon: SquareTerminal, disabled: !runs(one) },
+            kind: 'item',
+            text: texts.openConsole,
+            icon: SquareTerminal,
+            disabled: !runs(one),
             run: () => openGuestConsole({ clusterId: cluster.id, vmid: one.vmid, name: nameOf(one) }),
           },
         ];
@@ -71,12 +77,18 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
           ? []
           : [
               {
-                ...{ kind: 'item' as const, text: texts.optionsMenu, icon: Settings2, disabled: isReadOnly },
+                kind: 'item' as const,
+                text: texts.optionsMenu,
+                icon: Settings2,
+                disabled: isReadOnly,
                 run: () =>
                   dialogs.open({ kind: 'guests', clusterId: cluster.id, ask: { kind: 'options', guest: one } }),
               },
               {
-                ...{ kind: 'item' as const, text: haTexts.keepMenu, icon: HeartPulse, testId: 'guest-keep' },
+                kind: 'item' as const,
+                text: haTexts.keepMenu,
+                icon: HeartPulse,
+                testId: 'guest-keep',
                 disabled: isReadOnly || one.isTemplate,
                 run: () =>
                   dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: 'keep', guest: one } }),
@@ -88,14 +100,21 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
   return [
     { kind: 'label', text: one === null ? count(guests.length, 'guest') : nameOf(one) },
     {
-      ...{ kind: 'item', text: texts.start, icon: Play, disabled: off.length === 0 || isReadOnly },
-      ...{ testId: 'guest-start', run: () => void startGuests(cluster.id, off) },
+      kind: 'item',
+      text: texts.start,
+      icon: Play,
+      disabled: off.length === 0 || isReadOnly,
+      testId: 'guest-start',
+      run: () => void startGuests(cluster.id, off),
     },
     { kind: 'item', text: texts.shutDownMenu, icon: Power, disabled: on.length === 0, run: ask('shut-down', on) },
     ...toSee,
     { kind: 'line' },
     {
-      ...{ kind: 'item', text: texts.moveMenu, icon: MoveRight, testId: 'guest-move' },
+      kind: 'item',
+      text: texts.moveMenu,
+      icon: MoveRight,
+      testId: 'guest-move',
       disabled: cluster.members.length < 2 || isReadOnly,
       run: () => dialogs.open({ kind: 'guests', clusterId: cluster.id, ask: { kind: 'move', guests, target: null } }),
     },
@@ -104,7 +123,9 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
       ? []
       : [
           {
-            ...{ kind: 'item' as const, text: texts.showFile, icon: FileText },
+            kind: 'item' as const,
+            text: texts.showFile,
+            icon: FileText,
             run: () => goTo({ screen: 'files', rest: file, cluster: cluster.id }),
           },
           copyAddressEntry({ screen: 'guests', rest: `${one.vmid}`, cluster: cluster.id }),
@@ -114,8 +135,12 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
     ...(isOurs(cluster)
       ? [
           {
-            ...{ kind: 'item' as const, text: texts.destroyMenu, icon: Trash2, danger: true },
-            ...{ disabled: on.length > 0 || isReadOnly, run: ask('destroy', guests) },
+            kind: 'item' as const,
+            text: texts.destroyMenu,
+            icon: Trash2,
+            danger: true,
+            disabled: on.length > 0 || isReadOnly,
+            run: ask('destroy', guests),
           },
         ]
       : []),

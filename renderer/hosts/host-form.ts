@@ -12,14 +12,22 @@ export interface HostForm {
 }
 
 export const emptyForm = (): HostForm => ({
-  ...{ address: '', port: '22', user: 'root' },
-  ...{ identityFile: '', jump: '', name: '' },
+  address: '',
+  port: '22',
+  user: 'root',
+  identityFile: '',
+  jump: '',
+  name: '',
 });
 
 /** The form of a host that is in the list. `typedName` is the one that the user gave it. */
 export const formOf = ({ address, port, user, identityFile, jump }: HostAddress, typedName = ''): HostForm => ({
-  ...{ name: typedName, address, port: String(port), user },
-  ...{ identityFile: identityFile ?? '', jump: jump ?? '' },
+  name: typedName,
+  address,
+  port: String(port),
+  user,
+  identityFile: identityFile ?? '',
+  jump: jump ?? '',
 });
 
 /** Values for another node of a known cluster: the login is that of the node that lists it. The host goes by the node's name. */

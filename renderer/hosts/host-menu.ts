@@ -29,7 +29,9 @@ export function hostEntries(host: HostView): MenuEntry[] {
     isFree && cluster !== null
       ? [
           {
-            ...{ kind: 'item', text: texts.join(cluster.name), icon: LogIn },
+            kind: 'item',
+            text: texts.join(cluster.name),
+            icon: LogIn,
             disabled: !isUsable || !mayJoin(host, cluster),
             run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: [host.id] }),
           },
@@ -38,7 +40,9 @@ export function hostEntries(host: HostView): MenuEntry[] {
   const createHere: MenuEntry[] = isFree
     ? [
         {
-          ...{ kind: 'item', text: texts.createClusterHere, icon: Rotate3d },
+          kind: 'item',
+          text: texts.createClusterHere,
+          icon: Rotate3d,
           disabled: !isUsable || !mayJoin(host, null),
           run: () => dialogs.open({ kind: 'create', hostId: host.id }),
         },
@@ -49,7 +53,9 @@ export function hostEntries(host: HostView): MenuEntry[] {
     host.remembers === true
       ? [
           {
-            ...{ kind: 'item', text: texts.forgetItsSavedPasswords, icon: KeyRound },
+            kind: 'item',
+            text: texts.forgetItsSavedPasswords,
+            icon: KeyRound,
             run: () => void toasts.attempt(texts.couldNotForgetThem, () => backend.forgetSecrets(host.id)),
           },
         ]
@@ -60,25 +66,37 @@ export function hostEntries(host: HostView): MenuEntry[] {
     ...consoleEntries(host),
     { kind: 'item', text: texts.connectNow, icon: RefreshCw, disabled: isConnected, run: () => void connectNow(host) },
     {
-      ...{ kind: 'item', text: texts.changeAddressAndLogin, icon: Pencil, disabled: host.lab, testId: 'change-host' },
+      kind: 'item',
+      text: texts.changeAddressAndLogin,
+      icon: Pencil,
+      disabled: host.lab,
+      testId: 'change-host',
       run: () => dialogs.open({ kind: 'change-host', hostId: host.id }),
     },
     ...forgetSecrets,
     { kind: 'line' },
     {
-      ...{ kind: 'item', text: host.agent.kind === 'running' ? texts.reinstallAgent : texts.installAgent },
+      kind: 'item',
+      text: host.agent.kind === 'running' ? texts.reinstallAgent : texts.installAgent,
       icon: Download,
       // The host runs an engine of its own, and a second one would conflict with it.
       disabled: !isUsable || isAdopted(host) || host.foreign !== null,
       run: () => void installAgent(host),
     },
     {
-      ...{ kind: 'item', text: texts.removeAgentMenu, icon: Unplug, danger: true },
+      kind: 'item',
+      text: texts.removeAgentMenu,
+      icon: Unplug,
+      danger: true,
       disabled: !isUsable || !(isFree || host.leftCluster) || host.agent.kind !== 'running',
       run: () => dialogs.open({ kind: 'uninstall-agent', hostId: host.id }),
     },
     {
-      ...{ kind: 'item', text: texts.removeFromListMenu, icon: Trash2, danger: true, disabled: host.lab },
+      kind: 'item',
+      text: texts.removeFromListMenu,
+      icon: Trash2,
+      danger: true,
+      disabled: host.lab,
       run: () => dialogs.open({ kind: 'remove-host', hostId: host.id }),
     },
   ];

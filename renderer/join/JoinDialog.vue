@@ -36,7 +36,8 @@ const newcomers = computed(() =>
     const place = preflight.value?.places[index];
     const unknown = preflight.value === null ? '…' : '–';
     return {
-      ...{ id, name: host?.report?.hostname ?? host?.host.name ?? texts.host },
+      id,
+      name: host?.report?.hostname ?? host?.host.name ?? texts.host,
       nodeId: place === undefined ? unknown : String(place.nodeId),
       addresses: place?.addresses ?? [{ link: 0, address: unknown }],
     };

@@ -38,7 +38,9 @@ const nameOfId = (id: string): string => {
 };
 const rows = computed(() =>
   worstFirst(state.value?.resources ?? []).map((one) => ({
-    ...{ resource: one, title: titleOf(one, guests.guests ?? []), ...resourceWords(one) },
+    resource: one,
+    title: titleOf(one, guests.guests ?? []),
+    ...resourceWords(one),
   })),
 );
 const rules = computed(() =>
@@ -80,12 +82,18 @@ function entries(resource: HaResource, title: string): MenuEntry[] {
   return [
     { kind: 'label', text: title },
     {
-      ...{ kind: 'item', text: texts.addRule, icon: MapPin, testId: 'ha-add-rule' },
+      kind: 'item',
+      text: texts.addRule,
+      icon: MapPin,
+      testId: 'ha-add-rule',
       run: () =>
         dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: 'rule', about, others, done: ask } }),
     },
     {
-      ...{ kind: 'item', text: texts.letGo, icon: Unlink, testId: 'ha-let-go' },
+      kind: 'item',
+      text: texts.letGo,
+      icon: Unlink,
+      testId: 'ha-let-go',
       run: () => dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: 'let-go', about } }),
     },
   ];

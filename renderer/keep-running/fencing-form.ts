@@ -21,7 +21,9 @@ export function fencingOf(
   const places = nodes.map((node) => [node, { ip: (addresses[node] ?? '').trim() }] as const);
   if (user.trim() === '' || password === '' || places.some(([, { ip }]) => ip === '')) return null;
   return {
-    ...{ kind: 'agent', agent: 'fence_ipmilan', nodeOptions: Object.fromEntries(places) },
+    kind: 'agent',
+    agent: 'fence_ipmilan',
+    nodeOptions: Object.fromEntries(places),
     // IPMI 2.0, which every board of the last fifteen years speaks.
     options: { username: user.trim(), password, lanplus: '1' },
   };

@@ -14,11 +14,21 @@ import { count } from '../words/time.ts';
 import { texts } from '../words/texts/keep-running.ts';
 
 const TONES: Readonly<Record<HaResource['state'], Tone>> = {
-  ...{ running: 'good', starting: 'accent', stopping: 'accent', moving: 'accent', stopped: 'quiet' },
-  ...{ failed: 'bad', blocked: 'bad' },
+  running: 'good',
+  starting: 'accent',
+  stopping: 'accent',
+  moving: 'accent',
+  stopped: 'quiet',
+  failed: 'bad',
+  blocked: 'bad',
 };
 const NODE_TONES: Readonly<Record<HaNode['state'], Tone>> = {
-  ...{ online: 'good', pending: 'accent', standby: 'warn', maintenance: 'warn', offline: 'bad', unclean: 'bad' },
+  online: 'good',
+  pending: 'accent',
+  standby: 'warn',
+  maintenance: 'warn',
+  offline: 'bad',
+  unclean: 'bad',
 };
 
 export const nodeTone = ({ state }: HaNode): Tone => NODE_TONES[state];

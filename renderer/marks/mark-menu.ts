@@ -7,7 +7,10 @@ import { texts } from '../words/texts/marks.ts';
 export function markEntries(clusterId: string): MenuEntry[] {
   return [
     {
-      ...{ kind: 'item', text: texts.colourAndReadOnlyMode, icon: Shield, testId: 'menu-mark' },
+      kind: 'item',
+      text: texts.colourAndReadOnlyMode,
+      icon: Shield,
+      testId: 'menu-mark',
       run: () => useDialogs().open({ kind: 'mark', clusterId }),
     },
   ];

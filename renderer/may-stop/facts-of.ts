@@ -34,9 +34,13 @@ export function factsOf(known: Known, nodeId: number, kind: StopKind): StopFacts
   const links = new Set(members.flatMap(({ addresses }) => addresses.map(({ link }) => link)));
   const { witness } = quorum;
   return {
-    ...{ kind, nodeId, deciding: decidingOn(engine, adopted === null) },
+    kind,
+    nodeId,
+    deciding: decidingOn(engine, adopted === null),
     nodes: members.map((one) => ({
-      ...{ nodeId: one.nodeId, name: one.name, votes: one.votes },
+      nodeId: one.nodeId,
+      name: one.name,
+      votes: one.votes,
       state: stateOf(one, reportOf(one.hostId)),
     })),
     quorum: { ...quorum, totalVotes: leaving.reduce((sum, { votes }) => sum - votes, quorum.totalVotes) },
@@ -83,7 +87,11 @@ function guestsOf(
     const ownStorages = guest.ownStorages ?? details?.ownStorages[vmid];
     const { barred = [], canRestart = true, unmovable = null } = details?.limits?.[vmid] ?? {};
     return {
-      ...{ vmid, name, memory, kind: guest.kind, runs: state !== 'off' && state !== 'failed' },
+      vmid,
+      name,
+      memory,
+      kind: guest.kind,
+      runs: state !== 'off' && state !== 'failed',
       ...(ownStorages !== undefined && { ownStorages }),
       ...(unmovable !== null && { unmovable }),
       ...(barred.length > 0 && { barred }),

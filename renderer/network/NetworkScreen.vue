@@ -100,8 +100,12 @@ async function start(): Promise<void> {
   const isLong = length.value === 'long';
   await starting.run(async () => {
     const order = {
-      ...{ clusterId: cluster.value?.id ?? null, freeHostIds: [...freeHostIds.value], multicast: multicast.value },
-      ...{ packets: 10_000, intervalMs: 1, soakS: isLong ? 590 : 0 },
+      clusterId: cluster.value?.id ?? null,
+      freeHostIds: [...freeHostIds.value],
+      multicast: multicast.value,
+      packets: 10_000,
+      intervalMs: 1,
+      soakS: isLong ? 590 : 0,
     };
     started.value = (await backend.testNetwork(order)).operation;
   });

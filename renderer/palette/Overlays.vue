@@ -24,7 +24,9 @@ useShortcuts([
   { keys: '?', group: texts.everywhere, text: texts.keyboardShortcuts, run: showShortcuts },
   { keys: 'F1', group: texts.everywhere, text: texts.help, run: toggleHelp },
   ...SCREENS.map((screen) => ({
-    ...{ keys: `g ${SCREEN_LABELS[screen].key}`, group: texts.goTo, text: SCREEN_LABELS[screen].text },
+    keys: `g ${SCREEN_LABELS[screen].key}`,
+    group: texts.goTo,
+    text: SCREEN_LABELS[screen].text,
     run: () => goTo({ screen, rest: '' }),
   })),
 ]);

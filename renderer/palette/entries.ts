@@ -45,18 +45,16 @@ export interface Entry extends Findable {
 
 /** Among equal matches. Actions of the app come before those of things, and those that remove something come last. */
 const BONUS: Readonly<Record<Group, number>> = {
-  ...{
-    Recent: 0,
-    Pages: 8,
-    Nodes: 6,
-    Guests: 4,
-    Clusters: 5,
-    Hosts: 2,
-    Settings: 4,
-    Files: 0,
-    Operations: 2,
-    Actions: 0,
-  },
+  Recent: 0,
+  Pages: 8,
+  Nodes: 6,
+  Guests: 4,
+  Clusters: 5,
+  Hosts: 2,
+  Settings: 4,
+  Files: 0,
+  Operations: 2,
+  Actions: 0,
 };
 const OF_THING = -30;
 const DANGER = -60;
@@ -110,7 +108,12 @@ export function namesOfThings(): string[] {
 
 function pages(): Entry[] {
   return Object.entries(SCREEN_LABELS).map(([screen, { text, icon, key }]) => ({
-    ...{ id: `page:${screen}`, group: texts.pages, text, icon, keys: `g ${key}`, bonus: BONUS.Pages },
+    id: `page:${screen}`,
+    group: texts.pages,
+    text,
+    icon,
+    keys: `g ${key}`,
+    bonus: BONUS.Pages,
     run: () => goTo({ screen: screen as Address['screen'], rest: '' }),
   }));
 }
@@ -122,7 +125,10 @@ function nodeEntry(cluster: ClusterView, member: ClusterMember, several: boolean
   const place = several ? `${cluster.name} · ` : '';
   const isDown = state !== 'member';
   return {
-    ...{ id: `node:${cluster.id}/${nodeId}`, group: texts.nodes, text: name, bonus: BONUS.Nodes + (isShown ? 3 : 0) },
+    id: `node:${cluster.id}/${nodeId}`,
+    group: texts.nodes,
+    text: name,
+    bonus: BONUS.Nodes + (isShown ? 3 : 0),
     icon: isDown ? CircleAlert : Circle,
     also: `${addressesOf(member)} ${cluster.name} node ${nodeId}${isDown ? texts.down : ''}`,
     detail:
@@ -140,7 +146,12 @@ function guestsOf(cluster: ClusterView): Entry[] {
     const [id, name] = [`guest:${cluster.id}/${guest.vmid}`, nameOf(guest)];
     return [
       {
-        ...{ id, group: texts.guests, text: name, icon: Monitor, bonus: BONUS.Guests, detail: guest.node },
+        id,
+        group: texts.guests,
+        text: name,
+        icon: Monitor,
+        bonus: BONUS.Guests,
+        detail: guest.node,
         also: `${guest.vmid} ${guest.node} guest`,
         run: () => goTo({ screen: 'guests', rest: `${guest.vmid}`, cluster: cluster.id }),
       },
@@ -151,7 +162,11 @@ function guestsOf(cluster: ClusterView): Entry[] {
 
 function clusterEntry(cluster: ClusterView, shown: ClusterView | null): Entry {
   return {
-    ...{ id: `cluster:${cluster.id}`, group: texts.clusters, text: cluster.name, icon: Network, bonus: BONUS.Clusters },
+    id: `cluster:${cluster.id}`,
+    group: texts.clusters,
+    text: cluster.name,
+    icon: Network,
+    bonus: BONUS.Clusters,
     also: 'cluster',
     detail: `${quorumWords(cluster)}${cluster === shown ? texts.shownNow : ''}`,
     run: () => goTo({ screen: 'topology', rest: '', cluster: cluster.id }),
@@ -161,7 +176,11 @@ function clusterEntry(cluster: ClusterView, shown: ClusterView | null): Entry {
 function hostEntry(host: HostView): Entry {
   const { tone, label } = hostWords(host);
   return {
-    ...{ id: `host:${host.id}`, group: everywhere.hosts, text: host.host.name, icon: Server, bonus: BONUS.Hosts },
+    id: `host:${host.id}`,
+    group: everywhere.hosts,
+    text: host.host.name,
+    icon: Server,
+    bonus: BONUS.Hosts,
     also: `${hostAddress(host)} ${host.report?.addresses.map(({ address }) => address).join(' ') ?? ''} host`,
     detail: `${hostAddress(host)} · ${label}`,
     ...(tone === 'bad' && { tone }),
@@ -170,14 +189,12 @@ function hostEntry(host: HostView): Entry {
 }
 
 const operationEntry = ({ id, title, state }: OperationView): Entry => ({
-  ...{
-    id: `operation:${id}`,
-    group: texts.operations,
-    text: title,
-    icon: ListChecks,
-    detail: state,
-    also: 'operation',
-  },
+  id: `operation:${id}`,
+  group: texts.operations,
+  text: title,
+  icon: ListChecks,
+  detail: state,
+  also: 'operation',
   ...(state === 'failed' && { tone: 'bad' }),
   run: () => useDrawer().show(id),
 });
@@ -189,15 +206,13 @@ function actions(menu: readonly MenuEntry[], of: string, name = '', also = ''): 
     const { text, icon = Zap, danger = false, note = '', run } = entry;
     return [
       {
-        ...{
-          id: `do:${of}/${text}`,
-          group: texts.actions,
-          of,
-          text,
-          icon,
-          run,
-          bonus: danger ? DANGER : name === '' ? BONUS.Actions : OF_THING,
-        },
+        id: `do:${of}/${text}`,
+        group: texts.actions,
+        of,
+        text,
+        icon,
+        run,
+        bonus: danger ? DANGER : name === '' ? BONUS.Actions : OF_THING,
         also: `${name} ${also}`,
         detail: note,
         place: text.includes(name) ? '' : name,
@@ -208,7 +223,11 @@ function actions(menu: readonly MenuEntry[], of: string, name = '', also = ''): 
 }
 
 export const fileEntry = (cluster: string, path: string): Entry => ({
-  ...{ id: `file:${cluster}/${path}`, group: 'Files', text: path, icon: FileText, bonus: BONUS.Files },
+  id: `file:${cluster}/${path}`,
+  group: 'Files',
+  text: path,
+  icon: FileText,
+  bonus: BONUS.Files,
   run: () =>
     goTo(
       path === 'corosync.conf'
@@ -221,7 +240,11 @@ export const fileEntry = (cluster: string, path: string): Entry => ({
 export const addressEntry = (query: string): Entry | null =>
   isAddress(query)
     ? {
-        ...{ id: 'address', group: texts.pages, text: texts.openThisAddress, icon: Link, detail: query },
+        id: 'address',
+        group: texts.pages,
+        text: texts.openThisAddress,
+        icon: Link,
+        detail: query,
         run: () => goTo(parseAddress(query)),
       }
     : null;

@@ -28,7 +28,9 @@ export async function settingEntries(cluster: ClusterView): Promise<readonly Ent
       const withUnit = (shown: string): string =>
         /^\d+$/.test(shown) ? `${shown} ${unitOf(setting)}`.trimEnd() : shown;
       return {
-        ...{ id: `setting:${clusterId}/${id}`, group: texts.settings, icon: SlidersHorizontal },
+        id: `setting:${clusterId}/${id}`,
+        group: texts.settings,
+        icon: SlidersHorizontal,
         text: nameOfSetting(setting),
         also: `${path}.${name} ${name.replaceAll('_', ' ')} ${fact?.about ?? ''}`,
         detail: value === null ? (standard === '' ? texts.notSet : `${withUnit(standard)} (default)`) : withUnit(value),

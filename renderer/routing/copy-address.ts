@@ -26,6 +26,8 @@ export function copyAddress(target: Target | null = null): void {
 
 /** The entry in the menu of a thing that has a page. */
 export const copyAddressEntry = (target: Target): MenuEntry => ({
-  ...{ kind: 'item', text: texts.copyAddressOfItsPage, icon: Link },
+  kind: 'item',
+  text: texts.copyAddressOfItsPage,
+  icon: Link,
   run: () => copyAddress(target),
 });

@@ -12,7 +12,10 @@ export function themeEntries(): MenuEntry[] {
     { choice: 'dark', text: texts.dark, icon: Moon },
   ] as const;
   return choices.map(({ choice, text, icon }) => ({
-    ...{ kind: 'item', text, icon, chosen: theme.choice === choice },
+    kind: 'item',
+    text,
+    icon,
+    chosen: theme.choice === choice,
     run: () => theme.choose(choice),
   }));
 }

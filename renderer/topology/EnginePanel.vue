@@ -15,7 +15,11 @@ const dialogs = useDialogs();
 const other = computed(() => otherEngine(cluster.engine));
 const entries = computed<MenuEntry[]>(() => [
   {
-    ...{ kind: 'item', text: texts.dissolveMenu(cluster.name), icon: Unplug, danger: true, testId: 'dissolve' },
+    kind: 'item',
+    text: texts.dissolveMenu(cluster.name),
+    icon: Unplug,
+    danger: true,
+    testId: 'dissolve',
     disabled: cluster.writability !== 'writable' || cluster.apply !== null,
     run: () => dialogs.open({ kind: 'dissolve', clusterId: cluster.id }),
   },

@@ -26,7 +26,8 @@ const survives = computed(() => {
   return [
     { key: 'nodes', text: health.survives === 0 ? texts.anyOneNode : words, yes: health.survives > 0 },
     ...links.value.map((link) => ({
-      ...{ key: `${link}`, text: texts.linkEverywhere(link) },
+      key: `${link}`,
+      text: texts.linkEverywhere(link),
       yes: outcomeOf(cluster, broken, { nodeIds: [], link }).quorate,
     })),
   ];

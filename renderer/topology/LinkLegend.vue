@@ -14,7 +14,8 @@ const { cluster, links, broken } = defineProps<{
 }>();
 const rows = computed(() =>
   links.map((link, index) => ({
-    ...{ link, second: index % 2 === 1 },
+    link,
+    second: index % 2 === 1,
     down: broken.some((pair) => pair.links.includes(link)),
     network: cluster.members.flatMap(({ addresses }) => addresses.find((one) => one.link === link) ?? [])[0]?.address,
   })),

@@ -18,13 +18,18 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
   const free = useFleet().freeHosts.filter((host) => canJoin(host, cluster));
   return [
     ...free.map((host): MenuEntry => ({
-      ...{ kind: 'item', text: texts.joinMenu(host.host.name), icon: LogIn, note: host.host.address },
+      kind: 'item',
+      text: texts.joinMenu(host.host.name),
+      icon: LogIn,
+      note: host.host.address,
       run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: [host.id] }),
     })),
     ...(free.length > 1 && cluster.adopted === null
       ? [
           {
-            ...{ kind: 'item' as const, text: texts.joinAll(free.length), icon: ListPlus },
+            kind: 'item' as const,
+            text: texts.joinAll(free.length),
+            icon: ListPlus,
             run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: free.map(({ id }) => id) }),
           },
         ]
@@ -41,7 +46,9 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
   const other = otherEngine(cluster.engine);
   const witnessed = cluster.quorum.witness !== undefined;
   const test: MenuEntry = {
-    ...{ kind: 'item', text: texts.testNetwork, icon: Cable },
+    kind: 'item',
+    text: texts.testNetwork,
+    icon: Cable,
     run: () => goTo({ screen: 'network', rest: '', cluster: clusterId }),
   };
   if (cluster.adopted !== null) return [{ kind: 'label', text: cluster.name }, test];
@@ -52,37 +59,42 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       ? []
       : [
           {
-            ...{ kind: 'item' as const, text: texts.addLink, icon: Plus, disabled },
+            kind: 'item' as const,
+            text: texts.addLink,
+            icon: Plus,
+            disabled,
             run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
           },
         ]),
     {
-      ...{ kind: 'item', text: witnessed ? texts.removeWitness : texts.addWitness, icon: Scale, disabled },
+      kind: 'item',
+      text: witnessed ? texts.removeWitness : texts.addWitness,
+      icon: Scale,
+      disabled,
       run: () => dialogs.open({ kind: witnessed ? 'remove-witness' : 'add-witness', clusterId }),
     },
     {
-      ...{ kind: 'item', text: texts.renameCluster, icon: PencilLine, disabled },
+      kind: 'item',
+      text: texts.renameCluster,
+      icon: PencilLine,
+      disabled,
       run: () => dialogs.open({ kind: 'rename', clusterId, nodeId: null }),
     },
     {
-      ...{
-        kind: 'item',
-        icon: Rotate3d,
-        disabled,
-        text: texts.moveToMenu(other === 'totem' ? 'the ' : '', ENGINE_WORDS[other]),
-      },
+      kind: 'item',
+      icon: Rotate3d,
+      disabled,
+      text: texts.moveToMenu(other === 'totem' ? 'the ' : '', ENGINE_WORDS[other]),
       run: () => dialogs.open({ kind: 'move-engine', clusterId, to: other }),
     },
     { kind: 'line' },
     {
-      ...{
-        kind: 'item',
-        text: texts.dissolveMenu(cluster.name),
-        icon: Unplug,
-        danger: true,
-        disabled,
-        testId: 'dissolve',
-      },
+      kind: 'item',
+      text: texts.dissolveMenu(cluster.name),
+      icon: Unplug,
+      danger: true,
+      disabled,
+      testId: 'dissolve',
       run: () => dialogs.open({ kind: 'dissolve', clusterId }),
     },
   ];

@@ -121,7 +121,9 @@ function inGrid(layout: RingLayout): RingLayout {
   const row = Math.min(ROW, (box.height - 2 * MARGIN - HALF_TEXT - HEADING) / rows);
   const top = centre.y + (HALF_TEXT + HEADING - rows * row) / 2;
   return {
-    ...{ ...layout, isGrid: true, text: { x: centre.x, y: top - HEADING } },
+    ...layout,
+    isGrid: true,
+    text: { x: centre.x, y: top - HEADING },
     places: places.map(({ angle }, index) => ({
       angle,
       x: centre.x + ((index % columns) - (columns - 1) / 2) * column,
@@ -185,7 +187,10 @@ export function divide(counts: readonly number[], stage: Size): Box[] {
   return [
     { x: MARGIN, y: top, width: left, height },
     ...others.map((_, index) => ({
-      ...{ x: MARGIN + left + STRAIT, y: top + index * (each + MARGIN), width: room - left, height: each },
+      x: MARGIN + left + STRAIT,
+      y: top + index * (each + MARGIN),
+      width: room - left,
+      height: each,
     })),
   ];
 }
@@ -227,7 +232,8 @@ export function hops(layout: RingLayout, live: readonly boolean[]): Hop[] {
     const steps = Math.ceil(sweep / STEP);
     const angles = Array.from({ length: steps + 1 }, (_, step) => start + (sweep * step) / steps);
     return {
-      ...{ from, to },
+      from,
+      to,
       line: (inwards) => angles.map((angle) => pointAt(layout, angle, inwardsAt(angle) + inwards)),
     };
   });

@@ -28,7 +28,9 @@ export function partsOf({ members, islands, quorum, reportedBy, engineState }: C
     const own = members.filter(({ nodeId }) => live.has(nodeId));
     const why = own.find(({ down }) => down !== null)?.down?.why ?? null;
     return {
-      ...{ nodeIds, live, quorate: island.quorate },
+      nodeIds,
+      live,
+      quorate: island.quorate,
       votes: index === 0 ? votes : own.reduce((sum, one) => sum + one.votes, 0),
       between: index === 0 ? null : why,
     };

@@ -18,26 +18,35 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
   return [
     { kind: 'label', text: texts.linkWith(link) },
     {
-      ...{ kind: 'item', text: texts.copyAddressesOfLink(link), icon: Copy },
+      kind: 'item',
+      text: texts.copyAddressesOfLink(link),
+      icon: Copy,
       run: () =>
         void toasts.attempt(texts.couldNotCopyAddresses, () => navigator.clipboard.writeText(addresses.join('\n'))),
     },
     {
-      ...{ kind: 'item', text: texts.whatIfLinkFailed(link), icon: Unplug, chosen: isFailing },
+      kind: 'item',
+      text: texts.whatIfLinkFailed(link),
+      icon: Unplug,
+      chosen: isFailing,
       run: () => {
         failLink(isFailing ? null : link);
         goTo({ screen: 'topology', rest: '', cluster: cluster.id });
       },
     },
     {
-      ...{ kind: 'item', text: texts.testNetwork, icon: Cable },
+      kind: 'item',
+      text: texts.testNetwork,
+      icon: Cable,
       run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id }),
     },
     ...(cluster.adopted !== null
       ? []
       : [
           {
-            ...{ kind: 'item' as const, text: texts.changeOrRemoveLink(link), icon: PencilLine },
+            kind: 'item' as const,
+            text: texts.changeOrRemoveLink(link),
+            icon: PencilLine,
             disabled: cluster.writability !== 'writable' || cluster.apply !== null,
             run: () => dialogs.open({ kind: 'addresses', clusterId: cluster.id, link }),
           },

@@ -16,7 +16,8 @@ export function brokenPairs(members: readonly Pick<ClusterMember, 'nodeId' | 'li
       peers.flatMap(({ peer, state }) => (state === 'down' && nodeId < peer ? [{ peer, link }] : [])),
     );
     return [...Map.groupBy(down, ({ peer }) => peer)].map(([peer, broken]): BrokenPair => ({
-      ...{ nodes: [nodeId, peer], links: broken.map(({ link }) => link) },
+      nodes: [nodeId, peer],
+      links: broken.map(({ link }) => link),
     }));
   });
 }
@@ -82,7 +83,9 @@ interface PeerWords {
 export function linkWords({ peers, sum }: MemberLink, members: readonly ClusterMember[]): readonly PeerWords[] {
   const nameOf = (id: number): string => members.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   const worded = peers.map((one): PeerWords => ({
-    ...{ peer: nameOf(one.peer), words: statusWords(one), broken: one.state === 'down' },
+    peer: nameOf(one.peer),
+    words: statusWords(one),
+    broken: one.state === 'down',
   }));
   return sum === null
     ? worded

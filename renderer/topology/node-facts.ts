@@ -64,7 +64,11 @@ export function nodeFacts(
     const { load = null } = reportOf(hostId) ?? {};
     const links = blamed.get(nodeId) ?? [];
     return {
-      ...{ nodeId, name, votes, state, guests },
+      nodeId,
+      name,
+      votes,
+      state,
+      guests,
       shortName: short?.get(name) ?? name,
       briefName: brief?.get(name) ?? name,
       mark: (marks?.get(name) ?? name).slice(-LONGEST_ON_MARK),

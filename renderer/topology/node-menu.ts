@@ -28,7 +28,9 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       : [
           ...(isConnected ? consoleEntries(host) : []),
           {
-            ...{ kind: 'item', text: texts.showItsEvents, icon: ScrollText },
+            kind: 'item',
+            text: texts.showItsEvents,
+            icon: ScrollText,
             run: () => goTo({ screen: 'events', rest: '', cluster: cluster.id, query: { node: host.host.name } }),
           },
         ];
@@ -36,11 +38,17 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     state === 'member' && down === null
       ? [
           {
-            ...{ kind: 'item', text: stopTexts.menu, icon: Power, testId: 'menu-may-stop' },
+            kind: 'item',
+            text: stopTexts.menu,
+            icon: Power,
+            testId: 'menu-may-stop',
             run: () => dialogs.open({ kind: 'may-stop', clusterId: cluster.id, nodeId }),
           },
           {
-            ...{ kind: 'item', text: texts.whatIfFailed(name), icon: Skull, chosen: isFailing },
+            kind: 'item',
+            text: texts.whatIfFailed(name),
+            icon: Skull,
+            chosen: isFailing,
             run: () => {
               toggleFailed(nodeId);
               goTo({ screen: 'topology', rest: '', cluster: cluster.id });
@@ -53,12 +61,18 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       ? []
       : [
           {
-            ...{ kind: 'item', text: texts.restartItsEngine, icon: RotateCw, testId: 'menu-restart-engine' },
+            kind: 'item',
+            text: texts.restartItsEngine,
+            icon: RotateCw,
+            testId: 'menu-restart-engine',
             disabled: cluster.apply !== null,
             run: () => dialogs.open({ kind: 'restart-engine', clusterId: cluster.id, nodeId }),
           },
           {
-            ...{ kind: 'item', text: texts.rename, icon: PencilLine, disabled: !isChangeable || state !== 'member' },
+            kind: 'item',
+            text: texts.rename,
+            icon: PencilLine,
+            disabled: !isChangeable || state !== 'member',
             run: () => dialogs.open({ kind: 'rename', clusterId: cluster.id, nodeId }),
           },
         ];
@@ -67,7 +81,9 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       ? []
       : [
           {
-            ...{ kind: 'item', icon: Wrench, testId: 'menu-maintenance' },
+            kind: 'item',
+            icon: Wrench,
+            testId: 'menu-maintenance',
             text: maintenanceMs === null ? texts.beginMaintenance : texts.endMaintenance,
             run: () =>
               maintenanceMs === null
@@ -78,7 +94,10 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
   return [
     { kind: 'label', text: name },
     ...addresses.map(({ address, link }): MenuEntry => ({
-      ...{ kind: 'item', text: texts.copy(address), icon: Copy, note: addresses.length > 1 ? texts.link(link) : '' },
+      kind: 'item',
+      text: texts.copy(address),
+      icon: Copy,
+      note: addresses.length > 1 ? texts.link(link) : '',
       run: () => void toasts.attempt(texts.couldNotCopyAddress, () => navigator.clipboard.writeText(address)),
     })),
     copyAddressEntry({ screen: 'topology', rest: name, cluster: cluster.id }),
@@ -88,7 +107,10 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     ...maintenance,
     ...ofAgent,
     {
-      ...{ kind: 'item', text: texts.removeFromMenu(name, cluster.name), icon: Unplug, danger: true },
+      kind: 'item',
+      text: texts.removeFromMenu(name, cluster.name),
+      icon: Unplug,
+      danger: true,
       disabled: !canRemove(cluster),
       testId: 'menu-remove-node',
       run: () => dialogs.open({ kind: 'remove-node', clusterId: cluster.id, nodeId }),

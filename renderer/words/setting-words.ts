@@ -249,7 +249,8 @@ export function originOf(setting: Setting, situation: Situation): Origin {
   if (derived !== null) {
     const [, key = '', from = ''] = /^(.*)\.([^.]*)$/.exec(derived.from) ?? [];
     return {
-      ...{ kind: 'computed', value: derived.value },
+      kind: 'computed',
+      value: derived.value,
       words: `${shown(derived.value)}, computed from: ${nameOfKey(key, from).toLowerCase()}.`,
     };
   }

@@ -22,7 +22,9 @@ export function witnessWords(
   const name = known?.host.name ?? witness.host;
   if (witness.votes === 0) {
     return {
-      ...{ name, tone: 'quiet', label: 'Resting' },
+      name,
+      tone: 'quiet',
+      label: 'Resting',
       sentence: `${members.length} nodes decide without it. It votes again when their number is even.`,
     };
   }
@@ -39,7 +41,9 @@ export function witnessWords(
   return present < members.length
     ? { name, tone: 'warn', label: 'No vote', sentence: 'It is unreachable, or votes for the other nodes.' }
     : {
-        ...{ name, tone: 'warn', label: 'Unreachable' },
+        name,
+        tone: 'warn',
+        label: 'Unreachable',
         sentence:
           members.length === 2
             ? 'Both nodes go on. If one of them fails too, the other stops.'

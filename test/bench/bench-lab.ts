@@ -70,7 +70,11 @@ export class BenchLab {
 function installPrograms(folder: string): void {
   buildSync({
     entryPoints: PROGRAMS.map((program) => join(import.meta.dirname, `${program}.ts`)),
-    ...{ bundle: true, platform: 'node', format: 'esm', outdir: folder, outExtension: { '.js': '.mjs' } },
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    outdir: folder,
+    outExtension: { '.js': '.mjs' },
   });
 }
 

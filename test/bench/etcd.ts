@@ -58,9 +58,14 @@ export class EtcdPeer {
       copyFileSync(program, join(home, 'etcd'));
       const url = (port: number): string => `http://${addresses[index] ?? ''}:${port}`;
       const options = {
-        ...{ name: `m${index}`, 'data-dir': '/var/lib/etcd', 'log-level': 'error', 'initial-cluster': peers },
-        ...{ 'listen-peer-urls': url(MEMBERS), 'initial-advertise-peer-urls': url(MEMBERS) },
-        ...{ 'listen-client-urls': url(CLIENTS), 'advertise-client-urls': url(CLIENTS) },
+        name: `m${index}`,
+        'data-dir': '/var/lib/etcd',
+        'log-level': 'error',
+        'initial-cluster': peers,
+        'listen-peer-urls': url(MEMBERS),
+        'initial-advertise-peer-urls': url(MEMBERS),
+        'listen-client-urls': url(CLIENTS),
+        'advertise-client-urls': url(CLIENTS),
       };
       const words = Object.entries(options).flatMap(([option, value]) => [`--${option}`, value]);
       const { args, cwd, env, program: enter } = enterNode(this.#lab.directory, name, ['/root/bench/etcd', ...words]);

@@ -40,7 +40,9 @@ function plan(args: readonly string[]): Plan {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      ...{ nodes: { type: 'string' }, only: { type: 'string' }, engine: { type: 'string' } },
+      nodes: { type: 'string' },
+      only: { type: 'string' },
+      engine: { type: 'string' },
       quick: { type: 'boolean' },
     },
   });

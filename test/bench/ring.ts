@@ -48,9 +48,15 @@ function plan(args: readonly string[]): Plan {
   const { values } = parseArgs({
     args: [...args],
     options: {
-      ...{ only: { type: 'string' }, engine: { type: 'string' }, sizes: { type: 'string' }, nodes: { type: 'string' } },
-      ...{ quick: { type: 'boolean' }, plain: { type: 'boolean' }, secret: { type: 'boolean' } },
-      ...{ sources: { type: 'boolean' }, profile: { type: 'string' } },
+      only: { type: 'string' },
+      engine: { type: 'string' },
+      sizes: { type: 'string' },
+      nodes: { type: 'string' },
+      quick: { type: 'boolean' },
+      plain: { type: 'boolean' },
+      secret: { type: 'boolean' },
+      sources: { type: 'boolean' },
+      profile: { type: 'string' },
     },
   });
   const numbers = (text: string | undefined, otherwise: readonly number[]): readonly number[] =>

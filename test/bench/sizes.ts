@@ -29,8 +29,17 @@ const conf = (nodes: number): string =>
 
 const tasks = (count: number): Task[] =>
   Array.from({ length: count }, (_, index) => ({
-    ...{ format: 1, id: `${index}`, kind: 'join', title: `Join with pve${index}`, by: 'ann@laptop', from: null },
-    ...{ node: 'pve1', startedMs: index, endedMs: index + 1, outcome: 'done', detail: '' },
+    format: 1,
+    id: `${index}`,
+    kind: 'join',
+    title: `Join with pve${index}`,
+    by: 'ann@laptop',
+    from: null,
+    node: 'pve1',
+    startedMs: index,
+    endedMs: index + 1,
+    outcome: 'done',
+    detail: '',
   }));
 
 /** The fastest of several runs, in milliseconds. */

@@ -10,7 +10,8 @@ import { serveInvented } from './serve-invented.ts';
 const withLab = (snapshot: Snapshot): Snapshot => ({
   ...snapshot,
   lab: {
-    ...{ starting: false, canCut: false },
+    starting: false,
+    canCut: false,
     nodes: [{ name: 'pve2', state: 'running', hostId: 'prod-2', cut: false }],
   },
 });
@@ -100,8 +101,17 @@ test('a chosen cell of the network, and a node that is renamed, stay chosen', as
     [1, 2, 3]
       .filter((to) => to !== from)
       .map((to): NetworkCell => ({
-        ...{ from, to, link: 0, loss: from === 1 && to === 2 ? 0.2 : 0, counted: 1000, worth: { kind: 'whole' } },
-        ...{ latency: null, largest: null, multicast: null, reachesEngine: null, engineHears: null },
+        from,
+        to,
+        link: 0,
+        loss: from === 1 && to === 2 ? 0.2 : 0,
+        counted: 1000,
+        worth: { kind: 'whole' },
+        latency: null,
+        largest: null,
+        multicast: null,
+        reachesEngine: null,
+        engineHears: null,
       })),
   );
   const lossy = {
@@ -116,16 +126,14 @@ test('a chosen cell of the network, and a node that is renamed, stay chosen', as
     ...snapshot,
     networkTests: [
       {
-        ...{
-          operation: 'test',
-          clusterId: 'prod',
-          startedMs: 1,
-          endedMs: 2,
-          progress: 1,
-          packets: 1000,
-          links: [0],
-          cells,
-        },
+        operation: 'test',
+        clusterId: 'prod',
+        startedMs: 1,
+        endedMs: 2,
+        progress: 1,
+        packets: 1000,
+        links: [0],
+        cells,
         hosts: [1, 2, 3].map((id) => ({ id, name: `pve${id}`, hostId: `prod-${id}` })),
         problems: [{ ...lossy, cells: [{ from: 1, to: 2, link: 0 }] }],
       },
@@ -160,7 +168,8 @@ test('a host keeps its place in the list while somebody types a password there',
         ? {
             ...host,
             connection: {
-              ...{ kind: 'needs-credentials', reason: 'A password is needed.' },
+              kind: 'needs-credentials',
+              reason: 'A password is needed.',
               question: { kind: 'password', target: `root@${host.host.address}` },
             },
           }
@@ -188,8 +197,16 @@ test('a host keeps its place in the list while somebody types a password there',
 test('a new version of corosync.conf does not change the view', async () => {
   const { page } = view;
   const apply: OpenApply = {
-    ...{ id: 'apply1', author: 'root@desk', leader: 'pve1', startedMs: Date.now(), fromVersion: 14, version: 15 },
-    ...{ method: 'reload', phase: 'confirm', changes: [], remainingMs: 60_000 },
+    id: 'apply1',
+    author: 'root@desk',
+    leader: 'pve1',
+    startedMs: Date.now(),
+    fromVersion: 14,
+    version: 15,
+    method: 'reload',
+    phase: 'confirm',
+    changes: [],
+    remainingMs: 60_000,
   };
   await page.evaluate("location.hash = '#/configuration/totem.token'");
   await page.getByTestId('edit-tab').click();

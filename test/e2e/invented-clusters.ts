@@ -79,12 +79,18 @@ function reportOf(cluster: InventedCluster, self: number): NodeReport {
     supervision: 'systemd',
     clockMs: Date.now(),
     addresses: [0, 1].map((link) => ({
-      ...{ interface: `eth${link}`, address: addressOf(self, link), prefix: 24, family: 4 },
+      interface: `eth${link}`,
+      address: addressOf(self, link),
+      prefix: 24,
+      family: 4,
     })),
     services: [
       { name: 'engine', state: 'running', pid: 812, restarts: 0, reason: null },
       {
-        ...{ name: 'pmxcfs', state: hasFiles ? 'running' : 'failed', pid: hasFiles ? 815 : null, restarts: 0 },
+        name: 'pmxcfs',
+        state: hasFiles ? 'running' : 'failed',
+        pid: hasFiles ? 815 : null,
+        restarts: 0,
         reason: hasFiles ? null : 'it was killed by signal 9',
       },
     ],
@@ -93,7 +99,8 @@ function reportOf(cluster: InventedCluster, self: number): NodeReport {
       state: { kind: 'operational' },
       clusterName: name,
       configVersion: version,
-      ...{ transport: 'knet', port: 5405 },
+      transport: 'knet',
+      port: 5405,
       localNode: nodeId(self),
       ringId: { representative: nodeId(ring[0] ?? self), sequence: isApart ? 240 : 244 },
       members: range(nodes).map((node) => ({
@@ -116,24 +123,33 @@ function reportOf(cluster: InventedCluster, self: number): NodeReport {
               !(link === 1 && (brokenLink.includes(node) || brokenLink.includes(self))) &&
               !(detour?.between.includes(node) === true && detour.between.includes(self));
             return {
-              ...{ link, peer: nodeId(node), address: addressOf(node, link), connected },
+              link,
+              peer: nodeId(node),
+              address: addressOf(node, link),
+              connected,
               state: connected ? ('up' as const) : ('down' as const),
               since: connected ? null : LEFT_MS,
               latencyUs: connected ? 180 + ((node * 37 + self * 53 + round * 17) % 260) : null,
-              ...{ mtu: 1500, failures: connected ? 0 : 1 },
+              mtu: 1500,
+              failures: connected ? 0 : 1,
             };
           }),
         ),
       ...(detour !== null && {
         detours: [
           {
-            ...{ from: nodeId(detour.between[0]), to: nodeId(detour.between[1]) },
+            from: nodeId(detour.between[0]),
+            to: nodeId(detour.between[1]),
             through: nodeId(detour.through),
           },
         ],
       }),
       quorum: {
-        ...{ quorate, expectedVotes: nodes, highestExpected: nodes, totalVotes: ring.length, quorum },
+        quorate,
+        expectedVotes: nodes,
+        highestExpected: nodes,
+        totalVotes: ring.length,
+        quorum,
         flags: quorate ? ['Quorate'] : [],
       },
     },
@@ -147,7 +163,8 @@ function reportOf(cluster: InventedCluster, self: number): NodeReport {
             : { kind: 'read-only', reason: 'This part of the cluster has no quorum.' },
           synced: true,
           version: { epoch: 3, index: 1204 },
-          ...{ entries: 214, bytes: 310_000 },
+          entries: 214,
+          bytes: 310_000,
           limits: { entries: 262_144, bytes: 134_217_728 },
         }
       : null,
@@ -170,7 +187,11 @@ function reportOf(cluster: InventedCluster, self: number): NodeReport {
 /** All state of the page for these clusters, with `free` hosts that are in none. */
 export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1): Snapshot {
   const entry = (name: string, address: string): HostAddress => ({
-    ...{ name, address, port: 22, user: 'root', identityFile: null },
+    name,
+    address,
+    port: 22,
+    user: 'root',
+    identityFile: null,
   });
   const hosts = clusters.flatMap((cluster) =>
     range(cluster.nodes).map((node) => {
@@ -184,7 +205,10 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
       const shown = isOff ? report : reportOf(cluster, node);
       const maintenanceMs = cluster.maintenance?.includes(node) === true ? LEFT_MS - 300_000 : null;
       return {
-        ...{ id: `${cluster.name}-${node}`, host: entry(name, addressOf(node, 0)), connection, report: shown },
+        id: `${cluster.name}-${node}`,
+        host: entry(name, addressOf(node, 0)),
+        connection,
+        report: shown,
         maintenanceMs,
       };
     }),
@@ -192,8 +216,12 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
   const known = emptyClusters();
   const views = known.update(
     hosts.map(({ id, connection, report }) => ({
-      ...{ hostId: id, reachable: connection.kind === 'connected', lab: false, report },
-      ...{ reportedMs: Date.now(), heardMs: connection.kind === 'unreachable' ? connection.sinceMs : Date.now() },
+      hostId: id,
+      reachable: connection.kind === 'connected',
+      lab: false,
+      report,
+      reportedMs: Date.now(),
+      heardMs: connection.kind === 'unreachable' ? connection.sinceMs : Date.now(),
     })),
     hosts.map(({ id, host, connection, maintenanceMs }) => ({ id, address: host.address, connection, maintenanceMs })),
     Date.now(),
@@ -204,12 +232,20 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
     shell: 'browser',
     hosts: [
       ...hosts.map(({ maintenanceMs: _, ...host }): HostView => ({
-        ...{ ...host, ...rest, agent: { kind: 'running', version: '0.1.0' }, clusterId: known.clusterOf(host.id) },
+        ...host,
+        ...rest,
+        agent: { kind: 'running', version: '0.1.0' },
+        clusterId: known.clusterOf(host.id),
         report: shownReport(host.report),
       })),
       ...range(free).map((number): HostView => ({
-        ...{ id: `free-${number}`, host: entry(`spare${number}`, `10.10.10.${200 + number}`), clusterId: null },
-        ...{ ...rest, connection: { kind: 'connected' }, agent: { kind: 'absent' }, report: null },
+        id: `free-${number}`,
+        host: entry(`spare${number}`, `10.10.10.${200 + number}`),
+        clusterId: null,
+        ...rest,
+        connection: { kind: 'connected' },
+        agent: { kind: 'absent' },
+        report: null,
       })),
     ],
     clusters: views,

@@ -8,7 +8,10 @@ import type { BackendApi, ClusterView, ConfFile, EndedApply } from '../../electr
 /** The corosync.conf that the cluster would have. */
 export function inventedConf({ name, transport, members, configVersion }: ClusterView): string {
   const nodes = members.map(({ nodeId: id, name: host, votes, addresses }) => ({
-    ...{ nodeId: id, name: host, votes, addresses },
+    nodeId: id,
+    name: host,
+    votes,
+    addresses,
   }));
   return setConfigVersion(newConf({ clusterName: name, transport, secauth: 'on', nodes }), configVersion);
 }
@@ -22,18 +25,30 @@ function inventedHistory({ configVersion }: ClusterView, text: string): EndedApp
   const tried = setValue(text, 'totem', 'token', '30000');
   return [
     {
-      ...{ ...common, id: 'b', startedMs: Date.now() - 7_200_000, endedMs: Date.now() - 7_140_000 },
-      ...{ fromVersion: configVersion, version: configVersion + 1, changes: ['token becomes 30000.'] },
-      ...{ outcome: 'reverted', reason: 'nobody confirmed it in time', before: text, after: tried },
+      ...common,
+      id: 'b',
+      startedMs: Date.now() - 7_200_000,
+      endedMs: Date.now() - 7_140_000,
+      fromVersion: configVersion,
+      version: configVersion + 1,
+      changes: ['token becomes 30000.'],
+      outcome: 'reverted',
+      reason: 'nobody confirmed it in time',
+      before: text,
+      after: tried,
     },
     {
-      ...{ ...common, id: 'a', startedMs: Date.now() - 90_000_000, endedMs: Date.now() - 89_980_000 },
-      ...{
-        fromVersion: configVersion - 1,
-        version: configVersion,
-        changes: ['token becomes 3000.', 'debug becomes off.'],
-      },
-      ...{ outcome: 'confirmed', reason: 'it was confirmed', before: older, after: text },
+      ...common,
+      id: 'a',
+      startedMs: Date.now() - 90_000_000,
+      endedMs: Date.now() - 89_980_000,
+      fromVersion: configVersion - 1,
+      version: configVersion,
+      changes: ['token becomes 3000.', 'debug becomes off.'],
+      outcome: 'confirmed',
+      reason: 'it was confirmed',
+      before: older,
+      after: text,
     },
   ];
 }
@@ -69,11 +84,22 @@ export function inventedConfCalls(
       if (self === undefined) throw new Error('No node of the cluster can be reached.');
       const { engine, engineState: state, name: clusterName, configVersion, transport, links, quorum } = cluster;
       const members = cluster.members.map((one) => ({
-        ...{ ...one, nodeId: nodeId(one.nodeId), local: one.nodeId === self },
+        ...one,
+        nodeId: nodeId(one.nodeId),
+        local: one.nodeId === self,
       }));
       const status = {
-        ...{ engine, state, clusterName, configVersion, transport, port: 5405, links, quorum, members },
-        ...{ localNode: nodeId(self), ringId: null },
+        engine,
+        state,
+        clusterName,
+        configVersion,
+        transport,
+        port: 5405,
+        links,
+        quorum,
+        members,
+        localNode: nodeId(self),
+        ringId: null,
       };
       const known: Known = { status, present: text, facts: new Map(), history: [], digest: digestOf };
       const plan = planApply(known, { text: wanted, baseDigest, editedMs: null });

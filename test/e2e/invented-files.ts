@@ -79,7 +79,9 @@ export function inventedFiles(home: string, files: Readonly<Record<string, strin
     list: async (path) => control.list(path),
     stat: async (path) => control.stat(path),
     read: async (path) => control.read(path),
-    ...{ write: control.write, changeIf: control.changeIf, rename: control.rename },
+    write: control.write,
+    changeIf: control.changeIf,
+    rename: control.rename,
     remove: async (path, former) => control.remove(path, former),
     makeDirectory: control.makeDirectory,
   };

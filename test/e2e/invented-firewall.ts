@@ -48,13 +48,11 @@ export function inventedFirewall(
   };
   const around = ({ members }: ClusterView): Surroundings => ({
     nodes: members.flatMap(({ addresses }) => addresses.map(({ address }) => address)),
-    ...{
-      isWitness: false,
-      witnesses: [],
-      clusterPorts: [{ first: 5405, last: 5412 }],
-      sshPorts: [22],
-      loggedIn: [{ from: LOGGED_IN_FROM, leftS: 3600 }],
-    },
+    isWitness: false,
+    witnesses: [],
+    clusterPorts: [{ first: 5405, last: 5412 }],
+    sshPorts: [22],
+    loggedIn: [{ from: LOGGED_IN_FROM, leftS: 3600 }],
     localNetwork: [],
   });
   const planOf = async (cluster: ClusterView, node: string, edited: readonly Pick<FirewallText, 'path' | 'text'>[]) => {
@@ -99,14 +97,30 @@ export function inventedFirewall(
     applyFirewall: async (clusterId, { confirmWithinMs, files: wanted }) => {
       tried = wanted;
       change(clusterId, {
-        ...{ id: 'c1', author: 'ann@laptop', leader: 'pve1', startedMs: Date.now(), atMs: Date.now() },
-        ...{ paths: wanted.map(({ path }) => path), phase: 'confirm', remainingMs: confirmWithinMs },
+        id: 'c1',
+        author: 'ann@laptop',
+        leader: 'pve1',
+        startedMs: Date.now(),
+        atMs: Date.now(),
+        paths: wanted.map(({ path }) => path),
+        phase: 'confirm',
+        remainingMs: confirmWithinMs,
       });
       const present = snapshot();
       const operation: OperationView = {
-        ...{ id: `firewall-${present.operations.length}`, kind: 'apply-firewall', title: 'Change the firewall' },
-        ...{ state: 'done', result: 'It is on trial.', error: null, cancellable: false, canRetry: false, clusterId },
-        ...{ hostIds: [], steps: [], startedMs: Date.now(), endedMs: Date.now() },
+        id: `firewall-${present.operations.length}`,
+        kind: 'apply-firewall',
+        title: 'Change the firewall',
+        state: 'done',
+        result: 'It is on trial.',
+        error: null,
+        cancellable: false,
+        canRetry: false,
+        clusterId,
+        hostIds: [],
+        steps: [],
+        startedMs: Date.now(),
+        endedMs: Date.now(),
       };
       show({ ...present, operations: [...present.operations, operation] });
       return { operation: operation.id };

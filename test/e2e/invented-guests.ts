@@ -8,10 +8,22 @@ const GIB = 1024 ** 3;
 export function inventedGuest(vmid: number, more: Partial<GuestView> = {}): GuestView {
   const runs = (more.state ?? 'running') === 'running';
   return {
-    ...{ vmid, kind: 'vm', node: 'pve1', name: `guest${vmid}`, state: 'running', detail: null, cores: 2 },
-    ...{ cpu: runs ? ((vmid * 37) % 90) / 100 : null, memory: 4 * GIB },
-    ...{ memoryUsed: runs ? (((vmid * 13) % 30) / 10 + 0.5) * GIB : null, upMs: runs ? vmid * 977_000 : null },
-    ...{ onBoot: true, startup: null, lock: null, isTemplate: false, isProtected: false },
+    vmid,
+    kind: 'vm',
+    node: 'pve1',
+    name: `guest${vmid}`,
+    state: 'running',
+    detail: null,
+    cores: 2,
+    cpu: runs ? ((vmid * 37) % 90) / 100 : null,
+    memory: 4 * GIB,
+    memoryUsed: runs ? (((vmid * 13) % 30) / 10 + 0.5) * GIB : null,
+    upMs: runs ? vmid * 977_000 : null,
+    onBoot: true,
+    startup: null,
+    lock: null,
+    isTemplate: false,
+    isProtected: false,
     ...more,
   };
 }

@@ -4,19 +4,39 @@ import type { HaCalls, HaOrder, HaPlan, HaResource, HaRuleOrder, HaView } from '
 export function inventedResource(name: string, node: string | null, more: Partial<HaResource> = {}): HaResource {
   const [, digits = null] = /^(?:vm|ct):(\d+)$/.exec(name) ?? [];
   return {
-    ...{ id: name.replace(':', '-'), name, vmid: digits === null ? null : Number(digits), group: null },
-    ...{ state: node === null ? 'stopped' : 'running', nodes: node === null ? [] : [node] },
-    ...{ isWanted: true, isManaged: true, onlyOn: null, failures: [], ...more },
+    id: name.replace(':', '-'),
+    name,
+    vmid: digits === null ? null : Number(digits),
+    group: null,
+    state: node === null ? 'stopped' : 'running',
+    nodes: node === null ? [] : [node],
+    isWanted: true,
+    isManaged: true,
+    onlyOn: null,
+    failures: [],
+    ...more,
   };
 }
 
 export const NO_HA: HaView = {
-  ...{ by: 'pacemaker', canChange: true, pacemaker: 'absent', reason: null, isPaused: false, isQuorate: false },
-  ...{ nodes: [], resources: [], rules: [], checks: [], fencing: { kind: 'none', devices: [], resets: [] } },
+  by: 'pacemaker',
+  canChange: true,
+  pacemaker: 'absent',
+  reason: null,
+  isPaused: false,
+  isQuorate: false,
+  nodes: [],
+  resources: [],
+  rules: [],
+  checks: [],
+  fencing: { kind: 'none', devices: [], resets: [] },
 };
 
 export const inventedHa = (resources: readonly HaResource[], more: Partial<HaView> = {}): HaView => ({
-  ...{ ...NO_HA, pacemaker: 'running', isQuorate: true, resources },
+  ...NO_HA,
+  pacemaker: 'running',
+  isQuorate: true,
+  resources,
   nodes: ['pve1', 'pve2', 'pve3'].map((name) => ({ name, state: 'online' })),
   fencing: { kind: 'watchdog', devices: [], resets: [] },
   ...more,
@@ -40,13 +60,17 @@ export function inventedHaCalls(): InventedHa {
       isPossible,
       checks: [
         {
-          ...{ id: 'engine', title: 'Corosync as the engine', state: 'warn' },
+          id: 'engine',
+          title: 'Corosync as the engine',
+          state: 'warn',
           detail: 'Pacemaker needs Corosync: the cluster moves to it first. Writes to /etc/pve pause for a moment.',
         },
         { id: 'votes', title: 'A majority without any one node', state: 'pass', detail: '3 nodes vote.' },
         { id: 'nodes', title: 'Pacemaker on every node', state: 'pass', detail: 'It is installed everywhere.' },
         {
-          ...{ id: 'fencing', title: 'A way to reset a failed node', state: isPossible ? 'pass' : 'fail' },
+          id: 'fencing',
+          title: 'A way to reset a failed node',
+          state: isPossible ? 'pass' : 'fail',
           detail: isPossible
             ? 'Each node has a watchdog.'
             : 'A node that does not answer may still run its guests. Only when it was reset for certain may they start elsewhere.',
@@ -61,7 +85,9 @@ export function inventedHaCalls(): InventedHa {
     };
   };
   const state: InventedHa = {
-    ...{ shown: NO_HA, orders: [], rules: [] },
+    shown: NO_HA,
+    orders: [],
+    rules: [],
     calls: {
       haState: () => Promise.resolve(state.shown),
       planHa: (_cluster, order) => Promise.resolve(planOf(order)),

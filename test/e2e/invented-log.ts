@@ -9,15 +9,13 @@ export const inventedLog = (hosts: () => readonly HostView[]): Pick<BackendApi, 
 
 function eventsOf({ id: hostId, host: { name: hostName } }: HostView, at: number): HostEvent[] {
   const event = (id: number, severity: HostEvent['severity'], source: HostEvent['source'], message: string) => ({
-    ...{
-      id: at * 10 + id,
-      hostId,
-      hostName,
-      timeMs: LEFT_MS - 3_600_000 + id * 700_000 + at * 900,
-      severity,
-      source,
-      message,
-    },
+    id: at * 10 + id,
+    hostId,
+    hostName,
+    timeMs: LEFT_MS - 3_600_000 + id * 700_000 + at * 900,
+    severity,
+    source,
+    message,
   });
   return [
     event(1, 'notice', 'engine', 'ring 1.240: 3 of 3 votes; the ring formed'),
@@ -31,8 +29,17 @@ function tasksOf(hosts: readonly HostView[]): Task[] {
   const [one, two = one] = hosts.map(({ host }) => host.name);
   if (one === undefined || two === undefined) return [];
   const task = (id: number, outcome: Task['outcome'], title: string, detail = ''): Task => ({
-    ...{ format: 1, id: `t${id}`, kind: 'apply-conf', title, by: 'ann@laptop', from: '192.0.2.9', node: one },
-    ...{ startedMs: LEFT_MS - id * 9_000_000, endedMs: LEFT_MS - id * 9_000_000 + 4_200, outcome, detail },
+    format: 1,
+    id: `t${id}`,
+    kind: 'apply-conf',
+    title,
+    by: 'ann@laptop',
+    from: '192.0.2.9',
+    node: one,
+    startedMs: LEFT_MS - id * 9_000_000,
+    endedMs: LEFT_MS - id * 9_000_000 + 4_200,
+    outcome,
+    detail,
     steps: [{ title: 'Changes', state: 'done', output: ['The token timeout changes from 1000 to 3000.'] }],
   });
   return [

@@ -17,7 +17,10 @@ class InventedApp extends HostApp {
 
   constructor(shown: Snapshot, home: string) {
     super({
-      ...{ settingsDirectory: home, knownHostsFile: join(home, 'known_hosts'), lab: null, bundleDirectory: home },
+      settingsDirectory: home,
+      knownHostsFile: join(home, 'known_hosts'),
+      lab: null,
+      bundleDirectory: home,
       shell: 'browser',
     });
     this.shown = shown;

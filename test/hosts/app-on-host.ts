@@ -15,7 +15,10 @@ export function connect(
 ): Promise<Result<SshConnection, ConnectFailure>> {
   const target = { address: host.address, port: 22, user: login?.user ?? 'root' };
   const options = {
-    ...{ knownHostsFiles: [lab.knownHostsFile], timeoutMs: 20_000, userConfig: '', agent: null },
+    knownHostsFiles: [lab.knownHostsFile],
+    timeoutMs: 20_000,
+    userConfig: '',
+    agent: null,
     secrets: () => login?.password ?? null,
   };
   return openConnection({ ...target, identityFile: login === null ? lab.identityFile : null }, options);

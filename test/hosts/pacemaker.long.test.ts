@@ -66,8 +66,11 @@ describe('maintenance of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     [hp1, hp2] = [first, second];
     await Promise.all(lab.hosts.map((host) => host.run(form(lab.hosts))));
     app = new HostApp({
-      ...{ settingsDirectory: settings, knownHostsFile: lab.knownHostsFile, bundleDirectory: settings },
-      ...{ lab: null, shell: 'browser' },
+      settingsDirectory: settings,
+      knownHostsFile: lab.knownHostsFile,
+      bundleDirectory: settings,
+      lab: null,
+      shell: 'browser',
     });
     for (const { name, address } of lab.hosts)
       await app.api.addHost({ name, address, port: 22, user: 'root', identityFile: lab.identityFile });

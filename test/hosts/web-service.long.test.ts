@@ -49,8 +49,13 @@ describe('the browser mode as a service', { skip: whyNoHosts() }, () => {
   const ask = (path: string, { cookie = '', form = '' } = {}): Promise<Answer> =>
     new Promise((resolve, reject) => {
       const options = {
-        ...{ host: host.address, port: PORT, path, method: form === '' ? 'GET' : 'POST', rejectUnauthorized: false },
-        ...{ headers: { cookie, origin: `https://${host.address}:${PORT}` }, agent: false },
+        host: host.address,
+        port: PORT,
+        path,
+        method: form === '' ? 'GET' : 'POST',
+        rejectUnauthorized: false,
+        headers: { cookie, origin: `https://${host.address}:${PORT}` },
+        agent: false,
       };
       const asked = request(options, (response) => {
         const { socket, statusCode: status = 0, headers } = response;

@@ -124,7 +124,11 @@ export function operationsOf(events: readonly Event[]): Operation[] {
   const add = ({ time, process, node, action }: Invoked, completed: Completed | null): void => {
     const type = completed?.type ?? 'info';
     operations.push({
-      ...{ process, node, action, type, begun: time },
+      process,
+      node,
+      action,
+      type,
+      begun: time,
       ended: completed === null || type === 'info' ? Infinity : completed.time,
       error: completed?.error ?? (completed === null ? 'no answer' : ''),
       outcome: completed?.outcome ?? null,

@@ -160,9 +160,12 @@ export class Nodes {
         const at = lines.findIndex((line) => line.startsWith('exec '));
         if (at < 0) throw new Error(`${launcher} starts no program`);
         const settings = {
-          ...{ LD_PRELOAD: FAKETIME, FAKETIME_TIMESTAMP_FILE: `/${CLOCK_FILE}`, FAKETIME_CACHE_DURATION: '1' },
+          LD_PRELOAD: FAKETIME,
+          FAKETIME_TIMESTAMP_FILE: `/${CLOCK_FILE}`,
+          FAKETIME_CACHE_DURATION: '1',
           // CLOCK_MONOTONIC never jumps on a real machine either.
-          ...{ FAKETIME_DONT_FAKE_MONOTONIC: '1', DONT_FAKE_MONOTONIC: '1' },
+          FAKETIME_DONT_FAKE_MONOTONIC: '1',
+          DONT_FAKE_MONOTONIC: '1',
         };
         lines.splice(at, 0, ...Object.entries(settings).map(([key, value]) => `export ${key}=${value}`));
         writeFileSync(launcher, lines.join('\n'));

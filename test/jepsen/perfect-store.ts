@@ -111,7 +111,11 @@ export function perfectHistory(chance: Chance): History {
         if (action.f === 'lock' && !refused) client.holds = action.key;
         if (action.f === 'unlock' && !refused) client.holds = null;
         operations.push({
-          ...{ process: client.process, node: client.node, action, begun, mount: 1 },
+          process: client.process,
+          node: client.node,
+          action,
+          begun,
+          mount: 1,
           ended: unknown && !(cut && asks) ? Infinity : ended,
           type: unknown && !(cut && asks) ? 'info' : refused ? 'fail' : 'ok',
           error: refused ? came : unknown ? 'EIO' : '',
@@ -166,7 +170,11 @@ function choose(client: Client, store: Store, chance: Chance): Action {
 
 function network(): NetworkEvent[] {
   const event = (time: number, sides: readonly (readonly string[])[]): NetworkEvent => ({
-    ...{ type: 'network', time, done: time, sides, oneWay: false },
+    type: 'network',
+    time,
+    done: time,
+    sides,
+    oneWay: false,
   });
   const others = NODES.filter((node) => node !== CUT_OFF);
   return [event(0, [NODES]), event(CUT[0], [[CUT_OFF], others]), event(CUT[1], [NODES])];

@@ -33,7 +33,10 @@ export interface Variant {
 const TOKEN = { token: '1600', token_coefficient: '0' };
 
 export const ringOf = ({ engine, transport, encrypted, links }: Variant, nodes: number): RingOptions => ({
-  ...{ engine, nodes, transport, secauth: encrypted ? 'on' : 'off' },
+  engine,
+  nodes,
+  transport,
+  secauth: encrypted ? 'on' : 'off',
   totem: { ...TOKEN, ...(encrypted && AES256) },
   addresses: (node) => ([0, 1] as const).slice(0, links).map((link) => address4(node, link)),
 });

@@ -31,7 +31,14 @@ export class CorosyncHosts {
     const network = await freeSubnet(paths.id);
     const nodes = names.map((name, index) => ({ name, free: false, address: `${network}.${index + 1}`, group: 0 }));
     const state: LabState = {
-      ...{ version: 1, id: paths.id, kind: 'namespaces', engine: 'corosync', network, port: 22, daemon: [], nodes },
+      version: 1,
+      id: paths.id,
+      kind: 'namespaces',
+      engine: 'corosync',
+      network,
+      port: 22,
+      daemon: [],
+      nodes,
     };
     const made = new CorosyncHosts(directory, paths, state);
     try {

@@ -229,7 +229,10 @@ IN ACCEPT -p tcp -dport 9104`);
     const settings = mkdtempSync(join(tmpdir(), 'ringmaster-firewall-'));
     const { clientKey, knownHosts } = labPaths(lab.directory);
     const app = new HostApp({
-      ...{ settingsDirectory: settings, knownHostsFile: knownHosts, lab: null, shell: 'browser' },
+      settingsDirectory: settings,
+      knownHostsFile: knownHosts,
+      lab: null,
+      shell: 'browser',
       bundleDirectory: join(settings, 'no-bundle'),
     });
     const cluster = (): ClusterView | undefined => app.snapshot().clusters[0];

@@ -50,9 +50,13 @@ class ProbeHosts {
   async #run(): Promise<void> {
     const numbers = this.network.hosts.map(({ number }) => number);
     const conf = newConf({
-      ...{ clusterName: 'probe', transport: 'knet', secauth: 'on' },
+      clusterName: 'probe',
+      transport: 'knet',
+      secauth: 'on',
       nodes: numbers.map((id) => ({
-        ...{ nodeId: id, name: `n${id}`, votes: 1 },
+        nodeId: id,
+        name: `n${id}`,
+        votes: 1,
         addresses: ([0, 1] as const).map((link) => ({ link, address: address4(id, link) })),
       })),
     });

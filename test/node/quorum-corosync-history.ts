@@ -169,8 +169,12 @@ function settled(awaited: Awaited, shown: Part | null): Partial<Part> {
 
 /** Uses one order of keys, so that texts can be compared. */
 const part = ({ quorate, expected, highest, total, quorum, flags }: Part): Part => ({
-  ...{ quorate, expected, highest },
-  ...{ total, quorum, flags },
+  quorate,
+  expected,
+  highest,
+  total,
+  quorum,
+  flags,
 });
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -36,9 +36,13 @@ const network = `127.88.${1 + (process.pid % 250)}`;
 const FIRST_KEY = randomBytes(256);
 
 const conf = newConf({
-  ...{ clusterName: 'rekey', transport: 'udpu', secauth: 'on' },
+  clusterName: 'rekey',
+  transport: 'udpu',
+  secauth: 'on',
   nodes: [1, 2, 3].map((id) => ({
-    ...{ nodeId: id, name: `n${id}`, votes: 1 },
+    nodeId: id,
+    name: `n${id}`,
+    votes: 1,
     addresses: [{ link: 0, address: `${network}.${id}` }],
   })),
 });

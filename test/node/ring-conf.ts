@@ -23,9 +23,14 @@ export function confOf(options: ConfOptions): string {
   const { nodes, engine = 'totem', version = 1, clusterName = 'network', transport = 'udpu' } = options;
   const { secauth = 'off', addresses = (node) => [address4(node)], totem = {}, interfaces = {} } = options;
   const text = newConf({
-    ...{ clusterName, transport, secauth, extraTotem: totem },
+    clusterName,
+    transport,
+    secauth,
+    extraTotem: totem,
     nodes: Array.from({ length: nodes }, (_, index) => ({
-      ...{ nodeId: index + 1, name: `n${index + 1}`, votes: 1 },
+      nodeId: index + 1,
+      name: `n${index + 1}`,
+      votes: 1,
       addresses: addresses(index + 1).map((address, link) => ({ link, address })),
     })),
   }).replace(/config_version: \d+/, `config_version: ${version}`);

@@ -15,11 +15,16 @@ const twoNetworks: Readonly<Record<string, RingOptions>> = {
   'rrp_mode passive': { nodes: 3, transport: 'udpu', addresses: both4, totem: { rrp_mode: 'passive' } },
   'rrp_mode active': { nodes: 3, transport: 'udpu', addresses: both4, totem: { rrp_mode: 'active' } },
   'links with priorities': {
-    ...{ nodes: 3, transport: 'knet', addresses: both4 },
+    nodes: 3,
+    transport: 'knet',
+    addresses: both4,
     interfaces: { 0: { knet_link_priority: '10' }, 1: { knet_link_priority: '20' } },
   },
   'encrypted links over IPv6': {
-    ...{ nodes: 3, transport: 'knet', addresses: both6, secauth: 'on' },
+    nodes: 3,
+    transport: 'knet',
+    addresses: both6,
+    secauth: 'on',
     totem: { crypto_cipher: 'aes256', crypto_hash: 'sha256' },
   },
 };
@@ -90,7 +95,8 @@ const oneNetwork: Readonly<Record<string, RingOptions>> = {
   'IPv6 unicast': { nodes: 3, transport: 'udpu', addresses: (node) => [address6(node)] },
   'IPv4 multicast, its address computed from the name': { nodes: 3, transport: 'udp' },
   'IPv4 multicast on an address and port of the file': {
-    ...{ nodes: 3, transport: 'udp' },
+    nodes: 3,
+    transport: 'udp',
     interfaces: { 0: { mcastaddr: '239.192.77.7', mcastport: '5505' } },
   },
   'IPv6 multicast': { nodes: 3, transport: 'udp', addresses: (node) => [address6(node)] },

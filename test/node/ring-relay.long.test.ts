@@ -64,7 +64,10 @@ describe('a ring on a bad network', { skip: whyNoNamespaces }, () => {
 });
 
 const encrypted: RingOptions = {
-  ...{ nodes: 3, wires: 'relay', transport: 'knet', secauth: 'on' },
+  nodes: 3,
+  wires: 'relay',
+  transport: 'knet',
+  secauth: 'on',
   totem: { crypto_cipher: 'aes256', crypto_hash: 'sha256' },
 };
 const whyNoKey = whyNoNamespaces === false ? whyRefused(encrypted) : whyNoNamespaces;

@@ -42,8 +42,12 @@ export function readMessage(payload: Uint8Array): Message | null {
   if (sender === 0) return null;
   const word = view.getUint32(12);
   return {
-    ...{ id: idOf(sender, life, number), sender: nodeId(sender), life, number },
-    ...{ safe: view.getUint8(8) === 1, word: word === 0 ? null : word - 1 },
+    id: idOf(sender, life, number),
+    sender: nodeId(sender),
+    life,
+    number,
+    safe: view.getUint8(8) === 1,
+    word: word === 0 ? null : word - 1,
   };
 }
 

@@ -149,7 +149,9 @@ export class SimulatedNode {
     if (links === 0) return null;
     const numbers = Array.from({ length: links }, (_, link) => link);
     return new Mesh({
-      ...{ self: this.id, mode: 'passive', netmtu: SMALL_MTU },
+      self: this.id,
+      mode: 'passive',
+      netmtu: SMALL_MTU,
       links: numbers.map((link) => ({ link, priority: 1, overhead: 0, ...LINK_TIMES })),
       peers: nodes
         .filter((node) => node !== this.id)
@@ -161,7 +163,15 @@ export class SimulatedNode {
     const { timeouts, datagram, window, patient } = this.plan;
     const { version, peers } = this.disk.conf;
     return new Ring({
-      ...{ self: this.id, clusterName: 'sim', peers, timeouts, datagram, window, sequence, patient, version },
+      self: this.id,
+      clusterName: 'sim',
+      peers,
+      timeouts,
+      datagram,
+      window,
+      sequence,
+      patient,
+      version,
     });
   }
 }

@@ -30,21 +30,38 @@ function known({ engine = 'totem', transport, links = 1, away = [], third = '1' 
   const addresses = (id: number) =>
     Array.from({ length: links }, (_, link) => ({ link, address: `10.0.${link}.${id}` }));
   const plain = newConf({
-    ...{ clusterName: 'c', transport: used, secauth: 'off' },
+    clusterName: 'c',
+    transport: used,
+    secauth: 'off',
     nodes: IDS.map((id) => ({ nodeId: id, name: `n${id}`, votes: 1, addresses: addresses(id) })),
   });
   const present = used !== 'knet' && links > 1 ? setValue(plain, 'totem', 'rrp_mode', 'passive') : plain;
   const status: EngineStatus = {
-    ...{ engine, state: { kind: 'operational' }, clusterName: 'c', configVersion: 1, transport: used, ringId: null },
+    engine,
+    state: { kind: 'operational' },
+    clusterName: 'c',
+    configVersion: 1,
+    transport: used,
+    ringId: null,
     localNode: nodeId(1),
     members: IDS.map((id) => ({
-      ...{ nodeId: nodeId(id), name: `n${id}`, votes: 1, local: id === 1, addresses: addresses(id) },
+      nodeId: nodeId(id),
+      name: `n${id}`,
+      votes: 1,
+      local: id === 1,
+      addresses: addresses(id),
       state: away.includes(id) ? 'absent' : 'member',
     })),
     links: [2, 3].flatMap((peer) =>
       addresses(peer).map((one) => ({
-        ...{ ...one, peer: nodeId(peer), connected: true, state: 'up' as const, since: null },
-        ...{ latencyUs: 100, mtu: 1500, failures: 0 },
+        ...one,
+        peer: nodeId(peer),
+        connected: true,
+        state: 'up' as const,
+        since: null,
+        latencyUs: 100,
+        mtu: 1500,
+        failures: 0,
       })),
     ),
     quorum: { quorate: true, expectedVotes: 3, highestExpected: 3, totalVotes: 3, quorum: 2, flags: [] },
@@ -53,7 +70,11 @@ function known({ engine = 'totem', transport, links = 1, away = [], third = '1' 
     IDS.map((id) => [
       id,
       {
-        ...{ nodeId: id, name: `n${id}`, disk: null, running: 1, agent: id === 3 ? third : '1' },
+        nodeId: id,
+        name: `n${id}`,
+        disk: null,
+        running: 1,
+        agent: id === 3 ? third : '1',
         interfaces: [`10.0.0.${id}/24`, `10.0.1.${id}/24`, `10.9.0.${id}/24`],
       },
     ]),
@@ -63,7 +84,9 @@ function known({ engine = 'totem', transport, links = 1, away = [], third = '1' 
 
 const MOVED = { n1: '10.9.0.1', n2: '10.9.0.2', n3: '10.9.0.3' };
 const move = (addresses: Readonly<Record<string, string>> = MOVED, link = 0): AddressOrder => ({
-  ...{ kind: 'readdress', link, addresses },
+  kind: 'readdress',
+  link,
+  addresses,
 });
 
 function plan(shape: Shape, order: AddressOrder): AddressPlan {

@@ -63,7 +63,8 @@ function adopted(nodes: readonly { readonly name: string; readonly facts: Adopte
     hostId,
     reachable: live,
     report: asReport(own),
-    ...{ reportedMs: 0, heardMs: 0 },
+    reportedMs: 0,
+    heardMs: 0,
   }));
   const view = clusterView('payroll', 'payroll', witnesses, [], null, 0);
   assert.ok(view !== null);

@@ -32,6 +32,8 @@ test('stay when the join failed before it changed anything', () => {
 });
 test('lie beside the new ones after a join', () => {
   assert.deepEqual(after(keepOwnFiles(mark), joins, nameOwnFiles(mark)), {
-    ...{ authkey: 'key', 'corosync.conf': 'new', 'corosync.conf.before-join': 'own' },
+    authkey: 'key',
+    'corosync.conf': 'new',
+    'corosync.conf.before-join': 'own',
   });
 });

@@ -147,7 +147,11 @@ runtime.totem.pg.mrp.srp.members.1.status (str) = joined
   });
   test('the ring’s statistics', () => {
     assert.deepEqual(ringStatistics(readCmap(recorded('knet.stats')), new Map()), {
-      ...{ tokenLost: 0, messagesSent: 11, messagesReceived: 21, retransmits: 0, ringsFormed: 2 },
+      tokenLost: 0,
+      messagesSent: 11,
+      messagesReceived: 21,
+      retransmits: 0,
+      ringsFormed: 2,
     });
     assert.equal(ringStatistics(new Map(), new Map()), null);
   });
@@ -163,7 +167,10 @@ describe('corosync-cfgtool -s', () => {
   test('of 3.0: enabled and connected are numbers', () => {
     const text = 'LINK ID 1\n\taddr\t= 10.0.0.1\n\tstatus:\n\t\tnodeid  2:\tlink enabled:1\tlink connected:0\n';
     assert.deepEqual(readCfgTool(text)[0], {
-      ...{ link: 1, address: '10.0.0.1', fault: null, peers: [{ nodeId: 2, connected: false }] },
+      link: 1,
+      address: '10.0.0.1',
+      fault: null,
+      peers: [{ nodeId: 2, connected: false }],
     });
   });
   test('of 2.x: a ring is without faults, or says which', () => {

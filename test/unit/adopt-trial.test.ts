@@ -192,6 +192,11 @@ test('a node that is offered is logged in to as the one that knows of it', () =>
   };
   assert.deepEqual(offeredForm({ address: '10.0.0.2' }, from), {
     // The host has no typed name, so the name of its node counts.
-    ...{ name: '', address: '10.0.0.2', port: '2222', user: 'admin', identityFile: '/keys/cluster', jump: 'gate' },
+    name: '',
+    address: '10.0.0.2',
+    port: '2222',
+    user: 'admin',
+    identityFile: '/keys/cluster',
+    jump: 'gate',
   });
 });

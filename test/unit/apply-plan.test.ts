@@ -12,7 +12,9 @@ const conf = (count: number): string =>
     transport: 'knet',
     secauth: 'on',
     nodes: Array.from({ length: count }, (_, index) => ({
-      ...{ nodeId: index + 1, name: `n${index + 1}`, votes: 1 },
+      nodeId: index + 1,
+      name: `n${index + 1}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.0.${index + 1}` }],
     })),
   });
@@ -22,14 +24,24 @@ function known(count: number, options: { absent?: number; diskVersion?: number }
   const present = conf(count);
   const { absent = 0 } = options;
   const members = Array.from({ length: count }, (_, index) => ({
-    ...{ nodeId: nodeId(index + 1), name: `n${index + 1}`, votes: 1, local: index === 0 },
+    nodeId: nodeId(index + 1),
+    name: `n${index + 1}`,
+    votes: 1,
+    local: index === 0,
     addresses: [{ link: 0, address: `10.0.0.${index + 1}` }],
     state: index < count - absent ? ('member' as const) : ('absent' as const),
   }));
   const quorum = Math.floor(count / 2) + 1;
   const status: EngineStatus = {
-    ...{ engine: 'corosync', state: { kind: 'operational' }, clusterName: 'c', configVersion: 1, transport: 'knet' },
-    ...{ localNode: nodeId(1), ringId: null, members, links: [] },
+    engine: 'corosync',
+    state: { kind: 'operational' },
+    clusterName: 'c',
+    configVersion: 1,
+    transport: 'knet',
+    localNode: nodeId(1),
+    ringId: null,
+    members,
+    links: [],
     quorum: {
       quorate: true,
       expectedVotes: count,

@@ -168,24 +168,36 @@ describe('names of files and people', () => {
     'a\u2028b',
   ];
   const version = {
-    ...({
-      id: 'v1',
-      bytes: 5,
-      writtenMs: 0,
-      writer: 'pve1',
-      end: 'renamed',
-      endedMs: 1,
-      endedBy: 'pve1',
-      leftOut: 0,
-    } as const),
+    id: 'v1',
+    bytes: 5,
+    writtenMs: 0,
+    writer: 'pve1',
+    end: 'renamed' as const,
+    endedMs: 1,
+    endedBy: 'pve1',
+    leftOut: 0,
     lines: null,
   };
   const apply = {
-    ...({ id: 'a', leader: 'pve1', startedMs: 0, endedMs: 1, fromVersion: 1, version: 2, method: 'reload' } as const),
-    ...({ outcome: 'reverted', before: '', after: '' } as const),
+    id: 'a',
+    leader: 'pve1',
+    startedMs: 0,
+    endedMs: 1,
+    fromVersion: 1,
+    version: 2,
+    method: 'reload' as const,
+    outcome: 'reverted' as const,
+    before: '',
+    after: '',
   };
   const task = {
-    ...({ format: 1, id: 'a', kind: 'join', node: 'pve1', startedMs: 0, endedMs: 1, outcome: 'failed' } as const),
+    format: 1 as const,
+    id: 'a',
+    kind: 'join',
+    node: 'pve1',
+    startedMs: 0,
+    endedMs: 1,
+    outcome: 'failed' as const,
   };
   /** Each function prints the name, and must print the same number of lines for every name. */
   const printers: Readonly<Record<string, (name: string) => string>> = {

@@ -57,22 +57,26 @@ describe('the health of a cluster', () => {
     witness?: QuorumStatus['witness'],
   ): string => {
     const members = Array.from({ length: nodes }, (_, index) => ({
-      ...{
-        nodeId: index + 1,
-        votes: 1,
-        trouble: null,
-        maintenanceMs: index === 0 ? maintenanceMs : null,
-        ifItFailed: null,
-        ...(index === 0 && changing !== undefined && { changing }),
-      },
+      nodeId: index + 1,
+      votes: 1,
+      trouble: null,
+      maintenanceMs: index === 0 ? maintenanceMs : null,
+      ifItFailed: null,
+      ...(index === 0 && changing !== undefined && { changing }),
       state: index < off ? ('absent' as const) : ('member' as const),
       down: index < off ? { sinceMs: null, why: 'SSH refused', ssh: false } : null,
     }));
     const totalVotes = nodes - off;
     const quorum = { ...quorumOf(Array<number>(nodes).fill(1)), totalVotes };
     const { level, survives, headline } = healthOf({
-      ...{ engine: 'corosync', members, live: true, readOnly: false, hasFiles: true, linkDown },
-      ...{ engineState: { kind: 'operational' }, hostname: 'pve1' },
+      engine: 'corosync',
+      members,
+      live: true,
+      readOnly: false,
+      hasFiles: true,
+      linkDown,
+      engineState: { kind: 'operational' },
+      hostname: 'pve1',
       quorum: { ...quorum, quorate: totalVotes >= quorum.quorum, ...(witness && { witness }) },
     });
     return `${level} ${survives}: ${headline}`;
@@ -113,13 +117,17 @@ describe('why a node is down', () => {
   test("this app's own connection says more than the other nodes can", () => {
     const unreachable = { kind: 'unreachable', reason: 'no route', sinceMs: 900 } as const;
     assert.deepEqual(whyDown({ left, connection: unreachable, ...unknown }), {
-      ...{ sinceMs: 500, why: 'no answer to SSH', ssh: false },
+      sinceMs: 500,
+      why: 'no answer to SSH',
+      ssh: false,
     });
     assert.equal(whyDown({ left, connection: { ...unreachable, refused: true }, ...unknown }).why, 'SSH refused');
   });
   test('without a connection of its own it repeats what they say', () => {
     assert.deepEqual(whyDown({ left, connection: null, ...unknown }), {
-      ...{ sinceMs: 500, why: 'it stopped answering', ssh: false },
+      sinceMs: 500,
+      why: 'it stopped answering',
+      ssh: false,
     });
   });
 });

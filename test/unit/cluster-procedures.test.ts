@@ -11,8 +11,12 @@ import type { CreateRequest, JoinTicket } from '../../agent/rpc/api.ts';
 import { type MemoryNode, memoryNode, stepWatcher } from './memory-node.ts';
 
 const create: CreateRequest = {
-  ...{ clusterName: 'lab', engine: 'totem', links: [], linkMode: null },
-  ...{ nodeId: null, votes: 1 },
+  clusterName: 'lab',
+  engine: 'totem',
+  links: [],
+  linkMode: null,
+  nodeId: null,
+  votes: 1,
 };
 const at = (...addresses: string[]) => addresses.map((address, link) => ({ link, address, priority: null }));
 
@@ -24,8 +28,11 @@ async function member(): Promise<MemoryNode> {
 }
 
 const addPve2 = {
-  ...{ name: 'pve2', addresses: [], offered: [{ address: '10.0.0.2', prefix: 24 }] },
-  ...{ nodeId: null, votes: 1 },
+  name: 'pve2',
+  addresses: [],
+  offered: [{ address: '10.0.0.2', prefix: 24 }],
+  nodeId: null,
+  votes: 1,
 };
 
 describe('creating a cluster', () => {

@@ -14,12 +14,16 @@ import {
 } from '../../agent/conf/index.ts';
 
 const node = (id: number) => ({
-  ...{ nodeId: id, name: `pve${id}`, votes: 1 },
+  nodeId: id,
+  name: `pve${id}`,
+  votes: 1,
   addresses: [{ link: 0, address: `10.0.0.${id}` }],
 });
 const conf = (count: number): string =>
   newConf({
-    ...{ clusterName: 'lab', transport: 'knet', secauth: 'on' },
+    clusterName: 'lab',
+    transport: 'knet',
+    secauth: 'on',
     nodes: Array.from({ length: count }, (_, index) => node(index + 1)),
   });
 const added = (text: string, id: number): string => {

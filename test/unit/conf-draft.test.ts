@@ -8,7 +8,9 @@ import { useDraft, type Draft } from '../../renderer/configuration/draft.ts';
 import { openDrafts, type Drafts } from '../../renderer/drafts/drafts.ts';
 
 const BASE = newConf({
-  ...{ clusterName: 'c', transport: 'knet', secauth: 'on' },
+  clusterName: 'c',
+  transport: 'knet',
+  secauth: 'on',
   nodes: [{ nodeId: 1, name: 'n1', votes: 1, addresses: [{ link: 0, address: '10.0.0.1' }] }],
 });
 const EDIT = setValue(BASE, 'totem', 'token', '2000');

@@ -21,7 +21,9 @@ import {
 } from '../../agent/conf/index.ts';
 
 const NODE = (id: number) => ({
-  ...{ nodeId: id, name: `pve${id}`, votes: 1 },
+  nodeId: id,
+  name: `pve${id}`,
+  votes: 1,
   addresses: [{ link: 0, address: `10.0.0.${id}` }],
 });
 const CONF = newConf({ clusterName: 'prod', transport: 'udpu', secauth: 'off', nodes: [NODE(1), NODE(2)] });

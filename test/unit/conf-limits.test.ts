@@ -13,9 +13,13 @@ const isTooDeep = (...names: string[]): boolean => rules(nested(names)).includes
 
 const cluster = (count: number): string =>
   newConf({
-    ...{ clusterName: 'prod', transport: 'knet', secauth: 'on' },
+    clusterName: 'prod',
+    transport: 'knet',
+    secauth: 'on',
     nodes: Array.from({ length: count }, (_, index) => ({
-      ...{ nodeId: index + 1, name: `n${index + 1}`, votes: 1 },
+      nodeId: index + 1,
+      name: `n${index + 1}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.${index >> 8}.${index & 255}` }],
     })),
   });

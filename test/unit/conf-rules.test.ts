@@ -38,7 +38,9 @@ const GOOD = newConf({
   transport: 'knet',
   secauth: 'on',
   nodes: [1, 2, 3].map((nodeId) => ({
-    ...{ nodeId, name: `n${nodeId}`, votes: 1 },
+    nodeId,
+    name: `n${nodeId}`,
+    votes: 1,
     addresses: [{ link: 0, address: `10.0.0.${nodeId}` }],
   })),
 });

@@ -27,7 +27,12 @@ describe('a console', () => {
     const env: NodeJS.ProcessEnv = { ...process.env, RINGMASTER_ROOT: home, RINGMASTER_HOSTNAME: 'pve1' };
     for (const name of Object.keys(env)) if (/^(LANG|LC_)/.test(name)) delete env[name];
     stopServer = await serveNode({
-      ...{ address: ADDRESS, port, hostKey: host.private, authorizedKey: user.public, env, cwd: home },
+      address: ADDRESS,
+      port,
+      hostKey: host.private,
+      authorizedKey: user.public,
+      env,
+      cwd: home,
     });
     const opened = await openConnection(
       { address: ADDRESS, port, user: 'root', identityFile: join(home, 'id') },

@@ -16,7 +16,13 @@ const FILES = 30_000;
 const FOLDER = 2;
 
 const entry = (inode: number, parent: number, name: string, kind: TreeNode['kind']): TreeNode => ({
-  ...{ inode, parent, name, kind, mtimeS: 7, writer: 1, version: { epoch: 1, index: 1 } },
+  inode,
+  parent,
+  name,
+  kind,
+  mtimeS: 7,
+  writer: 1,
+  version: { epoch: 1, index: 1 },
   data: new Uint8Array(),
 });
 
@@ -27,9 +33,13 @@ describe('the control socket', () => {
   tree.put(entry(FOLDER, 1, 'large', 'directory'));
   for (let index = 0; index < FILES; index += 1) tree.put(entry(10 + index, FOLDER, `file-${index}`, 'file'));
   const server = new ControlServer(layout.fileSystemSocket, {
-    ...{ hostname: 'pve1', startTimeS: 0, tree: () => tree, virtual: () => null },
+    hostname: 'pve1',
+    startTimeS: 0,
+    tree: () => tree,
+    virtual: () => null,
     status: () => ({ writability: { kind: 'writable' } }) as FileSystemStatus, // nothing else is looked at
-    ...{ submit: () => undefined, submitUnchecked: () => undefined },
+    submit: () => undefined,
+    submitUnchecked: () => undefined,
   });
 
   before(() => server.listen());

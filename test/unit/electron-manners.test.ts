@@ -100,17 +100,19 @@ describe('links', () => {
 
 describe('closing the window', () => {
   const operation = (title: string, state: OperationView['state']): OperationView => ({
-    ...{
-      id: title,
-      kind: 'join',
-      title,
-      state,
-      ...{ result: '', error: null, canRetry: false, clusterId: null, hostIds: [] },
-      cancellable: true,
-      steps: [],
-      startedMs: 0,
-      endedMs: null,
-    },
+    id: title,
+    kind: 'join',
+    title,
+    state,
+    result: '',
+    error: null,
+    canRetry: false,
+    clusterId: null,
+    hostIds: [],
+    cancellable: true,
+    steps: [],
+    startedMs: 0,
+    endedMs: null,
   });
   test('asks while an operation runs, and names it', () => {
     assert.equal(closingQuestion([operation('Join spare1 to prod', 'done')]), null);

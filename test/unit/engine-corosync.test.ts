@@ -89,7 +89,9 @@ test('waiting messages are rejected when Corosync stops', async () => {
 });
 
 const node = (id: number) => ({
-  ...{ nodeId: nodeId(id), name: `n${id}`, votes: 1 },
+  nodeId: nodeId(id),
+  name: `n${id}`,
+  votes: 1,
   addresses: [{ link: 0, address: `10.0.0.${id}` }],
 });
 const values = (fields: Readonly<Record<string, number>>) =>
@@ -100,8 +102,15 @@ test('the state of a link comes from the statistics of knet', () => {
   const [link, ...more] = linkStatuses([node(1), node(2)], ONE, values(UP), [], 1000);
   assert.deepEqual(more, []);
   assert.deepEqual(link, {
-    ...{ link: 0, peer: TWO, address: '10.0.0.2', connected: true, state: 'up', since: null },
-    ...{ latencyUs: 240, mtu: 1397, failures: 0 },
+    link: 0,
+    peer: TWO,
+    address: '10.0.0.2',
+    connected: true,
+    state: 'up',
+    since: null,
+    latencyUs: 240,
+    mtu: 1397,
+    failures: 0,
   });
   assert.ok(linkKeys([node(1), node(2)], ONE).every((key) => key.startsWith('stats.knet.node2.link0.')));
 });
@@ -124,7 +133,9 @@ test('without statistics (udpu) no link is shown', () => {
 test('changes that need a restart are reported at every reload until then', () => {
   const conf = (clusterName: string, count: number): string =>
     newConf({
-      ...{ clusterName, transport: 'knet', secauth: 'on' },
+      clusterName,
+      transport: 'knet',
+      secauth: 'on',
       nodes: [1, 2, 3].slice(0, count).map((id) => node(id)),
     });
   const first = reloadReport(conf('a', 2), conf('a', 2), conf('b', 2), 2);

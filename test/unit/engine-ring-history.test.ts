@@ -6,7 +6,15 @@ import type { PathStatus } from '../../agent/totem/links/link-types.ts';
 
 const [one, two, three] = [nodeId(1), nodeId(2), nodeId(3)];
 const path = (link: number, heardAt: number | null): PathStatus => ({
-  ...{ link, peer: three, address: '10.0.0.3', state: 'up', since: 0, heardAt, latencyUs: 100, mtu: 1500, failures: 0 },
+  link,
+  peer: three,
+  address: '10.0.0.3',
+  state: 'up',
+  since: 0,
+  heardAt,
+  latencyUs: 100,
+  mtu: 1500,
+  failures: 0,
 });
 
 function history(links: readonly PathStatus[]) {

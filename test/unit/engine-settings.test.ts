@@ -135,7 +135,12 @@ describe('timeouts', () => {
   test('values in the file are used', () => {
     const named = ['token: 2000', 'token_coefficient: 0', 'token_retransmit: 90', 'hold: 70', 'join: 60', 'merge: 300'];
     assert.deepEqual(read({ totem: ['transport: udpu', ...named, 'consensus: 2400'] }).timeouts, {
-      ...{ token: 2_000, retransmit: 90, hold: 70, join: 60, consensus: 2_400, merge: 300 },
+      token: 2_000,
+      retransmit: 90,
+      hold: 70,
+      join: 60,
+      consensus: 2_400,
+      merge: 300,
     });
     assert.equal(
       read({

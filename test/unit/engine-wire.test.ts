@@ -33,16 +33,20 @@ nodelist {
 `;
 
 const TEST_PACKET = encodePacket(testKeyOf(Buffer.alloc(256, 7)), {
-  ...{
-    test: '0123456789abcdef',
-    from: 3,
-    link: 0,
-    kind: 'unicast',
-    isOver: false,
-    ageMs: 5,
-    pulse: 7,
-  },
-  ...{ number: 12, first: 2, sent: 13, sentAt: Date.now(), echo: null, wasLate: false, text: '' },
+  test: '0123456789abcdef',
+  from: 3,
+  link: 0,
+  kind: 'unicast',
+  isOver: false,
+  ageMs: 5,
+  pulse: 7,
+  number: 12,
+  first: 2,
+  sent: 13,
+  sentAt: Date.now(),
+  echo: null,
+  wasLate: false,
+  text: '',
 });
 
 test('a member logs a stranger on its port, and not the network test of its own product', async () => {
@@ -53,7 +57,12 @@ test('a member logs a stranger on its port, and not the network test of its own 
   const config = wireConfig(settings.value, await endpointsOf(settings.value.nodes, 'ipv4'), [], nodeId(1));
   const wire = new Wire(nodeId(1), 1, config, (bytes) => randomBytes(bytes), {
     turn: (work) => work(performance.now()),
-    ...{ packet: nothing, other: nothing, reachable: nothing, datagram: nothing, link: nothing, detours: nothing },
+    packet: nothing,
+    other: nothing,
+    reachable: nothing,
+    datagram: nothing,
+    link: nothing,
+    detours: nothing,
     log: (_, message) => void said.push(message),
     nameOf: () => null,
   });

@@ -5,7 +5,11 @@ import type { TreeEntry } from '../../electron/host/api.ts';
 import { PAGE, Rows, type PagedFolder } from '../../renderer/files/rows.ts';
 
 const entry = (name: string, kind: TreeEntry['kind'] = 'file'): TreeEntry => ({
-  ...{ name, kind, size: 0, mtimeMs: 0, mode: 0o640 },
+  name,
+  kind,
+  size: 0,
+  mtimeMs: 0,
+  mode: 0o640,
 });
 const folder = (total: number, ...pages: [number, TreeEntry[]][]): PagedFolder => ({ total, pages: new Map(pages) });
 
@@ -26,7 +30,12 @@ describe('the lines of the file tree', () => {
     assert.deepEqual(shown(rows, 100_002, 100_003, 100_004, 100_005), ['b', 'b/last', 'c', undefined]);
     assert.deepEqual(shown(rows, -1), [undefined]);
     assert.deepEqual(rows.at(2), {
-      ...{ folder: 'a/x', position: 0, total: 1, level: 3, entry: entry('deep'), path: 'a/x/deep' },
+      folder: 'a/x',
+      position: 0,
+      total: 1,
+      level: 3,
+      entry: entry('deep'),
+      path: 'a/x/deep',
     });
   });
 

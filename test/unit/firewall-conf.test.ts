@@ -48,8 +48,12 @@ const problems = (text: string, file: Match['file'] = 'cluster.fw', cluster = te
 
 const asked = (source: string, protocol: number, port: number | null, icmpType: number | null = null): Answer =>
   wouldPass(matchesOf(CLUSTER), 'DROP', {
-    ...{ direction: 'in', target: '10.0.0.1' },
-    ...{ source, protocol, port, icmpType },
+    direction: 'in',
+    target: '10.0.0.1',
+    source,
+    protocol,
+    port,
+    icmpType,
   });
 
 describe('the firewall files', () => {

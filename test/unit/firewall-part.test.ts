@@ -74,7 +74,11 @@ class TestNode {
       'pve1',
     );
     this.part = new FirewallPart({
-      ...{ log, monotonic, rules: nodeRules, self: { nodeId: 1, name: 'pve1' }, addresses: () => [] },
+      log,
+      monotonic,
+      rules: nodeRules,
+      self: { nodeId: 1, name: 'pve1' },
+      addresses: () => [],
       tree: {
         read: async (path) => toBase64(this.tree.get(path) ?? assert.fail(new Error('ENOENT: no such file'))),
       },
@@ -103,17 +107,17 @@ class TestNode {
       { name: 'confirm', withinMs: 30_000 },
     ] as const;
     this.#rollout = {
-      ...{
-        id: 'a',
-        author: 'root',
-        from: '192.168.9.9',
-        startedOn: 'pve1',
-        startedMs: 0,
-        nodes: [1, 2, 3],
-        stages: [...stages],
-        stage: 0,
-      },
-      ...{ turn: null, undo: null, outcome: null },
+      id: 'a',
+      author: 'root',
+      from: '192.168.9.9',
+      startedOn: 'pve1',
+      startedMs: 0,
+      nodes: [1, 2, 3],
+      stages: [...stages],
+      stage: 0,
+      turn: null,
+      undo: null,
+      outcome: null,
       change: { kind: 'firewall', files: [{ path: FILE, before: rules(80), after: rules(443) }] },
       ...this.#rollout,
       ...change,

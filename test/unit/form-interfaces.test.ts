@@ -10,7 +10,9 @@ const CONF = newConf({
   transport: 'knet',
   secauth: 'on',
   nodes: [1, 2, 3].map((nodeId) => ({
-    ...{ nodeId, name: `n${nodeId}`, votes: 1 },
+    nodeId,
+    name: `n${nodeId}`,
+    votes: 1,
     addresses: [{ link: 0, address: `10.0.0.${nodeId}` }],
   })),
 });
@@ -19,7 +21,10 @@ const CONF = newConf({
 const hosts = (...networks: readonly (readonly string[])[]): HostView[] =>
   networks.map((of, index) => {
     const addresses = of.map((network, at) => ({
-      ...{ interface: `eth${at}`, address: `${network}.${index + 1}`, prefix: 24, family: 4 as const },
+      interface: `eth${at}`,
+      address: `${network}.${index + 1}`,
+      prefix: 24,
+      family: 4 as const,
     }));
     const report = { hostname: `n${index + 1}`, addresses };
     return { id: `h${index}`, connection: { kind: 'connected' }, report } as unknown as HostView;

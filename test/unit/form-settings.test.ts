@@ -14,9 +14,13 @@ import { placeProblems, searchSettings, settingsOf, withSetting } from '../../re
 
 const conf = (count: number, ...votes: readonly number[]): string =>
   newConf({
-    ...{ clusterName: 'c', transport: 'knet', secauth: 'on' },
+    clusterName: 'c',
+    transport: 'knet',
+    secauth: 'on',
     nodes: Array.from({ length: count }, (_, index) => ({
-      ...{ nodeId: index + 1, name: `n${index + 1}`, votes: votes[index] ?? 1 },
+      nodeId: index + 1,
+      name: `n${index + 1}`,
+      votes: votes[index] ?? 1,
       addresses: [0, 1].map((link) => ({ link, address: `10.0.${link}.${index + 1}` })),
     })),
   });

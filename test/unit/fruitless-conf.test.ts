@@ -10,9 +10,14 @@ import type { News } from '../../agent/rollout/news/news.ts';
 const conf = (version: number): string =>
   setConfigVersion(
     newConf({
-      ...{ clusterName: 'c', transport: 'udpu', secauth: 'off' },
+      clusterName: 'c',
+      transport: 'udpu',
+      secauth: 'off',
       nodes: [1, 2, 3].map((nodeId) => ({
-        ...{ nodeId, name: `n${nodeId}`, votes: 1, addresses: [{ link: 0, address: `10.0.0.${nodeId}` }] },
+        nodeId,
+        name: `n${nodeId}`,
+        votes: 1,
+        addresses: [{ link: 0, address: `10.0.0.${nodeId}` }],
       })),
     }),
     version,
@@ -22,7 +27,10 @@ const first: ConfRecord = { proven: [{ text: OLDER, engine: 'totem', started: tr
 const record = prove(first, { text: PRESENT, engine: 'totem', started: true });
 const both = { conf: PRESENT, older: OLDER };
 const fruitless = (nodeId: number, text = PRESENT): News => ({
-  ...{ kind: 'fruitless', from: `n${nodeId}`, nodeId, conf: text },
+  kind: 'fruitless',
+  from: `n${nodeId}`,
+  nodeId,
+  conf: text,
 });
 const member = (text: string): News => ({ kind: 'member', engine: 'totem', conf: text, from: 'n2', key: null });
 

@@ -186,7 +186,10 @@ describe('a new file, while a majority confirms the writes of this node', () => 
       const found = this.tree.find('new');
       assert.ok(found.ok);
       this.serving.created({
-        ...{ handle: this.handle, inode: found.value.inode, hasContents, errno: null },
+        handle: this.handle,
+        inode: found.value.inode,
+        hasContents,
+        errno: null,
       });
     }
     release(): void {

@@ -23,11 +23,9 @@ describe('the archive of a virtual machine', () => {
   }
   const archiveOf = async (disks: readonly Buffer[]): Promise<Buffer> => {
     const contents = {
-      ...{
-        uuid: new Uint8Array(16).fill(7),
-        atMs: 1_798_000_000_000,
-        files: new Map([['qemu-server.conf', 'memory: 16\n']]),
-      },
+      uuid: new Uint8Array(16).fill(7),
+      atMs: 1_798_000_000_000,
+      files: new Map([['qemu-server.conf', 'memory: 16\n']]),
       disks: disks.map((disk, index) => ({
         name: `drive-scsi${index}`,
         size: disk.length,

@@ -47,7 +47,9 @@ test('a node tells how its own guests run, and what the others have told of thei
     usage: () => Promise.resolve([{ vmid: 101, cpuTime, memory: 77 }]),
   };
   const reporter = new GuestReporter({
-    ...{ node: 'pve1', tree: inTree, runners: { vm, container: vm } },
+    node: 'pve1',
+    tree: inTree,
+    runners: { vm, container: vm },
     clock: { ...clock, now: () => nowMs, monotonic: () => nowMs },
     present: () => new Set(['pve1', 'pve2']),
   });

@@ -12,7 +12,9 @@ const local = (vmid: number, state: LocalGuest['state']) => ({ vmid, state, pid:
 
 void describe('guests run only where the tree has their file', () => {
   const seen = {
-    ...{ isCurrent: true, self: 'pve1', moving: new Set([104]) },
+    isCurrent: true,
+    self: 'pve1',
+    moving: new Set([104]),
     owners: new Map([
       [100, 'pve1'],
       [101, 'pve2'],

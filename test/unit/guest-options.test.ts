@@ -45,7 +45,9 @@ describe('typed options', () => {
 
   test('words for yes and no become digits, and cdrom is a drive', () => {
     assert.deepEqual(typed('vm', { onboot: 'yes', protection: 'Off', cdrom: 'local:iso/a b.iso' }), {
-      ...{ onboot: '1', protection: '0', ide2: 'local:iso/a b.iso,media=cdrom' },
+      onboot: '1',
+      protection: '0',
+      ide2: 'local:iso/a b.iso,media=cdrom',
     });
   });
 

@@ -69,7 +69,13 @@ test('a guest that has not changed stays the same object', () => {
 });
 
 const choice: GuestChoice = {
-  ...{ name: 'web2', node: 'pve1', storage: 'local', bridge: 'vmbr0', onBoot: true, start: true, size: SIZES.medium },
+  name: 'web2',
+  node: 'pve1',
+  storage: 'local',
+  bridge: 'vmbr0',
+  onBoot: true,
+  start: true,
+  size: SIZES.medium,
   image: { kind: 'iso', volume: 'local:iso/debian.iso' },
 };
 
@@ -97,7 +103,8 @@ test('only the options that a person has changed are sent', () => {
   const form = formOf(guest);
   assert.deepEqual(changedOptions(guest, form), { set: {}, remove: [] });
   assert.deepEqual(changedOptions(guest, { ...form, memory: '8192', order: '', isProtected: false }), {
-    ...{ set: { memory: '8192', protection: '0', startup: 'up=30' }, remove: [] },
+    set: { memory: '8192', protection: '0', startup: 'up=30' },
+    remove: [],
   });
   const plain = inventedGuest(101, { startup: 'order=2' });
   assert.deepEqual(changedOptions(plain, { ...formOf(plain), order: '' }), { set: {}, remove: ['startup'] });

@@ -32,7 +32,10 @@ test('guests have their own names, and only rules of ours can be taken back', ()
   const titles = all.map((one) => titleOf(one, [inventedGuest(101, { name: 'web' })]));
   assert.deepEqual(titles, ['web', 'nginx', 'ip']);
   const rule = (kind: HaRule['kind'], resources: readonly string[], nodes: readonly string[] = []): HaRule => ({
-    ...{ id: 'r', kind, resources, nodes },
+    id: 'r',
+    kind,
+    resources,
+    nodes,
   });
   const nameOf = (id: string): string => titles[all.findIndex((one) => one.id === id)] ?? id;
   const apart = rule('apart', ['vm-101', 'service-nginx']);
@@ -51,7 +54,9 @@ test('the way to reset a node is complete, or there is no order', () => {
   const ipmi = { way: 'ipmi', user: 'admin', password: ' x', addresses: { pve1: '10.0.0.1 ' } } as const;
   assert.equal(fencingOf(ipmi, nodes), null);
   assert.deepEqual(fencingOf({ ...ipmi, addresses: { pve1: '10.0.0.1 ', pve2: '10.0.0.2' } }, nodes), {
-    ...{ kind: 'agent', agent: 'fence_ipmilan', options: { username: 'admin', password: ' x', lanplus: '1' } },
+    kind: 'agent',
+    agent: 'fence_ipmilan',
+    options: { username: 'admin', password: ' x', lanplus: '1' },
     nodeOptions: { pve1: { ip: '10.0.0.1' }, pve2: { ip: '10.0.0.2' } },
   });
 });

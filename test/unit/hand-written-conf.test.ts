@@ -18,9 +18,13 @@ import { memoryNode } from './memory-node.ts';
 
 const confOf = (...ids: readonly number[]): string =>
   newConf({
-    ...{ clusterName: 'prod', transport: 'udpu', secauth: 'off' },
+    clusterName: 'prod',
+    transport: 'udpu',
+    secauth: 'off',
     nodes: ids.map((id) => ({
-      ...{ nodeId: id, name: `pve${id}`, votes: 1 },
+      nodeId: id,
+      name: `pve${id}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.0.${id}` }],
     })),
   });
@@ -31,7 +35,9 @@ const changed = (edited: { ok: true; value: string } | { ok: false; error: strin
 const adding = (before: string, id: number): string =>
   changed(
     addNode(before, {
-      ...{ nodeId: id, name: `pve${id}`, votes: 1 },
+      nodeId: id,
+      name: `pve${id}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.0.${id}` }],
     }),
   );
@@ -40,15 +46,29 @@ const adding = (before: string, id: number): string =>
 function statusOf(ids: readonly number[], away: readonly number[] = []): EngineStatus {
   const present = ids.length - away.length;
   return {
-    ...{ engine: 'totem', state: { kind: 'operational' }, clusterName: 'prod', transport: 'udpu', configVersion: 1 },
-    ...{ localNode: nodeId(1), ringId: null, links: [] },
+    engine: 'totem',
+    state: { kind: 'operational' },
+    clusterName: 'prod',
+    transport: 'udpu',
+    configVersion: 1,
+    localNode: nodeId(1),
+    ringId: null,
+    links: [],
     members: ids.map((id) => ({
-      ...{ nodeId: nodeId(id), name: `pve${id}`, votes: 1, addresses: [], local: id === 1 },
+      nodeId: nodeId(id),
+      name: `pve${id}`,
+      votes: 1,
+      addresses: [],
+      local: id === 1,
       state: away.includes(id) ? 'absent' : 'member',
     })),
     quorum: {
-      ...{ quorate: true, expectedVotes: ids.length, highestExpected: ids.length, totalVotes: present },
-      ...{ quorum: Math.floor(ids.length / 2) + 1, flags: [] },
+      quorate: true,
+      expectedVotes: ids.length,
+      highestExpected: ids.length,
+      totalVotes: present,
+      quorum: Math.floor(ids.length / 2) + 1,
+      flags: [],
     },
   };
 }
@@ -136,7 +156,10 @@ test('a refused write is in the log of tasks, without quorum on this node first'
   const note = (access: TreeAccess): Promise<void> =>
     noteRefusedEdit(
       {
-        ...{ hostname: 'pve1', tree: access, clock: ports.clock, process: null },
+        hostname: 'pve1',
+        tree: access,
+        clock: ports.clock,
+        process: null,
         engine: () => 'totem',
         append: (task) => void kept.push(task),
       },

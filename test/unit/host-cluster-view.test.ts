@@ -86,7 +86,8 @@ function report(scene: Scene): NodeReport {
 const witness = (scene: Scene, reachable = true): HostReport => ({
   hostId: `h${scene.local}`,
   reachable,
-  ...{ reportedMs: 1000, heardMs: 1000 },
+  reportedMs: 1000,
+  heardMs: 1000,
   report: report(scene),
 });
 const view = (...witnesses: HostReport[]): NonNullable<ReturnType<typeof clusterView>> => {
@@ -128,7 +129,8 @@ describe('the picture of a cluster', () => {
         ...one.report,
         engine: one.report.engine && {
           ...one.report.engine,
-          ...{ detours, links: [{ ...down, state: 'down', peer: nodeId(peer), failures: 1 }] },
+          detours,
+          links: [{ ...down, state: 'down', peer: nodeId(peer), failures: 1 }],
         },
       },
     });
@@ -347,7 +349,10 @@ describe('which hosts form which cluster', () => {
 
 describe('when a ring breaks', () => {
   const at = (heardMs: number, scene: Scene) => ({
-    ...{ ...witness({ nodes: 4, ...scene }), hostId: `h${scene.local}`, lab: false, heardMs },
+    ...witness({ nodes: 4, ...scene }),
+    hostId: `h${scene.local}`,
+    lab: false,
+    heardMs,
   });
   const whole = (heardMs: number) => [1, 2, 3, 4].map((local) => at(heardMs, { local }));
 

@@ -15,11 +15,18 @@ import { splitAddress } from '../../renderer/hosts/host-form.ts';
 const home = mkdtempSync(join(tmpdir(), 'ringmaster-hosts-'));
 const start = (): HostApp =>
   new HostApp({
-    ...{ settingsDirectory: home, knownHostsFile: join(home, 'known_hosts'), lab: null, bundleDirectory: home },
+    settingsDirectory: home,
+    knownHostsFile: join(home, 'known_hosts'),
+    lab: null,
+    bundleDirectory: home,
     shell: 'browser',
   });
 const entry = (name: string, last: number): HostAddress => ({
-  ...{ name, address: `127.0.79.${last}`, port: 9, user: 'root', identityFile: null },
+  name,
+  address: `127.0.79.${last}`,
+  port: 9,
+  user: 'root',
+  identityFile: null,
 });
 let app = start();
 const listed = (): string[] => app.snapshot().hosts.map(({ host }) => `${host.name} ${host.address}`);
@@ -73,7 +80,12 @@ test('the passphrase of a key is asked for once, although several hosts need it'
   const [address, port] = ['127.0.79.20', 24_570];
   writeFileSync(join(home, 'known_hosts'), `[${address}]:${port} ${server.public}\n`);
   const stop = await serveNode({
-    ...{ address, port, hostKey: server.private, authorizedKey: locked.public, env, cwd: home },
+    address,
+    port,
+    hostKey: server.private,
+    authorizedKey: locked.public,
+    env,
+    cwd: home,
   });
   const ids: string[] = [];
   for (const user of ['one', 'two']) {

@@ -21,7 +21,12 @@ const NOTHING: History = { placed: {}, operations: [], network: [], faults: [], 
 function did(process: string, action: Action, begun: number, ended: number | null, came?: Outcome | string): Operation {
   const failed = typeof came === 'string';
   return {
-    ...{ process, node: process.slice(0, 4), action, begun, ended: ended ?? Infinity, mount: 1 },
+    process,
+    node: process.slice(0, 4),
+    action,
+    begun,
+    ended: ended ?? Infinity,
+    mount: 1,
     type: ended === null ? 'info' : failed ? 'fail' : 'ok',
     error: failed ? came : '',
     outcome: came === undefined || failed ? null : came,

@@ -38,6 +38,8 @@ test('an older member is asked for each, and they join one after the other', asy
 test('a member that can take none gives no places', async () => {
   const failing = member(() => ({ checks: [check('nodelist', 'fail')], place: null }));
   assert.deepEqual(await membersChecks(failing, requests), {
-    ...{ checks: [check('nodelist', 'fail')], places: [], apart: null },
+    checks: [check('nodelist', 'fail')],
+    places: [],
+    apart: null,
   });
 });

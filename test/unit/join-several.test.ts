@@ -15,8 +15,11 @@ import type { ConfChange } from '../../agent/rollout/kinds/conf-change.ts';
 import { type MemoryNode, memoryNode, stepWatcher } from './memory-node.ts';
 
 const request = (number: number): AddNodeRequest => ({
-  ...{ name: `pve${number}`, addresses: [], offered: [{ address: `10.0.0.${number}`, prefix: 24 }] },
-  ...{ nodeId: null, votes: 1 },
+  name: `pve${number}`,
+  addresses: [],
+  offered: [{ address: `10.0.0.${number}`, prefix: 24 }],
+  nodeId: null,
+  votes: 1,
 });
 const [pve2, pve3, pve4] = [request(2), request(3), request(4)];
 
@@ -88,7 +91,14 @@ describe('the votes of nodes that joined together', async () => {
   await addNodeToCluster(node.ports, pve2, stepWatcher(), [pve3, pve4]);
   const conf = node.tree?.get('corosync.conf') ?? '';
   const ended = (change: Partial<ConfChange>, kind: Outcome['kind']): Rollout => ({
-    ...{ id: kind, author: 'root@pve1', startedOn: 'pve1', startedMs: 0, nodes: [1], stages: [], stage: 0, turn: null },
+    id: kind,
+    author: 'root@pve1',
+    startedOn: 'pve1',
+    startedMs: 0,
+    nodes: [1],
+    stages: [],
+    stage: 0,
+    turn: null,
     change: {
       kind: 'conf',
       fromVersion: 1,
@@ -99,7 +109,8 @@ describe('the votes of nodes that joined together', async () => {
       sentences: [],
       ...change,
     },
-    ...{ undo: null, outcome: { kind, reason: '', by: '', atMs: 0 } },
+    undo: null,
+    outcome: { kind, reason: '', by: '', atMs: 0 },
   });
   const join = ended({ voteless: [2, 3, 4] }, 'confirmed');
 

@@ -29,16 +29,32 @@ const THREE = confOf(3);
 const NODES = ['pve1', 'pve2', 'pve3'];
 
 const status = (engine: EngineStatus['engine'], names: readonly string[] = NODES): EngineStatus => ({
-  ...{ engine, state: { kind: 'operational' }, clusterName: 'c', configVersion: 1, transport: 'knet' },
-  ...{ localNode: nodeId(1), ringId: null, links: [] },
+  engine,
+  state: { kind: 'operational' },
+  clusterName: 'c',
+  configVersion: 1,
+  transport: 'knet',
+  localNode: nodeId(1),
+  ringId: null,
+  links: [],
   members: names.map((name, index) => ({
-    ...{ nodeId: nodeId(index + 1), name, votes: 1, addresses: [], state: 'member', local: index === 0 },
+    nodeId: nodeId(index + 1),
+    name,
+    votes: 1,
+    addresses: [],
+    state: 'member',
+    local: index === 0,
   })),
   quorum: { quorate: true, expectedVotes: 3, highestExpected: 3, totalVotes: 3, quorum: 2, flags: [] },
 });
 
 const facts = (node: string, more: Partial<HaNodeFacts> = {}): HaNodeFacts => ({
-  ...{ node, hasPacemaker: true, whyByHand: null, hasWatchdog: false, supervision: 'systemd', fenceAgents: [] },
+  node,
+  hasPacemaker: true,
+  whyByHand: null,
+  hasWatchdog: false,
+  supervision: 'systemd',
+  fenceAgents: [],
   missingServices: [],
   sbd: null,
   ...more,
@@ -51,7 +67,10 @@ const guest = (vmid: number, node: string, disk: string): GuestFile => {
 
 const empty = '<cib><configuration><crm_config/><resources/></configuration></cib>';
 const known = (more: Partial<HaKnown> = {}): HaKnown => ({
-  ...{ status: status('corosync'), whyNoMove: null, nodes: NODES.map((node) => facts(node)), unreached: [] },
+  status: status('corosync'),
+  whyNoMove: null,
+  nodes: NODES.map((node) => facts(node)),
+  unreached: [],
   conf: THREE,
   configuration: readConfiguration(empty),
   guests: [guest(100, 'pve1', 'nas:100/a.qcow2'), guest(101, 'pve2', 'local:101/a.qcow2')],
@@ -159,7 +178,9 @@ void test('ways to reset a node, as they are typed', () => {
   assert.deepEqual(readFencing(['fence_ipmilan', 'username=a', 'password=x=y', 'pve1:ip=10.0.0.1']), {
     ok: true,
     value: {
-      ...{ kind: 'agent', agent: 'fence_ipmilan', options: { username: 'a', password: 'x=y' } },
+      kind: 'agent',
+      agent: 'fence_ipmilan',
+      options: { username: 'a', password: 'x=y' },
       nodeOptions: { pve1: { ip: '10.0.0.1' } },
     },
   });
@@ -180,7 +201,9 @@ const device = (
   answer: Partial<TriedDevice['answer']>,
   more: Partial<TriedDevice> = {},
 ): TriedDevice => ({
-  ...{ node, options: { ip: '10.0.0.1' }, ownController: null },
+  node,
+  options: { ip: '10.0.0.1' },
+  ownController: null,
   answer: { power: 'on', trouble: '', plug: null, plugs: [], ...answer },
   ...more,
 });
@@ -209,13 +232,11 @@ void test('two nodes cannot have the same device', () => {
 void test('a guest is taken over only from a node that was reset', () => {
   const running = { format: 1, epoch: 1, guests: { 100: { state: 'running', sinceMs: 0 } } } as const;
   const view = (more: Partial<TakeOverView>): TakeOverView => ({
-    ...{
-      self: 'pve2',
-      vmid: 100,
-      owner: 'pve1',
-      told: new Map([['pve1', running]]),
-      present: new Set(['pve2', 'pve3']),
-    },
+    self: 'pve2',
+    vmid: 100,
+    owner: 'pve1',
+    told: new Map([['pve1', running]]),
+    present: new Set(['pve2', 'pve3']),
     pacemaker: {
       nodes: [{ name: 'pve1', state: 'offline' }],
       fencing: { kind: 'devices', devices: [], resets: [] },
@@ -245,7 +266,10 @@ void test('a guest that somebody ends at the same moment has stopped; one that r
     };
     const ports = {
       clock: { now: () => nowMs, monotonic: () => nowMs, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) },
-      ...{ node: 'pve1', runners: { vm: runner }, log: () => undefined, deadlineMs: 60_000 },
+      node: 'pve1',
+      runners: { vm: runner },
+      log: () => undefined,
+      deadlineMs: 60_000,
       tree: { list: () => Promise.reject(new Error('no quorum')), read: () => Promise.reject(new Error('no quorum')) },
     };
     return stopKept(ports as unknown as KeptPorts, { kind: 'vm', vmid: 100 });

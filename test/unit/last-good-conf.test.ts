@@ -27,9 +27,13 @@ import { preferEngine } from '../../agent/node/engine-preference.ts';
 const conf = (version: number, names = ['pve1', 'pve2', 'pve3'], votes = 1): string =>
   setConfigVersion(
     newConf({
-      ...{ clusterName: 'prod', transport: 'udpu', secauth: 'off' },
+      clusterName: 'prod',
+      transport: 'udpu',
+      secauth: 'off',
       nodes: names.map((name, index) => ({
-        ...{ nodeId: index + 1, name, votes },
+        nodeId: index + 1,
+        name,
+        votes,
         addresses: [{ link: 0, address: `127.0.0.${index + 1}` }],
       })),
     }),

@@ -35,19 +35,36 @@ test('two files that are checked at the same time get their own verdicts', async
 
 const PROVEN = setConfigVersion(
   newConf({
-    ...{ clusterName: 'c', transport: 'knet', secauth: 'off' },
+    clusterName: 'c',
+    transport: 'knet',
+    secauth: 'off',
     nodes: [1, 2].map((id) => ({
-      ...{ nodeId: id, name: `n${id}`, votes: 1, addresses: [{ link: 0, address: `10.0.0.${id}` }] },
+      nodeId: id,
+      name: `n${id}`,
+      votes: 1,
+      addresses: [{ link: 0, address: `10.0.0.${id}` }],
     })),
   }),
   8,
 );
 const members = [1, 2].map((id): MemberStatus => ({
-  ...{ nodeId: nodeId(id), name: `n${id}`, votes: 1, addresses: [], state: 'member', local: id === 1 },
+  nodeId: nodeId(id),
+  name: `n${id}`,
+  votes: 1,
+  addresses: [],
+  state: 'member',
+  local: id === 1,
 }));
 const STATUS: EngineStatus = {
-  ...{ engine: 'corosync', state: { kind: 'operational' }, clusterName: 'c', configVersion: 0, transport: 'knet' },
-  ...{ localNode: nodeId(1), ringId: null, members, links: [] },
+  engine: 'corosync',
+  state: { kind: 'operational' },
+  clusterName: 'c',
+  configVersion: 0,
+  transport: 'knet',
+  localNode: nodeId(1),
+  ringId: null,
+  members,
+  links: [],
   quorum: { quorate: true, expectedVotes: 2, highestExpected: 2, totalVotes: 2, quorum: 2, flags: [] },
 };
 
@@ -55,7 +72,10 @@ const STATUS: EngineStatus = {
 async function confAfterAMinute(otherRuns: number): Promise<string> {
   let [now, conf] = [0, withoutVersion(PROVEN)];
   const version = new RegainVersion({
-    ...{ conf: () => conf, status: () => STATUS, monotonic: () => now, log: () => undefined },
+    conf: () => conf,
+    status: () => STATUS,
+    monotonic: () => now,
+    log: () => undefined,
     record: () => ({ proven: [{ text: PROVEN, engine: 'corosync', started: true }], refused: null, starts: null }),
     facts: async () => new Map([[2, { running: otherRuns }]]),
     install: async (text) => void (conf = text),

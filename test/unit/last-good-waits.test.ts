@@ -9,15 +9,27 @@ import { nodeId } from '../../agent/totem/ids.ts';
 import { instantAt } from './instants.ts';
 
 const OLD = newConf({
-  ...{ clusterName: 'c', transport: 'knet', secauth: 'off' },
+  clusterName: 'c',
+  transport: 'knet',
+  secauth: 'off',
   nodes: [1, 2, 3].map((id) => ({
-    ...{ nodeId: id, name: `n${id}`, votes: 1, addresses: [{ link: 0, address: `10.0.0.${id}` }] },
+    nodeId: id,
+    name: `n${id}`,
+    votes: 1,
+    addresses: [{ link: 0, address: `10.0.0.${id}` }],
   })),
 });
 const MOVED = setConfigVersion(OLD.replaceAll('10.0.0.', '10.9.0.'), 2);
 const ALONE: EngineStatus = {
-  ...{ engine: 'corosync', state: { kind: 'operational' }, clusterName: 'c', configVersion: 2, transport: 'knet' },
-  ...{ localNode: nodeId(1), ringId: null, members: [], links: [] },
+  engine: 'corosync',
+  state: { kind: 'operational' },
+  clusterName: 'c',
+  configVersion: 2,
+  transport: 'knet',
+  localNode: nodeId(1),
+  ringId: null,
+  members: [],
+  links: [],
   quorum: { quorate: false, expectedVotes: 3, highestExpected: 3, totalVotes: 1, quorum: 2, flags: [] },
 };
 
@@ -25,11 +37,15 @@ const ALONE: EngineStatus = {
 async function restarts(isAwaited: boolean): Promise<number> {
   let record: ConfRecord = {
     proven: [{ text: OLD, engine: 'corosync', started: true }],
-    ...{ refused: null, starts: { text: MOVED, count: 1 } },
+    refused: null,
+    starts: { text: MOVED, count: 1 },
   };
   let [now, count] = [0, 0];
   const lastGood = new LastGood({
-    ...{ status: () => ALONE, engine: () => 'corosync', conf: () => MOVED, onTrial: () => false },
+    status: () => ALONE,
+    engine: () => 'corosync',
+    conf: () => MOVED,
+    onTrial: () => false,
     record: { read: () => record, change: async (next) => void (record = next(record)) },
     restartEngine: async () => void (count += 1),
     isAwaited: async () => isAwaited,

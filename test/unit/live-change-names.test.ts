@@ -21,7 +21,9 @@ describe('a new host name in /etc/hosts', () => {
 
 test('a node that missed its new name is told that it is a member, and not that it was removed', () => {
   const conf = newConf({
-    ...{ clusterName: 'c', transport: 'udpu', secauth: 'off' },
+    clusterName: 'c',
+    transport: 'udpu',
+    secauth: 'off',
     nodes: [{ nodeId: 3, name: 'web3', votes: 1, addresses: [{ link: 0, address: '10.0.0.3' }] }],
   });
   const state = { engine: 'totem', conf, from: 'pve1', key: null, rollout: null, removal: null } as const;

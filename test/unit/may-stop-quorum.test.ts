@@ -8,8 +8,15 @@ import { nodeId } from '../../agent/totem/ids.ts';
 import { QuorumCluster } from './quorum-cluster.ts';
 
 const PLAIN: Omit<QuorumSettings, 'votes'> = {
-  ...{ expectedVotes: null, twoNode: false, waitForAll: false, autoTieBreaker: false, tieBreaker: 'lowest' },
-  ...{ lastManStanding: false, lastManStandingWindow: 10_000, allowDownscale: false, expectedVotesTracking: false },
+  expectedVotes: null,
+  twoNode: false,
+  waitForAll: false,
+  autoTieBreaker: false,
+  tieBreaker: 'lowest',
+  lastManStanding: false,
+  lastManStandingWindow: 10_000,
+  allowDownscale: false,
+  expectedVotesTracking: false,
   witness: false,
 };
 
@@ -28,11 +35,25 @@ function compare(count: number, more: Partial<QuorumSettings>, away: readonly nu
   cluster.regroup(ring);
   const quorum = cluster.status(leaver);
   const nodes = ids.map((id): StopNode => ({
-    ...{ nodeId: id, name: `pve${id}`, votes: 1, state: away.includes(id) ? 'away' : 'works' },
+    nodeId: id,
+    name: `pve${id}`,
+    votes: 1,
+    state: away.includes(id) ? 'away' : 'works',
   }));
   const facts: StopFacts = {
-    ...{ kind: 'off', nodeId: leaver, nodes, quorum, deciding: 'totem', hasFiles: true, apart: [], linksDown: [] },
-    ...{ witnessAway: false, underWay: [], guests: [], rooms: [], pacemaker: null },
+    kind: 'off',
+    nodeId: leaver,
+    nodes,
+    quorum,
+    deciding: 'totem',
+    hasFiles: true,
+    apart: [],
+    linksDown: [],
+    witnessAway: false,
+    underWay: [],
+    guests: [],
+    rooms: [],
+    pacemaker: null,
   };
   const self = nodes.find((one) => one.nodeId === leaver) ?? assert.fail();
   const mayStop = !stoppingVotes(facts, self).some(({ weight }) => weight === 'prevents');

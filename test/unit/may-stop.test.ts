@@ -27,9 +27,18 @@ function factsOf({ nodes = 3, away = [], behind = [], flags = [], more = {} }: C
   const totalVotes = nodes - away.length;
   const quorum = flags.includes('2Node') ? 1 : Math.floor(nodes / 2) + 1;
   return {
-    ...{ kind: 'off', nodeId: 1, nodes: all, deciding: 'totem', hasFiles: true, apart: [], linksDown: [] },
+    kind: 'off',
+    nodeId: 1,
+    nodes: all,
+    deciding: 'totem',
+    hasFiles: true,
+    apart: [],
+    linksDown: [],
     quorum: { quorate: totalVotes >= quorum, expectedVotes: nodes, totalVotes, quorum, flags },
-    ...{ witnessAway: false, underWay: [], guests: [], pacemaker: null },
+    witnessAway: false,
+    underWay: [],
+    guests: [],
+    pacemaker: null,
     rooms: all
       .filter(({ nodeId, state }) => nodeId !== 1 && state === 'works')
       .map(({ name: node }) => ({ node, free: 8 * GIB })),
@@ -38,7 +47,11 @@ function factsOf({ nodes = 3, away = [], behind = [], flags = [], more = {} }: C
 }
 
 const guest = (vmid: number, more: Partial<StopGuest> = {}): StopGuest => ({
-  ...{ vmid, name: `g${vmid}`, kind: 'vm', runs: true, memory: 2 * GIB },
+  vmid,
+  name: `g${vmid}`,
+  kind: 'vm',
+  runs: true,
+  memory: 2 * GIB,
   ...more,
 });
 

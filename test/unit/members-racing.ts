@@ -89,14 +89,15 @@ export class Member {
       now: () => schedule.now,
     });
     const status = (): FileSystemStatus => ({
-      ...{ mode: 'cluster', pid: 1, mount: { kind: 'none', reason: 'a test' }, writability: { kind: 'writable' } },
-      ...{
-        synced: true,
-        version: { epoch: 1, index: this.at },
-        entries: 0,
-        bytes: 0,
-        limits: { entries: 9, bytes: 9 },
-      },
+      mode: 'cluster',
+      pid: 1,
+      mount: { kind: 'none', reason: 'a test' },
+      writability: { kind: 'writable' },
+      synced: true,
+      version: { epoch: 1, index: this.at },
+      entries: 0,
+      bytes: 0,
+      limits: { entries: 9, bytes: 9 },
     });
     const control = treeCalls({
       hostname: name,

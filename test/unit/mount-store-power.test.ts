@@ -23,7 +23,10 @@ const COMMITS = 12;
 const [LOG_HEAD, FRAME_HEAD, PAGE] = [32, 24, 4096];
 
 const write = (name: string, bytes: number, fill: number): Operation => ({
-  ...{ kind: 'write', target: name, data: new Uint8Array(bytes).fill(fill), create: true },
+  kind: 'write',
+  target: name,
+  data: new Uint8Array(bytes).fill(fill),
+  create: true,
 });
 
 interface Written {

@@ -72,8 +72,16 @@ test('.members does not exist before the members are known; .debug is 0', () => 
 test('a line of .rrd has its values in the expected order', () => {
   const sizes = { total: 2, used: 1 };
   const status = {
-    ...{ uptimeS: 10, timeS: 1_700_000_000, load: 0.5, cpus: 4, cpu: 0.25, ioWait: 0 },
-    ...{ memory: sizes, swap: sizes, root: sizes, network: { received: 8, sent: 9 } },
+    uptimeS: 10,
+    timeS: 1_700_000_000,
+    load: 0.5,
+    cpus: 4,
+    cpu: 0.25,
+    ioWait: 0,
+    memory: sizes,
+    swap: sizes,
+    root: sizes,
+    network: { received: 8, sent: 9 },
   };
   assert.equal(rrdLine('pve1', status), 'pve2-node/pve1:10::1700000000:0.5:4:0.25:0:2:1:2:1:2:1:8:9');
 });

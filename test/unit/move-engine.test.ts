@@ -12,9 +12,14 @@ import type { EngineKind } from '../../agent/node/engine-preference.ts';
 
 const conf = (transport: string, secauth: 'on' | 'off', extraTotem: Record<string, string> = {}): string =>
   newConf({
-    ...{ clusterName: 'lab', transport, secauth, extraTotem },
+    clusterName: 'lab',
+    transport,
+    secauth,
+    extraTotem,
     nodes: [1, 2, 3].map((id) => ({
-      ...{ nodeId: id, name: `pve${id}`, votes: 1 },
+      nodeId: id,
+      name: `pve${id}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.0.${id}` }],
     })),
   });
@@ -78,7 +83,12 @@ describe('the plan of a move', () => {
     localNode: nodeId(1),
     ringId: { representative: nodeId(1), sequence: 8 },
     members: [1, 2, 3].map((id) => ({
-      ...{ nodeId: nodeId(id), name: `pve${id}`, votes: 1, addresses: [], state: 'member', local: id === 1 },
+      nodeId: nodeId(id),
+      name: `pve${id}`,
+      votes: 1,
+      addresses: [],
+      state: 'member',
+      local: id === 1,
     })),
     links: [],
     quorum: { quorate: true, expectedVotes: 3, highestExpected: 3, totalVotes: 3, quorum: 2, flags: [] },
@@ -153,7 +163,10 @@ describe('a process that lives on the chosen engine', () => {
 });
 
 const view = (...members: number[]): View => ({
-  ...{ ringId: { representative: nodeId(1), sequence: 4 }, members: members.map(nodeId), joined: [], left: [] },
+  ringId: { representative: nodeId(1), sequence: 4 },
+  members: members.map(nodeId),
+  joined: [],
+  left: [],
 });
 
 /** One group that hands back what it is given. */
@@ -167,8 +180,15 @@ class FakeEngine implements GroupEngine {
   }
   status(): EngineStatus {
     return {
-      ...{ engine: this.#kind, state: { kind: 'forming' }, clusterName: 'lab', configVersion: 1, transport: 'knet' },
-      ...{ localNode: nodeId(1), ringId: null, members: [], links: [] },
+      engine: this.#kind,
+      state: { kind: 'forming' },
+      clusterName: 'lab',
+      configVersion: 1,
+      transport: 'knet',
+      localNode: nodeId(1),
+      ringId: null,
+      members: [],
+      links: [],
       quorum: { quorate: false, expectedVotes: 3, highestExpected: 3, totalVotes: 1, quorum: 2, flags: [] },
     };
   }

@@ -14,7 +14,10 @@ function host(id: string, ...addresses: string[]): Host {
     report: {
       hostname: id,
       addresses: addresses.map((one) => ({
-        ...{ interface: 'eth0', address: one.split('/')[0] ?? '', prefix: Number(one.split('/')[1]), family: 4 },
+        interface: 'eth0',
+        address: one.split('/')[0] ?? '',
+        prefix: Number(one.split('/')[1]),
+        family: 4,
       })),
     },
     foreign: null,

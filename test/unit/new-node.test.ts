@@ -9,16 +9,23 @@ import { offer, placeFor, type AddNodeRequest, type KnownNodes } from '../../age
 const cluster = (...networks: string[]) =>
   modelOf(
     newConf({
-      ...{ clusterName: 'lab', transport: 'knet', secauth: 'on' },
+      clusterName: 'lab',
+      transport: 'knet',
+      secauth: 'on',
       nodes: [1, 2].map((id) => ({
-        ...{ nodeId: id, name: `hp${id}`, votes: 1 },
+        nodeId: id,
+        name: `hp${id}`,
+        votes: 1,
         addresses: networks.map((network, link) => ({ link, address: `${network}${id}` })),
       })),
     }),
   );
 const nobody: KnownNodes = { resolved: new Map(), usedIds: [] };
 const hp3: AddNodeRequest = {
-  ...{ name: 'hp3', addresses: [], nodeId: null, votes: 1 },
+  name: 'hp3',
+  addresses: [],
+  nodeId: null,
+  votes: 1,
   offered: ['192.168.1.3', '10.10.10.3', '10.10.20.3'].map((address) => ({ address, prefix: 24 })),
 };
 const addressesOf = (conf: ReturnType<typeof cluster>, request: AddNodeRequest, known = nobody) => {

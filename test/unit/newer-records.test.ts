@@ -11,9 +11,17 @@ import { memoryNode } from './memory-node.ts';
 
 const RECORD = 'ringmaster/rollout.json';
 const rollout: Rollout = {
-  ...{ id: 'r1', author: 'ann@desk', startedOn: 'pve1', startedMs: 1 },
+  id: 'r1',
+  author: 'ann@desk',
+  startedOn: 'pve1',
+  startedMs: 1,
   change: { kind: 'dissolution', leaving: [] },
-  ...{ nodes: [1], stages: [], stage: 0, turn: null, undo: null, outcome: null },
+  nodes: [1],
+  stages: [],
+  stage: 0,
+  turn: null,
+  undo: null,
+  outcome: null,
 };
 
 function nodeWith(record: string) {

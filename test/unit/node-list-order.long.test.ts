@@ -134,9 +134,17 @@ describe(`in each of ${SEEDS} schedules`, () => {
 async function apply({ ports, conf }: Member, schedule: Schedule, ends: 'confirmed' | 'reverted'): Promise<void> {
   const after = `${raised(conf)}# applied\n`;
   const rollout: Rollout = {
-    ...{ id: 't1', author: 'root@laptop', startedOn: 'pve2', startedMs: 0, nodes: [1, 2, 3] },
+    id: 't1',
+    author: 'root@laptop',
+    startedOn: 'pve2',
+    startedMs: 0,
+    nodes: [1, 2, 3],
     change: { kind: 'conf', fromVersion: 1, version: 2, before: conf, after, method: 'reload', sentences: [] },
-    ...{ stages: [{ name: 'check', withinMs: 1 }], stage: 0, turn: null, undo: null, outcome: null },
+    stages: [{ name: 'check', withinMs: 1 }],
+    stage: 0,
+    turn: null,
+    undo: null,
+    outcome: null,
   };
   await schedule.sleep(schedule.below(60));
   await beginRollout(ports.tree, rollout);

@@ -113,7 +113,11 @@ describe('the trouble of a node', () => {
     const reason = 'This node does not write any more: the disk is full.';
     const fileSystem = {
       mode: 'cluster',
-      ...{ pid: 1, synced: true, version: { epoch: 1, index: 1 }, entries: 1, bytes: 1 },
+      pid: 1,
+      synced: true,
+      version: { epoch: 1, index: 1 },
+      entries: 1,
+      bytes: 1,
       limits: { entries: 1, bytes: 1 },
       mount: { kind: 'mounted', at: '/etc/pve' },
       writability: { kind: 'read-only', reason },

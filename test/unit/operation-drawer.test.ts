@@ -6,12 +6,29 @@ import { shownSteps } from '../../renderer/operation/steps.ts';
 
 type Step = OperationView['steps'][number];
 const step = (id: string, state: Step['state'], more: Partial<Step> = {}): Step => ({
-  ...{ id, title: id, command: null, output: [], where: 'pve1', hostId: 'h1', state },
+  id,
+  title: id,
+  command: null,
+  output: [],
+  where: 'pve1',
+  hostId: 'h1',
+  state,
   ...more,
 });
 const failed = (steps: readonly Step[]): OperationView => ({
-  ...{ id: 'op', kind: 'join', title: 'Join', result: '', state: 'failed', error: 'no', cancellable: false },
-  ...{ canRetry: true, clusterId: 'c', hostIds: ['h1'], steps, startedMs: 0, endedMs: 1 },
+  id: 'op',
+  kind: 'join',
+  title: 'Join',
+  result: '',
+  state: 'failed',
+  error: 'no',
+  cancellable: false,
+  canRetry: true,
+  clusterId: 'c',
+  hostIds: ['h1'],
+  steps,
+  startedMs: 0,
+  endedMs: 1,
 });
 const host = (id: string, connection: HostView['connection']): HostView =>
   ({ id, connection, host: { name: id } }) as HostView;

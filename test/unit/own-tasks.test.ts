@@ -14,15 +14,20 @@ const settingsDirectory = mkdtempSync(join(tmpdir(), 'ringmaster-own-tasks-'));
 after(() => rmSync(settingsDirectory, { recursive: true }));
 
 const applied: EndedApply = {
-  ...{ id: 'a1', author: 'ann@laptop', leader: 'laptop', startedMs: 5, endedMs: 9, fromVersion: 3, version: 4 },
-  ...{
-    method: 'reload',
-    changes: ['The token timeout changes.'],
-    outcome: 'reverted',
-    reason: 'no quorum',
-    by: 'pve2',
-  },
-  ...{ before: '', after: '' },
+  id: 'a1',
+  author: 'ann@laptop',
+  leader: 'laptop',
+  startedMs: 5,
+  endedMs: 9,
+  fromVersion: 3,
+  version: 4,
+  method: 'reload',
+  changes: ['The token timeout changes.'],
+  outcome: 'reverted',
+  reason: 'no quorum',
+  by: 'pve2',
+  before: '',
+  after: '',
 };
 
 const open = (): OwnTasks =>
@@ -59,8 +64,16 @@ it('are those on clusters without our agent, and removals of the agent', async (
 it('are broken off when the app that did them has ended, and not while another one runs', () => {
   const write = appendTo(join(settingsDirectory, 'tasks'), (message) => assert.fail(message));
   const task: Omit<Task, 'id'> = {
-    ...{ format: 1, kind: 'remove-node', title: 'Remove pve9', by: 'ann@laptop', from: null, node: 'pve1' },
-    ...{ startedMs: 1, endedMs: null, outcome: 'running', detail: '' },
+    format: 1,
+    kind: 'remove-node',
+    title: 'Remove pve9',
+    by: 'ann@laptop',
+    from: null,
+    node: 'pve1',
+    startedMs: 1,
+    endedMs: null,
+    outcome: 'running',
+    detail: '',
   };
   write({ ...task, id: 'dead', process: '4194304 1' });
   write({ ...task, id: 'living', process: processMark(process.pid) ?? '' });
@@ -69,6 +82,8 @@ it('are broken off when the app that did them has ended, and not while another o
     .all()
     .filter(({ title }) => title === task.title);
   assert.deepEqual(Object.fromEntries(found.map(({ id, outcome }) => [id, outcome])), {
-    ...{ dead: 'broken-off', living: 'running', before: 'broken-off' },
+    dead: 'broken-off',
+    living: 'running',
+    before: 'broken-off',
   });
 });

@@ -5,7 +5,9 @@ import { find } from '../../renderer/palette/match.ts';
 import { type Group, inGroups } from '../../renderer/palette/order.ts';
 
 const entry = (group: Group, text: string, also = ''): { group: Group; text: string; also: string } => ({
-  ...{ group, text, also },
+  group,
+  text,
+  also,
 });
 const names = ['pve1', 'pve2', 'prod', 'spare1', '10.0.0.1'];
 const all = [

@@ -13,7 +13,9 @@ test('nodes that were started at different times soon send together, every ten s
   const sentAt = new Map<number, number[]>();
   const start = async (self: number): Promise<StatusGroup> => {
     const group: Group = {
-      ...{ name: 'status', hasDirect: false, direct: () => undefined },
+      name: 'status',
+      hasDirect: false,
+      direct: () => undefined,
       multicast: async (payload: Uint8Array) => {
         sentAt.set(self, [...(sentAt.get(self) ?? []), seconds]);
         await Promise.resolve();

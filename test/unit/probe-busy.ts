@@ -25,7 +25,8 @@ function busyNetwork(chance: Chance): VirtualNetwork {
     addresses: host.addresses.map((one) => ({ ...one, enginePort: host.id === hosts ? null : 5405 })),
   }));
   return {
-    ...{ hosts, plan: { hosts: withEngines, leader: chance.happens(0.5) ? 1 : null } },
+    hosts,
+    plan: { hosts: withEngines, leader: chance.happens(0.5) ? 1 : null },
     startsMs: (host) => (host === 2 ? late : 0),
     isHeldUp: (host, ms) => pauses.some((one) => one.host === host && one.from <= ms && ms < one.until),
     way: () => ({ delayMs: 0.25, loses: () => loss > 0 && chance.happens(loss) }),

@@ -37,7 +37,13 @@ export const planOf = (hosts: number, changes: Partial<ProbePlan> = {}): ProbePl
     name: `pve${index + 1}`,
     addresses: [{ link: 0, address: `10.0.0.${index + 1}`, port: 5405, enginePort: null }],
   })),
-  ...{ packets: 500, intervalMs: 2, soakS: 0, multicast: false, centre: null, gatherMs: 1000, leader: null },
+  packets: 500,
+  intervalMs: 2,
+  soakS: 0,
+  multicast: false,
+  centre: null,
+  gatherMs: 1000,
+  leader: null,
   ...changes,
 });
 
@@ -62,7 +68,9 @@ export function runTest(network: VirtualNetwork): {
     for (const { id } of plan.hosts) {
       if (startsMs(id) === now) {
         const options = {
-          ...{ plan, self: id, key },
+          plan,
+          self: id,
+          key,
           facts: () => ({ links: facts(id), engineHears: () => null, lostHere: 0 }),
         };
         const host = new Measurement(options, moment(id, now));
@@ -101,7 +109,8 @@ export function runTest(network: VirtualNetwork): {
           }
           if (packet.port !== 'door' && !loses(packet, now))
             underWay.push({
-              ...{ at: now + delayMs, to },
+              at: now + delayMs,
+              to,
               take: (other, ms) =>
                 packet.port === 'engine'
                   ? other.takeAtEnginePort(packet.link, packet.bytes)

@@ -86,7 +86,8 @@ describe('a network test', () => {
 
   test('tells multicast that is blocked from multicast that ends after minutes', () => {
     const multicast = (plan: VirtualNetwork['plan'], endsMs: number): VirtualNetwork => ({
-      ...{ hosts: 2, plan: { multicast: true, ...plan } },
+      hosts: 2,
+      plan: { multicast: true, ...plan },
       way: () => ({ loses: ({ to }, ms) => to === null && ms > endsMs }),
     });
     assert.deepEqual(found(multicast({}, 0)), [
@@ -180,7 +181,10 @@ describe('beside a running engine a network test', () => {
     };
     const cells = plan.hosts.flatMap(({ id: from }) =>
       pathsFrom(plan, from).map(({ to, link }) => ({
-        ...{ from, to: to.id, link, ...good },
+        from,
+        to: to.id,
+        link,
+        ...good,
         ...(from === 1 && to.id === 2 ? way : {}),
       })),
     );
@@ -201,19 +205,19 @@ describe('beside a running engine a network test', () => {
 test('round trips do not count the time in which a busy host held a packet back', () => {
   const [here, there] = [new RoundTrips(), new RoundTrips()];
   const packet = (from: RoundTrips, sentAt: number): Packet => ({
-    ...{
-      test: '',
-      from: 1,
-      link: 0,
-      kind: 'unicast',
-      isOver: false,
-      ageMs: 0,
-      pulse: 0,
-      number: 0,
-      first: 0,
-      sent: 1,
-    },
-    ...{ sentAt, text: '', ...from.fields(sentAt) },
+    test: '',
+    from: 1,
+    link: 0,
+    kind: 'unicast',
+    isOver: false,
+    ageMs: 0,
+    pulse: 0,
+    number: 0,
+    first: 0,
+    sent: 1,
+    sentAt,
+    text: '',
+    ...from.fields(sentAt),
   });
   for (let ms = 0; ms < 1000; ms += 10) {
     // Every tenth packet leaves 5 ms later than it says. The way takes 0.1 ms.
@@ -236,17 +240,20 @@ test('round trips do not count the time in which a busy host held a packet back'
 
 describe('the packets of a network test', () => {
   const packet: Packet = {
-    ...{
-      test: '0123456789abcdef',
-      from: 3,
-      link: 1,
-      kind: 'unicast',
-      isOver: false,
-      ageMs: null,
-      pulse: 7,
-    },
-    ...{ number: 12, first: 2, sent: 13, sentAt: 2e12 + 0.25 },
-    ...{ echo: { sentAt: 4, heldMs: 0.25 }, wasLate: true, text: 'ä' },
+    test: '0123456789abcdef',
+    from: 3,
+    link: 1,
+    kind: 'unicast',
+    isOver: false,
+    ageMs: null,
+    pulse: 7,
+    number: 12,
+    first: 2,
+    sent: 13,
+    sentAt: 2e12 + 0.25,
+    echo: { sentAt: 4, heldMs: 0.25 },
+    wasLate: true,
+    text: 'ä',
   };
   const key = testKeyOf(Buffer.alloc(256, 7));
 

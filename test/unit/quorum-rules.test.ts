@@ -5,9 +5,13 @@ import { diagnose, newConf } from '../../agent/conf/index.ts';
 
 const conf = (votes: readonly number[], ...lines: string[]): string =>
   newConf({
-    ...{ clusterName: 'c', transport: 'udpu', secauth: 'off' },
+    clusterName: 'c',
+    transport: 'udpu',
+    secauth: 'off',
     nodes: votes.map((count, index) => ({
-      ...{ nodeId: index + 1, name: `n${index + 1}`, votes: count },
+      nodeId: index + 1,
+      name: `n${index + 1}`,
+      votes: count,
       addresses: [{ link: 0, address: `10.0.0.${index + 1}` }],
     })),
   }).replace(/( *)provider: corosync_votequorum/, (line, indent: string) =>

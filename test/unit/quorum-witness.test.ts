@@ -36,7 +36,11 @@ class Asked {
   }
   ask(node: number, members: readonly number[], ring: RingId, version = 1): WitnessAnswer {
     const { answer, state } = askWitness(this.state, {
-      ...{ node: nodeId(node), ring, members: members.map(nodeId), version, nodes: this.nodes.map(nodeId) },
+      node: nodeId(node),
+      ring,
+      members: members.map(nodeId),
+      version,
+      nodes: this.nodes.map(nodeId),
       part: ['minority', 'half', 'majority'][
         1 + Math.sign(members.length * 2 - this.nodes.length)
       ] as WitnessMatter['part'],
@@ -118,7 +122,12 @@ describe('a node with a witness', () => {
   const view = (state: QuorumState, members: readonly number[], sequence: number): QuorumState => {
     const ring = { representative: nodeId(1), sequence };
     const next = stepQuorum(state, {
-      ...{ kind: 'view', ring, members: members.map(nodeId), from: members.map(nodeId), left: [], now: 0 },
+      kind: 'view',
+      ring,
+      members: members.map(nodeId),
+      from: members.map(nodeId),
+      left: [],
+      now: 0,
     });
     assert.ok(next.ok);
     return next.value;

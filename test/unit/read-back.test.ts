@@ -15,14 +15,15 @@ const nodes = [1, 2, 3].map((id) => {
 });
 const conf = newConf({ clusterName: 'payroll', transport: 'knet', nodes, secauth: 'on' });
 const status: EngineStatus = {
-  ...{
-    engine: 'corosync',
-    state: { kind: 'operational' },
-    clusterName: 'payroll',
-    configVersion: 1,
-    transport: 'knet',
-  },
-  ...{ localNode: nodeId(1), ringId: null, members: [], links: [] },
+  engine: 'corosync',
+  state: { kind: 'operational' },
+  clusterName: 'payroll',
+  configVersion: 1,
+  transport: 'knet',
+  localNode: nodeId(1),
+  ringId: null,
+  members: [],
+  links: [],
   quorum: { quorate: true, expectedVotes: 3, highestExpected: 3, totalVotes: 3, quorum: 2, flags: [] },
 };
 const faults = (text: string): string =>

@@ -12,22 +12,41 @@ import { nodeId } from '../../agent/totem/ids.ts';
 /** `alive`: how many of the nodes are in the ring. `expected`: the votes that "pvecm expected" has set. */
 function known(count: number, alive: number, expected = count): RemovalKnown {
   const present = newConf({
-    ...{ clusterName: 'c', transport: 'knet', secauth: 'on' },
+    clusterName: 'c',
+    transport: 'knet',
+    secauth: 'on',
     nodes: Array.from({ length: count }, (_, index) => ({
-      ...{ nodeId: index + 1, name: `pve${index + 1}`, votes: 1 },
+      nodeId: index + 1,
+      name: `pve${index + 1}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.0.${index + 1}` }],
     })),
   });
   const members = modelOf(present).nodelist.map((node, index) => ({
-    ...{ nodeId: nodeId(index + 1), name: node.name, votes: 1, addresses: node.addresses, local: index === 0 },
+    nodeId: nodeId(index + 1),
+    name: node.name,
+    votes: 1,
+    addresses: node.addresses,
+    local: index === 0,
     state: index < alive ? ('member' as const) : ('absent' as const),
   }));
   const quorum = Math.floor(expected / 2) + 1;
   const status: EngineStatus = {
-    ...{ engine: 'totem', state: { kind: 'operational' }, clusterName: 'c', configVersion: 1, transport: 'knet' },
-    ...{ localNode: nodeId(1), ringId: null, members, links: [] },
+    engine: 'totem',
+    state: { kind: 'operational' },
+    clusterName: 'c',
+    configVersion: 1,
+    transport: 'knet',
+    localNode: nodeId(1),
+    ringId: null,
+    members,
+    links: [],
     quorum: {
-      ...{ quorate: alive >= quorum, expectedVotes: expected, highestExpected: expected, totalVotes: alive, quorum },
+      quorate: alive >= quorum,
+      expectedVotes: expected,
+      highestExpected: expected,
+      totalVotes: alive,
+      quorum,
       flags: [],
     },
   };

@@ -6,7 +6,9 @@ import type { Rollout } from '../../agent/rollout/record.ts';
 
 const conf = (...ids: number[]): string =>
   newConf({
-    ...{ clusterName: 'c', transport: 'udpu', secauth: 'off' },
+    clusterName: 'c',
+    transport: 'udpu',
+    secauth: 'off',
     nodes: ids.map((id) => ({
       nodeId: id,
       name: `n${id}`,
@@ -18,7 +20,9 @@ const conf = (...ids: number[]): string =>
 test('a node that was deleted from corosync.conf while it was off learns by whom, from the last change that was kept', () => {
   const change = (kind: 'confirmed' | 'reverted', author: string, before: string, after: string): Rollout =>
     ({
-      ...{ id: author, author, change: { kind: 'conf', before, after } },
+      id: author,
+      author,
+      change: { kind: 'conf', before, after },
       outcome: { kind, by: author, atMs: 7, reason: '' },
     }) as unknown as Rollout;
   const ended = [

@@ -136,7 +136,11 @@ export class Group {
   start(node: SimNode): void {
     node.process += 1;
     const opened = Replica.open({
-      ...{ self: node.id, mode: 'cluster', session: node.process, hash: sha, image: node.image },
+      self: node.id,
+      mode: 'cluster',
+      session: node.process,
+      hash: sha,
+      image: node.image,
     });
     assert.ok(opened.ok, opened.ok ? '' : opened.error);
     node.replica = opened.value;
@@ -384,7 +388,11 @@ export class Group {
     for (const node of this.nodes) {
       assert.equal(node.waiting.size, 0, 'an operation was not answered');
       const restarted = Replica.open({
-        ...{ self: node.id, mode: 'cluster', session: node.process + 1, hash: sha, image: node.image },
+        self: node.id,
+        mode: 'cluster',
+        session: node.process + 1,
+        hash: sha,
+        image: node.image,
       });
       assert.ok(restarted.ok && node.replica !== null);
       assert.deepEqual(restarted.value.digest(), node.replica.digest(), 'the disk has another state');

@@ -32,14 +32,12 @@ const piece = { bytes: fc.uint8Array({ maxLength: 60 }) };
 const count = fc.maxSafeNat();
 const stateMessage: fc.Arbitrary<StateMessage> = fc.record(
   {
-    ...{
-      kind: fc.constant('state' as const),
-      ...roundId,
-      branch: hex(16),
-      confirmed: fc.nat(9),
-      promised: fc.nat(9),
-      mayHaveLostWrites: fc.boolean(),
-    },
+    kind: fc.constant('state' as const),
+    ...roundId,
+    branch: hex(16),
+    confirmed: fc.nat(9),
+    promised: fc.nat(9),
+    mayHaveLostWrites: fc.boolean(),
     version: fc.record({ epoch: fc.nat(4), index: fc.nat(9) }, plain),
     digest: fc.uint8Array({ minLength: 2, maxLength: 2 }),
   },
@@ -55,7 +53,10 @@ const message: fc.Arbitrary<ReplicaMessage> = fc.oneof(
   fc.record(
     {
       kind: fc.constantFrom('difference' as const, 'inventory' as const),
-      ...{ ...roundId, ...piece, sequence: fc.nat(9), last: fc.boolean() },
+      ...roundId,
+      ...piece,
+      sequence: fc.nat(9),
+      last: fc.boolean(),
     },
     plain,
   ),
@@ -64,8 +65,13 @@ const message: fc.Arbitrary<ReplicaMessage> = fc.oneof(
       part,
       fc.record(
         {
-          ...{ kind: fc.constant('operation' as const), ...roundId, ...piece, session: count, counter: count },
-          ...{ floor: count, mtimeS: fc.integer() },
+          kind: fc.constant('operation' as const),
+          ...roundId,
+          ...piece,
+          session: count,
+          counter: count,
+          floor: count,
+          mtimeS: fc.integer(),
         },
         plain,
       ),
@@ -163,7 +169,9 @@ describe('the choice of the leader', () => {
       mayHaveLostWrites: false,
     } as const;
     const [empty, local] = [0, 7].map((index) => ({
-      ...{ ...fresh, version: { epoch: 0, index }, digest: Uint8Array.of(index) },
+      ...fresh,
+      version: { epoch: 0, index },
+      digest: Uint8Array.of(index),
     }));
     assert.ok(empty && local);
     const plan = planEpoch(
@@ -190,11 +198,17 @@ describe('the replicated state', () => {
   test('a damaged image is refused with the reason', () => {
     const orphan: ReplicaImage = {
       ...FRESH_IMAGE,
-      ...{ nextInode: 9 },
+      nextInode: 9,
       nodes: [
         {
-          ...{ inode: 5, kind: 'file', parent: 4, name: 'x', mtimeS: 0, writer: 1 },
-          ...{ version: { epoch: 0, index: 1 }, data: new Uint8Array() },
+          inode: 5,
+          kind: 'file',
+          parent: 4,
+          name: 'x',
+          mtimeS: 0,
+          writer: 1,
+          version: { epoch: 0, index: 1 },
+          data: new Uint8Array(),
         },
       ],
     };

@@ -142,7 +142,10 @@ describe('a state transfer', () => {
     const common = [...folders, file('nodes/a/lxc/100.conf', 3), file('nodes/a/lxc/101.conf', 3)];
     const [leader, node] = [stateAfter(common), stateAfter(common)];
     const move: Operation = {
-      ...{ kind: 'rename', from: 'nodes/a/lxc/100.conf', to: 'nodes/b/lxc/100.conf', noReplace: false },
+      kind: 'rename',
+      from: 'nodes/a/lxc/100.conf',
+      to: 'nodes/b/lxc/100.conf',
+      noReplace: false,
     };
     extend(leader, [...common, move, { kind: 'unlink', path: 'nodes/a/lxc/101.conf' }, file('x', 2)]);
     // The same inode is a file on the one node, and a folder with a file on the other.

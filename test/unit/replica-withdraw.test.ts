@@ -48,8 +48,16 @@ class Ring {
     const member = { nodeId: SELF, name: 'pve1', votes: 1, addresses: [], state: 'member', local: true } as const;
     const votes = { expectedVotes: 1, highestExpected: 1, totalVotes: 1, quorum: 1, flags: [] };
     return {
-      ...{ engine: 'totem', state: { kind: 'operational' }, clusterName: 'lab', configVersion: 1, transport: 'udpu' },
-      ...{ localNode: SELF, ringId: this.#ringId, members: [member], links: [], quorum: { quorate: true, ...votes } },
+      engine: 'totem',
+      state: { kind: 'operational' },
+      clusterName: 'lab',
+      configVersion: 1,
+      transport: 'udpu',
+      localNode: SELF,
+      ringId: this.#ringId,
+      members: [member],
+      links: [],
+      quorum: { quorate: true, ...votes },
     };
   }
   #group(name: string): Group {
@@ -85,9 +93,14 @@ describe('an operation whose message was lost with its ring', () => {
         backUp: () => Promise.resolve({ kind: 'none' }),
         hasSpace: () => Promise.resolve(true),
       },
-      ...{ image: FRESH_IMAGE, self: SELF, engine: ring.engine },
+      image: FRESH_IMAGE,
+      self: SELF,
+      engine: ring.engine,
       events: {
-        ...{ changed: () => undefined, replaced: () => undefined, status: () => undefined, log: () => undefined },
+        changed: () => undefined,
+        replaced: () => undefined,
+        status: () => undefined,
+        log: () => undefined,
         fault: (reason) => assert.fail(reason),
       },
     });

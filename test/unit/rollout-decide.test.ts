@@ -9,28 +9,56 @@ import { joiningOf, readRollout, type Answer, type Rollout, type Trial } from '.
 import type { ConfChange } from '../../agent/rollout/kinds/conf-change.ts';
 
 const CHANGE: ConfChange = {
-  ...{ kind: 'conf', fromVersion: 1, version: 2, before: 'old', after: 'new', method: 'reload', sentences: [] },
+  kind: 'conf',
+  fromVersion: 1,
+  version: 2,
+  before: 'old',
+  after: 'new',
+  method: 'reload',
+  sentences: [],
 };
 const ROLLOUT: Rollout = {
-  ...{ id: 'r', author: 'root@n1', startedOn: 'n1', startedMs: 0, change: CHANGE, nodes: [1, 2, 3] },
+  id: 'r',
+  author: 'root@n1',
+  startedOn: 'n1',
+  startedMs: 0,
+  change: CHANGE,
+  nodes: [1, 2, 3],
   stages: [
     { name: 'check', withinMs: 10_000 },
     { name: 'install', withinMs: 10_000 },
     { name: 'load', withinMs: 10_000 },
     { name: 'confirm', withinMs: 60_000 },
   ],
-  ...{ stage: 3, turn: null, undo: null, outcome: null },
+  stage: 3,
+  turn: null,
+  undo: null,
+  outcome: null,
 };
 const TRIAL: Trial = {
-  ...{ id: 'r', change: CHANGE, deadlineWallMs: 100_000 },
-  ...{ confirming: true, loaded: true, undone: false },
+  id: 'r',
+  change: CHANGE,
+  deadlineWallMs: 100_000,
+  confirming: true,
+  loaded: true,
+  undone: false,
 };
 const answered = (stage: number, state: Answer['state'] = 'done', nodes = [1, 2, 3]): Map<number, Answer> =>
   new Map(nodes.map((node) => [node, { id: 'r', stage, state, detail: 'as it says' }]));
 const SEEN: Seen = {
-  ...{ self: 2, rollout: ROLLOUT, trial: TRIAL, deadline: 100_000, treeConf: 'new', steers: false },
-  ...{ now: 0, since: 0, ring: new Set([1, 2, 3]), answers: answered(2), arrived: new Set<number>() },
-  ...{ nameOf: (node: number) => `n${node}`, spares: () => true },
+  self: 2,
+  rollout: ROLLOUT,
+  trial: TRIAL,
+  deadline: 100_000,
+  treeConf: 'new',
+  steers: false,
+  now: 0,
+  since: 0,
+  ring: new Set([1, 2, 3]),
+  answers: answered(2),
+  arrived: new Set<number>(),
+  nameOf: (node: number) => `n${node}`,
+  spares: () => true,
 };
 const outcome = { kind: 'confirmed', reason: '', by: 'a', atMs: 1 } as const;
 
@@ -90,9 +118,13 @@ test('a node that missed the end of its rollout keeps the file only if the clust
 describe('a join', () => {
   const conf = (...ids: readonly number[]): string =>
     newConf({
-      ...{ clusterName: 'c', transport: 'udpu', secauth: 'off' },
+      clusterName: 'c',
+      transport: 'udpu',
+      secauth: 'off',
       nodes: ids.map((id) => ({
-        ...{ nodeId: id, name: `n${id}`, votes: 1 },
+        nodeId: id,
+        name: `n${id}`,
+        votes: 1,
         addresses: [{ link: 0, address: `10.0.0.${id}` }],
       })),
     });

@@ -57,15 +57,33 @@ function run(script: string): string[][] {
 
 type Step = OperationView['steps'][number];
 const step = (where: string, title: string, command: string | null, output: readonly string[] = []): Step => ({
-  ...{ id: title, title, command, output, where, state: 'done' },
+  id: title,
+  title,
+  command,
+  output,
+  where,
+  state: 'done',
 });
 const operation = (title: string, steps: readonly Step[]): OperationView => ({
-  ...{ id: 'op', kind: 'remove-node', title, result: '', state: 'done', error: null, cancellable: false },
-  ...{ canRetry: false, clusterId: 'c', hostIds: [], steps, startedMs: 0, endedMs: 1 },
+  id: 'op',
+  kind: 'remove-node',
+  title,
+  result: '',
+  state: 'done',
+  error: null,
+  cancellable: false,
+  canRetry: false,
+  clusterId: 'c',
+  hostIds: [],
+  steps,
+  startedMs: 0,
+  endedMs: 1,
 });
 const host = (name: string, address: string, user = 'root'): HostView =>
   ({
-    ...{ id: address, clusterId: 'c', report: null },
+    id: address,
+    clusterId: 'c',
+    report: null,
     host: { name, address, port: 22, user, identityFile: null },
   }) as HostView;
 

@@ -75,8 +75,19 @@ describe('on a disk of 64 KB', { skip: process.getuid?.() === 0 ? false : 'only 
     const warned: string[] = [];
     const history = new AdoptedHistory(disk, (message) => warned.push(message));
     const ended = {
-      ...{ id: 'a', author: 'ann', leader: 'pc', startedMs: 1, fromVersion: 1, version: 2, method: 'reload' as const },
-      ...{ changes: [], before: 'x'.repeat(3000), after: 'x'.repeat(3000), endedMs: 2, reason: '', by: 'ann' },
+      id: 'a',
+      author: 'ann',
+      leader: 'pc',
+      startedMs: 1,
+      fromVersion: 1,
+      version: 2,
+      method: 'reload' as const,
+      changes: [],
+      before: 'x'.repeat(3000),
+      after: 'x'.repeat(3000),
+      endedMs: 2,
+      reason: '',
+      by: 'ann',
       outcome: 'confirmed' as const,
     };
     leave(4096);
@@ -95,7 +106,10 @@ describe('on a disk of 64 KB', { skip: process.getuid?.() === 0 ? false : 'only 
     saveSettings(disk, listOf(), EMPTY);
     execFileSync('mount', ['-o', 'remount,ro', disk]);
     const app = new HostApp({
-      ...{ settingsDirectory: disk, knownHostsFile: at('known_hosts'), bundleDirectory: disk, lab: null },
+      settingsDirectory: disk,
+      knownHostsFile: at('known_hosts'),
+      bundleDirectory: disk,
+      lab: null,
       shell: 'browser',
     });
     try {

@@ -24,7 +24,9 @@ describe('~/.ssh/config', () => {
     assert.deepEqual(
       { address, port, user, identityFiles },
       {
-        ...{ address: '10.0.0.1', port: 2200, user: 'admin' },
+        address: '10.0.0.1',
+        port: 2200,
+        user: 'admin',
         identityFiles: ['/k'],
       },
     );

@@ -17,7 +17,9 @@ const measured = (name: string, freeGib: number): string =>
 test('the answer follows from the files of the tree', async () => {
   const node = memoryNode('pve1');
   const nodes = [1, 2, 3].map((id) => ({
-    ...{ nodeId: id, name: `pve${id}`, votes: 1 },
+    nodeId: id,
+    name: `pve${id}`,
+    votes: 1,
     addresses: [{ link: 0, address: `10.0.0.${id}` }],
   }));
   node.conf = newConf({ clusterName: 'c', transport: 'udpu', secauth: 'on', nodes });

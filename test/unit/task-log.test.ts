@@ -36,7 +36,8 @@ function host(name: string, cluster: MemoryNode): Host {
   const append = (task: Task): void => void disk.push(task);
   const ports = { node: name, process: name, now: () => (now += 1_000), append, read: () => disk, newer: () => 0 };
   return {
-    ...{ disk, living },
+    disk,
+    living,
     setClock: (nowMs) => void (now = nowMs),
     log: taskLog({ ...ports, login: { user: 'ann', from: '192.0.2.9' } }),
     keeper: keepTasks({
@@ -141,9 +142,17 @@ describe('the log of tasks in a cluster', () => {
     const cluster = memoryNode('pve1');
     const two = host('pve2', cluster);
     const ended: Rollout = {
-      ...{ id: 'r1', author: 'ann@laptop', from: null, startedOn: 'pve1', startedMs: YEAR_2026 },
+      id: 'r1',
+      author: 'ann@laptop',
+      from: null,
+      startedOn: 'pve1',
+      startedMs: YEAR_2026,
       change: { kind: 'dissolution', leaving: [] },
-      ...{ nodes: [1, 2], stages: [], stage: 0, turn: null, undo: null },
+      nodes: [1, 2],
+      stages: [],
+      stage: 0,
+      turn: null,
+      undo: null,
       outcome: { kind: 'reverted', reason: 'pve2 did not answer', by: 'pve1', atMs: YEAR_2026 + 1 },
     };
     await fileEnded(cluster.ports.tree, ended);
@@ -158,8 +167,14 @@ describe('the log of tasks in a cluster', () => {
 
 it('tasks are found by all their words, and within a time', () => {
   const base: Omit<Task, 'id' | 'startedMs' | 'title'> = {
-    ...{ format: 1, kind: 'join', by: 'ann@laptop', from: '192.0.2.9', node: 'pve1' },
-    ...{ endedMs: null, outcome: 'failed', detail: 'no quorum' },
+    format: 1,
+    kind: 'join',
+    by: 'ann@laptop',
+    from: '192.0.2.9',
+    node: 'pve1',
+    endedMs: null,
+    outcome: 'failed',
+    detail: 'no quorum',
   };
   const tasks = latest([
     { ...base, id: 'a', startedMs: 1, title: 'Join with pve2' },
@@ -180,8 +195,17 @@ it('a line that a crash has cut short costs that line only', () => {
   const warned: string[] = [];
   const write = appendTo(join(folder, 'cut'), (message) => warned.push(message));
   const task: Task = {
-    ...{ format: 1, id: 'a', kind: 'join', title: 'Join', by: 'ann', from: null, node: 'pve1' },
-    ...{ startedMs: YEAR_2026, endedMs: null, outcome: 'running', detail: '' },
+    format: 1,
+    id: 'a',
+    kind: 'join',
+    title: 'Join',
+    by: 'ann',
+    from: null,
+    node: 'pve1',
+    startedMs: YEAR_2026,
+    endedMs: null,
+    outcome: 'running',
+    detail: '',
   };
   write(task);
   const [name = ''] = readdirSync(join(folder, 'cut'));

@@ -15,8 +15,15 @@ interface Seen {
 const seen = (from: number, to: number, link: number, change: Partial<LinkStatus> = {}): Seen => ({
   from,
   status: {
-    ...{ link, peer: nodeId(to), address: `10.0.${link}.${to}`, connected: true, state: 'up' as const },
-    ...{ since: null, latencyUs: 240, mtu: 1500, failures: 0 },
+    link,
+    peer: nodeId(to),
+    address: `10.0.${link}.${to}`,
+    connected: true,
+    state: 'up' as const,
+    since: null,
+    latencyUs: 240,
+    mtu: 1500,
+    failures: 0,
     ...change,
   },
 });
@@ -25,18 +32,30 @@ const seen = (from: number, to: number, link: number, change: Partial<LinkStatus
 function members(count: number, reported: readonly Seen[], absent?: number): readonly ClusterMember[] {
   const ids = Array.from({ length: count }, (_, index) => index + 1);
   const engines = [...Map.groupBy(reported, ({ from }) => from)].map(([from, links]) => ({
-    ...{ state: { kind: 'operational' as const }, localNode: nodeId(from), links: links.map(({ status }) => status) },
+    state: { kind: 'operational' as const },
+    localNode: nodeId(from),
+    links: links.map(({ status }) => status),
   }));
   const links = memberLinks(
     engines,
     ids.filter((id) => id !== absent),
   );
   return ids.map((id) => ({
-    ...{ nodeId: id, name: `pve${id}`, votes: 1, hostId: null, runningVersion: 1, diskVersion: 1 },
+    nodeId: id,
+    name: `pve${id}`,
+    votes: 1,
+    hostId: null,
+    runningVersion: 1,
+    diskVersion: 1,
     state: id === absent ? 'absent' : 'member',
     addresses: [0, 1].map((link) => ({ link, address: `10.0.${link}.${id}` })),
     links: links.get(id) ?? [],
-    ...{ trouble: null, maintenanceMs: null, down: null, load: null, guests: null, ifItFailed: null },
+    trouble: null,
+    maintenanceMs: null,
+    down: null,
+    load: null,
+    guests: null,
+    ifItFailed: null,
   }));
 }
 

@@ -70,11 +70,18 @@ export class LinkNetwork {
     const { links = 2, mode = 'passive', netmtu = 1500, priorities = [], multicast = false } = this.#options;
     const numbers = Array.from({ length: links }, (_, link) => link);
     return {
-      ...{ self, mode, netmtu },
+      self,
+      mode,
+      netmtu,
       // The defaults of corosync.conf(5) for a token of 800 ms.
       links: numbers.map((link): LinkConfig => ({
-        ...{ link, priority: priorities[link] ?? 1, overhead: OVERHEAD, multicast },
-        ...{ pingInterval: 200, pingTimeout: 400, pongCount: 2 },
+        link,
+        priority: priorities[link] ?? 1,
+        overhead: OVERHEAD,
+        multicast,
+        pingInterval: 200,
+        pingTimeout: 400,
+        pongCount: 2,
       })),
       peers: this.nodes
         .filter((node) => node !== self)

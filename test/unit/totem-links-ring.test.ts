@@ -26,8 +26,15 @@ class Member implements Above {
     this.#network = network;
     this.#self = self;
     this.#ring = new Ring({
-      ...{ self, clusterName: 'prod', peers: network.nodes, timeouts: TIMEOUTS, sequence: 0, version: 1 },
-      ...{ datagram: 1280 - OVERHEAD - 1, window: 64, patient: network.of(self).reorders },
+      self,
+      clusterName: 'prod',
+      peers: network.nodes,
+      timeouts: TIMEOUTS,
+      sequence: 0,
+      version: 1,
+      datagram: 1280 - OVERHEAD - 1,
+      window: 64,
+      patient: network.of(self).reorders,
     });
   }
 

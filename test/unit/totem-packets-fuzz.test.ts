@@ -15,12 +15,23 @@ describe('a million datagrams for the ring’s decoder', () => {
   const genuine: Packet[] = [
     { kind: 'message', sender: TWO, ring, seq: 7, encapsulated: false, safe: true, body: new Uint8Array(60).fill(1) },
     {
-      ...{ kind: 'token', sender: TWO, ring, hop: 9, seq: 70, aru: 60, aruSetter: 3, flow: 4, backlog: 2, quiet: 0 },
+      kind: 'token',
+      sender: TWO,
+      ring,
+      hop: 9,
+      seq: 70,
+      aru: 60,
+      aruSetter: 3,
+      flow: 4,
+      backlog: 2,
+      quiet: 0,
       missing: [61, 62, 65],
     },
     { kind: 'join', sender: TWO, leaving: false, sequence: 12, proc: nodes, version: 3, fail: [THREE] },
     {
-      ...{ kind: 'commit', sender: TWO, ring },
+      kind: 'commit',
+      sender: TWO,
+      ring,
       entries: nodes.map((node) => ({
         node,
         old: node === TWO ? null : { ring, aru: 5, high: 9, stable: 4, left: [ONE] },

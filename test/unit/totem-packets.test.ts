@@ -15,26 +15,40 @@ const u16 = fc.integer({ min: 0, max: 0xffff });
 
 const packet: fc.Arbitrary<Packet> = fc.oneof(
   fc.record({
-    ...{ kind: fc.constant('message' as const), sender: node, ring, seq: number48 },
-    ...{ encapsulated: fc.boolean(), safe: fc.boolean(), body: fc.uint8Array({ maxLength: 1400 }) },
+    kind: fc.constant('message' as const),
+    sender: node,
+    ring,
+    seq: number48,
+    encapsulated: fc.boolean(),
+    safe: fc.boolean(),
+    body: fc.uint8Array({ maxLength: 1400 }),
   }),
   fc.record({
-    ...{ kind: fc.constant('token' as const), sender: node, ring, hop: number48, seq: number48, aru: number48 },
-    ...{ aruSetter: u32, flow: u16, backlog: u32, quiet: u16 },
+    kind: fc.constant('token' as const),
+    sender: node,
+    ring,
+    hop: number48,
+    seq: number48,
+    aru: number48,
+    aruSetter: u32,
+    flow: u16,
+    backlog: u32,
+    quiet: u16,
     missing: fc.array(number48, { maxLength: 60 }),
   }),
   fc.record({
-    ...{
-      kind: fc.constant('join' as const),
-      sender: node,
-      leaving: fc.boolean(),
-      sequence: number48,
-      version: number48,
-    },
-    ...{ proc: nodes, fail: nodes },
+    kind: fc.constant('join' as const),
+    sender: node,
+    leaving: fc.boolean(),
+    sequence: number48,
+    version: number48,
+    proc: nodes,
+    fail: nodes,
   }),
   fc.record({
-    ...{ kind: fc.constant('commit' as const), sender: node, ring },
+    kind: fc.constant('commit' as const),
+    sender: node,
+    ring,
     entries: fc.array(
       fc.record({
         node,

@@ -28,8 +28,11 @@ const unlink = (path: string): Operation => ({ kind: 'unlink', path });
 const rmdir = (path: string): Operation => ({ kind: 'rmdir', path });
 const utime = (target: string, mtimeS: number): Operation => ({ kind: 'setTime', target, mtimeS });
 const patch = (target: string | number, offset: number, data: string, size: number | null = null): Operation => ({
-  ...{ kind: 'patch', target, offset },
-  ...{ data: bytes(data), size },
+  kind: 'patch',
+  target,
+  offset,
+  data: bytes(data),
+  size,
 });
 
 const createAs = (path: string, inode: number = CHOSEN_INODES.first): Operation => ({ kind: 'createAs', path, inode });

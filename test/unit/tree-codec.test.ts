@@ -66,8 +66,10 @@ function grown(operations: readonly AnyOperation[]): Tree {
   const tree = new Tree();
   operations.forEach((each, index) =>
     applyOperation(tree, each, {
-      ...{ inode: tree.nextInode, mtimeS: 1000 + index },
-      ...{ writer: 1 + (index % 3), version: { epoch: 4, index } },
+      inode: tree.nextInode,
+      mtimeS: 1000 + index,
+      writer: 1 + (index % 3),
+      version: { epoch: 4, index },
     }),
   );
   return tree;

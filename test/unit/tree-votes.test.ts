@@ -57,7 +57,10 @@ describe('Corosync', () => {
     assert.equal(second.quorate, false);
     assert.match(second.refused ?? '', /1 of 2 votes is here.*pvecm expected 1$/);
     assert.deepEqual(votes('corosync', { here: [2], nodes: 2, flags, expected: 1, byHand: true }), {
-      ...{ quorate: true, needed: 1, byHand: true, refused: null },
+      quorate: true,
+      needed: 1,
+      byHand: true,
+      refused: null,
     });
   });
 

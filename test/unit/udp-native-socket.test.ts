@@ -12,7 +12,10 @@ test('packets that find no room wait, and leave in their order as soon as there 
   let ready = (): void => undefined;
   const nothing = (): void => undefined;
   const calls: SystemCalls = {
-    ...{ socket: () => 3, bind: () => 0, setOption: () => 0, close: nothing },
+    socket: () => 3,
+    bind: () => 0,
+    setOption: () => 0,
+    close: nothing,
     send: (_, packet) => {
       if (sent.length === room) return ERRNO.EAGAIN;
       sent.push(packet[0]);

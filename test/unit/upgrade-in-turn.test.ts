@@ -36,7 +36,8 @@ class Cluster {
       this.log.push(`${name} ${version}`);
     };
     return {
-      ...{ name, hostId: name },
+      name,
+      hostId: name,
       version: async () => this.versions.get(name) ?? null,
       report: async () => this.#report(name),
       install: () => change('new'),
@@ -46,7 +47,11 @@ class Cluster {
 
   #report(name: string): NodeReport {
     const members = this.#names.map((one, index) => ({
-      ...{ nodeId: index + 1, name: one, votes: 1, addresses: [], local: one === name },
+      nodeId: index + 1,
+      name: one,
+      votes: 1,
+      addresses: [],
+      local: one === name,
       state: this.#isAway(one) ? 'absent' : 'member',
     }));
     const quorum = Math.floor(this.#names.length / 2) + 1;

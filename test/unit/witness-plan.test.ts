@@ -11,19 +11,31 @@ import { whyWitness, witnessWords } from '../../renderer/words/witness-words.ts'
 
 const conf = (count: number): string =>
   newConf({
-    ...{ clusterName: 'lab', transport: 'udpu', secauth: 'on' },
+    clusterName: 'lab',
+    transport: 'udpu',
+    secauth: 'on',
     nodes: Array.from({ length: count }, (_, index) => ({
-      ...{ nodeId: index + 1, name: `pve${index + 1}`, votes: 1 },
+      nodeId: index + 1,
+      name: `pve${index + 1}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.0.${index + 1}` }],
     })),
   });
 
 /** `away`: ids of nodes that are not in the ring. */
 const status = (count: number, away: readonly number[] = []): EngineStatus => ({
-  ...{ engine: 'totem', state: { kind: 'operational' }, clusterName: 'lab', configVersion: 1, transport: 'udpu' },
-  ...{ localNode: nodeId(1), ringId: null, links: [] },
+  engine: 'totem',
+  state: { kind: 'operational' },
+  clusterName: 'lab',
+  configVersion: 1,
+  transport: 'udpu',
+  localNode: nodeId(1),
+  ringId: null,
+  links: [],
   members: model(parse(conf(count))).nodelist.map((node) => ({
-    ...{ ...node, nodeId: nodeId(node.nodeId ?? 1), local: node.nodeId === 1 },
+    ...node,
+    nodeId: nodeId(node.nodeId ?? 1),
+    local: node.nodeId === 1,
     state: away.includes(node.nodeId ?? 1) ? 'absent' : 'member',
   })),
   quorum: { quorate: true, expectedVotes: count, highestExpected: count, totalVotes: count, quorum: 2, flags: [] },

@@ -102,9 +102,13 @@ export function planAddresses(known: Known, order: AddressOrder): Result<Address
     return [{ nodeId, name: name ?? `node ${nodeId}`, before: was, after: is }];
   });
   return ok({
-    ...{ kind: order.kind, link: order.link, nodes },
+    kind: order.kind,
+    link: order.link,
+    nodes,
     ...numbered(known, { between: between.map(({ text }) => text), after }),
-    ...{ method: 'reload', sentences: [...changes, WORDS[order.kind]], done: doneWords(order, nodes) },
+    method: 'reload',
+    sentences: [...changes, WORDS[order.kind]],
+    done: doneWords(order, nodes),
     stages: stagesOf(between, status.engine, order.kind),
     steps: [
       { id: 'check', title: 'Ask every node whether the addresses are its own', command: 'ip address' },

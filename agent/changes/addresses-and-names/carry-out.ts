@@ -109,9 +109,16 @@ function newAddresses({ before, after }: ChangePlan): NewAddress[] {
 export function rolloutOf(plan: ChangePlan, begun: Pick<Begun, 'node' | 'status' | 'author'>, asked?: string): Rollout {
   const { after, before, between, fromVersion, method, rename, sentences, stages, version } = plan;
   return newRollout({
-    ...{ ...begun, stages },
+    ...begun,
+    stages,
     change: {
-      ...{ kind: 'conf', fromVersion, version, before, after, method, sentences: [...sentences] },
+      kind: 'conf',
+      fromVersion,
+      version,
+      before,
+      after,
+      method,
+      sentences: [...sentences],
       ...(asked === undefined ? {} : { asked }),
       ...(between.length > 0 ? { between: [...between] } : {}),
       ...(rename === undefined ? {} : { rename }),

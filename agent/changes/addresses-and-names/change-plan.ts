@@ -38,7 +38,9 @@ export function numbered(
   const highest = highestVersion(known);
   const version = highest + between.length + 1;
   return {
-    ...{ fromVersion: versionOf(known.present) ?? 0, version, before: known.present },
+    fromVersion: versionOf(known.present) ?? 0,
+    version,
+    before: known.present,
     between: between.map((text, index) => setConfigVersion(text, highest + index + 1)),
     after: setConfigVersion(after, version),
   };

@@ -64,7 +64,11 @@ function planNode(
   const usesName = addresses.filter(({ address }) => address === name).map(({ link }) => `ring${link}_addr`);
   const others = mentions(name);
   return planned(known, renamed.value, {
-    ...{ kind: 'rename-node', from: name, to, method: 'reload', rename: { nodeId, from: name, to } },
+    kind: 'rename-node',
+    from: name,
+    to,
+    method: 'reload',
+    rename: { nodeId, from: name, to },
     done: `The node ${name} is called ${to}.`,
     sentences: [
       `${name} becomes ${to}: in corosync.conf, as the host name of the machine, and as its folder in /etc/pve/nodes.`,
@@ -104,7 +108,10 @@ function planCluster(known: Known, { to }: Extract<NameOrder, { kind: 'rename-cl
   }
   const seconds = Math.round(pauseMs(status.engine, status.members.length) / 1000);
   return planned(known, setValue(present, 'totem', 'cluster_name', to), {
-    ...{ kind: 'rename-cluster', from, to, method: 'whole-restart' },
+    kind: 'rename-cluster',
+    from,
+    to,
+    method: 'whole-restart',
     done: `The cluster ${from} is called ${to}.`,
     sentences: [
       `The cluster ${from} becomes ${to}.`,

@@ -155,7 +155,9 @@ export async function startApply(self: Node, order: ApplyRequest, watcher: Watch
     sentences.forEach(say);
     const { fromVersion, version, text: after } = plan;
     return newRollout({
-      ...{ node: self, status, author },
+      node: self,
+      status,
+      author,
       change: { kind: 'conf', fromVersion, version, before: present, after, method, sentences },
       stages: [...confStages(status.engine, method), { name: 'confirm', withinMs: confirmWithinMs }],
     });
@@ -249,10 +251,15 @@ export async function openApply(node: Pick<Node, 'tree' | 'onTrial'>): Promise<O
 }
 
 const PHASE: Readonly<Record<Stage['name'], OpenApply['phase']>> = {
-  ...{ check: 'prepare', depart: 'prepare', install: 'install', load: 'effect', confirm: 'confirm' },
+  check: 'prepare',
+  depart: 'prepare',
+  install: 'install',
+  load: 'effect',
+  confirm: 'confirm',
   rename: 'effect',
   // Stages of a new key.
-  ...{ accept: 'effect', seal: 'effect' },
+  accept: 'effect',
+  seal: 'effect',
 };
 
 /** Ended applies, the newest first. */
@@ -267,6 +274,12 @@ function endedApply(rollout: ConfRollout): EndedApply[] {
 }
 
 const summary = ({ id, author, change, startedMs, startedOn: leader }: ConfRollout) => ({
-  ...{ id, author, leader, startedMs, fromVersion: change.fromVersion, version: change.version },
-  ...{ method: change.method, changes: change.sentences },
+  id,
+  author,
+  leader,
+  startedMs,
+  fromVersion: change.fromVersion,
+  version: change.version,
+  method: change.method,
+  changes: change.sentences,
 });

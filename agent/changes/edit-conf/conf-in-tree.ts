@@ -57,7 +57,13 @@ async function recordRemovals({ clock, log, sealingKey, tree }: Ports, rollout: 
   for (const { nodeId, name } of change.leaving ?? []) {
     const addresses = nodes.find((node) => node.nodeId === nodeId)?.addresses.map(({ address }) => address) ?? [];
     await writeRemoved(tree, {
-      ...{ nodeId, name, addresses, by, atMs: clock.now(), key: sealingKey(), traces: null },
+      nodeId,
+      name,
+      addresses,
+      by,
+      atMs: clock.now(),
+      key: sealingKey(),
+      traces: null,
     });
     log('notice', `${by} removed ${name} from the cluster`);
   }

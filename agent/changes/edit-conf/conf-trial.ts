@@ -49,9 +49,13 @@ export class ConfTrial {
     // A node that already has the new file goes back to the same old file as the others.
     const before = present === null || present === change.after ? change.before : present;
     return {
-      ...{ id, change: { ...change, before } },
+      id,
+      change: { ...change, before },
       ...deadlineIn(patienceMs(rollout), instant()),
-      ...{ confirming: false, loaded: false, undone: false, awaitsNode: awaitsNode(rollout) },
+      confirming: false,
+      loaded: false,
+      undone: false,
+      awaitsNode: awaitsNode(rollout),
     };
   }
 

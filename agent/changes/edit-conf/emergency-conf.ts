@@ -120,7 +120,11 @@ async function publish(node: Node, say: Say, attempts = 10): Promise<void> {
     await replaceTreeConf(node, tree, local, say);
     if (tree === null) return;
     await fileChange(node, {
-      ...{ asked: PUBLISHED, author: authorOf(node), before: tree, after: local, startedMs },
+      asked: PUBLISHED,
+      author: authorOf(node),
+      before: tree,
+      after: local,
+      startedMs,
       outcome: { kind: 'confirmed', reason: 'quorum had come back' },
     });
   } catch (error) {

@@ -39,7 +39,9 @@ export function rolloutByHand(
   const dialect = status.engine === 'corosync' ? 'corosync3' : 'ringmaster';
   const sentences = plannedChanges(before, setConfigVersion(after, fromVersion), dialect).map((one) => one.sentence);
   const rollout = newRollout({
-    ...{ node, status, author },
+    node,
+    status,
+    author,
     // An edit of this file never restarts an engine: settings that need a restart wait until a person restarts it.
     change: { kind: 'conf', fromVersion, version, before, after, method: 'reload', sentences, asked },
     stages: confStages(status.engine, 'reload').map((stage) =>

@@ -227,9 +227,13 @@ function canSpareAny({ quorum }: EngineStatus, members: readonly MemberStatus[])
 
 /** Describes a node that the file no longer lists. That node is off: the plan refuses to drop one that runs. */
 const removedNode = ({ name, nodeId, state }: MemberStatus, facts: NodeFacts | undefined): PlannedNode => ({
-  ...{ nodeId, name: name ?? `node ${nodeId}`, state, drift: null },
+  nodeId,
+  name: name ?? `node ${nodeId}`,
+  state,
+  drift: null,
   effect: 'is removed. When it is started again it learns that, and neither votes nor writes.',
-  ...{ diskVersion: facts?.disk?.version ?? null, runningVersion: facts?.running ?? null },
+  diskVersion: facts?.disk?.version ?? null,
+  runningVersion: facts?.running ?? null,
 });
 
 function plannedNode(

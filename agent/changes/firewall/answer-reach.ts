@@ -23,10 +23,15 @@ export async function answerReach(
   const { refusal } = facts;
   const addresses = member.addresses.map(({ address }) => address);
   const own = facts.addresses.map(({ address, iface, prefix }) => ({
-    ...{ address, iface, network: networkOf(address, prefix) },
+    address,
+    iface,
+    network: networkOf(address, prefix),
   }));
   const found = reached(plan, {
-    ...{ source, node: name, port, networks: own },
+    source,
+    node: name,
+    port,
+    networks: own,
     targets: [...addresses, ...own.map(({ address }) => address)],
   });
   if (!found.ok) throw new Error(found.error);

@@ -51,7 +51,10 @@ export async function startFirewall(node: Node, order: FirewallOrder, watcher: W
     await checkGuestFiles(node, order.files);
     for (const { path } of files) say(path);
     return newRollout({
-      ...{ node, status, author: order.author, change: { kind: 'firewall', files } },
+      node,
+      status,
+      author: order.author,
+      change: { kind: 'firewall', files },
       stages: [
         { name: 'check', withinMs: CHECK_MS },
         { name: 'load', withinMs: LOAD_MS },

@@ -53,7 +53,12 @@ export type KeptFirewall = z.infer<typeof kept>;
 export type FirewallTrial = z.infer<typeof trial>;
 
 export const NO_FIREWALL: KeptFirewall = {
-  ...{ format: 1, texts: { cluster: '', host: '' }, sinceMs: null, trial: null, refused: null, loggedIn: [] },
+  format: 1,
+  texts: { cluster: '', host: '' },
+  sinceMs: null,
+  trial: null,
+  refused: null,
+  loggedIn: [],
 };
 
 export interface RulesDisk {

@@ -77,7 +77,8 @@ interface Ended {
 function nft(args: readonly string[], text = ''): Promise<Ended> {
   return new Promise((resolve) => {
     const child = spawn('nft', args, {
-      ...{ env: { PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8' }, timeout: ANSWER_MS },
+      env: { PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8' },
+      timeout: ANSWER_MS,
       stdio: ['pipe', 'pipe', 'pipe'],
     });
     let [printed, complaint] = ['', ''];

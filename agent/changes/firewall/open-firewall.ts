@@ -83,7 +83,11 @@ export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree
     self.name,
   );
   const part = new FirewallPart({
-    ...{ log, rules, self, tree, addresses: networkAddresses },
+    log,
+    rules,
+    self,
+    tree,
+    addresses: networkAddresses,
     ring: () => status().members.flatMap(({ nodeId, state }) => (state === 'member' ? [nodeId] : [])),
     nameOf: (node) => status().members.find(({ nodeId }) => nodeId === node)?.name ?? `node ${node}`,
     monotonic: () => performance.now(),

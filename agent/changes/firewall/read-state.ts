@@ -52,7 +52,9 @@ function nodeFirewall(
 }
 
 const PHASES: Readonly<Partial<Record<string, OpenFirewallChange['phase']>>> = {
-  ...{ check: 'check', load: 'load', confirm: 'confirm' },
+  check: 'check',
+  load: 'load',
+  confirm: 'confirm',
 };
 
 /** Null while none is open, also where the tree cannot be read. */
@@ -69,7 +71,11 @@ function openChange(
   if (!isOfFirewall(rollout) || !isOpen(rollout)) return null;
   const { author, change, id, startedMs, startedOn, undo } = rollout;
   return {
-    ...{ id, author, leader: startedOn, startedMs, paths: change.files.map(({ path }) => path) },
+    id,
+    author,
+    leader: startedOn,
+    startedMs,
+    paths: change.files.map(({ path }) => path),
     phase: undo === null ? (PHASES[stageOf(rollout).name] ?? 'load') : 'undo',
     remainingMs: trial?.id === id ? trialLeftMs(trial, clock) : null,
   };

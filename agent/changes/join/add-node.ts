@@ -100,7 +100,11 @@ export async function addNodeToCluster(
       const clusterName = modelOf(conf).totem.clusterName ?? '';
       const others = more.map(({ name }) => ({ name, nodeId: idOf(name) }));
       return {
-        ...{ clusterName, engine, nodeId: idOf(first.name), conf, authkey },
+        clusterName,
+        engine,
+        nodeId: idOf(first.name),
+        conf,
+        authkey,
         ...(others.length > 0 && { more: others }),
       };
     });
@@ -145,7 +149,12 @@ async function beginJoin(
     for (const warning of await refuseSelfReset(status, { before, after, restarts: false })) say(warning);
     const owed = requests.length === 1 ? null : owedVotes(await endedRollouts(node.tree), before);
     const change: ConfChange = {
-      ...{ kind: 'conf', fromVersion: versionOf(before) ?? 0, version, before, after, method: 'reload' },
+      kind: 'conf',
+      fromVersion: versionOf(before) ?? 0,
+      version,
+      before,
+      after,
+      method: 'reload',
       sentences: requests.map(({ name }) => `${name} joins the cluster.`),
       asked: `Add ${names} to corosync.conf`,
       ...(requests.length > 1 && { voteless: [...(owed?.nodeIds ?? []), ...places.map(({ nodeId }) => nodeId)] }),

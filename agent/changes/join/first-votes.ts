@@ -50,8 +50,14 @@ export function withNextVote(conf: string, voteless: readonly number[], ring: Re
   const name = nodes.find(({ nodeId }) => nodeId === next)?.name ?? `node ${next}`;
   const { text: after, version } = raiseConfigVersion(edited.value, fromVersion);
   return {
-    ...{ kind: 'conf', fromVersion, version, before: conf, after, method: 'reload' },
-    ...{ sentences: [`${name} votes from now on.`], asked: `Give ${name} its vote` },
+    kind: 'conf',
+    fromVersion,
+    version,
+    before: conf,
+    after,
+    method: 'reload',
+    sentences: [`${name} votes from now on.`],
+    asked: `Give ${name} its vote`,
     voteless: voteless.filter((nodeId) => nodeId !== next),
   };
 }

@@ -177,7 +177,9 @@ async function untilSeen({ clock, member, onlookers, onStep }: JoinPorts, nodes:
   if (onlookers.length === 0) return;
   const names = namesOf(nodes);
   const step = {
-    ...{ id: 'verify', title: `Check that every member sees ${names}`, command: 'pvecm nodes' },
+    id: 'verify',
+    title: `Check that every member sees ${names}`,
+    command: 'pvecm nodes',
     cause: { code: 'network' } as const,
   };
   const output: string[] = [];

@@ -26,7 +26,10 @@ export async function takeOut(self: Node, nodeId: number, signal: AbortSignal, s
     const status = await engineStatus(self);
     if (status === null) throw new Error('this node belongs to no cluster');
     const rollout = newRollout({
-      ...{ node: self, status, author: authorOf(self), stages: confStages(status.engine, 'reload') },
+      node: self,
+      status,
+      author: authorOf(self),
+      stages: confStages(status.engine, 'reload'),
       change: { kind: 'conf', fromVersion, version, before, after, method: 'reload', sentences: [], asked },
     });
     try {

@@ -44,7 +44,8 @@ export async function lookAfterJoin({
   const isCurrent = state?.mode === 'cluster' && state.synced && state.writability.kind === 'writable';
   const lateMs = lateBy(join, instant(), waitedMs());
   const step = newcomersStep(join, {
-    ...{ isCurrent, lateMs },
+    isCurrent,
+    lateMs,
     isMet: status().members.some(({ local, state: ring }) => !local && ring === 'member'),
     rollout: state === null ? null : await lastRollout(tree),
     treeConf: state === null ? null : await readOrNull(tree, TREE_CONF),

@@ -59,7 +59,9 @@ async function plan(node: Node, order: HaOrder, reached: readonly ReachedNode[])
     ),
   );
   const known: HaKnown = {
-    ...{ status, guests: await guestFiles(node.tree, null), storages: await storagesOf(node.tree) },
+    status,
+    guests: await guestFiles(node.tree, null),
+    storages: await storagesOf(node.tree),
     conf: node.files.readConf() ?? '',
     whyNoMove: status.engine === 'corosync' ? null : await planMove(node, 'corosync').then(() => null, messageOf),
     nodes: answers.flatMap(({ facts }) => facts ?? []),

@@ -78,8 +78,11 @@ export function nodePart(node: Node, say: Say): HaNodePart {
   const { clock, hostname, log, packages, services } = node;
   return {
     facts: async (wanted, vmids = []) => ({
-      ...{ node: hostname, hasPacemaker: isInstalled(), hasWatchdog: existsSync('/dev/watchdog') },
-      ...{ supervision: services.supervision, fenceAgents: fenceAgents() },
+      node: hostname,
+      hasPacemaker: isInstalled(),
+      hasWatchdog: existsSync('/dev/watchdog'),
+      supervision: services.supervision,
+      fenceAgents: fenceAgents(),
       whyByHand: packages.hasProgram('apt-get')
         ? null
         : `Pacemaker is not installed automatically on ${packages.osName()}: install its packages by hand`,

@@ -7,7 +7,11 @@ import type { Node } from '../../this-node/node.ts';
 import { checkEngine, checkFencing, checkVotes } from './plan.ts';
 
 const EMPTY = {
-  ...{ isPaused: false, isQuorate: false, nodes: [], resources: [], rules: [] },
+  isPaused: false,
+  isQuorate: false,
+  nodes: [],
+  resources: [],
+  rules: [],
   fencing: { kind: 'none', devices: [], resets: [] },
 } as const;
 

@@ -153,7 +153,9 @@ export async function moveEngine(
     return {
       plan: planned,
       rollout: newRollout({
-        ...{ node: self, status, author },
+        node: self,
+        status,
+        author,
         change: { kind: 'conf', fromVersion, version, before: present, after, method, engine: { from, to }, sentences },
         stages: confStages(to, method),
       }),

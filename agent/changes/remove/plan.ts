@@ -92,9 +92,16 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
   return ok({
     apply: applied.value,
     plan: {
-      ...{ nodeId: first.nodeId, name: nameOf(first), state: first.state, nodes },
-      ...{ isLocal: first.local, before, after, guests: [...guests.values()].flat() },
-      ...{ regainsQuorum: !status.quorum.quorate, mayGoOnElsewhere: isContested },
+      nodeId: first.nodeId,
+      name: nameOf(first),
+      state: first.state,
+      nodes,
+      isLocal: first.local,
+      before,
+      after,
+      guests: [...guests.values()].flat(),
+      regainsQuorum: !status.quorum.quorate,
+      mayGoOnElsewhere: isContested,
       sentences: sentencesOf(nodes, before, after),
       // The warning comes last, because the app asks its question right below it.
       warnings: [
@@ -145,7 +152,9 @@ function asIfGone(status: EngineStatus, leaving: readonly MemberStatus[]): Engin
 }
 
 const votesOf = ({ quorum }: EngineStatus): Votes => ({
-  ...{ present: quorum.totalVotes, expected: quorum.expectedVotes, quorum: quorum.quorum },
+  present: quorum.totalVotes,
+  expected: quorum.expectedVotes,
+  quorum: quorum.quorum,
 });
 
 function votesAfter(status: EngineStatus, leaving: readonly MemberStatus[]): Votes {

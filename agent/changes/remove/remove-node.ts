@@ -44,7 +44,9 @@ async function planned(node: Node, wanted: readonly string[]): Promise<PlannedRe
   const { status, present } = (await withoutQuorum(node)) ?? (await changeableConf(node));
   const guests = await allGuests(node.tree);
   const known = {
-    ...{ status, present, digest: node.digest },
+    status,
+    present,
+    digest: node.digest,
     facts: await allFacts(node.tree),
     history: await endedApplies(node),
     guestsOf: (name: string) => guests.filter((one) => one.node === name).map(({ vmid }) => vmid),
@@ -77,7 +79,12 @@ export async function removeNodes(self: Node, order: RemovalOrder, watcher: Watc
     const { fromVersion, version, text: after, method } = apply;
     const status = (await changeableConf(self)).status;
     const change = {
-      ...({ kind: 'conf', fromVersion, version, before: present, after, method } as const),
+      kind: 'conf' as const,
+      fromVersion,
+      version,
+      before: present,
+      after,
+      method,
       leaving: removal.nodes.map(({ nodeId, name }) => ({ nodeId, name })),
       sentences: removal.nodes.map(({ name }) => `${name} is removed from the cluster.`),
     };

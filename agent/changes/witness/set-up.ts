@@ -227,7 +227,11 @@ async function rollOut(
 
 const changeOf = ({ changes, fromVersion, method, text, version }: ApplyPlan, before: string) => ({
   kind: 'conf' as const,
-  ...{ fromVersion, version, before, after: text, method },
+  fromVersion,
+  version,
+  before,
+  after: text,
+  method,
   sentences: changes.map(({ sentence }) => sentence),
 });
 

@@ -89,7 +89,9 @@ export function quorumOf(koffi: Koffi, library: Library): Quorum {
       return openService({
         initialize: (handle) => initialize(handle, MODEL_V1, model, [0], null),
         track: (handle) => trackStart(handle, TRACK),
-        ...{ fdGet, finalize, free },
+        fdGet,
+        finalize,
+        free,
       });
     },
     dispatch: (handle) => dispatch(handle, DISPATCH_ALL) as number,
@@ -136,7 +138,9 @@ export function votesOf(koffi: Koffi, library: Library): Votes {
       return openService({
         initialize: (handle) => initialize(handle, callbacks),
         track: (handle) => trackStart(handle, 0, TRACK),
-        ...{ fdGet, finalize, free },
+        fdGet,
+        finalize,
+        free,
       });
     },
     dispatch: (handle) => dispatch(handle, DISPATCH_ALL) as number,

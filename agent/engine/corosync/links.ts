@@ -45,7 +45,12 @@ export function linkStatuses(
     const last = before.find((one) => one.peer === peer && one.link === link);
     return [
       {
-        ...{ link, peer, address, connected, state, failures },
+        link,
+        peer,
+        address,
+        connected,
+        state,
+        failures,
         since: last === undefined ? null : last.state === state ? last.since : now,
         latencyUs: measured ? value('latency_ave') : null,
         mtu: value('mtu') || null,

@@ -32,8 +32,17 @@ export function statusFrom(
   const { clusterName, configVersion, transport, port } = settings;
   const { state, ringId, links, detours = [], quorum } = ring;
   return {
-    ...{ engine, state, clusterName, configVersion, transport, port, localNode },
-    ...{ ringId, members: listed, links, quorum },
+    engine,
+    state,
+    clusterName,
+    configVersion,
+    transport,
+    port,
+    localNode,
+    ringId,
+    members: listed,
+    links,
+    quorum,
     ...(detours.length > 0 && { detours }),
   };
 }
@@ -41,7 +50,12 @@ export function statusFrom(
 /** `clock`: the time in milliseconds since 1970 when the links' own clock was 0. */
 export function linkStatuses(paths: readonly PathStatus[], clock: number): LinkStatus[] {
   return paths.map(({ link, peer, address, state, since, latencyUs, mtu, failures }) => ({
-    ...{ link, peer, address, state, failures, mtu },
+    link,
+    peer,
+    address,
+    state,
+    failures,
+    mtu,
     connected: state === 'up',
     since: Math.round(clock + since),
     latencyUs: latencyUs === null ? null : Math.round(latencyUs),

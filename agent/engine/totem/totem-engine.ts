@@ -189,7 +189,10 @@ export class TotemEngine {
       log,
     });
     this.#witness = new EngineWitness(layout, {
-      ...{ self: self.nodeId, votes: this.#votes, settings: () => this.#settings, log },
+      self: self.nodeId,
+      votes: this.#votes,
+      settings: () => this.#settings,
+      log,
       tell: (payload) => this.#tellAll(payload),
     });
     this.#users = new GroupUsers(self.nodeId);
@@ -424,7 +427,10 @@ export class TotemEngine {
         : { ringId: this.#ringId, members: this.#members, quorum };
     const departure = (node: NodeId) => this.#history.departure(node);
     return statusFrom(this.#settings, this.#self.nodeId, {
-      ...{ state, links, departure, detours: this.#detours.lasting },
+      state,
+      links,
+      departure,
+      detours: this.#detours.lasting,
       ...seen,
     });
   }

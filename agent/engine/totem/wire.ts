@@ -263,7 +263,11 @@ export function wireConfig(
     mode: settings.linkMode,
     netmtu: settings.netmtu,
     links: usable.map(({ link, priority, pingInterval, pingTimeout, pongCount, group }) => ({
-      ...{ link, priority, pingInterval, pingTimeout, pongCount },
+      link,
+      priority,
+      pingInterval,
+      pingTimeout,
+      pongCount,
       multicast: group !== null,
       overhead: envelope + (version(link) === 6 ? IPV6_HEADERS : IPV4_HEADERS),
     })),

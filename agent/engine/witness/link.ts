@@ -78,7 +78,9 @@ export class WitnessLink {
 
   #open({ host, port, key, clusterName }: WitnessTarget, now: number): void {
     const socket = connect({
-      ...{ host, port, ...TLS },
+      host,
+      port,
+      ...TLS,
       pskCallback: () => ({ psk: key, identity: clusterName }),
       // The shared key proves the identity; there is no certificate.
       checkServerIdentity: () => undefined,

@@ -52,7 +52,8 @@ const SECTIONS = {
 
 const sectionNames = (file: Match['file'], here: string): Completion[] =>
   SECTIONS[file].map((name) => ({
-    ...{ label: `[${name.trimEnd()}]`, detail: '' },
+    label: `[${name.trimEnd()}]`,
+    detail: '',
     insert: here.includes('[') ? name : `[${name}]`,
   }));
 
@@ -93,7 +94,9 @@ function ruleCompletions(names: FirewallFile, here: string, { kind }: Section, f
   const before = words.at(-2) ?? '';
   if (!before.startsWith('-'))
     return RULE_OPTIONS.filter((option) => !isGroup || option === 'iface').map((option) => ({
-      ...{ label: `-${option}`, detail: ABOUT[option], insert: `-${option} ` },
+      label: `-${option}`,
+      detail: ABOUT[option],
+      insert: `-${option} `,
     }));
   const option = before.replace(/^--?/, '');
   if (option === 'p' || option === 'proto') return Object.keys(PROTOCOLS).map((name) => plain(name));
@@ -140,6 +143,10 @@ export function firewallHover(
 
 export const firewallOutline = (text: string): OutlineItem[] =>
   parseFirewall(text).sections.map(({ endLine, header, kind, name }) => ({
-    ...{ name: name?.text ?? header.text, detail: name === null ? '' : kind, kind: 'section' as const },
-    ...{ line: header.line, endLine, children: [] },
+    name: name?.text ?? header.text,
+    detail: name === null ? '' : kind,
+    kind: 'section' as const,
+    line: header.line,
+    endLine,
+    children: [],
   }));

@@ -86,8 +86,12 @@ const SHORT = new Map<string, RuleOption>([
 export function parseFirewall(text: string): FirewallFile {
   const sections: (Section & { endLine: number })[] = [];
   const file = {
-    ...{ options: [] as Option[], aliases: [] as Alias[], sets: [] as (IpSet & { members: Member[] })[] },
-    ...{ groups: [] as (Group & { rules: Rule[] })[], rules: [] as Rule[], unreadable: [] as Unreadable[] },
+    options: [] as Option[],
+    aliases: [] as Alias[],
+    sets: [] as (IpSet & { members: Member[] })[],
+    groups: [] as (Group & { rules: Rule[] })[],
+    rules: [] as Rule[],
+    unreadable: [] as Unreadable[],
   };
   for (const [index, whole] of text
     .replace(/^\uFEFF/, '')
@@ -148,8 +152,11 @@ function wordsOf(whole: string, line: number): Word[] {
 }
 
 const wordAt = (line: number, index: number, text: string): Word => ({
-  ...{ text, line, column: index + 1 },
-  ...{ endLine: line, endColumn: index + 1 + text.length },
+  text,
+  line,
+  column: index + 1,
+  endLine: line,
+  endColumn: index + 1 + text.length,
 });
 
 function sectionOf(whole: string, line: number): Omit<Section, 'endLine'> | null {
@@ -207,7 +214,13 @@ function ruleOf(words: readonly Word[], all: Word): Rule | Unreadable {
   }
   const { line, column, endLine, endColumn } = all;
   return {
-    ...{ line, column, endLine, endColumn, isOn, direction, options: found },
+    line,
+    column,
+    endLine,
+    endColumn,
+    isOn,
+    direction,
+    options: found,
     group: isGroup ? what : null,
     macro: macro === null || isGroup ? null : wordAt(line, what.column - 1, macroName),
     action: isGroup ? null : macro === null ? what : wordAt(line, what.column + macroName.length, macroAction),

@@ -32,7 +32,10 @@ const NEIGHBOUR_TYPES = [133, 134, 135, 136, 137];
 
 export const port = (number: number): PortRange => ({ first: number, last: number });
 export const traffic = (protocol: number, known: Partial<Traffic> = {}): Traffic => ({
-  ...{ protocol, toPorts: null, fromPorts: null, icmpType: null },
+  protocol,
+  toPorts: null,
+  fromPorts: null,
+  icmpType: null,
   ...known,
 });
 
@@ -47,8 +50,16 @@ export const given = (
   about: Partial<Pick<Match, 'traffic' | 'source' | 'target'>>,
   action: Action = 'ACCEPT',
 ): Match => ({
-  ...{ file: 'cluster.fw', line: 0, direction, action, why },
-  ...{ traffic: null, source: null, target: null, iface: null, log: null },
+  file: 'cluster.fw',
+  line: 0,
+  direction,
+  action,
+  why,
+  traffic: null,
+  source: null,
+  target: null,
+  iface: null,
+  log: null,
   ...about,
 });
 

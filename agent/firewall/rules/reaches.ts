@@ -70,7 +70,10 @@ export function reached(plan: FirewallPlan | 'off', asked: Asked): Result<Reache
   if (asked.targets.includes(source)) return ok({ action: 'ACCEPT', sentence: `Yes: it is ${node} itself.`, by: null });
   if (plan === 'off') return ok({ action: 'ACCEPT', sentence: `Yes: ${node} has no firewall.`, by: null });
   const { action, by, unless } = wouldPass(plan.matches, plan.policy.in, {
-    ...{ direction: 'in', source, target, ...destination },
+    direction: 'in',
+    source,
+    target,
+    ...destination,
     // The interface is known only for a sender in a network of the node. Any other packet comes through a router, which may be
     // on any interface.
     iface: near[0]?.iface,

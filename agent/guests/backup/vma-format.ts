@@ -12,8 +12,16 @@ export const CLUSTERS_IN_EXTENT = 59;
 
 export const HEADER = 12_288;
 export const AT = {
-  ...{ version: 4, uuid: 8, time: 24, checksum: 32, texts: 48, textsLength: 52, length: 56 },
-  ...{ fileNames: 2_044, fileContents: 3_068, disks: 4_096 },
+  version: 4,
+  uuid: 8,
+  time: 24,
+  checksum: 32,
+  texts: 48,
+  textsLength: 52,
+  length: 56,
+  fileNames: 2_044,
+  fileContents: 3_068,
+  disks: 4_096,
 } as const;
 export const EXTENT_AT = { blocks: 6, uuid: 8, checksum: 24, clusters: 40 } as const;
 

@@ -41,7 +41,9 @@ function start(
 ): Running {
   const [program, ...args] = line;
   const child = spawn(program, args, {
-    ...{ cwd, stdio: [stdin, 'pipe', 'pipe'], signal },
+    cwd,
+    stdio: [stdin, 'pipe', 'pipe'],
+    signal,
     env: { ...process.env, PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8' },
   });
   let said = '';

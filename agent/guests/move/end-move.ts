@@ -59,7 +59,12 @@ async function lookAt(ports: GuestPorts, journal: StoredMove, copy: SeenMove['co
   return {
     guest,
     seen: {
-      ...{ journal, self: node, isCurrent, owner: guest?.node ?? null, record: record?.state ?? null, copy },
+      journal,
+      self: node,
+      isCurrent,
+      owner: guest?.node ?? null,
+      record: record?.state ?? null,
+      copy,
       machine: isCurrent ? await machineOf(ports, journal) : 'unknown',
       isSameBoot: journal.boot === bootId(ports),
       silentMs: silenceOf(ports, journal),

@@ -150,7 +150,10 @@ async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Pro
     .filter(({ becomes, volume }) => becomes !== volume)
     .map(({ becomes, volume }) => [volume, becomes]);
   return {
-    ...{ ports, guest, order, plan: planned.value },
+    ports,
+    guest,
+    order,
+    plan: planned.value,
     arrival: {
       id: randomUUID(),
       vmid,
@@ -159,7 +162,9 @@ async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Pro
       isLive,
       runs,
       hasKvm: isLive && hasKvm(),
-      ...{ disks, needed: [...needed], renamed: Object.fromEntries(renamed) as Record<string, string> },
+      disks,
+      needed: [...needed],
+      renamed: Object.fromEntries(renamed) as Record<string, string>,
     },
   };
 }
@@ -183,7 +188,7 @@ async function prepare({ arrival, guest, order, plan, ports, target }: Move): Pr
   const { target: partner } = order;
   writeJournal(
     ports,
-    newJournal({ ...{ boot: bootId(ports), disks, id, isLive, kind, partner, renamed, role: 'source', runs, vmid } }),
+    newJournal({ boot: bootId(ports), disks, id, isLive, kind, partner, renamed, role: 'source', runs, vmid }),
   );
   const { path, text } = guest;
   const held = { path, contents: toBase64(text) };

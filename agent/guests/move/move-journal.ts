@@ -45,7 +45,11 @@ export const newJournal = (
     'boot' | 'disks' | 'id' | 'isLive' | 'kind' | 'partner' | 'renamed' | 'role' | 'runs' | 'vmid'
   >,
 ): StoredMove => ({
-  ...{ format: FORMAT, isWhole: false, isDeciding: false, silentSinceMs: null, trouble: null },
+  format: FORMAT,
+  isWhole: false,
+  isDeciding: false,
+  silentSinceMs: null,
+  trouble: null,
   ...begun,
 });
 

@@ -17,9 +17,14 @@ export interface Target {
 
 /** Options of ssh. They notice a lost connection after 6 seconds, in which a guest may be paused on both nodes. */
 const OPTIONS = {
-  ...{ BatchMode: 'yes', ConnectTimeout: '5', ServerAliveInterval: '2', ServerAliveCountMax: '3' },
+  BatchMode: 'yes',
+  ConnectTimeout: '5',
+  ServerAliveInterval: '2',
+  ServerAliveCountMax: '3',
   // QEMU runs as a user of its own, and must be able to open the forwarded sockets.
-  ...{ StreamLocalBindMask: '0111', StreamLocalBindUnlink: 'yes', ExitOnForwardFailure: 'yes' },
+  StreamLocalBindMask: '0111',
+  StreamLocalBindUnlink: 'yes',
+  ExitOnForwardFailure: 'yes',
 };
 
 /** The arguments with which ssh reaches root of the node. Rejects with a sentence. */

@@ -160,7 +160,16 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
   writeJournal(
     ports,
     newJournal({
-      ...{ boot: bootId(ports), disks: paths, id, isLive, kind, partner: source, renamed, role: 'target', runs, vmid },
+      boot: bootId(ports),
+      disks: paths,
+      id,
+      isLive,
+      kind,
+      partner: source,
+      renamed,
+      role: 'target',
+      runs,
+      vmid,
     }),
   );
   for (const { image, path } of disks) {

@@ -107,7 +107,12 @@ export class GuestCare {
     await tell(tree, node, (before) =>
       // After a restart of the machine, forget the guests that this node reported before.
       retold(isNewLife ? { ...before, guests: {} } : before, {
-        ...{ epoch, local, own, moving, starting, nowMs: clock.now() },
+        epoch,
+        local,
+        own,
+        moving,
+        starting,
+        nowMs: clock.now(),
       }),
     );
     await removeOldLocks(this.#ports);

@@ -24,7 +24,8 @@ export function retold(before: ToldGuests, present: PresentGuests): ToldGuests {
   const found = [...running].filter((vmid) => !known.has(vmid) && !present.moving.has(vmid));
   return {
     ...before,
-    ...{ epoch, starting: [...starting] },
+    epoch,
+    starting: [...starting],
     guests: Object.fromEntries([
       ...kept,
       ...found.map((vmid): [string, ToldGuest] => [String(vmid), { state: 'running', sinceMs: nowMs }]),

@@ -131,7 +131,13 @@ const volumesOf = (settings: VmSettings): { readonly slot: string; readonly volu
 
 /** The states of libvirt (virDomainState). */
 const STATES: Readonly<Record<string, LocalGuest['state']>> = {
-  ...{ '1': 'running', '2': 'running', '3': 'paused', '4': 'running', '5': 'off', '6': 'off', '7': 'paused' },
+  '1': 'running',
+  '2': 'running',
+  '3': 'paused',
+  '4': 'running',
+  '5': 'off',
+  '6': 'off',
+  '7': 'paused',
 };
 
 async function list(): Promise<readonly LocalGuest[]> {

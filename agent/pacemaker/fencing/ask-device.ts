@@ -50,7 +50,9 @@ export async function askDevice(
       return silent(`${err}\n${out}`.trim().split('\n').at(-1) || `${agent} ended with ${code ?? 'a signal'}`);
     const listed = plugOption === null ? null : await ask(agent, 'list', own);
     return {
-      ...{ power: code === 0 ? 'on' : 'off', trouble: '', plug },
+      power: code === 0 ? 'on' : 'off',
+      trouble: '',
+      plug,
       plugs: listed?.code === 0 ? plugsIn(listed.out) : [],
     };
   } catch (error) {

@@ -165,7 +165,9 @@ export class FileServing {
     const conditions = [{ path, contents: null }];
     this.#replies.submitWithoutCaller(isExclusive ? { kind: 'conditional', conditions, operation } : operation, {
       kind: 'createdAs',
-      ...{ path, inode, handle },
+      path,
+      inode,
+      handle,
     });
   }
 

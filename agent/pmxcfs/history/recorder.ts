@@ -210,8 +210,14 @@ export class HistoryRecorder {
     const endedBy = by === null ? null : this.#port.nameOf(by);
     const id = createHash('sha256').update(`${path}\0${version.epoch}.${version.index}\0`).update(data).digest('hex');
     return {
-      ...{ id: id.slice(0, 10), path, bytes: data.length, writtenMs: mtimeS * 1000 },
-      ...{ writer: this.#port.nameOf(writer), ...ended, endedBy, leftOut },
+      id: id.slice(0, 10),
+      path,
+      bytes: data.length,
+      writtenMs: mtimeS * 1000,
+      writer: this.#port.nameOf(writer),
+      ...ended,
+      endedBy,
+      leftOut,
       contents: Buffer.from(data.buffer, data.byteOffset, data.length).toString('base64'),
     };
   }

@@ -63,8 +63,12 @@ export function startWith(
 }
 
 export const refusal = (text: string, { kind, reason, line }: Fault, sinceMs: number): RefusedConf => ({
-  ...{ text, version: model(parse(text)).totem.configVersion },
-  ...{ kind, reason, line, sinceMs },
+  text,
+  version: model(parse(text)).totem.configVersion,
+  kind,
+  reason,
+  line,
+  sinceMs,
 });
 
 /** The record of a node that is about to start with an older file, because this one brings no ring. */

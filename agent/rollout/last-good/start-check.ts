@@ -37,7 +37,8 @@ export async function startFault(layout: NodeLayout, text: string, engine: Engin
 
 /** Without its full stop: the reason becomes part of a sentence. */
 const cannot = (reason: string, line: number | null = null): Fault => ({
-  ...{ kind: 'cannot-start', line },
+  kind: 'cannot-start',
+  line,
   reason: reason.replace(/\.$/, ''),
 });
 

@@ -65,7 +65,10 @@ export function greet(host: string, asker: Asker, proof: Proof, withinMs: number
   return new Promise((resolve) => {
     let failure = '';
     const socket = connect({
-      ...{ host, port: PORT, timeout: withinMs, ...CIPHERS },
+      host,
+      port: PORT,
+      timeout: withinMs,
+      ...CIPHERS,
       pskCallback: () => ({ psk: proof.secret, identity: identityOf(asker, proof) }),
       // The shared key proves the identity; there is no certificate.
       checkServerIdentity: () => undefined,

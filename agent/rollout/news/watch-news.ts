@@ -91,7 +91,9 @@ export function watchNews(ports: NewsPorts): { close(): void } {
     const fruitless = status().quorum.quorate ? null : ports.fruitless();
     if (fruitless === null && !status().quorum.quorate) return null;
     const news = newsFor(asker, {
-      ...{ engine: ports.engine(), conf: own.conf, from: hostname },
+      engine: ports.engine(),
+      conf: own.conf,
+      from: hostname,
       key: own.key === null ? null : proofOf(own.key).digest,
       rollout: await lastRollout(tree),
       removal:

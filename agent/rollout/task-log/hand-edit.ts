@@ -48,8 +48,18 @@ export async function noteRefusedEdit(ports: HandEditPorts, attempt: ConfAttempt
   } catch {
     // Without quorum it is only on this node at first, which shares it later.
     append({
-      ...{ format: TASK_FORMAT, id, kind: 'change-conf', title: asked, by: author, from, node: hostname, startedMs },
-      ...{ endedMs: startedMs, outcome: 'failed', detail: reason, ...(mark !== null && { process: mark }) },
+      format: TASK_FORMAT,
+      id,
+      kind: 'change-conf',
+      title: asked,
+      by: author,
+      from,
+      node: hostname,
+      startedMs,
+      endedMs: startedMs,
+      outcome: 'failed',
+      detail: reason,
+      ...(mark !== null && { process: mark }),
     });
   }
 }

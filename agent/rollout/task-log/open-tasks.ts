@@ -30,7 +30,11 @@ export function openTasks(layout: NodeLayout, { engine, log, regularly, tree }: 
     confWritten: (attempt) => {
       if (engine === null) return;
       const ports = {
-        ...{ hostname: layout.hostname, tree, clock: nodeClock, append, process: processMark(process.pid) },
+        hostname: layout.hostname,
+        tree,
+        clock: nodeClock,
+        append,
+        process: processMark(process.pid),
         engine: () => preferredEngine(layout),
       };
       void noteRefusedEdit(ports, attempt);

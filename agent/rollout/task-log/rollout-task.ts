@@ -9,8 +9,15 @@ export function taskOfRollout(rollout: Rollout): Task {
   const state: TaskOutcome = isOpen(rollout) ? 'running' : OUTCOME[outcome?.kind ?? 'refused'];
   const sentences = change.kind === 'conf' ? change.sentences : [];
   return {
-    ...{ format: TASK_FORMAT, id, ...wordsOf(rollout).task, by: author, from, node: startedOn, startedMs },
-    ...{ endedMs: outcome?.atMs ?? null, outcome: state },
+    format: TASK_FORMAT,
+    id,
+    ...wordsOf(rollout).task,
+    by: author,
+    from,
+    node: startedOn,
+    startedMs,
+    endedMs: outcome?.atMs ?? null,
+    outcome: state,
     detail: outcome === null ? '' : `${outcome.reason}${outcome.by === author ? '' : ` (${outcome.by})`}`,
     ...(sentences.length > 0 && { steps: [{ title: 'Changes', state: 'done', output: [...sentences] }] }),
   };

@@ -41,9 +41,17 @@ export const taskLog = ({ append, login, newer, node, now, process: mark, read }
   record: async (begun, watcher, work) => {
     const steps = new Map<string, Step>();
     const task: Task = {
-      ...{ format: TASK_FORMAT, id: randomUUID(), kind: begun.kind, title: begun.title },
-      ...{ by: begun.by ?? `${login.user}@${node}`, from: login.from, node },
-      ...{ startedMs: now(), endedMs: null, outcome: 'running', detail: '' },
+      format: TASK_FORMAT,
+      id: randomUUID(),
+      kind: begun.kind,
+      title: begun.title,
+      by: begun.by ?? `${login.user}@${node}`,
+      from: login.from,
+      node,
+      startedMs: now(),
+      endedMs: null,
+      outcome: 'running',
+      detail: '',
       ...(mark !== null && { process: mark }),
     };
     append(task);
@@ -76,7 +84,10 @@ export function ownTaskLog(
   login: Login = loginOf(process.pid),
 ): TaskLog {
   return taskLog({
-    ...{ node: layout.hostname, login, process: processMark(process.pid), now: Date.now },
+    node: layout.hostname,
+    login,
+    process: processMark(process.pid),
+    now: Date.now,
     append: appendTo(taskFolder(layout), warn),
     read: () => readTasks(taskFolder(layout)),
     newer: () => countNewer(taskFolder(layout)),

@@ -64,13 +64,17 @@ export async function reaches(
   );
   if (!plan.ok) throw new Error(words.firewallLineHasError(plan.error.file, plan.error.line, plan.error.message));
   const found = reached(plan.value, {
-    ...{ source, node, port, networks: own },
+    source,
+    node,
+    port,
+    networks: own,
     targets: [...addresses, ...own.map(({ address }) => address)],
   });
   if (!found.ok) throw new Error(found.error);
   const { action, by, sentence } = found.value;
   return {
-    ...{ action, sentence },
+    action,
+    sentence,
     by: by === null ? null : { path: by.file === 'host.fw' ? host : CLUSTER_FILE, line: by.line },
   };
 }

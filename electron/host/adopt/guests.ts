@@ -63,7 +63,10 @@ export function readResources(text: string, silent: ReadonlySet<string>): GuestV
     const { detail, state } = stateOf(one, silent);
     const runs = state === 'running' || state === 'paused';
     return {
-      ...{ vmid: one.vmid, kind: one.type === 'qemu' ? 'vm' : 'container', node: one.node, name: one.name ?? null },
+      vmid: one.vmid,
+      kind: one.type === 'qemu' ? 'vm' : 'container',
+      node: one.node,
+      name: one.name ?? null,
       state,
       detail,
       cores: one.maxcpu ?? 1,
@@ -72,8 +75,11 @@ export function readResources(text: string, silent: ReadonlySet<string>): GuestV
       memoryUsed: runs ? (one.mem ?? null) : null,
       upMs: runs && one.uptime !== undefined ? one.uptime * 1000 : null,
       // The list of Proxmox VE does not have these fields.
-      ...{ onBoot: false, startup: null, isProtected: false },
-      ...{ lock: one.lock ?? null, isTemplate: Boolean(one.template) },
+      onBoot: false,
+      startup: null,
+      isProtected: false,
+      lock: one.lock ?? null,
+      isTemplate: Boolean(one.template),
       ...(one.hastate !== undefined && { haState: one.hastate }),
     };
   });

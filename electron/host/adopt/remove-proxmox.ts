@@ -77,7 +77,11 @@ export async function planProxmoxRemoval(ground: Ground, nodeId: number, name: s
   const expected = expectedVotes - votes;
   const left = guestsLeft(guests, name, first.name);
   return {
-    ...{ nodeId, name, state: 'absent', nodes: [{ nodeId, name, state: 'absent' }], isLocal: false },
+    nodeId,
+    name,
+    state: 'absent',
+    nodes: [{ nodeId, name, state: 'absent' }],
+    isLocal: false,
     before: { present: totalVotes, expected: expectedVotes, quorum },
     after: { present: totalVotes, expected, quorum: Math.floor(expected / 2) + 1 },
     guests: guests.map(({ id }) => id),

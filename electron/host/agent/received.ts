@@ -167,7 +167,11 @@ const report = z.looseObject({
     .nullable(),
   firewallChange: z
     .looseObject({
-      ...{ id: name, author: name, leader: name, startedMs: time, paths: z.array(sentence).max(1000) },
+      id: name,
+      author: name,
+      leader: name,
+      startedMs: time,
+      paths: z.array(sentence).max(1000),
       phase: z.enum(['check', 'load', 'confirm', 'undo']),
       remainingMs: duration.nullable(),
     })
@@ -236,7 +240,11 @@ const volumeKind = z.enum(['iso', 'disk', 'template', 'backup']);
 const material = z.looseObject({
   storages: z.array(
     z.looseObject({
-      ...{ id: name, isShared: z.boolean(), content: z.array(name), free: amount, total: amount },
+      id: name,
+      isShared: z.boolean(),
+      content: z.array(name),
+      free: amount,
+      total: amount,
       isoFolder: z.string().startsWith('/').max(4096),
     }),
   ),

@@ -135,8 +135,12 @@ export function clusterView(
     asOfMs: live && !isOld(best.heardMs, nowMs) ? null : best.heardMs,
     summary: votesWords(engine, live),
     health: healthOf({
-      ...{ engine: engine.engine, quorum: engine.quorum, members, live },
-      ...{ engineState: engine.state, hostname: best.report.hostname },
+      engine: engine.engine,
+      quorum: engine.quorum,
+      members,
+      live,
+      engineState: engine.state,
+      hostname: best.report.hostname,
       readOnly: writability === 'read-only',
       whyReadOnly:
         fileSystem?.synced === true && fileSystem.writability.kind === 'read-only'

@@ -110,7 +110,9 @@ export class Fleet {
         report === null ? [] : [{ hostId: id, reachable: reachable || adoptedLive, lab, report, reportedMs, heardMs }],
       );
       const hosts = hostsNow.map((host) => ({
-        ...{ id: host.id, address: host.entry.address, connection: connectionOf(host) },
+        id: host.id,
+        address: host.entry.address,
+        connection: connectionOf(host),
         agentFailed: host.agent.kind === 'failed' || host.agent.kind === 'absent',
         maintenanceMs: this.#settings.maintenance[host.id] ?? null,
         changing: this.#events.changing(host.id),

@@ -44,7 +44,13 @@ function bothEnds(
     if (known === undefined || RANK[status.state] > RANK[known.state]) links.set(status.link, status);
   }
   return [...links.values()].map(({ link, state, since, latencyUs, mtu, failures }) => ({
-    ...{ link, peer, state, since, latencyUs, mtu, failures },
+    link,
+    peer,
+    state,
+    since,
+    latencyUs,
+    mtu,
+    failures,
   }));
 }
 
@@ -59,7 +65,8 @@ function summed(link: number, all: readonly (PeerLink & { readonly link: number 
     link,
     peers: peers.filter(({ state }) => state === 'down'),
     sum: {
-      ...{ peers: peers.length, up: up.length },
+      peers: peers.length,
+      up: up.length,
       latencyUs: times.length === 0 ? null : [Math.min(...times), Math.max(...times)],
       mtu: sizes.length === 0 ? null : Math.min(...sizes),
     },

@@ -138,7 +138,8 @@ function agentOrder(guest: GuestView, order: OwnOrder): GuestOrder {
     }
     case 'back-up':
       return {
-        ...{ kind: 'back-up', vmid },
+        kind: 'back-up',
+        vmid,
         backup: { mode: order.mode, to: order.to, compress: 'zstd', prune: null, by },
       };
     case 'destroy':

@@ -13,8 +13,17 @@ import { readState, stateScript, type ProxmoxState } from './proxmox-state.ts';
 import { proxmoxHaView } from './read-proxmox.ts';
 
 const NOTHING: HaView = {
-  ...{ by: 'pacemaker', canChange: false, pacemaker: 'absent', reason: null, isPaused: false, isQuorate: false },
-  ...{ nodes: [], resources: [], rules: [], checks: [], fencing: { kind: 'none', devices: [], resets: [] } },
+  by: 'pacemaker',
+  canChange: false,
+  pacemaker: 'absent',
+  reason: null,
+  isPaused: false,
+  isQuorate: false,
+  nodes: [],
+  resources: [],
+  rules: [],
+  checks: [],
+  fencing: { kind: 'none', devices: [], resets: [] },
 };
 
 /** Older versions of crm_mon know only the option --as-xml. */

@@ -74,7 +74,8 @@ export function readProxmox(printed: string): StopDetails {
     return vmid === undefined ? [] : [[vmid, ownStoragesIn(text, kind, files.get('storage.cfg') ?? '')] as const];
   });
   return {
-    ...{ pacemaker: null, ownStorages: Object.fromEntries(own) },
+    pacemaker: null,
+    ownStorages: Object.fromEntries(own),
     free: Object.fromEntries(freeMemory(files.get('.rrd') ?? '')),
   };
 }

@@ -63,7 +63,9 @@ async function shortTest(
     const [centre = null] = tested.length === 1 ? tested : [];
     const { result, problems } = await testedBeforeChange(async () => {
       const measured = await measure({
-        ...{ participants, signal, operation: `network${randomBytes(8).toString('hex')}` },
+        participants,
+        signal,
+        operation: `network${randomBytes(8).toString('hex')}`,
         course: { ...COURSE, centre },
         clientOf: (one) => (one.hostId === null ? null : fleet.host(one.hostId).client),
       });

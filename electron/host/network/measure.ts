@@ -40,7 +40,11 @@ export async function measure(measuring: Measuring): Promise<Measured> {
   });
   if (asked.length < 2) throw new Error(words.needsTwoHosts);
   const plan: ProbePlan = {
-    ...{ id: randomBytes(8).toString('hex'), hosts, centre: null, gatherMs: GATHER_MS, leader: null },
+    id: randomBytes(8).toString('hex'),
+    hosts,
+    centre: null,
+    gatherMs: GATHER_MS,
+    leader: null,
     ...course,
     intervalMs: Math.max(course.intervalMs, leastInterval({ hosts })),
   };

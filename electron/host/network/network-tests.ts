@@ -46,8 +46,15 @@ export class NetworkTests {
         const startedMs = Date.now();
         const show = (measured: Measured, progress: number, endedMs: number | null): void => {
           this.#tests.set(clusterId, {
-            ...{ operation: id, clusterId, startedMs, endedMs, progress, links: linksOf(measured.plan) },
-            ...{ packets, cells: measured.result.cells, problems: measured.problems },
+            operation: id,
+            clusterId,
+            startedMs,
+            endedMs,
+            progress,
+            links: linksOf(measured.plan),
+            packets,
+            cells: measured.result.cells,
+            problems: measured.problems,
             hosts: participants.map(({ id: host, name: called, hostId }) => ({ id: host, name: called, hostId })),
           });
           this.#changed();
@@ -55,8 +62,11 @@ export class NetworkTests {
         const shown = { id: 'measure', title: words.sendPackets, command: null, where: name };
         step({ ...shown, state: 'running', output: [] });
         const measured = await measure({
-          ...{ participants, operation: id, signal, clientOf: (one) => this.#clientOf(one) },
-          course: { ...{ packets, intervalMs, soakS }, multicast: this.#hasMulticast(order) },
+          participants,
+          operation: id,
+          signal,
+          clientOf: (one) => this.#clientOf(one),
+          course: { packets, intervalMs, soakS, multicast: this.#hasMulticast(order) },
           onReports: (plan, reports) => {
             const result = resultOf(plan, reports);
             // The missing packets may still come.

@@ -35,10 +35,15 @@ export function clusterParticipants(
   const members = cluster.members.map(({ nodeId, name, hostId, addresses }): Participant => {
     const host = hosts.find(({ id }) => id === hostId);
     return {
-      ...{ id: nodeId, name, hostId },
+      id: nodeId,
+      name,
+      hostId,
       whyNot: host === undefined ? words.notListed : whyNot(host),
       addresses: addresses.map(({ link, address }) => ({
-        ...{ link, address, port: TEST_PORT, enginePort: portOf(link) },
+        link,
+        address,
+        port: TEST_PORT,
+        enginePort: portOf(link),
       })),
     };
   });
@@ -51,7 +56,10 @@ export function clusterParticipants(
     }
   }
   const newcomers = free.map((host, index): Participant => ({
-    ...{ id: FIRST_FREE + index, name: nameOf(host), hostId: host.id, whyNot: whyNot(host) },
+    id: FIRST_FREE + index,
+    name: nameOf(host),
+    hostId: host.id,
+    whyNot: whyNot(host),
     addresses: [...networks].flatMap(([link, among]): ProbeAddress[] => {
       const own = host.report?.addresses.find(({ address, prefix }) => among.has(networkOf(address, prefix)));
       return own === undefined ? [] : [{ link, address: own.address, port: portOf(link), enginePort: null }];
@@ -75,7 +83,10 @@ export function freeParticipants(hosts: readonly Host[], portOf: Ports): Partici
     .sort((a, b) => b.size - a.size || reachedBy(b, hosts) - reachedBy(a, hosts))
     .slice(0, MOST_LINKS);
   return hosts.map((host, index) => ({
-    ...{ id: FIRST_FREE + index, name: nameOf(host), hostId: host.id, whyNot: whyNot(host) },
+    id: FIRST_FREE + index,
+    name: nameOf(host),
+    hostId: host.id,
+    whyNot: whyNot(host),
     addresses: shared.flatMap((addresses, link): ProbeAddress[] => {
       const address = addresses.get(host.id);
       return address === undefined ? [] : [{ link, address, port: portOf(link), enginePort: null }];

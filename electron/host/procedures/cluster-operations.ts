@@ -293,7 +293,8 @@ export function join(context: ProcedureContext, clusterId: string, hostIds: read
       result: (hosts.length === 1 ? words.joined : words.haveJoined)(names, cluster.name),
       cancellable: true,
       locks: [clusterId, ...hostIds],
-      ...{ clusterId, hostIds },
+      clusterId,
+      hostIds,
       again: () => join(context, clusterId, hostIds),
     },
     async (running) => {
@@ -307,7 +308,10 @@ export function join(context: ProcedureContext, clusterId: string, hostIds: read
       const joining = new Set(newcomers.map(({ agent }) => agent));
       const others = fleet.reachableMembers(clusterId).flatMap(({ client }) => client ?? []);
       await joinHosts({
-        ...{ member, newcomers, operation: running.id, signal: running.signal },
+        member,
+        newcomers,
+        operation: running.id,
+        signal: running.signal,
         others: others.filter((agent) => agent !== member && !joining.has(agent)),
         checkNetwork: (places) =>
           checkNetworkBeforeJoin(fleet, clusterId, newcomersAt(hostIds, places), running.signal),

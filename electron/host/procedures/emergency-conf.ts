@@ -46,8 +46,12 @@ export async function emergencyConf({ nodes, text, author, operation, onStep }: 
   const compared = [...digests].map(([name, digest]) => `${name}: ${digest}`);
   const away = missing.length === 0 ? [] : [words.unreachable(missing.join(', '))];
   onStep({
-    ...{ id: 'compare', title: words.compareCopies, command, where },
-    ...{ state: same ? 'done' : 'failed', output: [...compared, ...failed, ...away] },
+    id: 'compare',
+    title: words.compareCopies,
+    command,
+    where,
+    state: same ? 'done' : 'failed',
+    output: [...compared, ...failed, ...away],
   });
   if (failed.length > 0) throw new Error(words.notEveryNodeHasFile(failed.join('. ')));
   if (distinct.size > 1) throw new Error(words.copiesDiffer);

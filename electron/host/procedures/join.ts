@@ -56,7 +56,12 @@ const clock = {
 };
 
 export const requestOf = (name: string, offered: AddNodeRequest['offered']): AddNodeRequest => ({
-  ...{ name, addresses: [], offered, nodeId: null, votes: 1, author: author() },
+  name,
+  addresses: [],
+  offered,
+  nodeId: null,
+  votes: 1,
+  author: author(),
 });
 
 /** Rejects with a sentence when the join fails or is cancelled (agent/changes/join/lead-join.ts). */
@@ -85,7 +90,8 @@ export async function joinHosts(options: JoinOptions): Promise<void> {
         name: agent.greeting.hostname,
         voters: () => votersSeenBy(agent),
       })),
-      ...{ clock, signal },
+      clock,
+      signal,
       onStep: (where, step) => onStep({ ...step, where }),
     });
   } finally {

@@ -32,7 +32,8 @@ export function addWitness(context: ProcedureContext, clusterId: string, hostId:
       result: words.witnessAdded(host.entry.name, cluster.name),
       cancellable: true,
       locks: [clusterId, hostId],
-      ...{ clusterId, hostIds: [hostId] },
+      clusterId,
+      hostIds: [hostId],
       again: () => addWitness(context, clusterId, hostId),
     },
     (running) =>

@@ -63,7 +63,10 @@ export function parseKnownHosts(text: string, file: string): KnownHostsFile {
     if (keyTypeOf(Buffer.from(key.slice(0, 96), 'base64')) !== keyType) return;
     const isHashed = names.startsWith('|');
     const line: KnownHostLine = {
-      ...{ where: `${file}:${index + 1}`, revoked, keyType, key },
+      where: `${file}:${index + 1}`,
+      revoked,
+      keyType,
+      key,
       patterns: (isHashed ? names : names.toLowerCase()).split(','),
     };
     if (isHashed) hashed.push(line);

@@ -212,7 +212,8 @@ function logIn(
     algorithms: { serverHostKey: hostKeyOrder(recordedTypes(knownHostsFor(target, options), label)) },
     ...(through === null ? {} : { sock: through }),
     ...(target.bindAddress === null ? {} : { localAddress: target.bindAddress }),
-    ...{ forceIPv4: target.family === 4, forceIPv6: target.family === 6 },
+    forceIPv4: target.family === 4,
+    forceIPv6: target.family === 6,
   };
 
   return new Promise((resolve) => {

@@ -91,7 +91,10 @@ export function resolvedTarget(
   const seconds = Number(one('connecttimeout') ?? 0);
   const family = one('addressfamily');
   return {
-    ...{ name: entered.address, address, port, user },
+    name: entered.address,
+    address,
+    port,
+    user,
     identityFiles: entered.identityFile === null && areDefault ? null : keys.map(path),
     certificateFiles: all('certificatefile').map(path),
     identitiesOnly: one('identitiesonly') === 'yes',

@@ -60,7 +60,15 @@ export class OwnTasks {
 function taskOf(operation: OperationView, by: string): Task {
   const { endedMs, error, id, kind, result, startedMs, state, steps, title } = operation;
   return {
-    ...{ format: TASK_FORMAT, id, kind, title, by, from: null, startedMs, endedMs, outcome: state },
+    format: TASK_FORMAT,
+    id,
+    kind,
+    title,
+    by,
+    from: null,
+    startedMs,
+    endedMs,
+    outcome: state,
     node: steps[0]?.where ?? '',
     detail: error ?? (state === 'done' ? result : ''),
     steps: shortSteps(steps),
@@ -82,8 +90,16 @@ function taskOfApply({
   version,
 }: EndedApply): Task {
   return {
-    ...{ format: TASK_FORMAT, id, kind: 'apply-conf', title: words.appliedVersion(version), by: author, from: null },
-    ...{ node: leader, startedMs, endedMs, outcome: OUTCOME[outcome] },
+    format: TASK_FORMAT,
+    id,
+    kind: 'apply-conf',
+    title: words.appliedVersion(version),
+    by: author,
+    from: null,
+    node: leader,
+    startedMs,
+    endedMs,
+    outcome: OUTCOME[outcome],
     detail: by === author ? reason : `${reason} (${by})`,
     steps: [{ title: words.changes, state: 'done', output: [...changes] }],
   };

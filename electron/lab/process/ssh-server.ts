@@ -89,7 +89,9 @@ function serveTerminal(
   const prompt = `${options.env['RINGMASTER_HOSTNAME'] ?? 'node'}:\\w\\$ `;
   const shell = `tty >&3; exec 3>&-; stty rows ${rows} cols ${cols}; exec env PS1='${prompt}' bash --norc`;
   const child = spawn(SCRIPT, ['-qfec', shell, '/dev/null'], {
-    ...{ env: { ...options.env, TERM: 'xterm-256color' }, cwd: options.cwd, detached: true },
+    env: { ...options.env, TERM: 'xterm-256color' },
+    cwd: options.cwd,
+    detached: true,
     stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
   });
   connect(child, channel);

@@ -84,7 +84,9 @@ onMounted(() => {
   hoversOutliveEditors();
   editor.addCommand(monaco.KeyMod.CtrlCmd | monaco.KeyCode.KeyS, () => emit('review'));
   editor.addAction({
-    ...{ id: 'copy-address', label: texts.copyAddressOfThisLine, contextMenuGroupId: '9_cutcopypaste' },
+    id: 'copy-address',
+    label: texts.copyAddressOfThisLine,
+    contextMenuGroupId: '9_cutcopypaste',
     run: (here) => copyAddress(addressOf(here.getPosition()?.lineNumber ?? 1)),
   });
   show();

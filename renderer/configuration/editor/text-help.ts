@@ -94,7 +94,11 @@ function symbolOf(
     link: monaco.languages.SymbolKind.Interface,
   };
   return {
-    ...{ name, detail, kind: kinds[kind], tags: [], range },
+    name,
+    detail,
+    kind: kinds[kind],
+    tags: [],
+    range,
     selectionRange: new monaco.Range(line, 1, line, model.getLineMaxColumn(line)),
     children: children.map((child) => symbolOf(monaco, model, child)),
   };

@@ -32,8 +32,12 @@ const nodes = computed(() => {
     const written = (name: string): string =>
       sections[index]?.entries.findLast((entry) => entry.name === name)?.value ?? '';
     return {
-      ...{ node, index, who: node.name ?? texts.node(node.nodeId ?? index + 1), problems: problems.get(index) ?? [] },
-      ...{ id: written('nodeid'), votes: written('quorum_votes') },
+      node,
+      index,
+      who: node.name ?? texts.node(node.nodeId ?? index + 1),
+      problems: problems.get(index) ?? [],
+      id: written('nodeid'),
+      votes: written('quorum_votes'),
       offers: (link: number) => (machine === undefined ? [] : offersFor(machine, link)),
     };
   });

@@ -74,7 +74,13 @@ export function settingsOf(text: string, dialect: Dialect): Setting[] {
     const facts = new Map(keysOf(path).map((fact) => [fact.name, fact]));
     const inEffect = new Map(sections.flatMap(({ entries }) => entries).map((entry) => [entry.name, entry]));
     return [...inEffect.values()].map(({ name, value, line }) => ({
-      ...{ id: idOf(path, name, suffix), path, name, link, value, line, fact: facts.get(name) ?? null },
+      id: idOf(path, name, suffix),
+      path,
+      name,
+      link,
+      value,
+      line,
+      fact: facts.get(name) ?? null,
     }));
   });
   const known = new Set(present.map(({ id }) => id));
@@ -84,8 +90,13 @@ export function settingsOf(text: string, dialect: Dialect): Setting[] {
         dialect === 'ringmaster' ? isBundledKey(`${path}.${name}`) : effect !== 'none' && name !== 'linknumber',
       )
       .map((fact): Setting => ({
-        ...{ id: idOf(path, fact.name, link === null ? '' : `#${link}`), path, name: fact.name },
-        ...{ link, value: null, line: null, fact },
+        id: idOf(path, fact.name, link === null ? '' : `#${link}`),
+        path,
+        name: fact.name,
+        link,
+        value: null,
+        line: null,
+        fact,
       }))
       .filter(({ id }) => !known.has(id));
   return [

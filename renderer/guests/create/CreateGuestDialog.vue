@@ -52,7 +52,14 @@ const nodes = computed(() =>
   rooms.map(({ node }) => node).filter((node) => image.value === null || image.value.nodes.includes(node)),
 );
 const more = reactive<MoreForm>({
-  ...{ node: '', storage: '', bridge: '', cores: '', memory: '', disk: '', onBoot: true, start: true },
+  node: '',
+  storage: '',
+  bridge: '',
+  cores: '',
+  memory: '',
+  disk: '',
+  onBoot: true,
+  start: true,
 });
 const material = computed(() => found.value?.find(({ node }) => node === more.node) ?? null);
 const storages = computed(() =>
@@ -118,7 +125,12 @@ async function create(): Promise<void> {
   const { bridge, cores, disk, memory, node, onBoot, start, storage } = more;
   await order.send(
     creation({
-      ...{ name: name.value.trim(), image: image.value, node, storage, onBoot, start },
+      name: name.value.trim(),
+      image: image.value,
+      node,
+      storage,
+      onBoot,
+      start,
       size: { cores: Number(cores), memory: Number(memory), disk: Number(disk) },
       bridge: bridge === '' ? null : bridge,
     }),

@@ -46,7 +46,10 @@ export function creation(choice: GuestChoice): Extract<GuestsOrder, { readonly k
   const isDisc = image.kind === 'iso';
   const options = {
     ...common,
-    ...{ ostype: 'l26', cpu: 'x86-64-v2-AES', scsihw: 'virtio-scsi-pci', serial0: 'socket' },
+    ostype: 'l26',
+    cpu: 'x86-64-v2-AES',
+    scsihw: 'virtio-scsi-pci',
+    serial0: 'socket',
     scsi0: isDisc ? `${storage}:${disk}` : `${storage}:${disk},import-from=${image.volume}`,
     ...(isDisc && { ide2: `${image.volume},media=cdrom` }),
     // The empty disk is tried first, so that the guest starts from it as soon as it is installed.

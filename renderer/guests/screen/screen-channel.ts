@@ -8,8 +8,13 @@ import { base64Of, bytesOf } from '../../files/decode.ts';
 export function screenChannel(id: string, ended: (reason: string) => void): Channel {
   let sent = Promise.resolve();
   const channel: Channel & { readyState: string } = {
-    ...{ binaryType: 'arraybuffer', protocol: '', readyState: 'open' },
-    ...{ onopen: null, onmessage: null, onclose: null, onerror: null },
+    binaryType: 'arraybuffer',
+    protocol: '',
+    readyState: 'open',
+    onopen: null,
+    onmessage: null,
+    onclose: null,
+    onerror: null,
     send: (data) => {
       // noVNC writes its next message into the same memory.
       const bytes = ArrayBuffer.isView(data)

@@ -73,7 +73,9 @@ function moves({ operations, finals, placed }: History): string[] {
 }
 
 const stepOfMove = (move: Of<'move'>): Step => ({
-  ...{ begun: move.begun, ended: move.ended, operation: move },
+  begun: move.begun,
+  ended: move.ended,
+  operation: move,
   apply: (place) => (place === move.action.from ? move.action.to : null),
 });
 

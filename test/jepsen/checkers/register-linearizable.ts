@@ -116,8 +116,15 @@ function lastReads(key: string, { operations, finals }: History): Of<'read'>[] {
   const time =
     operations.reduce((last, { begun, ended }) => Math.max(last, begun, ended === Infinity ? begun : ended), 0) + 1;
   return finals.map(({ node, registers }) => ({
-    ...{ process: `${node}.final`, node, action: { f: 'read', key, mode: 'settled' }, begun: time, ended: time },
-    ...{ type: 'ok', error: '', outcome: { read: registers[key] ?? null }, mount: 0 },
+    process: `${node}.final`,
+    node,
+    action: { f: 'read', key, mode: 'settled' },
+    begun: time,
+    ended: time,
+    type: 'ok',
+    error: '',
+    outcome: { read: registers[key] ?? null },
+    mount: 0,
   }));
 }
 

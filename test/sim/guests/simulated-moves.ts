@@ -24,7 +24,14 @@ export class SimulatedMoves {
     const isLive = runs && world.chance.happens(0.7);
     const { boot } = from;
     from.journal = {
-      ...{ id, role: 'source', partner: to.name, isLive, runs, isWhole: false, isDeciding: false, boot },
+      id,
+      role: 'source',
+      partner: to.name,
+      isLive,
+      runs,
+      isWhole: false,
+      isDeciding: false,
+      boot,
     };
     from.leader = { id, step: 'record' };
     world.say(`${id} begins, ${from.name} to ${to.name}, ${isLive ? 'live' : runs ? 'stopped for it' : 'off'}`);
@@ -47,9 +54,16 @@ export class SimulatedMoves {
     const { copy, disk, isSilent, journal, machine, name, silentMs } = host;
     if (journal === null) return null;
     return {
-      ...{ journal, self: name, isCurrent: hasQuorum(host), owner, copy, silentMs },
-      ...{ record: records.get(journal.id)?.state ?? null, machine: isSilent ? 'unknown' : machine },
-      ...{ isSameBoot: journal.boot === host.boot, hasDisks: disk !== null && disk.data !== null },
+      journal,
+      self: name,
+      isCurrent: hasQuorum(host),
+      owner,
+      copy,
+      silentMs,
+      record: records.get(journal.id)?.state ?? null,
+      machine: isSilent ? 'unknown' : machine,
+      isSameBoot: journal.boot === host.boot,
+      hasDisks: disk !== null && disk.data !== null,
     };
   }
 

@@ -37,8 +37,19 @@ export class GuestWorld implements MovingWorld {
     this.#hands = hands;
     this.#moves = new SimulatedMoves(this);
     this.hosts = NAMES.map((name) => ({
-      ...{ name, isOn: true, isConnected: true, boot: 1, machine: 'none', memory: null, disk: null, journal: null },
-      ...{ isFull: false, isSilent: false, leader: null, silentMs: 0, copy: null },
+      name,
+      isOn: true,
+      isConnected: true,
+      boot: 1,
+      machine: 'none',
+      memory: null,
+      disk: null,
+      journal: null,
+      isFull: false,
+      isSilent: false,
+      leader: null,
+      silentMs: 0,
+      copy: null,
     }));
     const first = this.host('pve1');
     first.disk = { data: 1 };

@@ -61,9 +61,13 @@ export interface End {
 
 export async function run({ engine, trouble, nodes: count, chance }: Start, seconds: number): Promise<End> {
   const conf = newConf({
-    ...{ clusterName: 'c', transport: 'udpu', secauth: 'off' },
+    clusterName: 'c',
+    transport: 'udpu',
+    secauth: 'off',
     nodes: Array.from({ length: count }, (_, index) => ({
-      ...{ nodeId: index + 1, name: `n${index + 1}`, votes: 1 },
+      nodeId: index + 1,
+      name: `n${index + 1}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.0.${index + 1}` }],
     })),
   });
@@ -75,16 +79,29 @@ export async function run({ engine, trouble, nodes: count, chance }: Start, seco
     const isUp = node.upAt !== null && node.upAt <= now;
     const ring = new Set(node.ring.map(({ id }) => id));
     return {
-      ...{ engine, clusterName: 'c', transport: 'udpu', ringId: null, links: [], localNode: nodeId(node.id) },
+      engine,
+      clusterName: 'c',
+      transport: 'udpu',
+      ringId: null,
+      links: [],
+      localNode: nodeId(node.id),
       state: isUp ? { kind: 'operational' } : { kind: 'down', reason: 'it starts' },
       configVersion: node.runs === newer ? 5 : 4,
       members: nodes.map(({ id }) => ({
-        ...{ nodeId: nodeId(id), name: `n${id}`, votes: 1, addresses: [], local: id === node.id },
+        nodeId: nodeId(id),
+        name: `n${id}`,
+        votes: 1,
+        addresses: [],
+        local: id === node.id,
         state: ring.has(id) ? 'member' : 'absent',
       })),
       quorum: {
-        ...{ quorate: node.quorate, quorum, expectedVotes: count, highestExpected: count },
-        ...{ totalVotes: ring.size, flags: [] },
+        quorate: node.quorate,
+        quorum,
+        expectedVotes: count,
+        highestExpected: count,
+        totalVotes: ring.size,
+        flags: [],
       },
     };
   };
@@ -136,16 +153,14 @@ export async function run({ engine, trouble, nodes: count, chance }: Start, seco
         instant: () => instantAt(now * 1000),
         log: () => undefined,
       }),
-      ...{
-        text,
-        runs: text,
-        isWithoutVersion: false,
-        upAt: null,
-        ring: [],
-        quorate: false,
-        switches: 0,
-        lastSwitch: 0,
-      },
+      text,
+      runs: text,
+      isWithoutVersion: false,
+      upAt: null,
+      ring: [],
+      quorate: false,
+      switches: 0,
+      lastSwitch: 0,
     };
     return node;
   });

@@ -68,7 +68,12 @@ class Waits implements ReplicaChecker {
 export function joinUnderLoad({ seed, files, missing, bandwidth }: Joining): Joined {
   const ids = [nodeId(1), nodeId(2), nodeId(3)];
   const plan: Plan = {
-    ...{ seed, nodes: ids, timeouts: defaultTimeouts(3), datagram: 1_400, window: 64, patient: false },
+    seed,
+    nodes: ids,
+    timeouts: defaultTimeouts(3),
+    datagram: 1_400,
+    window: 64,
+    patient: false,
     quorum: quorumSettingsOf(new Map(ids.map((id) => [id, 1]))),
     faults: { ...CALM, bandwidth },
     workload: { pause: 100, burst: 1, small: 20, large: 0 },

@@ -124,23 +124,26 @@ export class ReplicaNodes implements Application {
     this.sessions += 1;
     const image = this.disk(node).image();
     const opened = Replica.open({
-      ...{ self: node.id, mode: 'cluster', session: this.sessions, hash: sha, image },
-      ...{ outcomeTimeoutMs: OUTCOME_TIMEOUT_MS, agreementTimeoutMs: AGREEMENT_TIMEOUT_MS },
+      self: node.id,
+      mode: 'cluster',
+      session: this.sessions,
+      hash: sha,
+      image,
+      outcomeTimeoutMs: OUTCOME_TIMEOUT_MS,
+      agreementTimeoutMs: AGREEMENT_TIMEOUT_MS,
       ...(this.options.largePieces === true ? {} : { pieceBytes: PIECE_BYTES, inFlightBytes: IN_FLIGHT_BYTES }),
     });
     if (!opened.ok) return this.report('acknowledged-kept', `the disk of node ${node.id} has no tree: ${opened.error}`);
     const quorum: Quorum = { quorate: false, needed: Infinity, expected: Infinity, votes: this.votes };
     const running: Running = {
-      ...{
-        replica: opened.value,
-        life: node.life,
-        asked: new Map(),
-        unsent: [],
-        ring: null,
-        members: [],
-        wasQuorate: false,
-        quorum,
-      },
+      replica: opened.value,
+      life: node.life,
+      asked: new Map(),
+      unsent: [],
+      ring: null,
+      members: [],
+      wasQuorate: false,
+      quorum,
     };
     this.running.set(node.id, running);
   }
@@ -308,7 +311,9 @@ export class ReplicaNodes implements Application {
     const { replica } = running;
     const isSettled = node.phase === 'operational' && running.ring !== null;
     return {
-      ...{ node: node.id, synced: replica.status().synced, quorate: running.quorum.quorate },
+      node: node.id,
+      synced: replica.status().synced,
+      quorate: running.quorum.quorate,
       ring: isSettled && running.ring !== null ? showRing(running.ring) : null,
       version: replica.version,
       digest: () => Buffer.from(replica.digest()).toString('hex'),
@@ -316,7 +321,9 @@ export class ReplicaNodes implements Application {
         const found = replica.tree.find(name);
         return found.ok ? found.value : null;
       },
-      ...{ unstored: this.disk(node).backlog, unsent: running.unsent.length, waiting: running.asked.size },
+      unstored: this.disk(node).backlog,
+      unsent: running.unsent.length,
+      waiting: running.asked.size,
     };
   }
 

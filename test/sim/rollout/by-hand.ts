@@ -21,7 +21,7 @@ const byHand = (
   make: (cluster: RolloutCluster) => Promise<void>,
   ends: Scenario['ends'] = 'confirmed',
   more: Partial<Scenario> = {},
-): Scenario => ({ ...{ ends, change: { kind: 'by-hand', after: null, make } }, ...more });
+): Scenario => ({ ends, change: { kind: 'by-hand', after: null, make }, ...more });
 
 const moveAfter = (cluster: RolloutCluster): Promise<void> => machine(cluster, 2).moveToTree(AFTER);
 
@@ -107,12 +107,12 @@ export const BY_HAND: Readonly<Record<string, Scenario>> = {
   'a second node that a person adds': adding([1], 2),
   'a second node that a person starts a minute later': adding([1], 2, 60_000),
   'one node of two, and both again': byHand(toOneAndBack, 'confirmed', {
-    ...{ conf: filesOfJoin(CONF, [3]).before, nodes: 2, byPerson: [2] },
+    conf: filesOfJoin(CONF, [3]).before,
+    nodes: 2,
+    byPerson: [2],
   }),
   'a file that was put on every node': {
-    ...{
-      ends: 'none',
-      change: { kind: 'by-hand', after: AFTER, make: (cluster) => putOnEveryNode(cluster, AFTER) },
-    },
+    ends: 'none',
+    change: { kind: 'by-hand', after: AFTER, make: (cluster) => putOnEveryNode(cluster, AFTER) },
   },
 };

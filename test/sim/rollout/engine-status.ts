@@ -24,26 +24,31 @@ export function statusOf(machine: Running, ring: ReadonlySet<Running>, quorate: 
   const count = engine.expected ?? machine.votesOf();
   const quorum = Math.floor(count / 2) + 1;
   return {
-    ...{ engine: engine.kind, clusterName: 'c', transport: engine.kind === 'totem' ? 'udpu' : 'knet' },
-    ...{ ringId: null, localNode: nodeId(id) },
+    engine: engine.kind,
+    clusterName: 'c',
+    transport: engine.kind === 'totem' ? 'udpu' : 'knet',
+    ringId: null,
+    localNode: nodeId(id),
     links: cluster.nodes.flatMap((node) => (node === machine ? [] : linkStatuses(machine, node, ring.has(node)))),
     state: engine.isUp ? { kind: 'operational' } : { kind: 'down', reason: 'it starts' },
     configVersion: versionOf(engine.text) ?? 0,
     members: cluster.nodes
       .filter((node) => listed.includes(node.id))
       .map((node) => ({
-        ...{
-          nodeId: nodeId(node.id),
-          name: `n${node.id}`,
-          votes: machine.votesOf(node.id),
-          addresses: [],
-          local: node === machine,
-        },
+        nodeId: nodeId(node.id),
+        name: `n${node.id}`,
+        votes: machine.votesOf(node.id),
+        addresses: [],
+        local: node === machine,
         state: ring.has(node) ? 'member' : 'absent',
       })),
     quorum: {
-      ...{ quorate, quorum, expectedVotes: count, highestExpected: count },
-      ...{ totalVotes: [...ring].reduce((sum, { id }) => sum + machine.votesOf(id), 0), flags: [] },
+      quorate,
+      quorum,
+      expectedVotes: count,
+      highestExpected: count,
+      totalVotes: [...ring].reduce((sum, { id }) => sum + machine.votesOf(id), 0),
+      flags: [],
     },
   };
 }

@@ -79,7 +79,10 @@ export function watchJoin(host: Newcomer, process: { readonly alive: boolean }):
     const isCurrent = host.cluster.isQuorate(host);
     const lateMs = lateBy(join, instantAt(schedule.now), schedule.now - began);
     const step = newcomersStep(join, {
-      ...{ isCurrent, lateMs, treeConf: host.treeConf(), rollout: await lastRollout(tree) },
+      isCurrent,
+      lateMs,
+      treeConf: host.treeConf(),
+      rollout: await lastRollout(tree),
       isMet: host.status().members.some(({ local, state }) => !local && state === 'member'),
       answers: lateMs >= 0 && !isCurrent ? (await heardBy(host)).answers : [],
     });
@@ -113,7 +116,9 @@ export function filesOfJoin(
   for (const id of joining) {
     const added = addNode(after, {
       // Several nodes get their votes later, once they are members.
-      ...{ nodeId: id, name: `n${id}`, votes: joining.length === 1 ? 1 : 0 },
+      nodeId: id,
+      name: `n${id}`,
+      votes: joining.length === 1 ? 1 : 0,
       addresses: [{ link: 0, address: `10.0.0.${id}` }],
     });
     if (added.ok) after = added.value;

@@ -81,7 +81,10 @@ interface Ports {
 export function watchConf(machine: Keeper, { process, log, change, restart }: Ports): void {
   const { schedule } = machine.cluster;
   const lastGood = new LastGood({
-    ...{ log, status: () => machine.status(), engine: () => machine.preference, conf: () => machine.conf },
+    log,
+    status: () => machine.status(),
+    engine: () => machine.preference,
+    conf: () => machine.conf,
     record: { read: () => machine.knownConfs, change: async (next) => noteConf(machine, change, next) },
     onTrial: () => machine.trial?.undone === false || machine.left !== null,
     restartEngine: restart,

@@ -64,7 +64,10 @@ export function leavingParts(
 ): Pick<FollowerPorts, 'leave' | 'tidy'> {
   const { schedule } = machine.cluster;
   const departure = new Departure({
-    ...{ clock, monotonic: clock.now, log, ask: () => heardBy(machine) },
+    clock,
+    monotonic: clock.now,
+    log,
+    ask: () => heardBy(machine),
     note: {
       read: () => (machine.left === 'own' ? null : machine.left),
       write: (note) => change(() => void (machine.left = note)),
@@ -89,8 +92,14 @@ export function leavingParts(
   const self = { nodeId: machine.id, name: `n${machine.id}` };
   const votes = new FirstVotes({ self, tree, clock, status: () => machine.status() });
   const traces = new Traces({
-    ...{ self, tree, clock, status: () => machine.status(), log },
-    ...{ readConf: () => machine.conf, key: () => null, newKey: () => 'new' },
+    self,
+    tree,
+    clock,
+    status: () => machine.status(),
+    log,
+    readConf: () => machine.conf,
+    key: () => null,
+    newKey: () => 'new',
   });
   return {
     leave: ({ author: by, change: { kind } }) =>

@@ -53,7 +53,12 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
         schedule.later(PROCESS_MS, () => machine.startProcess());
       },
     },
-    ...{ self, tree, clock, monotonic: clock.now, log, digest: (text: string) => digest(text) },
+    self,
+    tree,
+    clock,
+    monotonic: clock.now,
+    log,
+    digest: (text: string) => digest(text),
     instant: () => instantAt(schedule.now),
     sealingKey: () => null,
     holdWrites: () => undefined,
@@ -104,14 +109,23 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
     },
   });
   const key = new KeyPart({
-    ...{ self, tree, log },
+    self,
+    tree,
+    log,
     disk: keysOf(machine, change),
     engine: { kind: () => machine.preference, reload: async () => change(() => machine.loadKeys()) },
     rank: () => status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
   });
   machine.follower = new Follower({
     calm: { isCalm: false, stir: () => undefined },
-    ...{ self, agent: '1', interfaces: () => [], tree, clock, monotonic: clock.now, status, log },
+    self,
+    agent: '1',
+    interfaces: () => [],
+    tree,
+    clock,
+    monotonic: clock.now,
+    status,
+    log,
     // No test here changes the firewall (test/unit/firewall-part.test.ts does).
     parts: { conf, key, firewall: new Dissolution(), dissolution: new Dissolution() },
     beforeFacts: () => noteTold(machine, change),

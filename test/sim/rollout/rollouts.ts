@@ -25,9 +25,13 @@ import { OFF_MS, type Fault } from './options.ts';
 
 export const confWith = (transport: string): string =>
   newConf({
-    ...{ clusterName: 'c', transport, secauth: 'off' },
+    clusterName: 'c',
+    transport,
+    secauth: 'off',
     nodes: [1, 2, 3].map((id) => ({
-      ...{ nodeId: id, name: `n${id}`, votes: 1 },
+      nodeId: id,
+      name: `n${id}`,
+      votes: 1,
       addresses: [{ link: 0, address: `10.0.0.${id}` }],
     })),
   });
@@ -73,33 +77,42 @@ export interface Scenario extends Partial<WatchedOptions> {
 
 function joinOf(nodes: number, joining: readonly number[]): Pick<Scenario, 'change' | 'nodes' | 'free' | 'conf'> {
   const strangers = [1, 2, 3].filter((id) => id > nodes || joining.includes(id));
-  return { ...{ nodes, free: joining }, conf: filesOfJoin(CONF, strangers).before, change: { kind: 'join', joining } };
+  return { nodes, free: joining, conf: filesOfJoin(CONF, strangers).before, change: { kind: 'join', joining } };
 }
 
 const MOVED: LiveOrder = {
-  ...{ kind: 'readdress', link: 0, addresses: { n1: '10.9.0.1', n2: '10.9.0.2', n3: '10.9.0.3' } },
+  kind: 'readdress',
+  link: 0,
+  addresses: { n1: '10.9.0.1', n2: '10.9.0.2', n3: '10.9.0.3' },
 };
 
 export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'a file that is loaded': { change: 'reload', isConfirmed: true, ends: 'confirmed' },
   'a file that is loaded by Corosync': { change: 'reload', engine: 'corosync', isConfirmed: true, ends: 'confirmed' },
   'a file for which the nodes restart one after the other': {
-    ...{ change: 'rolling-restart', isConfirmed: true, ends: 'confirmed' },
+    change: 'rolling-restart',
+    isConfirmed: true,
+    ends: 'confirmed',
   },
   'a file that nobody confirms': { change: 'whole-restart', ends: 'reverted' },
   'a file that one node cannot use': {
-    ...{ change: 'reload', isConfirmed: true, ends: 'refused' },
+    change: 'reload',
+    isConfirmed: true,
+    ends: 'refused',
     refuses: (node, text) => node === 3 && text === AFTER,
   },
   'a file that cuts the network': {
-    ...{ change: 'reload', isConfirmed: true, ends: 'reverted' },
+    change: 'reload',
+    isConfirmed: true,
+    ends: 'reverted',
     cutsNetwork: (text) => text === AFTER,
   },
   'another engine': { change: 'engine', ends: 'confirmed' },
   'a new key': { change: 'key', ends: 'confirmed' },
   'other addresses': { change: MOVED, ends: 'confirmed' },
   'another address of one node': {
-    ...{ change: { kind: 'readdress', link: 0, addresses: { n3: '10.9.0.3' } }, ends: 'confirmed' },
+    change: { kind: 'readdress', link: 0, addresses: { n3: '10.9.0.3' } },
+    ends: 'confirmed',
   },
   'other addresses with Corosync': { change: MOVED, engine: 'corosync', ends: 'confirmed' },
   'another name of a node': { change: { kind: 'rename-node', from: 'n3', to: 'web3' }, ends: 'confirmed' },
@@ -109,7 +122,8 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'the join of three nodes to two': { ...joinOf(5, [3, 4, 5]), ends: 'confirmed' },
   'the removal of a node': { change: 'removal', ends: 'confirmed' },
   'the removal of a node that another one cannot go on without': {
-    ...{ change: 'removal', ends: 'refused' },
+    change: 'removal',
+    ends: 'refused',
     refuses: (node, text) => node === 2 && text === WITHOUT_3,
   },
 };
@@ -141,12 +155,10 @@ export async function carryOut(scenario: Scenario, seed: number, fault: Fault | 
   // The command runs on the first node, and ends with that.
   const tree = first.access(first.commands);
   const ports = {
-    ...{
-      hostname: 'n1',
-      tree,
-      log: () => undefined,
-      clock: { now: () => schedule.now, monotonic: () => schedule.now, sleep: (ms: number) => schedule.sleep(ms) },
-    },
+    hostname: 'n1',
+    tree,
+    log: () => undefined,
+    clock: { now: () => schedule.now, monotonic: () => schedule.now, sleep: (ms: number) => schedule.sleep(ms) },
   } as unknown as Node;
   const engine = options.engine ?? 'totem';
   const watcher = { onStep: () => undefined, signal: new AbortController().signal };
@@ -157,7 +169,13 @@ export async function carryOut(scenario: Scenario, seed: number, fault: Fault | 
     if (typeof change === 'object' && change.kind === 'join') {
       const { after } = filesOfJoin(conf, change.joining);
       const file: ConfChange = {
-        ...{ kind: 'conf', fromVersion: 1, version: 2, before: conf, after, method: 'reload', sentences: [] },
+        kind: 'conf',
+        fromVersion: 1,
+        version: 2,
+        before: conf,
+        after,
+        method: 'reload',
+        sentences: [],
         ...(change.joining.length > 1 && { voteless: [...change.joining] }),
       };
       rollout = newRollout({ ...started, change: file, stages: joinStages() });

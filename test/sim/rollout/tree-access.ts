@@ -22,23 +22,26 @@ const never = new Promise<never>(() => undefined);
 export function treeAccess(machine: TreeOwner, process: { readonly alive: boolean }, count: boolean): TreeAccess {
   const { cluster } = machine;
   const status = (): FileSystemStatus => ({
-    ...{ mode: 'cluster', pid: 1, mount: { kind: 'none', reason: 'a test' } },
+    mode: 'cluster',
+    pid: 1,
+    mount: { kind: 'none', reason: 'a test' },
     writability: cluster.isQuorate(machine) ? { kind: 'writable' } : { kind: 'read-only', reason: 'no quorum' },
-    ...{ synced: true, version: { epoch: 1, index: machine.applied }, entries: 0, bytes: 0 },
+    synced: true,
+    version: { epoch: 1, index: machine.applied },
+    entries: 0,
+    bytes: 0,
     limits: { entries: 9, bytes: 9 },
   });
   const submit = (operation: AnyOperation, done: (errno: Errno | null) => void): void =>
     cluster.submit(operation, machine, done);
   const control = treeCalls({
-    ...{
-      hostname: `n${machine.id}`,
-      startTimeS: 0,
-      tree: () => machine.tree,
-      status,
-      virtual: () => null,
-      submit,
-      submitUnchecked: submit,
-    },
+    hostname: `n${machine.id}`,
+    startTimeS: 0,
+    tree: () => machine.tree,
+    status,
+    virtual: () => null,
+    submit,
+    submitUnchecked: submit,
   });
   const reading =
     <Args extends unknown[], T>(of: (...args: Args) => T | Promise<T>) =>

@@ -10,11 +10,15 @@ const file = 'agent/quorum/witness.ts';
 const defects: readonly (Mutation & { readonly name: string })[] = [
   {
     name: 'every half gets the vote',
-    ...{ file, find: "if (part === 'majority' ||", replace: 'if (members.length > 0 ||' },
+    file,
+    find: "if (part === 'majority' ||",
+    replace: 'if (members.length > 0 ||',
   },
   {
     name: 'a witness without memory votes at once',
-    ...{ file, find: 'current: null, last: null, halves: [] }', replace: 'current: nodes, last: null, halves: [] }' },
+    file,
+    find: 'current: null, last: null, halves: [] }',
+    replace: 'current: nodes, last: null, halves: [] }',
   },
 ];
 

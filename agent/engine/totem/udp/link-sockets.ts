@@ -147,7 +147,12 @@ export class Datagrams {
     try {
       const unicast = await open(openUdpSocket({ ip, port: plan.port, receive: take }, interfaceIndex));
       made = {
-        ...{ plan, next: plan, ip, unicast, peers: new Map(), known: new Set() },
+        plan,
+        next: plan,
+        ip,
+        unicast,
+        peers: new Map(),
+        known: new Set(),
         multicast: plan.multicast === null ? null : await openMulticast(plan.multicast, plan.port, ip, take, open),
       };
       return made;

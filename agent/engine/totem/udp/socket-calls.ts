@@ -53,8 +53,13 @@ function callsOf(koffi: Koffi): SystemCalls {
   const recvfrom = libc.func('long recvfrom(int, void *, size_t, int, void *, void *)');
   koffi.struct('ring_iovec', { base: 'void *', length: 'size_t' });
   const message = koffi.struct('ring_msghdr', {
-    ...{ name: 'void *', nameLength: 'uint32_t', iov: 'ring_iovec *', iovLength: 'size_t' },
-    ...{ control: 'void *', controlLength: 'size_t', flags: 'int' },
+    name: 'void *',
+    nameLength: 'uint32_t',
+    iov: 'ring_iovec *',
+    iovLength: 'size_t',
+    control: 'void *',
+    controlLength: 'size_t',
+    flags: 'int',
   });
   const sendmsg = libc.func('sendmsg', 'long', ['int', koffi.pointer(message), 'int']);
   const outcome = (result: number): number => (result < 0 ? koffi.errno() : 0);
@@ -92,11 +97,21 @@ function callsOf(koffi: Koffi): SystemCalls {
 /** Numbers of Linux's socket calls (socket(7), ip(7), ipv6(7), udp(7)), the same on x64 and arm64. */
 export const SOL_SOCKET = { level: 1, REUSEADDR: 2, SNDBUF: 7, RCVBUF: 8, SNDBUFFORCE: 32, RCVBUFFORCE: 33 } as const;
 export const SOL_IP = {
-  ...{ level: 0, MTU_DISCOVER: 10, MULTICAST_IF: 32, MULTICAST_TTL: 33, MULTICAST_LOOP: 34, ADD_MEMBERSHIP: 35 },
+  level: 0,
+  MTU_DISCOVER: 10,
+  MULTICAST_IF: 32,
+  MULTICAST_TTL: 33,
+  MULTICAST_LOOP: 34,
+  ADD_MEMBERSHIP: 35,
 } as const;
 export const SOL_IPV6 = {
-  ...{ level: 41, MULTICAST_IF: 17, MULTICAST_HOPS: 18, MULTICAST_LOOP: 19, ADD_MEMBERSHIP: 20 },
-  ...{ MTU_DISCOVER: 23, V6ONLY: 26 },
+  level: 41,
+  MULTICAST_IF: 17,
+  MULTICAST_HOPS: 18,
+  MULTICAST_LOOP: 19,
+  ADD_MEMBERSHIP: 20,
+  MTU_DISCOVER: 23,
+  V6ONLY: 26,
 } as const;
 export const SOL_UDP = { level: 17, SEGMENT: 103, GRO: 104 } as const;
 /** WANT fragments only where the path is known to be too narrow; DO never does, and fails instead. */
