@@ -25,6 +25,15 @@ const message = 'Texts for people are in electron/words: name this one there, an
 /** `Date.now()`, `clock.now()` and `node.clock.now()`. */
 const WALL_CLOCKS = "[callee.object.name=/^(Date|clock|nodeClock)$/], [callee.object.property.name='clock']";
 
+/** These start daemons, or sessions of a person. Neither has a time limit. */
+const RUN_WITHOUT_LIMIT = [
+  'agent/changes/guests/scheduled-backups.ts',
+  'agent/cli/{pct,pmxcfs,service-keeper,ssh-root,supervise,upgrade-guard}.ts',
+  'agent/probe/door.ts',
+  'electron/host/ssh/proxy-command.ts',
+  'electron/lab/{command,namespace/boot,process/*}.ts',
+];
+
 const config: Linter.Config[] = [
   { ignores: ['dist/', 'artefacts/', 'node_modules/', 'test/fixtures/'] },
   js.configs.recommended,
@@ -134,6 +143,20 @@ const config: Linter.Config[] = [
         {
           selector: `BinaryExpression[operator=/^([-+]|[<>]=?)$/] > CallExpression[callee.property.name='now']:matches(${WALL_CLOCKS})`,
           message: 'The wall clock jumps. Measure with clock.monotonic(), or with node/stored-deadline.ts on disk.',
+        },
+      ],
+    },
+  },
+  {
+    files: ['agent/**/*.ts', 'electron/**/*.ts'],
+    ignores: ['agent/node/run-program.ts', ...RUN_WITHOUT_LIMIT],
+    rules: {
+      '@typescript-eslint/no-restricted-imports': [
+        'error',
+        {
+          name: 'node:child_process',
+          allowTypeImports: true,
+          message: 'Run a program with agent/node/run-program.ts, which has a time limit.',
         },
       ],
     },

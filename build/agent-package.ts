@@ -2,16 +2,16 @@
  * The agent as a Debian package, for servers that get their software from a repository: programs in /usr/lib, state in /var/lib. It
  * has the same files as the bundle that the app uploads.
  */
-import { execFile } from 'node:child_process';
 import { chmod, mkdir, mkdtemp, readFile, readdir, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { gzipSync } from 'node:zlib';
+import { runProgram } from '../agent/node/run-program.ts';
 import type { AgentManifest, Arch } from './agent-bundle.ts';
 import { maintainerScripts } from './maintainer-scripts.ts';
 
-const run = promisify(execFile);
+const run = (program: string, args: readonly string[]): Promise<string> =>
+  runProgram(program, args, { timeoutMs: 30 * 60_000, inheritsEnv: true });
 
 const DEBIAN_ARCH: Readonly<Record<Arch, string>> = { x64: 'amd64', arm64: 'arm64' };
 const HOME = '/usr/lib/ringmaster';
@@ -90,8 +90,7 @@ async function placeSystemFiles(root: string, program: string): Promise<void> {
   await mkdir(join(root, 'var/lib/ringmaster'), { recursive: true });
 }
 
-const sizeOf = async (folder: string): Promise<number> =>
-  Number.parseInt((await run('du', ['-sk', folder])).stdout, 10);
+const sizeOf = async (folder: string): Promise<number> => Number.parseInt(await run('du', ['-sk', folder]), 10);
 
 const control = (version: string, arch: string, kilobytes: number): string => `Package: ringmaster-agent
 Version: ${version}

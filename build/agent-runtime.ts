@@ -7,11 +7,14 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { runProgram } from '../agent/node/run-program.ts';
 import { hashOf, writeArchive, type Archive } from './archive.ts';
 import { installedPackage, project } from './project.ts';
 import type { TarEntry } from './tar.ts';
 
+/** The agent's runner cannot start npm on Windows, where it is a script for the shell. */
 const run = promisify(execFile);
+const timeout = 2 * 3_600_000;
 
 export type Arch = 'x64' | 'arm64';
 
@@ -77,6 +80,7 @@ async function packageFolder(cache: string, lock: Lock, name: string): Promise<s
     // On Windows npm is a .cmd file, which only a shell can start. No argument has characters that a shell interprets.
     const packed = await run('npm', ['pack', `${name}@${version}`, '--json', '--silent'], {
       cwd: incoming,
+      timeout,
       shell: process.platform === 'win32',
       maxBuffer: 16 * 1024 * 1024,
     });
@@ -84,7 +88,7 @@ async function packageFolder(cache: string, lock: Lock, name: string): Promise<s
     if (archive === undefined) throw new Error(`npm pack ${name}@${version} left no archive: ${packed.stderr}`);
     const found = `sha512-${await hashOf(join(incoming, archive), 'sha512', 'base64')}`;
     if (found !== integrity) throw new Error(`${name}@${version} has checksum ${found}, not ${integrity}: not used`);
-    await run('tar', ['-xzf', archive], { cwd: incoming });
+    await runProgram('tar', ['-xzf', archive], { cwd: incoming, timeoutMs: timeout, inheritsEnv: true });
     await rm(join(incoming, archive));
     await rm(unpacked, { recursive: true, force: true });
     await rename(incoming, unpacked);

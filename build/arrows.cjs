@@ -67,6 +67,8 @@ module.exports = {
           '^agent/pmxcfs/control\\.ts$',
           // The app saves its settings as the agent saves its files.
           '^agent/node/durable-file\\.ts$',
+          // The app runs programs and waits as the agent does.
+          '^agent/node/(run-program|wait)\\.ts$',
           // The app reads Pacemaker on hosts without our agent too.
           '^agent/pacemaker/(configuration|monitor|fencing/(quorum-risk|sbd|self-reset|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.

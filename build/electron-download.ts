@@ -2,14 +2,13 @@
  * Downloads Electron's binary with Electron's own downloader, which checks it against the checksums in the npm package. Electron's
  * installer tells no progress, so it only unpacks what the downloader has left in its cache.
  */
-import { execFile } from 'node:child_process';
 import { accessSync, constants, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { promisify } from 'node:util';
 import type * as ElectronGet from '@electron/get';
+import { runProgram, stderrOf } from '../agent/node/run-program.ts';
 import { err, messageOf, ok, type Result } from '../agent/result.ts';
 
 export interface DownloadTimes {
@@ -40,8 +39,8 @@ export async function downloadElectron(
     writeFileSync(unfinishedMark(home), '');
     // The installer does nothing while this file says that it has finished.
     rmSync(join(home, 'path.txt'), { force: true });
-    const env = { ...process.env, npm_config_arch: arch };
-    await promisify(execFile)(process.execPath, [join(home, 'install.js')], { env });
+    const options = { env: { npm_config_arch: arch }, inheritsEnv: true, timeoutMs: 2 * 3_600_000 };
+    await runProgram(process.execPath, [join(home, 'install.js')], options);
     rmSync(unfinishedMark(home));
     return ok(undefined);
   } catch (error) {
@@ -51,8 +50,8 @@ export async function downloadElectron(
 
 /** `fetch` says only "fetch failed", and has the reason in its cause. A program says it in its first line. */
 function reasonOf(error: unknown): string {
-  const { cause, stderr } = error as { cause?: unknown; stderr?: string };
-  const words = stderr?.trim() || (cause instanceof Error && cause.message) || messageOf(error);
+  const { cause } = error as { cause?: unknown };
+  const words = stderrOf(error) || (cause instanceof Error && cause.message) || messageOf(error);
   return (words.split('\n')[0] ?? '').replace(/\.$/, '');
 }
 

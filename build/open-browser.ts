@@ -2,10 +2,11 @@
  * Opens an address in the user's browser. The address contains a token, and every user of the machine can read a program's
  * arguments. So the browser opens a file that only this user can read, and the file redirects to the address.
  */
-import { execFileSync, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { runProgramSync } from '../agent/node/run-program.ts';
 
 const OPENERS: Readonly<Record<string, readonly [string, ...string[]]>> = {
   darwin: ['open'],
@@ -63,10 +64,9 @@ const runtimeDirectory = (): string => process.env['XDG_RUNTIME_DIR'] || tmpdir(
 function defaultBrowser(): string {
   if (process.platform !== 'linux') return '';
   try {
-    return execFileSync('xdg-settings', ['get', 'default-web-browser'], {
-      encoding: 'utf8',
-      stdio: ['ignore', 'pipe', 'ignore'],
-      timeout: 3000,
+    return runProgramSync('xdg-settings', ['get', 'default-web-browser'], {
+      timeoutMs: 3000,
+      inheritsEnv: true,
     }).trim();
   } catch {
     return '';

@@ -2,13 +2,13 @@
  * The app without Electron, for browsers: on this machine by an address that works once, or with --service on a management host for
  * others, behind HTTPS and a login.
  */
-import { execFileSync, spawnSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { homedir, hostname } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { moveFile } from '../agent/node/durable-file.ts';
+import { ProgramError, runProgramSync, stderrOf } from '../agent/node/run-program.ts';
 import { openInBrowser } from '../build/open-browser.ts';
 import { HostApp } from './host/app.ts';
 import { LOGIN_GROUP, Logins, checkSystemUser, whyNoLogins } from './host/web/login.ts';
@@ -67,7 +67,8 @@ async function main(): Promise<void> {
     console.log(words.serves(hostname(), server.port));
     console.log(words.fingerprint(new X509Certificate(entrance.certificate).fingerprint256));
     // "systemctl start" waits for this, so that it reports a failure, and the journal has the address afterwards.
-    if (process.env['NOTIFY_SOCKET'] !== undefined) execFileSync('systemd-notify', ['--ready']);
+    if (process.env['NOTIFY_SOCKET'] !== undefined)
+      runProgramSync('systemd-notify', ['--ready'], { inheritsEnv: true });
   }
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     process.on(signal, () => {
@@ -84,18 +85,21 @@ function certificateOf(
   key = join(state, 'key.pem'),
 ): { certificate: Buffer; key: Buffer } {
   if (!existsSync(certificate) && certificate.startsWith(state)) {
-    if (spawnSync('openssl', ['version']).error !== undefined)
-      throw new Error('openssl makes the certificate, and is missing. Install it, or give --certificate and --key.');
     const name = hostname();
     const partial = `${certificate}.new`;
-    execFileSync(
-      'openssl',
-      [
-        ...['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '3650'],
-        ...['-subj', `/CN=${name}`, '-addext', `subjectAltName=DNS:${name}`, '-keyout', key, '-out', partial],
-      ],
-      { stdio: ['ignore', 'ignore', 'pipe'] },
-    );
+    const args = [
+      ...['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:prime256v1', '-nodes', '-days', '3650'],
+      ...['-subj', `/CN=${name}`, '-addext', `subjectAltName=DNS:${name}`, '-keyout', key, '-out', partial],
+    ];
+    try {
+      runProgramSync('openssl', args, { inheritsEnv: true });
+    } catch (error) {
+      if (error instanceof ProgramError && error.kind !== 'missing')
+        throw new Error(`openssl: ${stderrOf(error) || error.message}`, { cause: error });
+      throw new Error('openssl makes the certificate, and is missing. Install it, or give --certificate and --key.', {
+        cause: error,
+      });
+    }
     // Read the certificate back: a full disk may have cut it short, and the next start would take it for a whole one.
     new X509Certificate(readFileSync(partial));
     moveFile(partial, certificate);

@@ -1,14 +1,14 @@
 /** Checks the host key of an SSH server against the fingerprint that a person expects, so that nobody has to confirm it. */
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { runProgram } from '../node/run-program.ts';
 import { messageOf } from '../result.ts';
 
-const run = promisify(execFile);
 const ANSWER_S = 10;
+/** The ssh that the person would get. Its settings may run commands and look up names. */
+const AS_USER = { inheritsEnv: true, timeoutMs: 300_000 };
 
 export interface PinnedKey {
   /** Options for `ssh -o` with which it accepts this key only. */
@@ -23,7 +23,7 @@ export async function pinHostKey(target: readonly string[], fingerprint: string)
   const { host, port } = await placeOf(target);
   let scanned: string;
   try {
-    scanned = (await run('ssh-keyscan', ['-T', String(ANSWER_S), '-p', port, host])).stdout;
+    scanned = await runProgram('ssh-keyscan', ['-T', String(ANSWER_S), '-p', port, host], AS_USER);
   } catch (error) {
     throw new Error(`the host key of ${host} could not be read: ${messageOf(error)}`, { cause: error });
   }
@@ -70,7 +70,7 @@ export function digestOf(fingerprint: string): string {
 
 /** The server's name and port after ssh_config(5) was applied. */
 async function placeOf(target: readonly string[]): Promise<{ readonly host: string; readonly port: string }> {
-  const { stdout } = await run('ssh', ['-G', ...target]);
+  const stdout = await runProgram('ssh', ['-G', ...target], AS_USER);
   const value = (name: string): string | undefined => new RegExp(`^${name} (.+)$`, 'm').exec(stdout)?.[1];
   return { host: value('hostname') ?? target.at(-1) ?? '', port: value('port') ?? '22' };
 }

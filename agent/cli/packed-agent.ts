@@ -1,9 +1,8 @@
 /** Packs the agent of this node, so that it can be sent to another host. */
-import { execFile } from 'node:child_process';
 import { machine as machineName } from 'node:os';
 import { basename, dirname } from 'node:path';
-import { promisify } from 'node:util';
 import { agentVersion, programFolder } from '../node/program.ts';
+import { failureOf, outputOf, startProgram } from '../node/run-program.ts';
 
 export interface AgentParts {
   readonly version: string;
@@ -27,10 +26,12 @@ export function agentParts(machine: string | undefined): AgentParts {
   return { version, home, program: `agents/${version}`, runtime: `runtimes/${basename(runtime)}` };
 }
 
+/** A small board compresses Node in a minute. */
+const PACK_MS = 30 * 60_000;
+
 export async function packedAgent({ home }: AgentParts, folders: readonly string[]): Promise<Buffer> {
-  const { stdout } = await promisify(execFile)('tar', ['-C', home, '--exclude=compile-cache', '-cz', ...folders], {
-    encoding: 'buffer',
-    maxBuffer: 512 * 1024 * 1024,
-  });
-  return stdout;
+  const args = ['-C', home, '--exclude=compile-cache', '-cz', ...folders];
+  const { bytes, ...end } = await outputOf(startProgram('tar', args, { timeoutMs: PACK_MS }));
+  if (end.code !== 0) throw failureOf('tar', end);
+  return bytes;
 }

@@ -10,7 +10,7 @@ import { TABLES } from '../guests/conf/guest-options.ts';
 import { attachCommand, lxcCommand } from '../guests/container/container-runner.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
 import type { NodeLayout } from '../node/layout.ts';
-import { SYSTEM_PATH } from '../this-node/packages/node-packages.ts';
+import { SYSTEM_PATH } from '../node/run-program.ts';
 import { addChangingCommands, addGuestOptions, addUnsupported, typedIn } from './guest-changing.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { EXIT_CODES, GUEST_FILES, tableBlocks } from './guest-manual.ts';

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { readFileOrNull } from '../node/durable-file.ts';
-import { runProgram } from './run-program.ts';
+import { runProgram } from '../node/run-program.ts';
 
 export interface GuestLink {
   /** net0 */

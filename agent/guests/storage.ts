@@ -1,9 +1,9 @@
 /** Makes the storage of the cluster usable on this node. */
 import { existsSync, mkdirSync, realpathSync } from 'node:fs';
+import { runProgram } from '../node/run-program.ts';
 import { messageOf } from '../result.ts';
 import { findVolume, type Storage } from './conf/storage-conf.ts';
 import { isMounted } from './mounts.ts';
-import { runProgram } from './run-program.ts';
 
 /** Give up after this time, so that a dead server does not delay a guest for minutes. */
 const MOUNT_MS = 30_000;

@@ -1,9 +1,9 @@
 /** Shows a sentence above the login prompt of the machine's console (agetty(8)). */
-import { execFile } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { visibleLine } from '../visible-text.ts';
 import type { NodeLayout } from './layout.ts';
+import { runProgram } from './run-program.ts';
 
 export interface ConsoleNotice {
   /** Null removes it. */
@@ -25,7 +25,7 @@ export function consoleNotice({ root }: Pick<NodeLayout, 'root'>, name: string):
         if (sentence === null) rmSync(file);
         else writeFileSync(file, `${visibleLine(sentence).replaceAll('\\', '\\\\')}\n\n`);
         // A prompt that nobody has answered yet is drawn again.
-        execFile('agetty', ['--reload'], () => undefined);
+        runProgram('agetty', ['--reload']).catch(() => undefined);
       } catch {
         // A disk that is full or read-only.
       }

@@ -1,9 +1,10 @@
 /** Finds out whether this host, or a database on it, belongs to other software. */
-import { spawnSync } from 'node:child_process';
 import { closeSync, openSync, readSync } from 'node:fs';
+import { messageOf } from '../result.ts';
 import type { NodeLayout } from './layout.ts';
 import { databaseOwner, FIRST_PAGE_BYTES, type DatabaseOwner } from './database-mark.ts';
 import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from './foreign-software.ts';
+import { runProgramSync } from './run-program.ts';
 
 /** Milliseconds for the script, which only reads a few files, on a busy host. */
 const LOOK_MS = 20_000;
@@ -11,10 +12,14 @@ const LOOK_MS = 20_000;
 /** Why nothing may be installed on this host, or null. Throws when that cannot be found out. */
 export function whyForeign({ root }: Pick<NodeLayout, 'root'>): string | null {
   if (root !== '') return null;
-  const { stdout, stderr, error } = spawnSync('sh', ['-c', SIGNS_SCRIPT], { encoding: 'utf8', timeout: LOOK_MS });
-  const signs = readSigns(stdout ?? '');
+  let [printed, why] = ['', 'the answer is incomplete'];
+  try {
+    printed = runProgramSync('sh', ['-c', SIGNS_SCRIPT], { timeoutMs: LOOK_MS, inheritsEnv: true });
+  } catch (error) {
+    why = messageOf(error);
+  }
+  const signs = readSigns(printed);
   if (signs === null) {
-    const why = error?.message ?? stderr.trim();
     throw new Error(`it cannot be found out whether this host belongs to other software (${why}): nothing is changed`);
   }
   const found = foreignSoftware(signs);

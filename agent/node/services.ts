@@ -2,10 +2,8 @@
  * Controls the services of a node through the agent's supervisor or through systemd. The engine is a service of its own where the
  * node uses Corosync; the bundled one runs in pmxcfs.
  */
-import { execFile } from 'node:child_process';
 import { existsSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { readFileOrNull, replaceFile } from './durable-file.ts';
 import { changeEngine, engineState, type ServiceVerb } from './engine-in-pmxcfs.ts';
 import { noteGuests } from './guests-note.ts';
@@ -13,6 +11,7 @@ import { notePacemaker } from './pacemaker-note.ts';
 import type { NodeLayout } from './layout.ts';
 import { messageOf } from '../result.ts';
 import { programFolder } from './program.ts';
+import { runProgram, stderrOf } from './run-program.ts';
 import { connectSocket } from './socket-client.ts';
 import type { ServiceName, ServiceState, SupervisorControl } from './supervisor-control.ts';
 import { AGENT_PROGRAM, type EngineKind } from './engine-preference.ts';
@@ -28,8 +27,6 @@ export interface Services {
   /** The shell command that does the same by hand. */
   command(verb: ServiceVerb, name: ServiceName): string;
 }
-
-const run = promisify(execFile);
 
 const COROSYNC = 'corosync.service';
 
@@ -104,19 +101,26 @@ const UNITS: Readonly<Record<ServiceName, string>> = {
   pacemaker: 'pacemaker.service',
 };
 
+/** systemctl itself waits 180 s for a daemon-reload. */
+const SYSTEMCTL_MS = 5 * 60_000;
+/** It also waits for the units that it starts or stops, and pacemaker.service alone may take 30 minutes to stop. */
+const UNIT_JOB_MS = 2 * 3_600_000;
+const WAITS_FOR_UNIT = /^(start|stop|restart|try-restart|--now)$/;
+
 /** Runs systemctl. Rejects with its output. */
 export async function systemctl(...args: string[]): Promise<string> {
+  const timeoutMs = args.some((word) => WAITS_FOR_UNIT.test(word)) ? UNIT_JOB_MS : SYSTEMCTL_MS;
   try {
-    return (await run('systemctl', args)).stdout;
+    return await runProgram('systemctl', args, { timeoutMs });
   } catch (error) {
-    const { stderr, message } = error as Error & { stderr?: string };
-    throw new Error(`systemctl ${args.join(' ')}: ${stderr?.trim() || message}`, { cause: error });
+    throw new Error(`systemctl ${args.join(' ')}: ${stderrOf(error) || messageOf(error)}`, { cause: error });
   }
 }
 
 /** Starts a command as a unit of its own, which disappears when it ends. Rejects when systemd refuses. */
 export async function systemdRun(unit: string, description: string, command: readonly string[]): Promise<void> {
-  await run('systemd-run', ['--quiet', '--collect', `--unit=${unit}`, `--description=${description}`, ...command]);
+  const args = ['--quiet', '--collect', `--unit=${unit}`, `--description=${description}`, ...command];
+  await runProgram('systemd-run', args, { timeoutMs: SYSTEMCTL_MS });
 }
 
 const OVERRIDE = `/etc/systemd/system/${COROSYNC}.d/ringmaster.conf`;

@@ -19,19 +19,21 @@ export interface Seen extends SeenState {
 /** Rejects with a sentence while Pacemaker does not answer. */
 export async function lookAtPacemaker(): Promise<Seen> {
   const configuration = await presentConfiguration();
-  const { code, err, out } = await runTool('crm_mon', ['--one-shot', '--output-as=xml']);
-  if (code !== 0) throw new Error(`Pacemaker does not answer: ${err.trim() || `crm_mon ended with ${code}`}`);
-  return { ...readMonitor(out, configuration), configuration };
+  const { code, stderr, stdout } = await runTool('crm_mon', ['--one-shot', '--output-as=xml']);
+  if (code !== 0) throw new Error(`Pacemaker does not answer: ${stderr.trim() || `crm_mon ended with ${code}`}`);
+  return { ...readMonitor(stdout, configuration), configuration };
 }
 
 export async function presentConfiguration(): Promise<Configuration> {
-  const { code, err, out } = await runTool('cibadmin', ['--query'], { timeoutMs: 20_000 }).catch((error: unknown) => ({
-    code: null,
-    out: '',
-    err: messageOf(error),
-  }));
-  if (code !== 0) throw new Error(`Pacemaker does not answer on this node: ${err.trim()}`);
-  return readConfiguration(out);
+  const { code, stderr, stdout } = await runTool('cibadmin', ['--query'], { timeoutMs: 20_000 }).catch(
+    (error: unknown) => ({
+      code: null,
+      stdout: '',
+      stderr: messageOf(error),
+    }),
+  );
+  if (code !== 0) throw new Error(`Pacemaker does not answer on this node: ${stderr.trim()}`);
+  return readConfiguration(stdout);
 }
 
 /**

@@ -5,8 +5,8 @@
  *
  * The main thread counts up a number once a second. The thread of the store, which has little else to do, checks that it grows.
  */
-import { execFile } from 'node:child_process';
 import { regularly } from '../node/regularly.ts';
+import { runProgram } from '../node/run-program.ts';
 
 const COUNT_EVERY_MS = 1_000;
 const CHECK_EVERY_MS = 3_000;
@@ -57,6 +57,6 @@ export function unmountAtStandstill(count: SharedCount, mountPoint: string): voi
     if (!standstill.check()) return;
     Atomics.store(count, IS_ENDED, 1);
     // With these options umount(8) does not access the mount, where it would hang too.
-    execFile('umount', ['-i', '-c', '-f', '-l', mountPoint], () => undefined);
+    runProgram('umount', ['-i', '-c', '-f', '-l', mountPoint]).catch(() => undefined);
   }, CHECK_EVERY_MS);
 }

@@ -2,12 +2,12 @@
  * Turns the files of a node into rules, in a process of its own. Thousands of rules take a second, and the ring, which runs in
  * pmxcfs, must not stop for that time.
  */
-import { spawn } from 'node:child_process';
 import { setPriority } from 'node:os';
 import { nftText } from '../../firewall/rules/nft-text.ts';
 import { newMeaningOf, planFirewall, type FirewallTexts, type Mistake } from '../../firewall/rules/plan.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 import { ownCommand } from '../../node/program.ts';
+import { outputOf, startProgram } from '../../node/run-program.ts';
 import { ok, type Result } from '../../result.ts';
 
 export type Around = Omit<Surroundings, 'loggedIn'>;
@@ -49,23 +49,12 @@ export function compileApart(): Compile {
   };
 }
 
-function ask(order: string): Promise<Result<Compiled, Mistake>> {
-  return new Promise((resolve, reject) => {
-    const [program = '', ...args] = ownCommand(COMPILE_COMMAND);
-    const child = spawn(program, args, { stdio: ['pipe', 'pipe', 'ignore'], timeout: ANSWER_MS });
-    // pmxcfs has a high priority, for the token of the ring.
-    if (child.pid !== undefined) setPriority(child.pid, 10);
-    let answer = '';
-    child.stdout.setEncoding('utf8').on('data', (part: string) => (answer += part));
-    child.once('error', reject);
-    child.once('close', (code) => {
-      if (code === 0) resolve(JSON.parse(answer) as Result<Compiled, Mistake>);
-      else
-        reject(
-          new Error(`the rules of the firewall could not be made: the process ended with code ${code ?? 'unknown'}`),
-        );
-    });
-    child.stdin.once('error', () => undefined);
-    child.stdin.end(order);
-  });
+async function ask(order: string): Promise<Result<Compiled, Mistake>> {
+  const [program = '', ...args] = ownCommand(COMPILE_COMMAND);
+  const started = startProgram(program, args, { input: order, timeoutMs: ANSWER_MS, inheritsEnv: true });
+  // pmxcfs has a high priority, for the token of the ring.
+  if (started.child.pid !== undefined) setPriority(started.child.pid, 10);
+  const { bytes, code } = await outputOf(started);
+  if (code === 0) return JSON.parse(bytes.toString('utf8')) as Result<Compiled, Mistake>;
+  throw new Error(`the rules of the firewall could not be made: the process ended with code ${code ?? 'unknown'}`);
 }

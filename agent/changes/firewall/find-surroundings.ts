@@ -2,16 +2,12 @@
  * Finds the facts outside of the firewall files on which the rules of this node depend: the addresses and ports of its cluster,
  * and the ports of its sshd.
  */
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { bundledLinks, model, networkOf, parse, remembered, restingHost } from '../../conf/index.ts';
 import { readRange, type PortRange } from '../../firewall/conf/index.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 import type { OwnAddress } from '../../node/network-addresses.ts';
+import { runProgram } from '../../node/run-program.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
-
-const run = promisify(execFile);
 
 export interface FoundPorts {
   /** Every corosync.conf that the cluster runs, or is changing to. */
@@ -107,7 +103,7 @@ export async function sshdPorts(): Promise<number[]> {
 /** `sshd -T` prints the settings with which sshd would start (sshd(8)). */
 async function configuredPorts(): Promise<number[]> {
   try {
-    const { stdout } = await run('sshd', ['-T'], { env: { PATH: SYSTEM_PATH }, timeout: 10_000 });
+    const stdout = await runProgram('sshd', ['-T'], { timeoutMs: 10_000 });
     return [...stdout.matchAll(/^port (\d+)$/gm)].map(([, port]) => Number(port));
   } catch {
     return [];

@@ -1,9 +1,9 @@
 /** Loads the rules into the kernel through nft(8). */
-import { spawn } from 'node:child_process';
 import * as z from 'zod/mini';
 import { loggedInSetName, nftText, TABLE } from '../../firewall/rules/nft-text.ts';
 import type { Login } from '../../firewall/rules/surroundings.ts';
-import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
+import { tryProgram } from '../../node/run-program.ts';
+import { messageOf } from '../../result.ts';
 
 export interface Kernel {
   /** Asks nft(8) whether it would take these rules. Resolves to its complaint, or to null. */
@@ -74,23 +74,12 @@ interface Ended {
   readonly said: string;
 }
 
-function nft(args: readonly string[], text = ''): Promise<Ended> {
-  return new Promise((resolve) => {
-    const child = spawn('nft', args, {
-      env: { PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8' },
-      timeout: ANSWER_MS,
-      stdio: ['pipe', 'pipe', 'pipe'],
-    });
-    let [printed, complaint] = ['', ''];
-    child.stdout.setEncoding('utf8').on('data', (part: string) => (printed += part));
-    child.stderr.setEncoding('utf8').on('data', (part: string) => (complaint = (complaint + part).slice(0, 10_000)));
-    child.once('error', (error) => resolve({ code: null, printed, said: `nft: ${error.message}` }));
-    child.once('close', (code) => {
-      const first = complaint.split('\n').find((line) => line !== '') ?? 'it did not answer in time';
-      resolve({ code, printed, said: `nft: ${first.replace(/^\S*:\d+:\d+-\d+: /, '')}` });
-    });
-    // nft may end before it has read everything; its complaint says why.
-    child.stdin.once('error', () => undefined);
-    child.stdin.end(text);
-  });
+async function nft(args: readonly string[], input = ''): Promise<Ended> {
+  try {
+    const { code, stderr, stdout } = await tryProgram('nft', args, { input, timeoutMs: ANSWER_MS });
+    const first = stderr.split('\n').find((line) => line !== '') ?? `it ended with ${code ?? 'a signal'}`;
+    return { code, printed: stdout, said: `nft: ${first.replace(/^\S*:\d+:\d+-\d+: /, '')}` };
+  } catch (error) {
+    return { code: null, printed: '', said: messageOf(error) };
+  }
 }

@@ -1,7 +1,5 @@
 /** The firewall of the node that this process runs on. */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { promisify } from 'node:util';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { witnessedClusters } from '../../engine/witness/server.ts';
 import { bootId } from '../../node/boot-id.ts';
@@ -9,6 +7,7 @@ import type { NodeLayout } from '../../node/layout.ts';
 import { localConf } from '../../node/local-conf.ts';
 import { networkAddresses } from '../../node/network-addresses.ts';
 import type { Calm } from '../../node/calm.ts';
+import { runProgram } from '../../node/run-program.ts';
 import { requestUndo } from '../../rollout/run-rollout.ts';
 import { TREE_CONF } from '../../this-node/conf-write.ts';
 import { localNetwork } from '../../this-node/network.ts';
@@ -27,7 +26,6 @@ import { startTimeIn } from './new-way-in.ts';
 import { sshSessions } from './ssh-sessions.ts';
 import { monotonicMs } from '../../node/monotonic.ts';
 
-const run = promisify(execFile);
 const TICK_MS = 1_000;
 /** Exists on a host that is the witness of a cluster on Corosync (corosync-qnetd-certutil(8)). */
 const QNETD_KEYS = '/etc/corosync/qnetd/nssdb/qnetd-cacert.crt';
@@ -74,7 +72,7 @@ export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree
       disk: rulesDisk(layout),
       surroundings: () => surroundings.find(),
       loggedInNow: async () => (await sshSessions()).map(({ from }) => from),
-      startTime: async () => startTimeIn((await run('cat', ['/proc/self/stat'])).stdout),
+      startTime: async () => startTimeIn(await runProgram('cat', ['/proc/self/stat'])),
       boot: bootId(layout),
       now: () => Date.now(),
       monotonic: monotonicMs,

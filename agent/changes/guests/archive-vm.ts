@@ -10,9 +10,9 @@ import { vmSettings } from '../../guests/conf/vm-settings.ts';
 import { imageInfo } from '../../guests/disks/make-disk.ts';
 import { mapOf, piecesOf } from '../../guests/disks/read-image.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
-import { runProgram } from '../../guests/run-program.ts';
 import { pathsOf } from '../../guests/storage.ts';
 import { copyRunning } from '../../guests/vm/copy-running.ts';
+import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
 import type { ArchiveWork } from './archive-work.ts';
 import { whileStopped } from './while-stopped.ts';
 
@@ -88,7 +88,10 @@ async function readable(
   let map = await mapOf(from, copy === null ? format : 'raw');
   if (map === null) {
     from = join(folder, `${slot}.raw`);
-    await runProgram('qemu-img', ['convert', '-f', format, '-O', 'raw', path, from], { timeoutMs: 0, signal });
+    await runProgram('qemu-img', ['convert', '-f', format, '-O', 'raw', path, from], {
+      timeoutMs: DISK_JOB_MS,
+      signal,
+    });
     map = await mapOf(from, 'raw');
   }
   const extents = map ?? [];

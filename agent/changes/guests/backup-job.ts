@@ -9,8 +9,8 @@ import { VZDUMP_TABLE } from '../../guests/conf/tables/job-table.ts';
 import { Reading } from '../../guests/conf/tables/table.ts';
 import { guestFiles, ownGuest, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
 import { tryLock, type Unlock } from '../../guests/process-lock.ts';
-import { runProgram } from '../../guests/run-program.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
 import { throwIfCancelled, UNWATCHED, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../this-node/node.ts';
@@ -131,7 +131,7 @@ const hookOf =
   ({ script }: Job, output: JobOutput) =>
   async (args: readonly string[], env: Readonly<Record<string, string>>): Promise<void> => {
     if (script === null) return;
-    const said = await runProgram(script, args, { timeoutMs: 0, env });
+    const said = await runProgram(script, args, { timeoutMs: DISK_JOB_MS, env });
     for (const text of said.split('\n')) if (text !== '') output.line('INFO', text);
   };
 

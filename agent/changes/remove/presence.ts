@@ -1,6 +1,6 @@
 /** Finds out whether a host is switched off, by trying to reach it for some seconds. */
-import { execFile } from 'node:child_process';
 import { connect } from 'node:net';
+import { runProgram } from '../../node/run-program.ts';
 import { throwIfCancelled, type Say } from '../../procedure.ts';
 import { monotonicMs } from '../../node/monotonic.ts';
 
@@ -38,11 +38,10 @@ export async function whoAnswers(
 
 /** False also where ping is not installed: then SSH decides. */
 const answersToPing = (address: string): Promise<boolean> =>
-  new Promise((resolve) => {
-    execFile('ping', ['-c', '1', '-W', String(TRY_MS / 1000), address], { timeout: TRY_MS * 2 }, (error) =>
-      resolve(error === null),
-    );
-  });
+  runProgram('ping', ['-c', '1', '-W', String(TRY_MS / 1000), address], { timeoutMs: TRY_MS * 2 }).then(
+    () => true,
+    () => false,
+  );
 
 /** A refused connection is an answer too: the host is on. */
 const answersToSsh = (address: string): Promise<boolean> =>

@@ -1,11 +1,10 @@
 /**
  * Compresses and unpacks archives: with Node where it knows the format, and with the programs of the system where it does not.
  */
-import { spawn } from 'node:child_process';
 import { createReadStream, openSync, readSync, closeSync } from 'node:fs';
 import type { Duplex, Readable } from 'node:stream';
 import { constants, createGunzip, createGzip, createZstdCompress, createZstdDecompress } from 'node:zlib';
-import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
+import { DISK_JOB_MS, startProgram } from '../../node/run-program.ts';
 
 export const COMPRESSIONS = ['none', 'gzip', 'zstd'] as const;
 export type Compression = (typeof COMPRESSIONS)[number];
@@ -37,15 +36,14 @@ export function decompressed(path: string): Readable {
   if (magic.startsWith('1f8b')) return through(createGunzip());
   if (magic.startsWith('28b52ffd')) return through(createZstdDecompress());
   const program = PROGRAMS.find(([start]) => magic.startsWith(start))?.[1];
-  return program === undefined ? file() : outputOf(program, path);
+  return program === undefined ? file() : unpackedBy(program, path);
 }
 
-function outputOf(program: string, path: string): Readable {
-  const child = spawn(program, ['-dc', path], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-    env: { ...process.env, PATH: SYSTEM_PATH },
-  });
+function unpackedBy(program: string, path: string): Readable {
+  const { child, ended } = startProgram(program, ['-dc', path], { input: '', timeoutMs: DISK_JOB_MS });
   const output = child.stdout;
+  child.stderr.on('data', (text: string) => process.stderr.write(text));
+  ended.catch((error: Error) => output.destroy(error));
   child.once('error', () => output.destroy(new Error(`${path} needs the program ${program}, which is not installed`)));
   child.once('exit', (code) => {
     if (code !== 0 && code !== null) output.destroy(new Error(`${program} could not unpack ${path}`));

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { readFileOrNull } from '../../node/durable-file.ts';
 import { monotonicMs } from '../../node/monotonic.ts';
+import { runProgram } from '../../node/run-program.ts';
 import { backingFile, isWithin, mounts } from '../mounts.ts';
-import { runProgram } from '../run-program.ts';
 
 /** Unmounting writes all that is left in memory, and a file system on shared storage is mounted only after its guard (mmp). */
 const MOUNT_MS = 180_000;

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { readFileOrNull } from '../../node/durable-file.ts';
 import { monotonicMs } from '../../node/monotonic.ts';
+import { runProgram } from '../../node/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { containerSettings, type MountPoint } from '../conf/container-settings.ts';
 import type { GuestFile } from '../guest-files.ts';
@@ -11,7 +12,6 @@ import { withoutEffect, type GuestRunner, type LocalGuest } from '../guest-runne
 import { bridgesFor, keepsVlansApart } from '../network.ts';
 import { tryLock, withProcessLock } from '../process-lock.ts';
 import { canRun, whyNoPrograms } from '../programs.ts';
-import { runProgram } from '../run-program.ts';
 import { pathsOf } from '../storage.ts';
 import type { GuestHost } from '../vm/vm-runner.ts';
 import { containerConf, vethName } from './container-conf.ts';

@@ -1,12 +1,9 @@
 /** Packs and unpacks the files of a container with tar, in the form that Proxmox VE writes and reads. */
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { Cancelled } from '../../procedure.ts';
-import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
+import { DISK_JOB_MS, failureOf, outputOf, startProgram, type Started } from '../../node/run-program.ts';
 import type { IdMap } from '../conf/id-map.ts';
 import { allowIds } from './subordinate-ids.ts';
 
@@ -32,36 +29,17 @@ const FILES_CHANGED = 1;
 /**
  * `cwd`: the folder in which tar starts, because the root of an unprivileged container may not enter the folders above it.
  */
-function start(
-  line: readonly [string, ...string[]],
-  cwd: string,
-  stdin: 'pipe' | 'ignore',
-  signal: AbortSignal,
-  mostCode = 0,
-): Running {
+function start(line: readonly [string, ...string[]], cwd: string, signal: AbortSignal, mostCode = 0): Running {
   const [program, ...args] = line;
-  const child = spawn(program, args, {
-    cwd,
-    stdio: [stdin, 'pipe', 'pipe'],
-    signal,
-    env: { ...process.env, PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8' },
+  const started = startProgram(program, args, { cwd, signal, timeoutMs: DISK_JOB_MS });
+  const ended = started.ended.then((end) => {
+    if (end.code === null || end.code > mostCode) throw failureOf('tar', { ...end, stderr: lastLine(end.stderr) });
   });
-  let said = '';
-  child.stderr?.setEncoding('utf8').on('data', (text: string) => (said = `${said}${text}`.slice(-4_000)));
-  const ended = once(child, 'close').then(
-    ([code]: (number | null)[]) => {
-      if (typeof code !== 'number' || code > mostCode)
-        throw new Error(`tar: ${lastLine(said) || `it ended with ${code ?? 'a signal'}`}`);
-    },
-    (error: unknown) => {
-      throw signal.aborted ? new Cancelled() : error;
-    },
-  );
-  return { child, ended };
+  return { child: started.child, ended };
 }
 
 interface Running {
-  readonly child: ChildProcess;
+  readonly child: Started['child'];
   readonly ended: Promise<void>;
 }
 
@@ -76,8 +54,7 @@ const lastLine = (text: string): string =>
 /** Unpacks into an empty root. Devices belong to the node that runs the container. */
 export async function unpackRoot(archive: Readable, root: string, idMap: IdMap, signal: AbortSignal): Promise<void> {
   const line = ['tar', 'xpf', '-', ...WHOLE, '--anchored', '--exclude=./dev/*', '--exclude=./etc/vzdump'];
-  const { child, ended } = start(asContainer(idMap, line), root, 'pipe', signal);
-  if (child.stdin === null) throw new Error('tar has no input');
+  const { child, ended } = start(asContainer(idMap, line), root, signal);
   // tar may stop reading early, at the end of the archive or because of an error. Its own error says more than that of the
   // pipe.
   const fed = pipeline(archive, child.stdin).then(
@@ -95,17 +72,12 @@ export async function unpackRoot(archive: Readable, root: string, idMap: IdMap, 
 
 /** Reads one small file out of an archive. Null when it has none of this name. */
 export async function readFromArchive(archive: Readable, name: string): Promise<string | null> {
-  const child = spawn('tar', ['xOf', '-', '--occurrence=1', name], {
-    stdio: ['pipe', 'pipe', 'ignore'],
-    env: { ...process.env, PATH: SYSTEM_PATH },
-  });
-  let text = '';
-  child.stdout.setEncoding('utf8').on('data', (part: string) => (text += part));
-  const fed = pipeline(archive, child.stdin).catch(() => undefined);
-  const [code] = (await once(child, 'close')) as [number | null];
+  const tar = startProgram('tar', ['xOf', '-', '--occurrence=1', name], { timeoutMs: DISK_JOB_MS });
+  const fed = pipeline(archive, tar.child.stdin).catch(() => undefined);
+  const { bytes, code } = await outputOf(tar);
   archive.destroy();
   await fed;
-  return code === 0 ? text : null;
+  return code === 0 ? bytes.toString('utf8') : null;
 }
 
 export interface PackOrder {
@@ -148,9 +120,10 @@ export async function* packRoot(order: PackOrder, signal: AbortSignal): AsyncGen
     ...['--exclude=./tmp/?*', '--exclude=./var/tmp/?*', '--exclude=./var/run/?*.pid', './'],
     ...others.map((at) => `.${at}`),
   ];
-  const { child, ended } = start(asContainer(idMap, line), root, 'ignore', signal, FILES_CHANGED);
+  const { child, ended } = start(asContainer(idMap, line), root, signal, FILES_CHANGED);
   ended.catch(() => undefined);
-  if (child.stdout !== null) yield* child.stdout as AsyncIterable<Buffer>;
+  child.stdin.end();
+  yield* child.stdout as AsyncIterable<Buffer>;
   await ended;
 }
 

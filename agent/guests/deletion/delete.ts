@@ -1,13 +1,13 @@
 /** The only module that deletes volumes and backups of guests. It logs each file. A lint rule keeps others from it. */
 import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { backupStem, readBackupName, type BackupName } from '../conf/backup-names.ts';
 import { superseded, type Retention } from '../conf/retention.ts';
 import { guestFiles, storagesOf, type GuestFile } from '../guest-files.ts';
 import { backingFile, isWithin, mounts } from '../mounts.ts';
-import { runProgram } from '../run-program.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { whyKeep, type Cause, type DeletionView } from './may-delete.ts';
 
@@ -43,7 +43,7 @@ export async function deleteVolumes(
     const why = whyKeep(view, { cause, path, vmid }) ?? whyInUse(path);
     if (why === null) {
       // Mounted file systems inside a folder belong to others.
-      await runProgram('rm', ['-rf', '--one-file-system', '--', path], { timeoutMs: 0 });
+      await runProgram('rm', ['-rf', '--one-file-system', '--', path], { timeoutMs: DISK_JOB_MS });
       removeIfEmpty(dirname(path));
       deleted.push(path);
     }

@@ -1,7 +1,7 @@
 /** Makes and enlarges the file systems of containers: a folder, or an image with ext4. */
 import { chownSync, truncateSync } from 'node:fs';
+import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
 import { rootIn, type IdMap } from '../conf/id-map.ts';
-import { runProgram } from '../run-program.ts';
 
 export interface NewFileSystem {
   /** An empty folder, or an empty file that gets `bytes`. */
@@ -20,13 +20,15 @@ export async function makeFileSystem({ bytes, idMap, isShared, path }: NewFileSy
   if (path.endsWith('.subvol')) return chownSync(path, owner, group);
   truncateSync(path, bytes);
   const guard = isShared ? ['-O', 'mmp'] : [];
-  await runProgram('mkfs.ext4', ['-q', '-F', ...guard, '-E', `root_owner=${owner}:${group}`, path], { timeoutMs: 0 });
+  await runProgram('mkfs.ext4', ['-q', '-F', ...guard, '-E', `root_owner=${owner}:${group}`, path], {
+    timeoutMs: DISK_JOB_MS,
+  });
 }
 
 /** Enlarges an image that nothing uses. */
 export async function enlargeFileSystem(path: string, bytes: number): Promise<void> {
   truncateSync(path, bytes);
   // resize2fs refuses a file system that was not checked. Code 1: something was repaired.
-  await runProgram('sh', ['-c', 'e2fsck -f -p "$1" || [ $? -eq 1 ]', 'e2fsck', path], { timeoutMs: 0 });
-  await runProgram('resize2fs', [path], { timeoutMs: 0 });
+  await runProgram('sh', ['-c', 'e2fsck -f -p "$1" || [ $? -eq 1 ]', 'e2fsck', path], { timeoutMs: DISK_JOB_MS });
+  await runProgram('resize2fs', [path], { timeoutMs: DISK_JOB_MS });
 }

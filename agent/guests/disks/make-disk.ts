@@ -1,9 +1,9 @@
 /** Makes and enlarges the disks of guests in folder storages, with the names that Proxmox VE gives them. */
 import { closeSync, copyFileSync, existsSync, mkdirSync, openSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { DISK_JOB_MS, runProgram, type ProgramOptions } from '../../node/run-program.ts';
 import { folderOf, usableStorage, wrongContent, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
 import type { DiskFormat } from '../conf/new-disk.ts';
-import { runProgram, type ProgramLimits } from '../run-program.ts';
 import { activate } from '../storage.ts';
 import { formatOf, type ImageFormat } from '../conf/vm-disks.ts';
 import { isOwnDisk } from '../deletion/may-delete.ts';
@@ -14,8 +14,7 @@ export interface MadeDisk {
   readonly path: string;
 }
 
-/** Copies and conversions have no time limit. */
-const unlimited = (signal: AbortSignal): ProgramLimits => ({ timeoutMs: 0, signal });
+const diskJob = (signal: AbortSignal): ProgramOptions => ({ timeoutMs: DISK_JOB_MS, signal });
 
 /** Rejects with a sentence when the storage cannot take such files. */
 export async function openStorage(
@@ -70,7 +69,7 @@ export async function importImage(
   await runProgram(
     'qemu-img',
     ['convert', '-f', info.format, '-O', formatOf(path), '-t', 'writeback', source, path],
-    unlimited(signal),
+    diskJob(signal),
   );
   if (info.size < atLeast) await enlargeImage(path, formatOf(path), atLeast);
 }
@@ -123,5 +122,5 @@ export function disksOf(storage: FolderStorage, vmid: number): string[] {
 /** Resolves when a power cut loses nothing of a new disk or backup, nor its name. */
 export const flushDisk = ({ path }: Pick<MadeDisk, 'path'>): Promise<string> =>
   runProgram('sync', [...(path.endsWith('.subvol') ? ['--file-system'] : []), '--', path, dirname(path)], {
-    timeoutMs: 0,
+    timeoutMs: DISK_JOB_MS,
   });

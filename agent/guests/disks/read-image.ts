@@ -1,6 +1,6 @@
 /** Reads a disk as its guest sees it, and skips the parts that have no data. */
 import { open } from 'node:fs/promises';
-import { runProgram } from '../run-program.ts';
+import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
 import type { ImageFormat } from '../conf/vm-disks.ts';
 
 interface Extent {
@@ -17,7 +17,7 @@ interface Extent {
 /** Where the data of an image lies in its file. Null when it must be converted first, for instance because it is compressed. */
 export async function mapOf(path: string, format: ImageFormat): Promise<readonly Extent[] | null> {
   const text = await runProgram('qemu-img', ['map', '-U', '--output=json', '-f', format, path], {
-    timeoutMs: 0,
+    timeoutMs: DISK_JOB_MS,
   });
   const extents = JSON.parse(text) as readonly Extent[];
   const isPlain = ({ data, depth, offset, zero }: Extent): boolean =>

@@ -1,12 +1,12 @@
 /** Writes into an image of any format, through qemu-nbd and a socket in a folder of its own (the protocol of nbd, doc/proto.md). */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
 import { monotonicMs } from '../../node/monotonic.ts';
+import { DISK_JOB_MS, startProgram } from '../../node/run-program.ts';
+import { messageOf } from '../../result.ts';
 import { formatOf } from '../conf/vm-disks.ts';
 
 export type WriteAt = (at: number, data: Buffer) => Promise<void>;
@@ -22,14 +22,15 @@ const START_MS = 10_000;
 export async function withImage<T>(path: string, work: (write: WriteAt) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-nbd-'));
   const socketPath = join(folder, 'socket');
-  const server = spawn(
+  const { child: server, ended: closed } = startProgram(
     'qemu-nbd',
     ['--socket', socketPath, '--format', formatOf(path), '--cache', 'writeback', '--discard', 'unmap', path],
-    { stdio: ['ignore', 'ignore', 'pipe'], env: { ...process.env, PATH: SYSTEM_PATH } },
+    { input: '', timeoutMs: DISK_JOB_MS },
   );
   let said = '';
-  server.stderr.setEncoding('utf8').on('data', (text: string) => (said += text));
-  const ended = once(server, 'close').catch(() => undefined);
+  server.stdout.resume();
+  server.stderr.on('data', (text: string) => (said += text));
+  const ended = closed.catch((error: unknown) => (said = messageOf(error)));
   try {
     const socket = await connect(
       socketPath,

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { GUEST_TABLES, guestTables, PROBED_CHAIN, type GuestRules } from '../../firewall/guests/tables.ts';
 import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
+import { ProgramError, runProgram, stderrOf } from '../../node/run-program.ts';
 import { messageOf } from '../../result.ts';
-import { runProgram } from '../run-program.ts';
 
 const loadedGuest = z.object({
   digest: z.string(),
@@ -73,8 +73,8 @@ async function trackBridgedConnections(): Promise<void> {
 
 /** nft prints its complaint first, and then the line with a mark under it. */
 function complaintOf(error: unknown): string {
-  const { code, stderr = '' } = ((error as Error).cause ?? {}) as { code?: unknown; stderr?: string };
-  if (code === 'ENOENT') return 'nftables is not installed: "apt-get install nftables"';
-  const [, said] = /Error: (.*)/.exec(stderr) ?? [];
+  if (error instanceof ProgramError && error.kind === 'missing')
+    return 'nftables is not installed: "apt-get install nftables"';
+  const [, said] = /Error: (.*)/.exec(stderrOf(error)) ?? [];
   return said === undefined ? messageOf(error) : `nft: ${said}`;
 }

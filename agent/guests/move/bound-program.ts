@@ -2,8 +2,8 @@
  * Runs a program that the kernel kills when this process ends in any way: a program without its leader must not go on moving a
  * guest.
  */
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
-import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { DISK_JOB_MS, failureOf, startProgram } from '../../node/run-program.ts';
 
 export interface BoundProgram {
   readonly child: ChildProcessWithoutNullStreams;
@@ -12,26 +12,11 @@ export interface BoundProgram {
 }
 
 export function boundProgram(program: string, args: readonly string[]): BoundProgram {
-  const env = { ...process.env, PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8' };
   // setpriv(1) asks the kernel for it (PR_SET_PDEATHSIG).
-  const child = spawn('setpriv', ['--pdeathsig', 'KILL', program, ...args], { env });
-  let said = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-10_000)));
-  // Ignore errors of the pipe: the exit code tells whether the program succeeded.
-  child.stdin.on('error', () => undefined);
-  const ended = new Promise<void>((resolve, reject) => {
-    child.once('error', reject);
-    child.once('close', (code, signal) => {
-      const last =
-        said
-          .trim()
-          .split('\n')
-          .at(-1)
-          ?.replace(/^error: /, '') ?? '';
-      if (code === 0) resolve();
-      else reject(new Error(`${program}: ${last === '' ? `it ended with ${code ?? signal ?? 'an error'}` : last}`));
-    });
+  const started = startProgram('setpriv', ['--pdeathsig', 'KILL', program, ...args], { timeoutMs: DISK_JOB_MS });
+  const ended = started.ended.then((end) => {
+    if (end.code !== 0) throw failureOf(program, end);
   });
   ended.catch(() => undefined);
-  return { child, ended };
+  return { child: started.child, ended };
 }

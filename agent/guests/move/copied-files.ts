@@ -6,10 +6,10 @@
 import { lstatSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { runProgram } from '../../node/run-program.ts';
 import { throwIfCancelled } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
-import { runProgram } from '../run-program.ts';
 import { boundProgram } from './bound-program.ts';
 
 export const arrivalFolder = (path: string, id: string): string => join(dirname(path), `.move-${id}`);

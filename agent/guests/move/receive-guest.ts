@@ -5,13 +5,13 @@ import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync, writeF
 import { dirname, join } from 'node:path';
 import { bootId } from '../../node/boot-id.ts';
 import { syncDirectory, syncLater } from '../../node/durable-file.ts';
+import { runProgram } from '../../node/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 import { protect, type FirewallHost } from '../firewall/guest-firewalls.ts';
 import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
 import { bridgesFor, type GuestLink } from '../network.ts';
-import { runProgram } from '../run-program.ts';
 import { activate } from '../storage.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
 import { ensureLibvirt } from '../vm/libvirt-daemon.ts';

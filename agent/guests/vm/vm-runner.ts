@@ -1,5 +1,4 @@
 /** Runs virtual machines with virsh. It never touches machines whose names are not ours. */
-import { execFileSync } from 'node:child_process';
 import {
   accessSync,
   chownSync,
@@ -11,12 +10,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { runProgram, runProgramSync } from '../../node/run-program.ts';
 import type { Storage } from '../conf/storage-conf.ts';
 import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
 import { withoutEffect, type GuestRunner, type GuestUsage, type LocalGuest } from '../guest-runner.ts';
 import { canRun, whyNoPrograms } from '../programs.ts';
 import { bridgesFor, putIntoVlan } from '../network.ts';
-import { runProgram } from '../run-program.ts';
 import { pathsOf } from '../storage.ts';
 import { domainName, domainXml, tapName, vmidOf } from './domain-xml.ts';
 import { firmwareFile, SMALL_VARIABLES } from './firmware.ts';
@@ -55,9 +54,7 @@ export function socketFolder(run: string): string {
 
 function ownerOfQemu(): number | null {
   try {
-    return Number(
-      execFileSync('id', ['-u', 'libvirt-qemu'], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'ignore'] }),
-    );
+    return Number(runProgramSync('id', ['-u', 'libvirt-qemu']));
   } catch {
     return null;
   }

@@ -45,15 +45,15 @@ export async function askDevice(
     const plug = plugOption === null ? null : (named ?? node);
     // Pacemaker adds the plug to the options in the same way (pcmk_host_argument).
     const own = { ...others, ...(plugOption !== null && plug !== null && { [plugOption]: plug }) };
-    const { code, err, out } = await ask(agent, 'status', own);
+    const { code, stderr, stdout } = await ask(agent, 'status', own);
     if (code !== 0 && code !== OFF)
-      return silent(`${err}\n${out}`.trim().split('\n').at(-1) || `${agent} ended with ${code ?? 'a signal'}`);
+      return silent(`${stderr}\n${stdout}`.trim().split('\n').at(-1) || `${agent} ended with ${code ?? 'a signal'}`);
     const listed = plugOption === null ? null : await ask(agent, 'list', own);
     return {
       power: code === 0 ? 'on' : 'off',
       trouble: '',
       plug,
-      plugs: listed?.code === 0 ? plugsIn(listed.out) : [],
+      plugs: listed?.code === 0 ? plugsIn(listed.stdout) : [],
     };
   } catch (error) {
     return silent(messageOf(error));
@@ -62,8 +62,8 @@ export async function askDevice(
 
 /** The option that names the plug; null for a device that controls a single machine. */
 async function plugOptionOf(agent: string): Promise<string | null> {
-  const { out } = await ask(agent, 'metadata');
-  const names = allIn(readXml(out, `the description of ${agent}`), 'parameter').map((one) => valueOf(one, 'name'));
+  const { stdout } = await ask(agent, 'metadata');
+  const names = allIn(readXml(stdout, `the description of ${agent}`), 'parameter').map((one) => valueOf(one, 'name'));
   // Such an agent lists plug only as another name for its address, and ignores it otherwise (process_input in fencing.py).
   if (names.includes('port_as_ip')) return null;
   return ['plug', 'port'].find((name) => names.includes(name)) ?? null;
@@ -83,7 +83,7 @@ export const plugsIn = (text: string): Plug[] =>
 /** The address of this machine's own management controller (IPMI); null where that cannot be read. */
 export async function ownController(): Promise<string | null> {
   if (!existsSync('/dev/ipmi0') || !existsSync('/usr/bin/ipmitool')) return null;
-  const { out } = await runTool('ipmitool', ['lan', 'print'], { timeoutMs: 15_000 }).catch(() => ({ out: '' }));
-  const address = /^IP Address\s+: ([0-9.]+)$/m.exec(out)?.[1] ?? null;
+  const { stdout } = await runTool('ipmitool', ['lan', 'print'], { timeoutMs: 15_000 }).catch(() => ({ stdout: '' }));
+  const address = /^IP Address\s+: ([0-9.]+)$/m.exec(stdout)?.[1] ?? null;
   return address === '0.0.0.0' ? null : address;
 }

@@ -2,21 +2,20 @@
  * Checks whether the engine of this node could start with a corosync.conf: before the file is installed, and before each
  * start.
  */
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { diagnose } from '../../conf/index.ts';
 import { engineSettings } from '../../engine/settings.ts';
 import { clusterKeysOf } from '../../engine/totem/engine-files.ts';
 import type { NodeLayout } from '../../node/layout.ts';
+import { runProgram, stderrOf } from '../../node/run-program.ts';
+import { messageOf } from '../../result.ts';
 import { nodePackages } from '../../this-node/packages/node-packages.ts';
 import { ownEnvironment } from '../../this-node/own-environment.ts';
 import type { Fault } from './choose-conf.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
 
-const run = promisify(execFile);
 /** Corosync reads a file within milliseconds, but may need seconds for names that do not resolve. */
 const TRIAL_RUN_MS = 10_000;
 
@@ -57,12 +56,11 @@ export async function corosyncRefuses({ run: folder }: Pick<NodeLayout, 'run'>, 
     mkdirSync(folder, { recursive: true });
     // It may hold the cluster’s key.
     writeFileSync(file, text, { mode: 0o600 });
-    await run('corosync', ['-t', '-c', file], { timeout: TRIAL_RUN_MS });
+    await runProgram('corosync', ['-t', '-c', file], { timeoutMs: TRIAL_RUN_MS, inheritsEnv: true });
     return null;
   } catch (error) {
-    const { stderr, message } = error as Error & { stderr?: string };
-    const last = stderr?.trim().split('\n').at(-1) ?? '';
-    return cannot(`Corosync refuses it: ${last === '' ? message : last.replace(/^.*MAIN\s*\]\s*/, '')}`);
+    const last = stderrOf(error).split('\n').at(-1) ?? '';
+    return cannot(`Corosync refuses it: ${last === '' ? messageOf(error) : last.replace(/^.*MAIN\s*\]\s*/, '')}`);
   } finally {
     rmSync(file, { force: true });
   }

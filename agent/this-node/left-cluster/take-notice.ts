@@ -1,8 +1,8 @@
 /** This node learns that its cluster has removed it while it was away. */
-import { execFile } from 'node:child_process';
 import { consoleNotice } from '../../node/console-notice.ts';
 import type { EventSeverity } from '../../node/event-log.ts';
 import type { NodeLayout } from '../../node/layout.ts';
+import { runProgram } from '../../node/run-program.ts';
 import { removedWords, WAYS_ON, writeLeftCluster } from './left-cluster.ts';
 
 const NOTICE = 'ringmaster';
@@ -18,7 +18,7 @@ export function takeNotice(
   log('error', words);
   consoleNotice(layout, NOTICE).show(words);
   // For people who are logged in. Not every system has it.
-  if (layout.root === '') execFile('wall', [words], () => undefined);
+  if (layout.root === '') runProgram('wall', [words], { inheritsEnv: true }).catch(() => undefined);
 }
 
 export const withdrawNotice = (layout: Pick<NodeLayout, 'root'>): void => consoleNotice(layout, NOTICE).show(null);

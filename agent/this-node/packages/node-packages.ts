@@ -1,29 +1,26 @@
 /** The packages of the machine this process runs on. */
-import { execFile, spawn } from 'node:child_process';
 import { accessSync, constants, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { promisify } from 'node:util';
 import { loadCorosync } from '../../engine/corosync/libraries.ts';
 import type { NodeLayout } from '../../node/layout.ts';
+import { runProgram, startProgram, SYSTEM_PATH } from '../../node/run-program.ts';
 import { systemctl, underSystemd } from '../../node/services.ts';
 import type { Packages } from '../node.ts';
 
-const run = promisify(execFile);
-
-/** The agent may have been started with a short PATH. */
-export const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 const UNIT = 'corosync.service';
 const ANSWER_MS = 10_000;
+/** QEMU and libvirt are 200 MB, which take five hours at 100 kbit/s. */
+const APT_MS = 24 * 3_600_000;
 /** Bytes of apt-get's output that are kept to find the cause of a failure. */
 const KEPT = 64 * 1024;
 
 /**
- * LC_ALL: the cause of a failure is recognised by English words. RUNLEVEL: without systemd, invoke-rc.d(8) leaves a
+ * RUNLEVEL: without systemd, invoke-rc.d(8) leaves a
  * service alone that does not belong to the runlevel; the package's own Corosync must not start, because it would run
  * with its example configuration, a cluster of its own called "debian".
  */
-const APT_ENVIRONMENT = { PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8', DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' };
+const APT_ENVIRONMENT = { DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' };
 
 export function nodePackages(layout: NodeLayout): Packages {
   return {
@@ -49,7 +46,7 @@ async function installedCorosync(): Promise<string | null> {
   if (program === null) return null;
   try {
     loadCorosync();
-    const { stdout } = await run(program, ['-v'], { timeout: ANSWER_MS });
+    const stdout = await runProgram(program, ['-v'], { timeoutMs: ANSWER_MS });
     return /version '([^']+)'/.exec(stdout)?.[1] ?? 'of an unknown version';
   } catch {
     return null;
@@ -87,38 +84,32 @@ async function stopBySysV(): Promise<void> {
   const script = '/etc/init.d/corosync';
   try {
     accessSync(script, constants.X_OK);
-    await run(script, ['stop'], { timeout: ANSWER_MS, env: { ...process.env, PATH: SYSTEM_PATH } });
+    await runProgram(script, ['stop'], { timeoutMs: ANSWER_MS });
   } catch {
     // There is no such script, or it had not started Corosync.
   }
 }
 
-const aptGet: Packages['aptGet'] = (args, say, signal) =>
-  new Promise((resolve, reject) => {
-    const child = spawn('apt-get', args, {
-      stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...APT_ENVIRONMENT },
-      // Its own process group: Ctrl-C at a terminal must not reach a dpkg that is unpacking.
-      detached: true,
-    });
-    let output = '';
-    const take = (line: string): void => {
-      const text = line.replace(/^.*\r(?=.)/, '').trimEnd();
-      if (text === '') return;
-      output = `${output}${text}\n`.slice(-KEPT);
-      say(text);
-    };
-    for (const stream of [child.stdout, child.stderr]) createInterface(stream).on('line', take);
-    const stop = (): void => void child.kill('SIGTERM');
-    signal?.addEventListener('abort', stop);
-    if (signal?.aborted === true) stop();
-    const over = (): void => signal?.removeEventListener('abort', stop);
-    child.once('error', (error) => {
-      over();
-      reject(error);
-    });
-    child.once('close', (code) => {
-      over();
-      resolve({ code, output });
-    });
+const aptGet: Packages['aptGet'] = async (args, say, signal) => {
+  // Its own process group: Ctrl-C at a terminal must not reach a dpkg that is unpacking.
+  const { child, ended } = startProgram('apt-get', args, {
+    input: '',
+    env: APT_ENVIRONMENT,
+    detached: true,
+    timeoutMs: APT_MS,
   });
+  let output = '';
+  const take = (line: string): void => {
+    const text = line.replace(/^.*\r(?=.)/, '').trimEnd();
+    if (text === '') return;
+    output = `${output}${text}\n`.slice(-KEPT);
+    say(text);
+  };
+  for (const stream of [child.stdout, child.stderr]) createInterface(stream).on('line', take);
+  // The runner would follow up with SIGKILL, while apt-get lets dpkg finish first.
+  const stop = (): void => void child.kill('SIGTERM');
+  signal?.addEventListener('abort', stop);
+  if (signal?.aborted === true) stop();
+  const { code } = await ended.finally(() => signal?.removeEventListener('abort', stop));
+  return { code, output };
+};

@@ -5,22 +5,21 @@
  * Proxmox VE makes /root/.ssh/authorized_keys a link into /etc/pve. Here the keys are copied into the file, beside those of
  * the administrator: a login works while /etc/pve is not mounted, when it is needed most, and no key is lost.
  */
-import { execFile } from 'node:child_process';
 import { mkdirSync, readdirSync, readlinkSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { isMissing, readFileOrNull, replaceFile, writeNewFile } from '../../node/durable-file.ts';
 import type { NodeLayout } from '../../node/layout.ts';
+import { runProgram } from '../../node/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { withCopy, withoutCopy } from './copied-lines.ts';
 import type { SshKeys, TreeAccess } from '../node.ts';
 import { errnoOf } from '../tree/tree-files.ts';
 import { HOSTS, LOGINS } from './node-keys.ts';
 
-const run = promisify(execFile);
-
 /** The files that ssh looks for (ssh(1), -i), the preferred one first. */
 const KEY_NAMES = ['id_ed25519', 'id_ecdsa', 'id_rsa'] as const;
+/** A small board may search a minute for the primes of an RSA key. */
+const KEYGEN = { timeoutMs: 600_000, inheritsEnv: true };
 
 type Place = Pick<NodeLayout, 'home' | 'hostname' | 'mountPoint' | 'root' | 'rootSsh' | 'sshConfig'>;
 
@@ -42,7 +41,7 @@ async function existingKey({ rootSsh }: Place): Promise<string | null> {
     if (readFileOrNull(file) === null) continue;
     try {
       // Fails for a key with a passphrase: nobody is there to type it when one node calls another.
-      return withoutComment((await run('ssh-keygen', ['-y', '-P', '', '-f', file])).stdout);
+      return withoutComment(await runProgram('ssh-keygen', ['-y', '-P', '', '-f', file], KEYGEN));
     } catch {
       continue;
     }
@@ -61,7 +60,7 @@ async function makeKey(place: Place): Promise<string> {
   const partial = join(home, `new-ssh-key.${process.pid}`);
   try {
     const type = name.replace('id_', '');
-    await run('ssh-keygen', ['-q', '-t', type, '-N', '', '-C', `root@${hostname}`, '-f', partial]);
+    await runProgram('ssh-keygen', ['-q', '-t', type, '-N', '', '-C', `root@${hostname}`, '-f', partial], KEYGEN);
     const [secret, open] = [readFileOrNull(partial), readFileOrNull(`${partial}.pub`)];
     if (secret === null || open === null) throw new Error('ssh-keygen has made no key');
     replaceFile(madeKeyFile(place), `${name} ${open.toString('latin1')}`);

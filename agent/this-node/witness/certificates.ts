@@ -1,15 +1,12 @@
 /** The certificates of corosync-qdevice on this node. Debian's own tool makes and imports them: it knows one folder only. */
-import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
-import { SYSTEM_PATH } from '../packages/node-packages.ts';
+import { runProgram, stderrOf } from '../../node/run-program.ts';
+import { messageOf } from '../../result.ts';
 import type { WitnessCertificate } from './credentials.ts';
-
-const run = promisify(execFile);
 
 const TOOL = 'corosync-qdevice-net-certutil';
 const FOLDER = '/etc/corosync/qdevice/net';
@@ -21,12 +18,10 @@ const digestOf = (credentials: WitnessCertificate): string =>
   createHash('sha256').update(JSON.stringify(credentials)).digest('hex');
 
 async function tool(...args: string[]): Promise<void> {
-  const env = { ...process.env, PATH: SYSTEM_PATH, LC_ALL: 'C.UTF-8' };
   try {
-    await run(TOOL, args, { env, timeout: 30_000 });
+    await runProgram(TOOL, args);
   } catch (error) {
-    const { stderr, message } = error as Error & { stderr?: string };
-    throw new Error(`${TOOL} ${args[0] ?? ''} failed: ${stderr?.trim() || message}`, { cause: error });
+    throw new Error(`${TOOL} ${args[0] ?? ''} failed: ${stderrOf(error) || messageOf(error)}`, { cause: error });
   }
 }
 

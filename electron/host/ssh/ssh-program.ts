@@ -1,8 +1,9 @@
 /** Asks `ssh -G` for the SSH settings of a host, as OpenSSH reads them. */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
+import { ProgramError, runProgram, stderrOf } from '../../../agent/node/run-program.ts';
+import { messageOf } from '../../../agent/result.ts';
 import { type ConfigFile, stateOf } from './config-file.ts';
 import { systemKnownHosts } from './known-hosts.ts';
 import { ownAccount, resolvedTarget, type ResolvedTarget, type Settings, type SshTarget } from './target.ts';
@@ -86,24 +87,15 @@ async function ask(target: SshTarget): Promise<Answer> {
   }
 }
 
-function run({ address, port, user }: SshTarget): Promise<Answer> {
+async function run({ address, port, user }: SshTarget): Promise<Answer> {
   const entered = [...(user === '' ? [] : ['-l', user]), ...(port === 22 ? [] : ['-p', String(port)])];
-  return new Promise((resolve) => {
-    const child = execFile(
-      'ssh',
-      ['-G', ...ownHome(), ...entered, '--', address],
-      { timeout: ANSWERS_WITHIN_MS, windowsHide: true },
-      (error, stdout, stderr) => {
-        if (error === null) resolve(parseSettings(stdout));
-        else if (error.code === 'ENOENT') resolve(words.noSshProgram);
-        else
-          resolve(
-            words.sshRefusesSettings((stderr.trim() === '' ? error.message : stderr.trim()).split('\n')[0] ?? ''),
-          );
-      },
-    );
-    child.stdin?.end();
-  });
+  const args = ['-G', ...ownHome(), ...entered, '--', address];
+  try {
+    return parseSettings(await runProgram('ssh', args, { timeoutMs: ANSWERS_WITHIN_MS, inheritsEnv: true }));
+  } catch (error) {
+    if (error instanceof ProgramError && error.kind === 'missing') return words.noSshProgram;
+    return words.sshRefusesSettings((stderrOf(error) || messageOf(error)).split('\n')[0] ?? '');
+  }
 }
 
 /** ssh takes the home folder from the password database. This app, like most programs, takes it from HOME. */

@@ -2,8 +2,8 @@
  * Logs in accounts of this machine for the browser mode behind HTTPS: root, and members of the group `ringmaster`. Whoever logs in
  * works with the service's SSH keys.
  */
-import { execFile, spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { runProgram } from '../../../agent/node/run-program.ts';
 import { words } from '../../words/index.ts';
 
 export type LoginOutcome = 'accepted' | 'refused' | 'too-many';
@@ -37,21 +37,17 @@ export async function checkSystemUser(account: string, password: string): Promis
   return isAllowed ? 'accepted' : `not in the group ${LOGIN_GROUP}`;
 }
 
-function runs(program: string, args: readonly string[], input = ''): Promise<boolean> {
-  return new Promise((resolve) => {
-    const child = spawn(program, args, { stdio: ['pipe', 'ignore', 'ignore'] });
-    child.on('error', () => resolve(false));
-    child.on('close', (code) => resolve(code === 0));
-    // It may end before it has read everything.
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(input);
-  });
-}
+const runs = (program: string, args: readonly string[], input = ''): Promise<boolean> =>
+  runProgram(program, args, { input }).then(
+    () => true,
+    () => false,
+  );
 
 const groupsOf = (account: string): Promise<string[]> =>
-  new Promise((resolve) => {
-    execFile('id', ['-nG', account], (error, stdout) => resolve(error === null ? stdout.trim().split(/\s+/) : []));
-  });
+  runProgram('id', ['-nG', account]).then(
+    (groups) => groups.trim().split(/\s+/),
+    () => [],
+  );
 
 /** After this many failures from one address, or for one account from all addresses, nobody is asked for a while. */
 const FAILURES = { address: 5, account: 30 } as const;

@@ -6,9 +6,10 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { SYSTEM_PATH } from '../../../agent/node/run-program.ts';
 import { newKeyPair } from '../../../electron/lab/keys.ts';
 import { until } from '../../../electron/lab/wait.ts';
-import { run, SYSTEM_PATH, type Ran } from '../../../electron/lab/run.ts';
+import { run, type Ran } from '../../../electron/lab/run.ts';
 import { endsWithUs } from './ends-with-us.ts';
 import { PRIVATE_NETWORKS, type Rack } from './rack.ts';
 

@@ -12,9 +12,10 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { Socket } from 'node:net';
+import { SYSTEM_PATH } from '../../../agent/node/run-program.ts';
 import { withLock } from '../../../electron/lab/lock.ts';
 import { freeSubnet } from '../../../electron/lab/namespace/network.ts';
-import { must, SYSTEM_PATH } from '../../../electron/lab/run.ts';
+import { must } from '../../../electron/lab/run.ts';
 
 /**
  * The networks that only hosts reach, by the names of their switches and interfaces. They have the same addresses in every

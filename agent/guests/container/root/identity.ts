@@ -1,11 +1,10 @@
 /** Gives a new container its own SSH host keys and machine-id(5). Everybody who has the template knows those of the template. */
-import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { runProgramSync } from '../../../node/run-program.ts';
 import { err, messageOf, ok, type Result } from '../../../result.ts';
-import { SYSTEM_PATH } from '../../../this-node/packages/node-packages.ts';
 import { failuresOf, writeUnlessIgnored, type RootFiles } from './root-files.ts';
 
 export function renewMachineId(files: RootFiles): string[] {
@@ -46,11 +45,7 @@ function newKeyPair(type: string, comment: string): Result<{ readonly secret: st
   const folder = mkdtempSync(join(tmpdir(), 'host-key-'));
   const path = join(folder, 'key');
   try {
-    execFileSync('ssh-keygen', ['-q', '-t', type, '-N', '', '-C', comment, '-f', path], {
-      env: { PATH: SYSTEM_PATH },
-      stdio: 'pipe',
-      timeout: KEYGEN_MS,
-    });
+    runProgramSync('ssh-keygen', ['-q', '-t', type, '-N', '', '-C', comment, '-f', path], { timeoutMs: KEYGEN_MS });
     return ok({ secret: readFileSync(path, 'latin1'), open: readFileSync(`${path}.pub`, 'latin1') });
   } catch (error) {
     return err(`the container lacks SSH host keys: run "ssh-keygen -A" in it (${messageOf(error).trim()})`);

@@ -1,7 +1,7 @@
 /** Lets people log in to a container as root. A failure here throws, because a person asked for this way in. */
-import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
+import { runProgramSync } from '../../../node/run-program.ts';
 import type { Result } from '../../../result.ts';
 import { linesOf, textOf } from './marks.ts';
 import { RootFiles } from './root-files.ts';
@@ -24,7 +24,7 @@ export function setRootPassword(root: string, password: string): void {
   const files = new RootFiles(root);
   const program = 'my $p = <STDIN>; chomp $p; print crypt($p, q($6$).$ARGV[0].q($))';
   const salt = randomBytes(12).toString('base64').replaceAll('+', '.');
-  const hash = execFileSync('perl', ['-e', program, salt], { input: `${password}\n`, encoding: 'utf8' });
+  const hash = runProgramSync('perl', ['-e', program, salt], { input: `${password}\n` });
   if (!hash.startsWith('$6$')) throw new Error('the password was not set: perl made no hash of it');
   const present = files.read('/etc/shadow') ?? '';
   const entry = /^root:[^:\n]*:/m;
