@@ -10,7 +10,7 @@ const pureAndShared =
 const floors = [
   'cli|rpc',
   'changes',
-  'probe|trouble|guests|pacemaker',
+  'probe|inspect|guests|pacemaker',
   'rollout',
   'this-node',
   'pmxcfs',
@@ -54,13 +54,13 @@ module.exports = {
       {
         path: '^agent/',
         pathNot: [
-          '^agent/(conf|firewall|may-stop|quorum)/',
+          '^agent/(conf|firewall|health|may-stop|quorum)/',
           '^agent/totem/ids\\.ts$',
           '^agent/rpc/api\\.ts$',
           // The rules by which clusters without our agent are changed too: plans of an apply, new nodes, and the lead of a join.
           '^agent/(changes/(edit-conf/(plan|waiting-edits)|join/(lead-join|new-node))|rollout/record)\\.ts$',
           // A network test is planned and judged in the desktop: its hosts may not reach one another.
-          '^agent/probe/(checks|findings|plan|report|rules)\\.ts$',
+          '^agent/probe/(checks|plan|report|result)\\.ts$',
           // The app keeps tasks of hosts without our agent in the same format.
           '^agent/this-node/task-log/(task|task-files)\\.ts$',
           '^agent/engine/(engine|kept-settings|read-back)\\.ts$',
@@ -107,7 +107,7 @@ module.exports = {
         path: '^(electron|agent|build|test)/',
         pathNot: [
           '^electron/host/api\\.ts$',
-          '^agent/(conf|firewall|may-stop|quorum)/',
+          '^agent/(conf|firewall|health|may-stop|quorum)/',
           '^agent/(result|secret-path|shell-word|visible-text)\\.ts$',
         ],
       },

@@ -56,7 +56,7 @@ import { engineOfPmxcfs } from './pmxcfs-engine.ts';
 import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-program.ts';
 import { checkFile, restore } from './pmxcfs-store.ts';
 import { monotonicMs } from '../node/monotonic.ts';
-import { machineFaults } from '../trouble/machine.ts';
+import { machineFaults } from '../inspect/machine.ts';
 
 const STDERR = 2;
 /** How long the command waits for the process in the background to serve. */

@@ -1,9 +1,9 @@
 /** `pvecm probe`: tests the network between all nodes of the cluster, and says what is wrong where. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { progressOf } from '../probe/findings.ts';
+import { progressOf } from '../probe/result.ts';
 import type { ProbePlan } from '../probe/plan.ts';
 import type { HostReport } from '../probe/report.ts';
-import { linksOf } from '../probe/rules.ts';
+import { linksOf } from '../health/network/rules.ts';
 import { testAddresses } from '../probe/test-addresses.ts';
 import { testCluster, type TestedNetwork, type TestWatcher } from '../probe/test-cluster.ts';
 import { visibleLine } from '../visible-text.ts';

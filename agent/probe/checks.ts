@@ -1,7 +1,7 @@
 /** A short network test as a check before a change. Pure; the desktop uses it too. */
 import type { Check } from '../procedure.ts';
-import type { ProbeResult } from './findings.ts';
-import type { Problem } from './rules.ts';
+import type { ProbeResult } from './result.ts';
+import type { Problem } from '../health/network/rules.ts';
 
 /** With these a cluster would not form. Everything else is a warning, because a second proves little. */
 const STOPS: ReadonlySet<string> = new Set(['no-packets', 'engine-port', 'clock']);

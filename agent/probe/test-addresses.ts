@@ -4,10 +4,10 @@
  */
 import { createHash } from 'node:crypto';
 import { localAddresses, localNetwork } from '../this-node/network.ts';
-import { resultOf } from './findings.ts';
+import { resultOf } from './result.ts';
 import { testKeyOf } from './packet.ts';
 import { enginePorts, leastInterval, type ProbePlan } from './plan.ts';
-import { problemsOf } from './rules.ts';
+import { problemsOf } from '../health/network/rules.ts';
 import { takePart } from './take-part.ts';
 import type { TestedNetwork, TestRequest, TestWatcher } from './test-cluster.ts';
 

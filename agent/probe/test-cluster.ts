@@ -9,11 +9,11 @@ import type { Node } from '../this-node/node.ts';
 import type { Check } from '../procedure.ts';
 import { localAddresses } from '../this-node/network.ts';
 import { networkChecks, notTested, testedBeforeChange } from './checks.ts';
-import { resultOf, type ProbeResult } from './findings.ts';
+import { resultOf, type ProbeResult } from './result.ts';
 import { testKeyOf } from './packet.ts';
 import { enginePorts, leastInterval, TEST_PORT, type ProbePlan } from './plan.ts';
 import type { HostReport } from './report.ts';
-import { problemsOf, type Problem } from './rules.ts';
+import { problemsOf, type Problem } from '../health/network/rules.ts';
 import { takePart } from './take-part.ts';
 
 /** A node that has said nothing by then is not there. */

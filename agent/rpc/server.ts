@@ -40,7 +40,7 @@ import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../this-node/this-node.ts';
 import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
 import type { Watcher } from '../procedure.ts';
-import { troubleFinder } from '../trouble/find-trouble.ts';
+import { troubleFinder } from '../inspect/inspect-node.ts';
 import { TreeClient } from '../this-node/tree/tree-client.ts';
 import { readEvents } from '../node/event-log.ts';
 import { LoadMeter } from '../node/load.ts';

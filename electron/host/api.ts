@@ -33,8 +33,8 @@ import type {
   TaskQuery,
 } from '../../agent/rpc/api.ts';
 import type { LinkStatus, QuorumStatus } from '../../agent/engine/engine.ts';
-import type { Cell } from '../../agent/probe/findings.ts';
-import type { Problem } from '../../agent/probe/rules.ts';
+import type { Cell } from '../../agent/probe/result.ts';
+import type { Problem } from '../../agent/health/network/rules.ts';
 import type { TreeEntry } from '../../agent/pmxcfs/control.ts';
 import type { ForeignSoftware } from '../../agent/node/foreign-software.ts';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';

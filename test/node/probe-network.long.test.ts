@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
 import { nodeLayout } from '../../agent/node/layout.ts';
-import type { Problem } from '../../agent/probe/rules.ts';
+import type { Problem } from '../../agent/health/network/rules.ts';
 import { must } from '../../electron/lab/run.ts';
 import { address4, TestNetwork, whyNoNamespaces, type Host } from './namespaces.ts';
 import { until } from './lab-nodes.ts';

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
 import { nodeLayout } from '../../agent/node/layout.ts';
-import { diskFaults, machineFaults, nameFaults, type Disk } from '../../agent/trouble/machine.ts';
-import { withMachine } from '../../agent/trouble/trouble.ts';
+import { diskFaults, machineFaults, nameFaults, type Disk } from '../../agent/inspect/machine.ts';
+import { withMachine } from '../../agent/health/node/outage.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-machine-'));
 after(() => rmSync(root, { recursive: true }));

@@ -5,9 +5,9 @@ import type { EngineStatus } from '../../agent/engine/engine.ts';
 import type { ownerOfUdpPort } from '../../agent/node/port-owner.ts';
 import { socketsOn } from '../../agent/node/port-owner.ts';
 import type { ServiceState } from '../../agent/node/supervisor-control.ts';
-import { whyAlone } from '../../agent/trouble/alone.ts';
+import { whyAlone } from '../../agent/inspect/alone.ts';
 import type { Greeting } from '../../agent/rollout/news/exchange.ts';
-import { presentStatus, troubleOf, type Questions, type Seen } from '../../agent/trouble/trouble.ts';
+import { presentStatus, troubleOf, type Questions, type Seen } from '../../agent/health/node/outage.ts';
 import { memoryNode } from './memory-node.ts';
 
 const CONF = `totem {

@@ -1,11 +1,11 @@
 /** A network test between hosts in memory, in virtual time and with the faults that a test asks for. */
 import { createSecretKey } from 'node:crypto';
 import { Measurement, type Outgoing } from '../../agent/probe/measurement.ts';
-import { resultOf, type ProbeResult } from '../../agent/probe/findings.ts';
+import { resultOf, type ProbeResult } from '../../agent/probe/result.ts';
 import { comingPacket } from '../../agent/probe/packet.ts';
 import type { ProbePlan } from '../../agent/probe/plan.ts';
 import type { HostReport } from '../../agent/probe/report.ts';
-import { problemsOf, type Problem } from '../../agent/probe/rules.ts';
+import { problemsOf, type Problem } from '../../agent/health/network/rules.ts';
 
 const key = createSecretKey(Buffer.alloc(32));
 

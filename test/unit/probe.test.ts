@@ -4,11 +4,11 @@ import { describe, test } from 'node:test';
 import { networkChecks } from '../../agent/probe/checks.ts';
 import { isTestPacket } from '../../agent/engine/totem/test-packet.ts';
 import { decodePacket, encodePacket, testKeyOf, type Packet } from '../../agent/probe/packet.ts';
-import type { Cell } from '../../agent/probe/findings.ts';
+import type { Cell } from '../../agent/probe/result.ts';
 import type { Outgoing } from '../../agent/probe/measurement.ts';
 import { pathsFrom, readPlan } from '../../agent/probe/plan.ts';
 import { RoundTrips } from '../../agent/probe/round-trips.ts';
-import { problemsOf } from '../../agent/probe/rules.ts';
+import { problemsOf } from '../../agent/health/network/rules.ts';
 import { storageTraffic } from '../../agent/probe/storage-traffic.ts';
 import { planOf, runTest, type VirtualNetwork } from './probe-network.ts';
 

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { networkChecks, notTested, testedBeforeChange } from '../../../agent/probe/checks.ts';
 import { enginePorts } from '../../../agent/probe/plan.ts';
-import type { Problem } from '../../../agent/probe/rules.ts';
+import type { Problem } from '../../../agent/health/network/rules.ts';
 import type { LinkAddress } from '../../../agent/rpc/api.ts';
 import type { Check, HostView } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';

@@ -1,9 +1,9 @@
 /** Runs a network test: every agent gets the plan at the same time, and their reports become one result. */
 import { randomBytes } from 'node:crypto';
-import { resultOf, type ProbeResult } from '../../../agent/probe/findings.ts';
+import { resultOf, type ProbeResult } from '../../../agent/probe/result.ts';
 import { leastInterval, type ProbePlan } from '../../../agent/probe/plan.ts';
 import type { HostReport } from '../../../agent/probe/report.ts';
-import { problemsOf, type Problem } from '../../../agent/probe/rules.ts';
+import { problemsOf, type Problem } from '../../../agent/health/network/rules.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { Participant } from './participants.ts';
 import { words } from '../../words/index.ts';

@@ -1,7 +1,7 @@
 /** The network tests that the user has started: one for each cluster, and one for the free hosts. */
-import { resultOf, progressOf } from '../../../agent/probe/findings.ts';
+import { resultOf, progressOf } from '../../../agent/probe/result.ts';
 import { enginePorts } from '../../../agent/probe/plan.ts';
-import { linksOf, problemsOf } from '../../../agent/probe/rules.ts';
+import { linksOf, problemsOf } from '../../../agent/health/network/rules.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { NetworkTest, NetworkTestOrder } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';

@@ -2,12 +2,12 @@
  * Why a node does not take part in its cluster, in one sentence: the command line, the app and the log show the same one. Pure.
  * find-trouble.ts looks at the machine.
  */
-import type { EngineStatus } from '../engine/engine.ts';
-import type { ServiceVerb } from '../node/engine-in-pmxcfs.ts';
-import type { ProcessState } from '../node/process-state.ts';
-import type { ServiceName, ServiceState } from '../node/supervisor-control.ts';
-import type { FileSystemStatus } from '../pmxcfs/control.ts';
-import type { MachineFaults } from './machine.ts';
+import type { EngineStatus } from '../../engine/engine.ts';
+import type { ServiceVerb } from '../../node/engine-in-pmxcfs.ts';
+import type { ProcessState } from '../../node/process-state.ts';
+import type { ServiceName, ServiceState } from '../../node/supervisor-control.ts';
+import type { FileSystemStatus } from '../../pmxcfs/control.ts';
+import type { MachineFaults } from '../../inspect/machine.ts';
 
 export interface NodeTrouble {
   /**

@@ -1,8 +1,8 @@
 /** The rules by which a network is fit for a cluster, each with its sentence and its remedy. Pure; the desktop uses it too. */
-import { networkOf } from '../conf/index.ts';
-import type { Cell, ProbeResult } from './findings.ts';
+import { networkOf } from '../../conf/index.ts';
+import type { Cell, ProbeResult } from '../../probe/result.ts';
 import { placesOf, type Place } from './places.ts';
-import { type ProbeAddress, type ProbePlan } from './plan.ts';
+import { type ProbeAddress, type ProbePlan } from '../../probe/plan.ts';
 
 /**
  * "The final %loss number should be < 1%", "latencies under 2 milliseconds" (pvecm(1), Network Requirements). With more than

@@ -12,7 +12,7 @@ import { startFault } from '../rollout/last-good/start-check.ts';
 import { messageOf } from '../result.ts';
 import type { Node } from '../this-node/node.ts';
 import { whyAlone, whyNoAddress, whyNoPort } from './alone.ts';
-import { troubleOf, withMachine, type NodeTrouble, type SeenProcess } from './trouble.ts';
+import { troubleOf, withMachine, type NodeTrouble, type SeenProcess } from '../health/node/outage.ts';
 import { machineFaults, type MachineFaults } from './machine.ts';
 
 /** pmxcfs renews its sign of life once a second. */
