@@ -4,6 +4,7 @@ import vue from 'eslint-plugin-vue';
 import globals from 'globals';
 import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
+import { forbidden } from './build/lint/forbidden.ts';
 import { noLiteralSpread } from './build/lint/no-literal-spread.ts';
 
 /** Rooms that are plain functions and state machines: the simulator and the browser run them too. */
@@ -34,6 +35,20 @@ const RUN_WITHOUT_LIMIT = [
   'electron/lab/{command,namespace/boot,process/*}.ts',
 ];
 
+const LOCAL_RULES = {
+  'no-literal-spread': noLiteralSpread,
+  'no-own-message': forbidden(
+    "ConditionalExpression[test.operator='instanceof'][test.right.name='Error'][consequent.property.name='message'], " +
+      "MemberExpression[property.name='message'][object.typeAnnotation.typeName.name='Error']",
+    'Use messageOf() of agent/result.ts.',
+  ),
+  'no-own-sleep': forbidden(
+    "NewExpression[callee.name='Promise'] > ArrowFunctionExpression > CallExpression.body" +
+      ":matches([callee.name='setTimeout'], [callee.object.callee.name='setTimeout'])",
+    'Sleep with node:timers/promises, and wait with agent/node/wait.ts.',
+  ),
+};
+
 const config: Linter.Config[] = [
   { ignores: ['dist/', 'artefacts/', 'node_modules/', 'test/fixtures/'] },
   js.configs.recommended,
@@ -41,9 +56,10 @@ const config: Linter.Config[] = [
   ...(vue.configs['flat/recommended'] as Linter.Config[]),
   {
     languageOptions: { globals: { ...globals.node } },
-    plugins: { local: { rules: { 'no-literal-spread': noLiteralSpread } } },
+    plugins: { local: { rules: LOCAL_RULES } },
     rules: {
       'local/no-literal-spread': 'error',
+      'local/no-own-message': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
       '@typescript-eslint/no-dynamic-delete': 'off',
@@ -161,6 +177,7 @@ const config: Linter.Config[] = [
       ],
     },
   },
+  { files: ['{agent,electron,build}/**/*.ts'], rules: { 'local/no-own-sleep': 'error' } },
   { files: ['**/*.ts'], rules: { 'no-undef': 'off' } },
   {
     files: ['**/*.cjs'],

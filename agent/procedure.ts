@@ -2,6 +2,7 @@
  * A procedure is a fixed list of steps, shown whole before the first one runs. Each step reports its
  * state and what it says; the first failure ends the procedure and the rest are marked as skipped.
  */
+import { messageOf } from './result.ts';
 
 export type StepState = 'waiting' | 'running' | 'done' | 'failed' | 'skipped';
 
@@ -119,7 +120,7 @@ export class Procedure {
       this.#change(id, { state: 'done' });
       return value;
     } catch (error) {
-      const output = [...this.#step(id).output, sentence(error)];
+      const output = [...this.#step(id).output, messageOf(error)];
       this.#change(id, { state: 'failed', output, cause: causeOf(error) });
       throw error;
     }
@@ -141,7 +142,5 @@ export class Procedure {
   }
 }
 
-export const sentence = (error: unknown): string => (error instanceof Error ? error.message : String(error));
-
 /** With a full stop, because another sentence follows. */
-export const fullSentence = (error: unknown): string => sentence(error).replace(/(?<![.!?])$/, '.');
+export const fullSentence = (error: unknown): string => messageOf(error).replace(/(?<![.!?])$/, '.');

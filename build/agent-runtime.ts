@@ -8,6 +8,7 @@ import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { runProgram } from '../agent/node/run-program.ts';
+import { messageOf } from '../agent/result.ts';
 import { hashOf, writeArchive, type Archive } from './archive.ts';
 import { installedPackage, project } from './project.ts';
 import type { TarEntry } from './tar.ts';
@@ -94,7 +95,7 @@ async function packageFolder(cache: string, lock: Lock, name: string): Promise<s
     await rename(incoming, unpacked);
   } catch (error) {
     await rm(incoming, { recursive: true, force: true });
-    throw new Error(`the package ${name}@${version} could not be had: ${(error as Error).message}`, { cause: error });
+    throw new Error(`the package ${name}@${version} could not be had: ${messageOf(error)}`, { cause: error });
   }
   return join(unpacked, 'package');
 }

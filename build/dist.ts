@@ -5,6 +5,7 @@
 import { spawn } from 'node:child_process';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { messageOf } from '../agent/result.ts';
 import { buildAgentBundle } from './agent-bundle.ts';
 import type { Arch } from './agent-bundle.ts';
 import { buildAgentPackage } from './agent-package.ts';
@@ -71,7 +72,7 @@ async function attempt(name: string, work: () => Promise<unknown>): Promise<Outc
     await work();
     return { name, why: null };
   } catch (error) {
-    return { name, why: error instanceof Error ? error.message : String(error) };
+    return { name, why: messageOf(error) };
   }
 }
 

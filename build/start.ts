@@ -8,13 +8,14 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
+import { until } from '../agent/node/wait.ts';
+import { messageOf } from '../agent/result.ts';
 import { HostApp } from '../electron/host/app.ts';
 import { serveBrowser } from '../electron/host/web/server.ts';
 import { onUsualPort } from '../electron/host/web/usual-port.ts';
 import { GUEST_PROGRAMS, NAMESPACE_COMMANDS } from '../electron/lab/namespace/requirements.ts';
 import { bringUp, openLab, takeDown } from '../electron/lab/open.ts';
 import { defaultDirectory, NewerLab } from '../electron/lab/state.ts';
-import { until } from '../electron/lab/wait.ts';
 import { agentDirectory, buildAgentBundle } from './agent-bundle.ts';
 import { prepareElectron } from './electron-binary.ts';
 import { ensurePackages } from './fresh-machine.ts';
@@ -58,7 +59,7 @@ function options() {
     }
     return values;
   } catch (error) {
-    console.error(`${error instanceof Error ? error.message : String(error)}\n\n${USAGE}`);
+    console.error(`${messageOf(error)}\n\n${USAGE}`);
     process.exit(2);
   }
 }
@@ -100,7 +101,7 @@ async function main(): Promise<number> {
   // The page first: it is what the user waits for, and the app needs the agent only when it installs one.
   const page = buildPage(project);
   const bundle = page.catch(() => undefined).then(() => buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']));
-  bundle.catch((error: unknown) => say(`The agent cannot be installed from here: ${(error as Error).message}`));
+  bundle.catch((error: unknown) => say(`The agent cannot be installed from here: ${messageOf(error)}`));
   const electron = asked.browser === true ? null : prepareElectron({ say });
   const lab = withLab ? startLab(page, bundle) : null;
   lab?.up.catch(() => undefined);
@@ -197,7 +198,7 @@ async function inBrowser(): Promise<number> {
 try {
   process.exit(await main());
 } catch (error) {
-  console.error(`\nRingmaster could not start: ${error instanceof Error ? error.message : String(error)}`);
+  console.error(`\nRingmaster could not start: ${messageOf(error)}`);
   // The lab stays for inspection: the error names its logs.
   if (withLab && !(error instanceof NewerLab) && existsSync(join(directory, 'lab.json'))) {
     console.error(`The lab is still in ${directory}; "npm run lab -- down --dir ${directory}" takes it down.`);

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { moveFile } from '../agent/node/durable-file.ts';
 import { ProgramError, runProgramSync, stderrOf } from '../agent/node/run-program.ts';
+import { messageOf } from '../agent/result.ts';
 import { openInBrowser } from '../build/open-browser.ts';
 import { HostApp } from './host/app.ts';
 import { LOGIN_GROUP, Logins, checkSystemUser, whyNoLogins } from './host/web/login.ts';
@@ -108,6 +109,6 @@ function certificateOf(
 }
 
 main().catch((error: unknown) => {
-  console.error(`ringmaster: ${error instanceof Error ? error.message : String(error)}`);
+  console.error(`ringmaster: ${messageOf(error)}`);
   process.exit(1);
 });

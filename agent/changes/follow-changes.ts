@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { messageOf } from '../result.ts';
 import { taskFolder } from '../this-node/task-log/task-files.ts';
 import { openAddressText } from '../node/address-text.ts';
 import type { EngineStatus, ReloadReport } from '../engine/engine.ts';
@@ -28,7 +29,6 @@ import type { ConfAttempt } from '../pmxcfs/checked-tree.ts';
 import { writerOf } from '../rollout/task-log/hand-edit.ts';
 import { askMembers, watchNews, type NewsPorts, type OwnFiles } from '../rollout/news/watch-news.ts';
 import type { TreeAccess } from '../this-node/node.ts';
-import { sentence } from '../procedure.ts';
 import { Departure } from './remove/departure.ts';
 import { forgetLeftCluster, readLeftCluster, writeLeftCluster } from '../this-node/left-cluster/left-cluster.ts';
 import { takeNotice } from '../this-node/left-cluster/take-notice.ts';
@@ -147,7 +147,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
     host: {
       ...hostNameOf(layout),
-      restartPmxcfs: () => void services.restart('pmxcfs').catch((error: unknown) => log('error', sentence(error))),
+      restartPmxcfs: () => void services.restart('pmxcfs').catch((error: unknown) => log('error', messageOf(error))),
     },
     whySelfReset: async (step) => (await judgeOwnReset(engine.status(), step)).refusal,
     startFault: async (text, target, isRunning = false) =>
@@ -163,7 +163,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       const known = record.read().refused;
       if (refused.text === known?.text && (refused.reason === known.reason || known.kind !== 'cannot-start')) return;
       const next = { ...refused, sinceMs: Date.now() };
-      record.change((one) => ({ ...one, refused: next })).catch((error: unknown) => log('warning', sentence(error)));
+      record.change((one) => ({ ...one, refused: next })).catch((error: unknown) => log('warning', messageOf(error)));
     },
     digest: (text) => createHash('sha256').update(text, 'utf8').digest('hex'),
     sealingKey: () => keyDisk(layout).read().sealing,
@@ -284,7 +284,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
         await services.restart('pmxcfs');
       },
     })
-      .catch((error: unknown) => log('warning', `the join of this node: ${sentence(error)}`))
+      .catch((error: unknown) => log('warning', `the join of this node: ${messageOf(error)}`))
       .finally(() => (isLooking = false));
   });
   const lastGood = keepLastGood({
@@ -323,7 +323,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   });
   const endVersion = calm.regularly(ASK_MS, () => {
     if (kind() !== 'corosync' || isUnsettled()) return;
-    void version.look().catch((error: unknown) => log('warning', `config_version: ${sentence(error)}`));
+    void version.look().catch((error: unknown) => log('warning', `config_version: ${messageOf(error)}`));
   });
   const fruitless: NewsPorts['fruitless'] = () => {
     const found = lastGood.fruitless();
@@ -349,7 +349,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
     removed: (heard) => {
       takeNotice(layout, heard, log);
-      services.stop('engine').catch((error: unknown) => log('error', sentence(error)));
+      services.stop('engine').catch((error: unknown) => log('error', messageOf(error)));
     },
   });
   return {

@@ -3,6 +3,7 @@
  * ends it. On nodes it runs within pmxcfs. Exit codes are those of Corosync (COROSYNC_DONE_*): 8 for a refused corosync.conf, 15
  * for an address that this machine does not have.
  */
+import { messageOf } from '../result.ts';
 import { startRing } from '../rollout/last-good/start-ring.ts';
 import { AddressNotLocal } from '../engine/totem/udp/udp-socket.ts';
 import { ConfRefused } from '../engine/totem/engine-files.ts';
@@ -23,7 +24,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   try {
     engine = await startRing(layout, log);
   } catch (error) {
-    log('error', error instanceof Error ? error.message : String(error));
+    log('error', messageOf(error));
     if (error instanceof ConfRefused) return 8;
     return error instanceof AddressNotLocal ? 15 : 1;
   }

@@ -23,6 +23,7 @@ import { preferredEngine } from '../node/engine-preference.ts';
 import { eventLog } from '../node/event-log.ts';
 import { whyForeign } from '../node/look.ts';
 import type { NodeLayout } from '../node/layout.ts';
+import { until } from '../node/wait.ts';
 import { messageOf } from '../result.ts';
 import { UNWATCHED } from '../procedure.ts';
 import { ownTaskLog } from '../this-node/task-log/record-task.ts';
@@ -31,7 +32,6 @@ import { whyNoMount } from '../pmxcfs/fuse/mountpoint.ts';
 import { installFiles } from './installed-files.ts';
 import { greet, startDetached } from './supervise.ts';
 import { guardUpgrade, tellGuard } from './upgrade-guard.ts';
-import { monotonicMs } from '../node/monotonic.ts';
 
 export const UNIT_FOLDER = '/etc/systemd/system';
 const WITNESS = 'ringmaster-witness.service';
@@ -217,10 +217,7 @@ export async function endSupervisor(layout: NodeLayout, pid: number): Promise<vo
   const client = await connectSocket<SupervisorControl>(layout.supervisorSocket, {}, SHUTDOWN_MS);
   await client.remote.shutdown().catch(() => undefined);
   client.close();
-  for (const end = monotonicMs() + SHUTDOWN_MS; monotonicMs() < end;) {
-    if (!alive(pid)) return;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
+  if (await until(() => !alive(pid), SHUTDOWN_MS, 50)) return;
   throw new Error(`the supervisor (process ${pid}) did not end within ${SHUTDOWN_MS / 1000} s`);
 }
 

@@ -1,6 +1,7 @@
 /** The entry point of the agent, `ringmaster-agent COMMAND [ARGUMENTS]`. All commands are in one bundled file. */
 import { type NodeLayout, nodeLayout } from '../node/layout.ts';
 import { agentVersion } from '../node/program.ts';
+import { messageOf } from '../result.ts';
 import { complain } from './terminal.ts';
 import { ignoreWriteErrors } from '../node/daemon-output.ts';
 
@@ -58,7 +59,7 @@ async function main(): Promise<void> {
     // Exit although a command may have left a socket open.
     process.stdout.write('', () => process.exit(code));
   } catch (error) {
-    complain(`${name}: ${error instanceof Error ? error.message : String(error)}\n`);
+    complain(`${name}: ${messageOf(error)}\n`);
     if (process.env['RINGMASTER_TRACE'] !== undefined && error instanceof Error) {
       process.stderr.write(`${error.stack ?? ''}\n`);
     }

@@ -17,6 +17,7 @@ import {
 import { join } from 'node:path';
 import { CommanderError } from 'commander';
 import { regularly } from '../node/regularly.ts';
+import { until, withinOr } from '../node/wait.ts';
 import { ownTree } from '../this-node/tree/own-tree.ts';
 import { openDoor } from '../probe/door.ts';
 import { keepCode, returnSpareMemory } from '../node/spare-memory.ts';
@@ -111,11 +112,7 @@ async function serve(args: readonly string[], options: ServeOptions, layout: Nod
  */
 async function endsSoon(pid: number): Promise<boolean> {
   if (process.env['NOTIFY_SOCKET'] === undefined) return false;
-  for (const end = monotonicMs() + ENDING_MS; monotonicMs() < end;) {
-    if (!existsSync(`/proc/${pid}`)) return true;
-    await new Promise((resolve) => setTimeout(resolve, 50));
-  }
-  return false;
+  return until(() => !existsSync(`/proc/${pid}`), ENDING_MS, 50);
 }
 
 /** `killall pmxcfs` finds a process by this name, which would be that of Node. */
@@ -338,7 +335,7 @@ function readAll(fd: number): Buffer {
 async function started(child: ChildProcess, layout: NodeLayout): Promise<number> {
   const ended = new Promise<number>((resolve) => child.once('exit', (code) => resolve(code ?? EXIT.failed)));
   for (const end = monotonicMs() + START_MS; monotonicMs() < end;) {
-    const code = await Promise.race([ended, new Promise<null>((resolve) => setTimeout(() => resolve(null), 50))]);
+    const code = await withinOr(ended, 50, null);
     if (code !== null) return code;
     if ((await servedBy(layout)) === child.pid) return EXIT.good;
   }

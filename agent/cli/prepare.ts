@@ -3,6 +3,7 @@
  * corosync.service (build/units) call it. It fails only when this node has left its cluster; otherwise Corosync's own start
  * reports what is wrong.
  */
+import { messageOf } from '../result.ts';
 import { joinWithoutVersion } from '../rollout/last-good/outdated-conf.ts';
 import { prepareEngine } from '../rollout/last-good/prepare-engine.ts';
 import { systemctl } from '../node/services.ts';
@@ -17,7 +18,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     if (args.length === 0) return (await prepareEngine(layout, log)) ? 0 : LEFT;
     if (await endedByItself()) joinWithoutVersion(layout, log);
   } catch (error) {
-    log('error', `preparing the engine failed: ${error instanceof Error ? error.message : String(error)}`);
+    log('error', `preparing the engine failed: ${messageOf(error)}`);
   }
   return 0;
 }

@@ -21,6 +21,7 @@ import {
   startApply,
   WORDS_OF,
 } from '../changes/edit-conf/apply.ts';
+import { messageOf } from '../result.ts';
 import { allFacts, unreadRecords } from '../rollout/store.ts';
 import { readTreeConf, versionOf } from '../this-node/conf-write.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
@@ -317,8 +318,6 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
   }
   return worst;
 }
-
-const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 function asJson({ rule, severity, line, column, endLine, endColumn, message, why, fix, timeBomb }: Diagnostic): object {
   const place = { rule, severity, line, column, endLine, endColumn, message, why };

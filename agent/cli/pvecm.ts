@@ -2,6 +2,7 @@
 import { Argument, Command, CommanderError } from 'commander';
 import type { NodeLayout } from '../node/layout.ts';
 import { DATABASE_FORMAT } from '../pmxcfs/store/store.ts';
+import { messageOf } from '../result.ts';
 import { ROLLOUT_FORMAT } from '../rollout/record.ts';
 import { TASK_FORMAT } from '../this-node/task-log/task.ts';
 import { GENERATION } from '../replica/messages.ts';
@@ -35,7 +36,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return context.exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
-    complain(`pvecm: ${error instanceof Error ? error.message : String(error)}\n`);
+    complain(`pvecm: ${messageOf(error)}\n`);
     return error instanceof NotInCluster ? EXIT_USAGE : 1;
   } finally {
     await context.close();

@@ -7,7 +7,7 @@ import { preferredEngine } from '../node/engine-preference.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { openServices } from '../node/services.ts';
 import type { ServiceName } from '../node/supervisor-control.ts';
-import { monotonicMs } from '../node/monotonic.ts';
+import { until } from '../node/wait.ts';
 
 const VERBS = ['start', 'stop', 'restart'] as const;
 const NAMES: readonly ServiceName[] = ['engine', 'pmxcfs', 'qdevice', 'witness', 'guests', 'pacemaker'];
@@ -29,9 +29,7 @@ const CONNECT_MS = 5000;
 async function reload(layout: NodeLayout): Promise<number> {
   const engine = openEngine(preferredEngine(layout), layout);
   try {
-    const isUp = (): boolean => engine.status().state.kind !== 'down';
-    const end = monotonicMs() + CONNECT_MS;
-    while (!isUp() && monotonicMs() < end) await new Promise((resolve) => setTimeout(resolve, 50));
+    await until(() => engine.status().state.kind !== 'down', CONNECT_MS, 50);
     const { configVersion, live, needsRestart } = await engine.reload();
     const lines = [`The engine runs version ${configVersion}.`, ...live, ...needsRestart];
     process.stdout.write(`${lines.join('\n')}\n`);

@@ -6,6 +6,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createBirpc } from 'birpc';
 import { deviceOf } from '../conf/index.ts';
 import { beforeShutdown } from '../guests/kept/before-shutdown.ts';
@@ -77,7 +78,7 @@ export async function startDetached(
   const end = monotonicMs() + DETACH_DEADLINE_MS;
   while (monotonicMs() < end && ended === null) {
     if ((await greet(layout)) !== null) return 0;
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
   }
   process.stderr.write(
     `supervise: the supervisor did not start: ${ended ?? 'no answer'}. See ${supervisorLog(layout)}.\n`,

@@ -4,6 +4,7 @@
  */
 import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { acceptCluster, forgetCluster, PORT, serveWitness, witnessedClusters } from '../engine/witness/server.ts';
 import { eventLog } from '../node/event-log.ts';
 import type { NodeLayout } from '../node/layout.ts';
@@ -39,7 +40,7 @@ export async function run([verb, ...rest]: string[], layout: NodeLayout): Promis
 
 /** The nodes connect as soon as this command has ended. */
 async function untilListening(): Promise<void> {
-  for (const end = monotonicMs() + START_MS; ; await new Promise((resolve) => setTimeout(resolve, 50))) {
+  for (const end = monotonicMs() + START_MS; ; await sleep(50)) {
     const isOpen = await new Promise((resolve) => {
       const socket = connect({ port: PORT });
       socket.once('error', () => resolve(false)).once('close', () => resolve(false));

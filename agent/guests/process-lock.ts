@@ -3,7 +3,7 @@
  * it when its process ends in any way.
  */
 import { createServer } from 'node:net';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../node/monotonic.ts';
 
 export type Unlock = () => Promise<void>;
@@ -25,7 +25,7 @@ const POLL_MS = 20;
 
 /** Waits for the lock, and does the work while it has it. `what` names the locked thing in an error. */
 export async function withProcessLock<T>(name: string, what: string, work: () => Promise<T>): Promise<T> {
-  for (const end = monotonicMs() + WAIT_MS; monotonicMs() < end; await pause(POLL_MS)) {
+  for (const end = monotonicMs() + WAIT_MS; monotonicMs() < end; await sleep(POLL_MS)) {
     const unlock = await tryLock(name);
     if (unlock !== null) return work().finally(unlock);
   }

@@ -2,6 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { withinOr } from '../node/wait.ts';
+import { messageOf } from '../result.ts';
 import {
   folderOf,
   storageNotes,
@@ -74,7 +76,9 @@ export async function guestMaterial(storages: readonly Storage[], node: string):
     const found = usableStorage(storages, id, node);
     return found.ok ? [found.value] : [];
   });
-  const read = await Promise.all(usable.map((storage) => Promise.race([contentsOf(storage), tooLate(storage)])));
+  const read = await Promise.all(
+    usable.map((storage) => withinOr(contentsOf(storage), ANSWERS_WITHIN_MS, tooLate(storage))),
+  );
   return {
     storages: read.flatMap((one) => ('storage' in one ? [one.storage] : [])),
     volumes: read.flatMap((one) => ('storage' in one ? one.volumes : [])),
@@ -93,14 +97,11 @@ async function contentsOf(storage: FolderStorage): Promise<Read> {
     const facts = { id, isShared, content, ...(await spaceIn(path)), isoFolder: folderOf(storage, 'iso') };
     return { storage: facts, volumes: volumes.flat() };
   } catch (error) {
-    return { missing: `The storage ${id} cannot be read: ${(error as Error).message}` };
+    return { missing: `The storage ${id} cannot be read: ${messageOf(error)}` };
   }
 }
 
-const tooLate = ({ id }: Storage): Promise<Read> =>
-  new Promise((resolve) => {
-    setTimeout(() => resolve({ missing: `The storage ${id} does not answer.` }), ANSWERS_WITHIN_MS).unref();
-  });
+const tooLate = ({ id }: Storage): Read => ({ missing: `The storage ${id} does not answer.` });
 
 async function volumesIn(storage: FolderStorage, { kindOf, name }: Place): Promise<FoundVolume[]> {
   const [id, at] = [storage.id, folderOf(storage, name)];

@@ -9,6 +9,7 @@ import { diagnose } from '../conf/index.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import { preferredEngine } from '../node/engine-preference.ts';
 import type { NodeLayout } from '../node/layout.ts';
+import { withinOr } from '../node/wait.ts';
 import { localAddresses, localNetwork } from '../this-node/network.ts';
 import { ownEnvironment } from '../this-node/own-environment.ts';
 
@@ -37,17 +38,12 @@ export async function machineFaults(layout: NodeLayout, conf: string): Promise<M
   return { own: [...nameFaults(layout.hostname, conf, localAddresses()), ...disks], conf: ofConf };
 }
 
-function inTime(faults: Promise<string[]>): Promise<string[]> {
-  return new Promise((resolve) => {
-    const late = setTimeout(resolve, ANSWER_MS, []);
-    void faults
-      .catch(() => [])
-      .then((found) => {
-        clearTimeout(late);
-        resolve(found);
-      });
-  });
-}
+const inTime = (faults: Promise<string[]>): Promise<string[]> =>
+  withinOr(
+    faults.catch(() => []),
+    ANSWER_MS,
+    [],
+  );
 
 /** The engine finds its node by an address too. Guests and host.fw are found by the name of the machine alone. */
 export function nameFaults(hostname: string, conf: string, addresses: readonly string[]): string[] {

@@ -205,7 +205,7 @@ async function unitState(name: ServiceName): Promise<ServiceState> {
   try {
     shown = await systemctl('show', unit, `--property=${wanted}`);
   } catch (error) {
-    return { name, state: 'failed', pid: null, restarts: 0, reason: (error as Error).message };
+    return { name, state: 'failed', pid: null, restarts: 0, reason: messageOf(error) };
   }
   const property = new Map(shown.split('\n').map((line) => line.split(/=(.*)/s, 2) as [string, string]));
   const active = property.get('ActiveState');

@@ -10,8 +10,8 @@ import { endpointsOf } from '../engine/totem/udp/link-sockets.ts';
 import { listedNodes } from '../engine/settings.ts';
 import { ownCommand } from '../node/program.ts';
 import type { regularly } from '../node/regularly.ts';
+import { messageOf } from '../result.ts';
 import type { NodeFiles } from '../this-node/node.ts';
-import { sentence } from '../procedure.ts';
 import { localAddresses } from '../this-node/network.ts';
 import { isLoopback } from '../conf/valid-names.ts';
 import { comingPacket, decodePacket, invitedTo, testKeyOf } from './packet.ts';
@@ -77,7 +77,7 @@ export function openDoor({ self, files, log, regularly }: DoorOptions): { close(
     sockets.set(address, socket);
     socket.on('message', (bytes) => take(socket, bytes));
     socket.on('error', (error) => {
-      log('warning', `this node does not hear of network tests on ${address}: ${sentence(error)}`);
+      log('warning', `this node does not hear of network tests on ${address}: ${messageOf(error)}`);
       socket.close();
       // The next look tries again only when something has changed.
       sockets.delete(address);
@@ -109,7 +109,7 @@ export function openDoor({ self, files, log, regularly }: DoorOptions): { close(
     void look().then(
       () => (said = ''),
       (error: unknown) => {
-        const words = `this node does not hear of network tests: ${sentence(error)}`;
+        const words = `this node does not hear of network tests: ${messageOf(error)}`;
         if (words !== said) log('warning', words);
         said = words;
       },

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { multicastGroup } from '../conf/index.ts';
 import type { LinkStatus } from '../engine/engine.ts';
 import { sockaddr } from '../engine/totem/udp/socket-calls.ts';
+import { messageOf } from '../result.ts';
 import { localNetwork } from '../this-node/network.ts';
 import { Measurement, type MeasurementOptions, type Moment, type Outgoing } from './measurement.ts';
 import { DOOR_PORT, pathsFrom, TEST_PORT, type ProbeAddress, type ProbeHost } from './plan.ts';
@@ -166,7 +167,7 @@ class Sockets {
       } catch (error) {
         if (port !== TEST_PORT) throw error;
         if (performance.now() > end)
-          throw new Error(`${(error as Error).message}. Another network test seems to run here`, { cause: error });
+          throw new Error(`${messageOf(error)}. Another network test seems to run here`, { cause: error });
       }
     }
   }

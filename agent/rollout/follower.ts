@@ -6,8 +6,8 @@
 import type { EngineStatus } from '../engine/engine.ts';
 import { CALM_LOOK_MS, type Calm } from '../node/calm.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
+import { messageOf } from '../result.ts';
 import type { Clock, TreeAccess } from '../this-node/node.ts';
-import { sentence } from '../procedure.ts';
 import { TREE_CONF } from '../this-node/conf-write.ts';
 import { errnoOf, readOrNull } from '../this-node/tree/tree-files.ts';
 import { nextStep, REPLACED, steer, steered, type Course, type Seen } from './decide.ts';
@@ -127,7 +127,7 @@ export class Follower {
         isBusy = await this.#step();
       } catch (error) {
         // The tree became read-only since this look began.
-        if (errnoOf(error) !== 'EACCES') this.#say(sentence(error));
+        if (errnoOf(error) !== 'EACCES') this.#say(messageOf(error));
       }
       const { calm, clock } = this.#ports;
       if (isBusy) calm.stir();

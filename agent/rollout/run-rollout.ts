@@ -2,8 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { Login } from '../node/login.ts';
+import { messageOf } from '../result.ts';
 import type { Node } from '../this-node/node.ts';
-import { Cancelled, sentence, throwIfCancelled, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
+import { Cancelled, throwIfCancelled, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
 import { steered } from './decide.ts';
 import { isOpen, stageOf, type Outcome, wordsOf, type Rollout, type Stage } from './record.ts';
 import { allFacts, beginRollout, changeRecord, findRollout, readRecord } from './store.ts';
@@ -74,7 +75,7 @@ export async function runRollout(
         ? new Error('it is too late to cancel it: the nodes bring it to its end', { cause: error })
         : error;
     }
-    const reason = sentence(error).replace(/[.!?]?$/, '.');
+    const reason = messageOf(error).replace(/[.!?]?$/, '.');
     const words = await procedure.undo(back, async (say) => {
       const outcome = await untilUndone(node, rollout.id);
       say(outcome);

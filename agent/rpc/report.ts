@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { openApply } from '../changes/edit-conf/apply.ts';
 import type { FirewallTrial } from '../changes/firewall/kept-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
+import { messageOf } from '../result.ts';
 import { modelOf, versionOf } from '../this-node/conf-write.ts';
 import { presentHostname } from '../node/layout.ts';
 import { networkAddresses } from '../node/network-addresses.ts';
@@ -99,7 +100,7 @@ function readConfOrNull(node: Pick<Node, 'files'>): string | null {
 
 /** The services of a node whose supervisor does not answer. */
 export function notSupervised(error: unknown): ServiceState[] {
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   return (['engine', 'pmxcfs'] as const).map((name) => ({ name, state: 'failed', pid: null, restarts: 0, reason }));
 }
 

@@ -1,5 +1,6 @@
 /** Serves one connection of the desktop: answers its calls and sends it events. */
 import { createSecretKey } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { addNodeToCluster, undoAddNode } from '../changes/join/add-node.ts';
 import { confirmApply, endedApplies, planConf, revertApply, startApply } from '../changes/edit-conf/apply.ts';
 import { answerReach } from '../changes/firewall/answer-reach.ts';
@@ -145,7 +146,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   /** Network tests use the port that the engine and the checks of a join need. */
   async function endProbes(): Promise<void> {
     for (const operation of probes.keys()) operations.get(operation)?.abort();
-    while (probes.size > 0) await new Promise((resolve) => setTimeout(resolve, 10));
+    while (probes.size > 0) await sleep(10);
   }
 
   const treeConf = async (): Promise<ConfFile | null> => {
@@ -286,7 +287,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       tree.close();
       for (const operation of probes.keys()) operations.get(operation)?.abort();
       // When the connection breaks, other procedures continue until they are done or undone.
-      while (operations.size > 0) await new Promise((resolve) => setTimeout(resolve, 100));
+      while (operations.size > 0) await sleep(100);
       await engine.close();
     },
   };

@@ -4,9 +4,9 @@ import { preferEngine, preferredEngine, type EngineKind } from '../node/engine-p
 import type { Engine, EngineStatus, Unsubscribe } from '../engine/engine.ts';
 import { openEngine } from '../engine/open-engine.ts';
 import type { NodeLayout } from '../node/layout.ts';
+import { until } from '../node/wait.ts';
 import type { EngineControl } from './node.ts';
 import { readLeftCluster } from './left-cluster/left-cluster.ts';
-import { monotonicMs } from '../node/monotonic.ts';
 
 export class NodeEngine implements EngineControl {
   readonly #layout: NodeLayout;
@@ -25,12 +25,8 @@ export class NodeEngine implements EngineControl {
 
   /** Waits for the engine's first answer: a command asks once and ends. */
   async settled(deadlineMs: number): Promise<EngineStatus | null> {
-    const end = monotonicMs() + deadlineMs;
-    for (;;) {
-      const status = this.status();
-      if (status === null || status.state.kind !== 'down' || monotonicMs() >= end) return status;
-      await new Promise((resolve) => setTimeout(resolve, 20));
-    }
+    await until(() => this.status()?.state.kind !== 'down', deadlineMs, 20);
+    return this.status();
   }
 
   async setExpectedVotes(votes: number): Promise<void> {

@@ -1,5 +1,6 @@
 /** Operations that the user started: their live steps, their result, and how to cancel them. */
 import { randomBytes } from 'node:crypto';
+import { messageOf } from '../../agent/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
 import type { PlacedStep } from './drivers/agent/join.ts';
@@ -113,7 +114,7 @@ export class Operations {
     this.#changed();
     void work({ id, signal: entry.abort.signal, step: (step) => this.#step(entry, step) }).then(
       () => this.#end(entry, null),
-      (error: unknown) => this.#end(entry, error instanceof Error ? error.message : String(error)),
+      (error: unknown) => this.#end(entry, messageOf(error)),
     );
     return id;
   }

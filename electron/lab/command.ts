@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { parseArgs } from 'node:util';
+import { messageOf } from '../../agent/result.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { ensurePackages, type Need } from '../../build/fresh-machine.ts';
 import type { Lab } from './lab.ts';
@@ -84,7 +85,7 @@ function parseLine(args: readonly string[]): Line {
       allowPositionals: true,
     });
   } catch (error) {
-    throw new UsageError((error as Error).message);
+    throw new UsageError(messageOf(error));
   }
   const { values, positionals } = parsed;
   const [word = '', ...names] = positionals;
@@ -263,7 +264,7 @@ try {
     process.stderr.write(`lab: ${error.message}\n\n${USAGE}`);
     process.exitCode = 2;
   } else {
-    process.stderr.write(`lab: ${error instanceof Error ? error.message : String(error)}\n`);
+    process.stderr.write(`lab: ${messageOf(error)}\n`);
     process.exitCode = 1;
   }
 }

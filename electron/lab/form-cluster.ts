@@ -1,4 +1,6 @@
 /** Forms the cluster of a lab: installs the agent on all nodes over SSH, creates the cluster, and joins the others. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { messageOf } from '../../agent/result.ts';
 import type { AgentEvents, NodeReport } from '../../agent/rpc/api.ts';
 import { bootstrapAgent } from '../host/agent/bootstrap.ts';
 import { openAgent } from '../host/agent/client.ts';
@@ -7,7 +9,6 @@ import { joinHosts, requestOf } from '../host/drivers/agent/join.ts';
 import { openConnection } from '../host/ssh/connection.ts';
 import type { SshConnection } from '../host/ssh/connection.ts';
 import type { LabNode, LabStatus } from './lab.ts';
-import { pause } from './wait.ts';
 import { model, parse } from '../../agent/conf/index.ts';
 
 const CLUSTER_NAME = 'lab';
@@ -137,7 +138,7 @@ async function withLogs<T>(options: FormOptions, name: string, work: () => Promi
   try {
     return await work();
   } catch (error) {
-    throw new Error(`${name}: ${(error as Error).message} Its logs are in ${options.logsOf(name)}.`, { cause: error });
+    throw new Error(`${name}: ${messageOf(error)} Its logs are in ${options.logsOf(name)}.`, { cause: error });
   }
 }
 
@@ -154,7 +155,7 @@ async function settle(
     try {
       report = await agent.watch();
     } catch (error) {
-      return `its agent does not answer: ${(error as Error).message}`;
+      return `its agent does not answer: ${messageOf(error)}`;
     }
     const missing = whyNotReady(report, { member: members.has(node.name), mount: kind === 'namespaces', away });
     if (missing === null || !away.includes(node.name)) return missing;
@@ -168,7 +169,7 @@ async function settle(
       const lines = missing.map((one) => `  ${one.name}: ${one.missing}. Its logs are in ${options.logsOf(one.name)}.`);
       throw new Error(`The lab is up, but not ready after ${READY_MS / 1000} s:\n${lines.join('\n')}`);
     }
-    await pause(150);
+    await sleep(150);
   }
 }
 

@@ -3,6 +3,7 @@
  * identifies one process.
  */
 import { readFileSync, readdirSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface ProcessIdentity {
   readonly pid: number;
@@ -96,7 +97,7 @@ export async function killAllOf(root: string): Promise<boolean> {
         // It has ended already.
       }
     }
-    if (found.length > 0) await new Promise((resolve) => setTimeout(resolve, 15));
+    if (found.length > 0) await sleep(15);
   }
   return false;
 }

@@ -5,6 +5,7 @@
  */
 import { Agent, request } from 'node:http';
 import { networkInterfaces } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ratesOf } from './rates.ts';
 
 export interface EtcdWork {
@@ -67,7 +68,7 @@ async function ready(): Promise<void> {
       return void (await call('put', { key: base64('ready'), value }));
     } catch (error) {
       if (performance.now() > end) throw error;
-      await new Promise((resolve) => setTimeout(resolve, 200));
+      await sleep(200);
     }
   }
 }

@@ -2,6 +2,7 @@
  * `npm run bench -- frames`: frames per second of the topology page while the state of every node changes each second, with 64
  * nodes compared to 3. Software draws the page here, so only the ratio says something.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { inventedSnapshot } from '../e2e/invented-clusters.ts';
 import { serveInvented } from '../e2e/serve-invented.ts';
 import { openPage } from '../e2e/app.ts';
@@ -32,7 +33,7 @@ export async function benchFrames(): Promise<void> {
       show();
       await page.getByText(`of-${nodes}`).first().waitFor();
       const timer = setInterval(show, 1000);
-      await new Promise((resolve) => setTimeout(resolve, 2000));
+      await sleep(2000);
       const times = await page.evaluate<number[]>(`new Promise((resolve) => {
         const times = [];
         const next = (now) => {

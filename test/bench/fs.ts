@@ -11,6 +11,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import { whyNoLab } from '../node/lab-nodes.ts';
@@ -232,18 +233,14 @@ class FileBench {
     for (const pid of supervisors) process.kill(pid, 'SIGSTOP');
     const killed = pids(COMMANDS.pmxcfs);
     for (const pid of killed) process.kill(pid, 'SIGKILL');
-    await new Promise((resolve) => setTimeout(resolve, 1_000));
+    await sleep(1_000);
     await this.#lab.shell(node, 'umount -l /etc/pve; rm -rf /var/lib/ringmaster/tree/*');
     const waiting = this.#lab.work<number>(node, folder, { kind: 'await', files });
     meanwhile();
-    await new Promise((resolve) => setTimeout(resolve, 1_500));
+    await sleep(1_500);
     for (const pid of supervisors) process.kill(pid, 'SIGCONT');
     let started = 0;
-    for (
-      const end = now() + 20_000;
-      started === 0 && now() < end;
-      await new Promise((resolve) => setTimeout(resolve, 5))
-    )
+    for (const end = now() + 20_000; started === 0 && now() < end; await sleep(5))
       if (pids(COMMANDS.pmxcfs).some((pid) => !killed.includes(pid))) started = now();
     return (await waiting) - started;
   }
@@ -253,9 +250,9 @@ class FileBench {
     const pids = this.#daemons();
     const used = (): number => pids.reduce((sum, pid) => sum + processorUs(pid) / 1000, 0);
     // V8 compiles and collects garbage for a while after the last work.
-    await new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
+    await sleep(SETTLE_MS);
     const [before, begun] = [used(), now()];
-    await new Promise((resolve) => setTimeout(resolve, IDLE_MS));
+    await sleep(IDLE_MS);
     const share = (used() - before) / (now() - begun) / this.#lab.names.length;
     this.#row('idle, per node', `${(share * 100).toFixed(2)} %`);
   }

@@ -1,8 +1,8 @@
 /** The measurements of the bench of the ring. Each has a time limit. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { BenchCluster } from './ring-engines.ts';
 import type { Count } from './ring-peer.ts';
 
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const mean = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 export function median(values: readonly number[]): number {
   const sorted = [...values].sort((a, b) => a - b);
@@ -29,9 +29,9 @@ export async function speed(
 ): Promise<Speed> {
   const before = await counts(cluster);
   await cluster.nodes[0]?.ask({ do: 'send', bytes });
-  await pause(warmUpMs);
+  await sleep(warmUpMs);
   const from = await look(cluster);
-  await pause(measuredMs);
+  await sleep(measuredMs);
   const to = await look(cluster);
   await cluster.nodes[0]?.ask({ do: 'stop' });
   await drained(cluster, before);
@@ -62,7 +62,7 @@ const counts = (cluster: BenchCluster) =>
 
 /** Resolves when every node has delivered all messages. */
 async function drained(cluster: BenchCluster, before: Awaited<ReturnType<typeof counts>>): Promise<void> {
-  for (const end = performance.now() + 60_000; ; await pause(50)) {
+  for (const end = performance.now() + 60_000; ; await sleep(50)) {
     const now = await counts(cluster);
     const sent = (now[0]?.sent ?? 0) - (before[0]?.sent ?? 0);
     const got = now.map(({ messages }, index) => messages - (before[index]?.messages ?? 0));
@@ -102,10 +102,10 @@ export interface Idle {
 /** Measures several clusters at the same time: idle ones do not disturb each other. */
 export async function idle(clusters: readonly BenchCluster[], ms: number): Promise<Idle[]> {
   // The start of the ring must not count.
-  await pause(2000);
+  await sleep(2000);
   const before = clusters.map(({ nodes }) => nodes.map((node) => node.usage()));
   const begun = performance.now();
-  await pause(ms);
+  await sleep(ms);
   const seconds = (performance.now() - begun) / 1000;
   return clusters.map(({ nodes }, which) => {
     const after = nodes.map((node) => node.usage());
@@ -129,9 +129,9 @@ export async function pauses(
     for (const node of cluster.nodes) {
       const before = told();
       node.signal('SIGSTOP');
-      await pause(500);
+      await sleep(500);
       node.signal('SIGCONT');
-      await pause(1000);
+      await sleep(1000);
       times += 1;
       if (told() !== before) changed += 1;
     }
@@ -141,7 +141,7 @@ export async function pauses(
 
 /** Milliseconds from kill -9 of the last node's engine until every other node has logged the ring without it. */
 export async function killed(cluster: BenchCluster): Promise<number> {
-  await pause(1000);
+  await sleep(1000);
   const others = cluster.nodes.slice(0, -1);
   const begun = performance.now();
   cluster.nodes.at(-1)?.signal('SIGKILL');

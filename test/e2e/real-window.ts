@@ -19,7 +19,9 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
+import { messageOf } from '../../agent/result.ts';
 import { findBinary } from '../../build/electron-binary.ts';
 import { artefacts, project, wantsPictures } from './app.ts';
 
@@ -45,7 +47,7 @@ export async function findRuntime(): Promise<Runtime | { readonly missing: strin
     execFileSync(SCRIPT, [folder], { stdio: 'pipe', timeout: 120_000 });
     return { folder, isOld: true };
   } catch (error) {
-    return { missing: `${installed.reason}, and ${SCRIPT} failed: ${(error as Error).message}` };
+    return { missing: `${installed.reason}, and ${SCRIPT} failed: ${messageOf(error)}` };
   }
 }
 
@@ -274,9 +276,9 @@ async function waitFor<T>(ask: () => Promise<T>, timeoutMs: number, what: string
       const answer = await ask();
       if (answer !== false && answer !== null && answer !== undefined) return answer;
     } catch (error) {
-      failure = `: ${(error as Error).message}`;
+      failure = `: ${messageOf(error)}`;
     }
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await sleep(100);
   }
   throw new Error(`Not within ${timeoutMs / 1000} s: ${what}${failure}`);
 }

@@ -4,6 +4,7 @@ import { chownSync, copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { buildElectronShell } from '../../build/electron-shell.ts';
 import { ensurePackages } from '../../build/fresh-machine.ts';
@@ -64,7 +65,7 @@ describe('the Electron window', { skip }, () => {
     for (const url of ['https://example.org/', 'file:///etc/passwd', 'data:text/html,x']) {
       await evaluate(`void (location.href = '${url}')`);
     }
-    await new Promise((resolve) => setTimeout(resolve, 300));
+    await sleep(300);
     assert.match(await evaluate('location.href'), /^app:\/\/ringmaster\//);
     assert.equal(await window.pages(), 1);
   });
@@ -115,9 +116,9 @@ describe('the Electron window', { skip }, () => {
     await window.click(`${id('file-text')} .view-lines`);
     for (let word = 1; word <= 8; word += 1) {
       await window.type(`word${word}-`);
-      await new Promise((resolve) => setTimeout(resolve, 700));
+      await sleep(700);
     }
-    await new Promise((resolve) => setTimeout(resolve, 1500));
+    await sleep(1500);
     window.kill();
     await window.ended;
     window = await desktop.open();
@@ -181,6 +182,6 @@ function knowHosts({ nodes, user, identityFile, knownHostsFile }: LabStatus, set
 async function waitUntil(isSo: () => boolean): Promise<void> {
   for (const end = Date.now() + 10_000; !isSo();) {
     assert.ok(Date.now() < end, 'not within 10 s');
-    await new Promise((resolve) => setTimeout(resolve, 100));
+    await sleep(100);
   }
 }

@@ -5,8 +5,9 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
-import { until } from '../../electron/lab/wait.ts';
+import { until } from '../../agent/node/wait.ts';
 import { whyNotInTurn } from '../node/engine-turns.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
@@ -173,7 +174,7 @@ export function chapter(engine: EngineKind): void {
       await together(hp1, hp2, hp3);
       // The first network fails, and the ring stays.
       await types(hp3, 'ip link set net10 down');
-      await new Promise((resolve) => setTimeout(resolve, 8_000));
+      await sleep(8_000);
       await together(hp1, hp2, hp3);
       await types(hp3, 'ip link set net10 up');
     });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
-import { until } from '../../electron/lab/wait.ts';
+import { until } from '../../agent/node/wait.ts';
 import { whyNotInTurn } from '../node/engine-turns.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';

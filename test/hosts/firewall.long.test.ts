@@ -1,7 +1,8 @@
 /** Tests the firewall on a Debian host with apt and systemd. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { until } from '../../electron/lab/wait.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../agent/node/wait.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
@@ -27,7 +28,7 @@ describe('the firewall of a Debian host', { skip: whyNoHosts() }, () => {
 
   test('nftables is installed when the firewall is switched on, and not before', async () => {
     await host.run("mkdir -p /etc/pve/firewall && echo '[OPTIONS]' > /etc/pve/firewall/cluster.fw");
-    await new Promise((resolve) => setTimeout(resolve, 5_000));
+    await sleep(5_000);
     assert.equal(await works('command -v nft'), false);
     await host.run("printf '[OPTIONS]\\nenable: 1\\n' > /etc/pve/firewall/cluster.fw");
     assert.ok(await until(() => works(RULES), 120_000, 500), await host.run('pvecm firewall status || true'));

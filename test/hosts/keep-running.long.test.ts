@@ -4,10 +4,10 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { until } from '../../agent/node/wait.ts';
 import type { HaState } from '../../agent/pacemaker/ha-state.ts';
 import { diskOf, vmScript } from '../../electron/lab/guests/tiny-guests.ts';
 import { readPulse } from '../../electron/lab/guests/tiny-vm.ts';
-import { until } from '../../electron/lab/wait.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';

@@ -11,12 +11,12 @@ import { after, before, describe, test } from 'node:test';
 import { TLSSocket } from 'node:tls';
 import { createBirpc } from 'birpc';
 import { WebSocket } from 'ws';
+import { until } from '../../agent/node/wait.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { buildBrowserFolder } from '../../build/browser-folder.ts';
 import { buildPage } from '../../build/page.ts';
 import type { BackendApi, BackendEvents } from '../../electron/host/api.ts';
 import { must } from '../../electron/lab/run.ts';
-import { until } from '../../electron/lab/wait.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 

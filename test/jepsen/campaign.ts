@@ -6,9 +6,10 @@ import type { ChildProcess } from 'node:child_process';
 import { createWriteStream, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientSettings } from './client/main.ts';
 import { operationsOf, type Event, type FaultEvent, type Final, type History, type NetworkEvent } from './history.ts';
-import { Nemesis, now, pause } from './nemesis.ts';
+import { Nemesis, now } from './nemesis.ts';
 import { Nodes } from './nodes.ts';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 
@@ -90,7 +91,7 @@ async function onNodes(nodes: Nodes, options: CampaignOptions, guests: number): 
     (name) => clients.start(name),
   );
   await nemesis.begin();
-  await Promise.race([pause(minutes * 60_000), nemesis.failed]);
+  await Promise.race([sleep(minutes * 60_000), nemesis.failed]);
   await nemesis.end();
   const healing = now();
   await clients.finish();
@@ -194,7 +195,7 @@ async function attempts<T>(attempt: () => Promise<T>, withinMs: number): Promise
       return await attempt();
     } catch (error) {
       if (now() > end) throw error;
-      await pause(500);
+      await sleep(500);
     }
   }
 }

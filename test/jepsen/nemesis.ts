@@ -1,5 +1,6 @@
 /** Injects faults, one lane for nodes and one for the network, until it is stopped; then heals everything. */
 import { readdirSync, readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { seeded, type Chance } from '../sim/chance.ts';
 import type { FaultEvent, NetworkEvent } from './history.ts';
 import type { Nodes } from './nodes.ts';
@@ -147,7 +148,7 @@ export class Nemesis {
    */
   async #endAll(name: string): Promise<void> {
     const all = new Set<number>();
-    for (let [quiet, end] = [0, now() + GONE_MS]; quiet < 3; await pause(100)) {
+    for (let [quiet, end] = [0, now() + GONE_MS]; quiet < 3; await sleep(100)) {
       for (const pid of this.#nodes.pids(name, 'pmxcfs')) all.add(pid);
       this.#nodes.signal(name, 'pmxcfs', 'SIGKILL');
       const left = [...all].flatMap(threadsOf);
@@ -225,5 +226,3 @@ function threadsOf(pid: number): string[] {
 }
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)));
-
-export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

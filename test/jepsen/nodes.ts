@@ -3,6 +3,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { ensurePackages } from '../../build/fresh-machine.ts';
 import type { Lab } from '../../electron/lab/lab.ts';
@@ -90,7 +91,7 @@ export class Nodes {
     const edit = `sed 's/provider: corosync_votequorum/${lines}/' /etc/pve/corosync.conf > /root/rules.conf`;
     const whole = `until [ "$(grep -c '"online": 1' /etc/pve/.members)" = ${this.names.length} ]; do sleep 1; done`;
     await this.run(first, `${whole}; ${edit} && pvecm conf apply --yes /root/rules.conf`);
-    await new Promise((resolve) => setTimeout(resolve, PROVEN_MS));
+    await sleep(PROVEN_MS);
   }
 
   /** Starts a client process in a node. */

@@ -1,6 +1,7 @@
 /** The addresses of a running cluster change under writers. The same for both engines. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 import { whyNotInTurn } from './engine-turns.ts';
 import { until } from './lab-nodes.ts';
@@ -38,7 +39,7 @@ export function addressSuite(engine: EngineKind, skip: string | false): void {
         assert.match(known, new RegExp(`^${node},10[.]99[.]0[.]${node.at(-1)}[, ]`, 'm'), 'by SSH too');
       }
       leave(former);
-      await new Promise((resolve) => setTimeout(resolve, 6_000));
+      await sleep(6_000);
       for (const node of NODES) assert.ok(lab.whole(node), `${node} needs the old network no more`);
     });
 

@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { model, parse, setValue } from '../../agent/conf/index.ts';
 import type { ConfPlan } from '../../electron/host/api.ts';
 import { answersAt, type Play } from '../unit/recorded-proxmox.ts';
@@ -340,7 +341,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
       /^Quorate: +Yes/m.test((await hosts.on(name, 'corosync-quorumtool -s')).stdout);
     let playing = true;
     const playQuorum = async (name: string): Promise<void> => {
-      for (let now = 'rw'; playing; await new Promise((resolve) => setTimeout(resolve, 200))) {
+      for (let now = 'rw'; playing; await sleep(200)) {
         const wanted = (await quorumOf(name)) ? 'rw' : 'ro';
         if (wanted !== now) await hosts.on(name, `mount -o remount,bind,${wanted} /etc/pve`);
         now = wanted;

@@ -1,6 +1,7 @@
 /** Applies on three real nodes with Corosync, among them those that need a restart of every node. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Applies, CONF, edit, faultsOnEitherEngine, NODES } from './apply-suite.ts';
 import { LabNodes, until, whyNoCorosyncLab } from './lab-nodes.ts';
 
@@ -60,7 +61,7 @@ describe('an apply on Corosync', { skip: whyNoCorosyncLab }, () => {
       const seen = lab.on('pve1', 'corosync-quorumtool -s').out;
       const total = Number(/Total votes: +(\d)/.exec(seen)?.[1] ?? '3');
       if (/Quorate/.test(seen) && engineOf('pve1') === engines[0]) least = Math.min(least, total);
-      await new Promise((resolve) => setTimeout(resolve, 150));
+      await sleep(150);
     }
     const { code, out, err } = await ended;
     assert.equal(code, 0, out + err);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { modelOf } from '../../agent/this-node/conf-write.ts';
 import type { ConfRecord } from '../../agent/this-node/conf-record.ts';
 import { removeKey, setConfigVersion, setValue } from '../../agent/conf/index.ts';
@@ -168,7 +169,7 @@ export function badConfSuite(engine: EngineKind): void {
       test(`with ${name} moved to /etc/pve/corosync.conf`, async () => {
         const { code, err } = moveIntoTree(next(edit));
         assert.equal(code, 0, err);
-        await new Promise((resolve) => setTimeout(resolve, SETTLED_MS));
+        await sleep(SETTLED_MS);
         // Corosync turns a token timeout of 1 ms into 651 ms with three nodes: a busy machine may lose the token for a moment.
         await until('the running cluster keeps its quorum', 3_000, () => lab.status('pve1')?.quorum.quorate === true);
         await powerCut();

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 import type { Lab } from '../../electron/lab/lab.ts';
 import { openLab } from '../../electron/lab/open.ts';
@@ -32,8 +33,7 @@ function brokenJoin(engine: EngineKind): void {
   test('a node that dies when it has its files costs a cluster of one its quorum for less than 30 s', async () => {
     const joining = nodes.begin('spare1', `pvecm add ${address}`);
     const conf = join(nodes.directory, 'nodes/spare1', CONF);
-    for (const end = Date.now() + 60_000; !existsSync(conf) && Date.now() < end;)
-      await new Promise((resolve) => setTimeout(resolve, 2));
+    for (const end = Date.now() + 60_000; !existsSync(conf) && Date.now() < end;) await sleep(2);
     await lab?.kill('spare1');
     const died = Date.now();
     await joining.ended;

@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { raiseConfigVersion, setValue } from '../../agent/conf/index.ts';
 import { versionOf } from '../../agent/this-node/conf-write.ts';
 import { until, whyNoLab } from './lab-nodes.ts';
@@ -68,7 +69,7 @@ describe(
         await until(`the old file in the tree for the ${time} time`, 40_000, () => tree() === old);
         for (const end = Date.now() + LONGER_THAN_THEIRS_MS; Date.now() < end;) {
           for (const name of NODES) assert.equal(fileOn(name), old, name);
-          await new Promise((resolve) => setTimeout(resolve, 500));
+          await sleep(500);
         }
       }
       lab.run('pve2', `printf '${hosts}\\n' >> /etc/hosts`);

@@ -12,12 +12,12 @@ import type { ReachedNode } from '../../agent/changes/keep-running/reach-nodes.t
 import { storeDevices, tryDevices } from '../../agent/changes/keep-running/set-up-fencing.ts';
 import { readFencing } from '../../agent/changes/keep-running/typed-fencing.ts';
 import { lengthenWait, setWait } from '../../agent/changes/keep-running/watchdog-wait.ts';
+import { until } from '../../agent/node/wait.ts';
 import { askDevice } from '../../agent/pacemaker/fencing/ask-device.ts';
 import { fencingTimes } from '../../agent/pacemaker/fencing/times.ts';
 import { presentConfiguration, putIntoConfiguration } from '../../agent/pacemaker/pacemaker.ts';
 import { runToolWell } from '../../agent/pacemaker/run-command.ts';
 import { deviceXml } from '../../agent/pacemaker/written.ts';
-import { until } from '../../electron/lab/wait.ts';
 import { confOf } from '../unit/sbd-cluster.ts';
 import { whyNoNamespaces } from './namespaces.ts';
 

@@ -5,6 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const [lab = '', ...vmids] = process.argv.slice(2);
 const command = join(import.meta.dirname, '../../electron/lab/command.ts');
@@ -51,5 +52,5 @@ while (process.ppid === parent && existsSync(folder)) {
     if (action === 'off') writeFileSync(join(folder, 'log'), `${node}\n`, { flag: 'a' });
   }
   count();
-  await new Promise((resolve) => setTimeout(resolve, 100));
+  await sleep(100);
 }

@@ -9,6 +9,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { FirewallState, ReachAnswer } from '../../agent/rpc/api.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
@@ -59,7 +60,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
   test('with policy_in DROP and no rule the ring, SSH and the app stay', async () => {
     write('[OPTIONS]\nenable: 1\npolicy_in: DROP');
     await allHave(/policy drop/);
-    await new Promise((resolve) => setTimeout(resolve, 3_000));
+    await sleep(3_000);
     assert.ok(lab.quorate('pve3', 3));
     for (const node of NODES) {
       assert.equal(through(node, 'hostname').out, `${node}\n`);
@@ -196,7 +197,7 @@ IN ACCEPT -p tcp -dport 9104`);
     const early = spawn('ssh', [...ssh('pve2'), 'read go; pvecm firewall confirm 2>&1']);
     let said = '';
     early.stdout.setEncoding('utf8').on('data', (text: string) => (said += text));
-    await new Promise((resolve) => setTimeout(resolve, 2_000));
+    await sleep(2_000);
     assert.equal(applyMarked(60).code, 0);
     early.stdin.end('\n');
     await new Promise((resolve) => early.once('close', resolve));

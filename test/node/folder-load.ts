@@ -7,6 +7,7 @@
  */
 import { connect, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 interface Answer {
   readonly i: string;
@@ -64,7 +65,7 @@ async function fill(folder: string, files: number): Promise<void> {
 const untilOver = async (forMs: number, pauseMs: number, work: () => Promise<unknown>): Promise<void> => {
   for (const end = performance.now() + forMs; performance.now() < end;) {
     await work();
-    await new Promise((resolve) => setTimeout(resolve, pauseMs));
+    await sleep(pauseMs);
   }
 };
 

@@ -1,6 +1,7 @@
 /** A disk that hangs: after 30 s the node gives up its disk. The other nodes do not wait for it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { failDisk, whyNoDiskFaults } from './failing-disk.ts';
 import { LabNodes, until, whyNoLab } from './lab-nodes.ts';
 
@@ -30,7 +31,7 @@ describe('a disk that hangs', { skip: whyNoLab }, () => {
       assert.ok(Date.now() - began < 3_000, `a write of another node took ${Date.now() - began} ms`);
       assert.equal(nodes.run('pve3', 'timeout 3 cat /etc/pve/kept').trim(), 'kept', 'it can be read there');
       written += 1;
-      await new Promise((resolve) => setTimeout(resolve, 250));
+      await sleep(250);
     }
     await until('the watchdog speaks', 15_000, () => /its disk has not answered for 30 s/.test(events('pve3')));
     const refused = nodes.on('pve3', 'timeout 10 sh -c "echo x > /etc/pve/second"');

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { IN_THE_MOUNT, LabNodes, until, whyNoLab } from './lab-nodes.ts';
 import { PMXCFS } from './pmxcfs-alone.ts';
 import { emptyTreeDisk, fillTreeDisk, putTreeOnSmallDisk, whileStopped } from './small-tree-disk.ts';
@@ -69,7 +70,7 @@ describe('a node and its disk', { skip: whyNoLab }, () => {
         'for i in $(seq 2000); do echo $i > /etc/pve/all-$(hostname)-$i || break; echo $i; done; exit 0',
       ),
     );
-    await new Promise((resolve) => setTimeout(resolve, 1_500));
+    await sleep(1_500);
     for (const node of ['pve1', 'pve2', 'pve3']) nodes.begin(node, `kill -9 $(${PMXCFS})`);
     const ended = await Promise.all(writers.map(({ ended: end }) => end));
     for (const node of ['pve1', 'pve2', 'pve3']) await until(`${node} serves`, 40_000, () => serves(node));

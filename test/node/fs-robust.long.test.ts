@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { IN_THE_MOUNT, LabNodes, until, whyNoLab } from './lab-nodes.ts';
 
 describe('the mount under fault', { skip: whyNoLab }, () => {
@@ -119,7 +120,7 @@ describe('the mount under fault', { skip: whyNoLab }, () => {
     assert.equal(nodes.run('pve1', 'cat /etc/pve/there'), 'there\n');
     assert.match(nodes.on('pve1', 'echo x > /etc/pve/there').err, /Permission denied/);
     // A link without answers counts as down after 3.2 s.
-    await new Promise((resolve) => setTimeout(resolve, 4_000));
+    await sleep(4_000);
     service('start');
     await until('pve1 can write again', 30_000, () => serves('pve1'));
     assert.equal(pidOf('pve1'), pid);

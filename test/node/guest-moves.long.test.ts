@@ -7,6 +7,7 @@ import assert from 'node:assert/strict';
 import { mkdirSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { tinyDisk, type Pulse } from '../../electron/lab/guests/tiny-vm.ts';
 import { GuestNodes, whyNoGuests } from './guest-nodes.ts';
 import { until, type Outcome } from './lab-nodes.ts';
@@ -215,7 +216,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
       assert.ok(await cuts.at(moment, LIVE.vmid, source, target, moved), 'the move ended before');
       const mend = ways[what](source, target);
       if (mend !== null) {
-        await new Promise((resolve) => setTimeout(resolve, 5_000));
+        await sleep(5_000);
         mend();
       }
       await moved;

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { setValue } from '../../agent/conf/index.ts';
 import type { HaState } from '../../agent/pacemaker/ha-state.ts';
 import { FencedNodes, whyNoFencedLab } from './fenced-nodes.ts';
@@ -105,7 +106,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
   void test('qm goes through Pacemaker: stop, start and a live move', async () => {
     const place = placeOf('pve1', SHARED) ?? assert.fail('it does not run');
     lab.run(place, `qm stop ${SHARED}`);
-    await new Promise((resolve) => setTimeout(resolve, 12_000));
+    await sleep(12_000);
     assert.equal(placeOf('pve1', SHARED), null, 'Pacemaker did not start it again');
     lab.run(place, `qm start ${SHARED}`);
     const now = placeOf('pve1', SHARED) ?? assert.fail('it does not run');
@@ -127,7 +128,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
     lab.good('kill', 'pve2');
     await until('a new boot', 60_000, () => (lab.sharedPulse(SHARED)?.boots ?? 0) > was.boots);
     assert.deepEqual(lab.resets(), ['pve2']);
-    await new Promise((resolve) => setTimeout(resolve, 5_000));
+    await sleep(5_000);
     assert.equal(placeOf('pve1', LOCAL), null);
     lab.run('pve1', `test -e /etc/pve/nodes/pve2/qemu-server/${LOCAL}.conf`);
     lab.good('start', 'pve2');
@@ -157,7 +158,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
     await fillTreeDisk(lab, full, place);
     lab.good('kill', place);
     await until('the reset', 30_000, () => lab.resets().at(-1) === place);
-    await new Promise((resolve) => setTimeout(resolve, 10_000));
+    await sleep(10_000);
     assert.equal(lab.sharedPulse(SHARED)?.boots, was.boots, 'no node may take it over');
     emptyTreeDisk(lab, full);
     await until('a new boot', 90_000, () => (lab.sharedPulse(SHARED)?.boots ?? 0) > was.boots);
@@ -172,8 +173,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
     const was = lab.sharedPulse(SHARED) ?? assert.fail('it has no pulse');
     const { ended } = lab.begin(place, `qm migrate ${SHARED} ${target} --online`);
     const journal = join(lab.directory, 'nodes', target, `var/lib/ringmaster/moves/${SHARED}.json`);
-    for (const end = Date.now() + 30_000; !existsSync(journal) && Date.now() < end;)
-      await new Promise((resolve) => setTimeout(resolve, 5));
+    for (const end = Date.now() + 30_000; !existsSync(journal) && Date.now() < end;) await sleep(5);
     assert.ok(existsSync(journal), 'the move has begun');
     lab.good('kill', place);
     await ended;

@@ -4,8 +4,10 @@ import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_proces
 import { copyFileSync, existsSync, globSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
+import { messageOf } from '../../agent/result.ts';
 import type { LabStatus } from '../../electron/lab/lab.ts';
 import { enterNode } from '../../electron/lab/open.ts';
 import { labFromCopy, type LabShape } from './formed-copy.ts';
@@ -150,7 +152,7 @@ export class LabNodes {
     try {
       return enterNode(this.directory, node, ['sh', '-c', script]);
     } catch (error) {
-      return { refused: error instanceof Error ? error.message : String(error) };
+      return { refused: messageOf(error) };
     }
   }
 
@@ -167,7 +169,7 @@ export class LabNodes {
  * the look: otherwise three waiting tests would use up the machine that they wait for.
  */
 export const pauseAfterLook = (beganAt: number): Promise<void> =>
-  new Promise((resolve) => setTimeout(resolve, Math.min(2_000, Math.max(150, 2 * (performance.now() - beganAt)))));
+  sleep(Math.min(2_000, Math.max(150, 2 * (performance.now() - beganAt))));
 
 /**
  * Calls `look` again and again until it returns something other than false or null, and resolves to that. Rejects after

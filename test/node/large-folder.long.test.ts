@@ -5,6 +5,7 @@ import assert from 'node:assert/strict';
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { createBirpc } from 'birpc';
 import { jsonLines } from '../../agent/node/json-lines.ts';
 import type { AgentApi, AgentEvents } from '../../agent/rpc/api.ts';
@@ -61,7 +62,7 @@ describe(`a folder of ${FILES} entries`, { skip: whyNoLab }, () => {
       assert.ok(page.total >= FILES && page.entries.length === 200);
       const found = await agent.listPage(FOLDER, { from: 0, most: 200, filter: 'FILE-09999' });
       assert.equal(found.total, 10);
-      await new Promise((resolve) => setTimeout(resolve, 250));
+      await sleep(250);
     }
     child.stdin.end();
     await ended;

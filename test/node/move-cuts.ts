@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { GuestKind } from '../../agent/guests/guest-files.ts';
 import type { GuestNodes } from './guest-nodes.ts';
 import { until } from './lab-nodes.ts';
@@ -67,7 +68,7 @@ export class MoveCuts {
     let isOver = false;
     void ended.then(() => (isOver = true));
     const pidFile = `/proc/${this.#init(source)}/root/run/libvirt/qemu/vm-${vmid}.pid`;
-    for (; !isOver; await new Promise((resolve) => setTimeout(resolve, 1))) {
+    for (; !isOver; await sleep(1)) {
       const isGone = !existsSync(pidFile);
       const seen = { isGone, source: this.#journal(source, vmid), target: this.#journal(target, vmid) };
       if (MOMENTS[moment](seen)) return true;

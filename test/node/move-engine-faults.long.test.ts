@@ -1,6 +1,7 @@
 /** Changes of the engine that fail. Without help all nodes end on the same engine, and can write. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
 import { MovingCluster, NODES } from './moving.ts';
 
@@ -11,7 +12,6 @@ describe('a change of the engine', { skip: whyNoCorosyncLab }, () => {
     NODES.every((node) => lab.whole(node) && lab.on(node, 'ls /var/lib/ringmaster/apply.json').code !== 0) &&
     lab.on('pve2', 'echo settled > /etc/pve/settled').code === 0;
   const untilAll = (what: string): Promise<true> => until(what, 90_000, settled);
-  const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
   before(() => lab.formed({ engine: 'corosync' }));
   after(() => lab.remove());
@@ -47,7 +47,7 @@ describe('a change of the engine', { skip: whyNoCorosyncLab }, () => {
     const moved = lab.move('bundled');
     await until('the change has begun', 20_000, () => lab.engineOf('pve3') !== 'corosync');
     lab.good('kill', 'pve3');
-    await pause(1_000);
+    await sleep(1_000);
     lab.good('start', 'pve3');
     const { code } = await moved;
     await untilAll('all are on one engine');

@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import * as files from '../../electron/host/drivers/adopted/proxmox/files.ts';
 import type { FileOutcome } from '../../electron/host/api.ts';
 import { openConnection, type SshConnection } from '../../electron/host/ssh/connection.ts';
@@ -112,7 +113,7 @@ describe('files of a Proxmox VE cluster', { skip: whyNoLab, timeout: 240_000 }, 
   test('wait for the lock that the tools of Proxmox VE take', async () => {
     elsewhere('mkdir -p priv/lock/file-storage_cfg');
     const writing = files.writeFile(node, 'storage.cfg', base64('dir: mine\n'), null);
-    await new Promise((resolve) => setTimeout(resolve, 1500));
+    await sleep(1500);
     elsewhere('printf "dir: theirs\\n" > storage.cfg; rmdir priv/lock/file-storage_cfg');
     assert.deepEqual(await writing, changed('dir: theirs\n'));
   });

@@ -1,5 +1,6 @@
 /** Plays one history on real Corosync and on the bundled engine's vote counting at the same time. */
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { quorumSettingsOf, type QuorumKeys, type QuorumStatus } from '../../agent/quorum/quorum.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 import { QuorumCluster } from '../unit/quorum-cluster.ts';
@@ -108,7 +109,7 @@ export class Twins {
       );
       const same = rows.every(({ corosync, awaited }) => JSON.stringify(corosync) === JSON.stringify(awaited));
       if (same || Date.now() > end) return rows;
-      await pause(400);
+      await sleep(400);
     }
   }
 
@@ -134,7 +135,7 @@ export class Twins {
     const before = this.views.map(String);
     const changed = views.filter((one) => !before.includes(String(one)));
     this.views = views;
-    for (const end = Date.now() + PATIENCE; !(await this.seen(views)); await pause(400))
+    for (const end = Date.now() + PATIENCE; !(await this.seen(views)); await sleep(400))
       assert.ok(
         Date.now() < end,
         `Corosync did not see the views ${JSON.stringify(views)}\n${this.lab.log(up[0] ?? 1)}`,
@@ -176,5 +177,3 @@ const part = ({ quorate, expected, highest, total, quorum, flags }: Part): Part 
   quorum,
   flags,
 });
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

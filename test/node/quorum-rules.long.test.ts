@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
@@ -45,7 +46,7 @@ for (const { engine, lastOnes } of [
         const lines = ['provider: corosync_votequorum', ...RULES].join('\\n  ');
         lab.run('pve1', `sed 's/provider: corosync_votequorum/${lines}/' /etc/pve/corosync.conf > /root/new.conf`);
         lab.run('pve1', 'pvecm conf apply --yes /root/new.conf');
-        await new Promise((resolve) => setTimeout(resolve, PROVEN_MS));
+        await sleep(PROVEN_MS);
       });
       after(() => lab.remove());
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, afterEach, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { whyNoNamespaces, type Host } from './namespaces.ts';
 import { assertAgreement } from './ring-history.ts';
 import { RingNetwork, stays, until } from './ring-network.ts';
@@ -153,7 +154,7 @@ describe('a ring of three nodes on a network', { skip: whyNoNamespaces }, () => 
     for (const node of ring.nodes) {
       node.signal('SIGSTOP');
       const talking = ring.talk(ring.nodes, small(100));
-      await new Promise((resolve) => setTimeout(resolve, 500));
+      await sleep(500);
       node.signal('SIGCONT');
       await talking;
     }

@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { engineSettings } from '../../agent/engine/settings.ts';
 import { builtProgram } from './built-program.ts';
 import { encloseCorosync, type Place } from './engine-process.ts';
@@ -166,13 +167,12 @@ export class RingNetwork extends RingNodes {
 }
 
 export async function until(what: string, holds: () => boolean, have: () => string = () => ''): Promise<void> {
-  for (const end = Date.now() + PATIENCE; !holds(); await new Promise((resolve) => setTimeout(resolve, 10))) {
+  for (const end = Date.now() + PATIENCE; !holds(); await sleep(10)) {
     if (Date.now() > end) assert.fail(`waited ${PATIENCE / 1000} s for: ${what}; have ${have()}`);
   }
 }
 
 /** Fails if the condition does not hold for so many milliseconds. */
 export async function stays(what: string, forMs: number, holds: () => boolean): Promise<void> {
-  for (const end = Date.now() + forMs; Date.now() < end; await new Promise((resolve) => setTimeout(resolve, 20)))
-    assert.ok(holds(), what);
+  for (const end = Date.now() + forMs; Date.now() < end; await sleep(20)) assert.ok(holds(), what);
 }

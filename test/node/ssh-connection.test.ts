@@ -9,6 +9,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir, userInfo } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { openConnection } from '../../electron/host/ssh/connection.ts';
 import type { ConnectOptions, SshConnection } from '../../electron/host/ssh/connection.ts';
 import { saveLine } from '../../electron/host/saving.ts';
@@ -185,7 +186,7 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
     const agent = spawn('ssh-agent', ['-D', '-a', socket], { stdio: 'ignore' });
     try {
       for (let tries = 0; !existsSync(socket) && tries < 100; tries += 1) {
-        await new Promise((resolve) => setTimeout(resolve, 20));
+        await sleep(20);
       }
       execFileSync('ssh-add', ['-q', at('id')], { env: { ...process.env, SSH_AUTH_SOCK: socket }, stdio: 'ignore' });
       const opened = await openConnection(target('stranger'), options({ agent: socket }));
@@ -256,7 +257,7 @@ describe('an SSH connection to a real sshd', { skip: missing }, () => {
     const socket = at('certificates.sock');
     const agent = spawn('ssh-agent', ['-D', '-a', socket], { stdio: 'ignore' });
     try {
-      while (!existsSync(socket)) await new Promise((resolve) => setTimeout(resolve, 20));
+      while (!existsSync(socket)) await sleep(20);
       for (const type of ['ed25519', 'rsa', 'ecdsa']) {
         const env = { ...process.env, SSH_AUTH_SOCK: socket };
         execFileSync('ssh-add', ['-q', at(`certified_${type}`)], { env, stdio: 'ignore' });

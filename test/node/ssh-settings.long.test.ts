@@ -17,6 +17,7 @@ const whyNot = missing.length === 0 ? false : `not installed: ${missing.join(', 
 const RELAY = `
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 const [note, host, port, ...names] = process.argv.slice(2);
 writeFileSync(note, [process.pid, ...names].join(' '));
 const socket = connect(Number(port), host);
@@ -79,7 +80,7 @@ describe('the SSH settings of the user', { skip: whyNot }, () => {
     await new Promise<void>((resolve) => {
       server.stderr.on('data', (text) => String(text).includes('Server listening') && resolve());
     });
-    while (!existsSync(at('agent.sock'))) await pause(20);
+    while (!existsSync(at('agent.sock'))) await sleep(20);
     const env = { ...process.env, SSH_AUTH_SOCK: at('agent.sock') };
     execFileSync('ssh-add', ['-q', ...SPARE.map(at), at('in-agent')], { env });
     rmSync(at('in-agent'));
@@ -180,7 +181,7 @@ describe('the SSH settings of the user', { skip: whyNot }, () => {
     await connection.closed;
     for (let tries = 0; existsSync(`/proc/${pid}`); tries += 1) {
       assert.ok(tries < 100, 'the ProxyCommand still runs');
-      await pause(20);
+      await sleep(20);
     }
   });
 
@@ -281,5 +282,3 @@ const SPARE = ['spare1', 'spare2', 'spare3', 'spare4', 'spare5', 'spare6'];
 
 /** The first byte of a request to an SSH agent, after its length (draft-miller-ssh-agent). */
 const SIGN_REQUEST = 13;
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

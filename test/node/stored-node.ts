@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const STORED = join(import.meta.dirname, '../fixtures/formats/node');
 const START_MS = 60_000;
@@ -37,7 +38,7 @@ export class StoredNode {
     this.#supervisor = supervisor;
     for (const end = Date.now() + START_MS; Date.now() < end && supervisor.exitCode === null;) {
       if (/^Quorate: +Yes$/m.test(this.run('pvecm', 'status').out)) return;
-      await new Promise((resolve) => setTimeout(resolve, 1_000));
+      await sleep(1_000);
     }
     throw new Error(`the node has no quorum: ${readFileSync(log, 'utf8')}`);
   }

@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ConnectionState, SecretQuestion } from '../../electron/host/api.ts';
 import { RemoteHost } from '../../electron/host/fleet/remote-host.ts';
 import { openConnection, type SshConnection } from '../../electron/host/ssh/connection.ts';
@@ -70,7 +71,7 @@ describe('an account that may use sudo with its password', { skip: whyNoSudoHost
     let printed = '';
     terminal.output.on('data', (chunk: Buffer) => (printed += String(chunk)));
     const until = async (wanted: RegExp): Promise<void> => {
-      while (!wanted.test(printed)) await pause(20);
+      while (!wanted.test(printed)) await sleep(20);
     };
     await until(/password for admin/);
     await terminal.write(`${passwordOf('admin')}\r`);
@@ -107,7 +108,7 @@ describe('an account that may use sudo with its password', { skip: whyNoSudoHost
       },
     });
     const settled = async (): Promise<ConnectionState> => {
-      while (link.connection.kind === 'connecting') await pause(50);
+      while (link.connection.kind === 'connecting') await sleep(50);
       return link.connection;
     };
     const failures = (): number => host.sudoLog().filter((line) => line.includes('incorrect password')).length;
@@ -123,7 +124,7 @@ describe('an account that may use sudo with its password', { skip: whyNoSudoHost
       const second = await settled();
       assert.ok(second.kind === 'needs-credentials' && /did not accept/.test(second.reason));
       // Longer than the pause after which the app tries an unreachable host again.
-      await pause(3000);
+      await sleep(3000);
       assert.equal(failures() - before, 1);
       assert.throws(() => link.giveSecret({ ...question, target: 'admin@elsewhere' }, 'x'), /no longer asks for this/);
       link.giveSecret(question, passwordOf('admin'));
@@ -225,5 +226,3 @@ describe('an account that may use sudo with its password', { skip: whyNoSudoHost
     });
   });
 });
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { ServiceKeeper } from '../../agent/cli/service-keeper.ts';
 import type { KeeperTimes, ServiceCommand } from '../../agent/cli/service-keeper.ts';
 
@@ -9,7 +10,7 @@ const script = (text: string): ServiceCommand => ({ kind: 'run', command: ['/bin
 async function until(what: string, holds: () => boolean): Promise<void> {
   for (let tries = 0; tries < 200; tries += 1) {
     if (holds()) return;
-    await new Promise((resolve) => setTimeout(resolve, 20));
+    await sleep(20);
   }
   assert.fail(`not within 4 s: ${what}`);
 }
@@ -62,7 +63,7 @@ describe('a kept service', () => {
     assert.match(events[0] ?? '', /^pmxcfs ended with exit code 3: the disk is full; it is started again in 0\.02 s$/);
     assert.match(events[1] ?? '', /again in 0\.04 s$/, 'the delay doubles');
     const after = keeper.state().restarts;
-    await new Promise((resolve) => setTimeout(resolve, 150));
+    await sleep(150);
     assert.equal(keeper.state().restarts, after, 'no restart after stop');
   });
 
@@ -75,7 +76,7 @@ describe('a kept service', () => {
       times,
     );
     keeper.start();
-    await new Promise((resolve) => setTimeout(resolve, 200));
+    await sleep(200);
     await keeper.stop();
     assert.deepEqual(events, ['engine did not end within 0.2 s and was killed']);
   });

@@ -5,6 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Consoles } from '../../electron/host/consoles.ts';
 import { openConnection, type SshConnection } from '../../electron/host/ssh/connection.ts';
 import { newKeyPair } from '../../electron/lab/keys.ts';
@@ -92,7 +93,7 @@ describe('a console', () => {
     const settled = async (): Promise<number> => {
       for (let last = -1; last !== printed() || last === 0;) {
         last = printed();
-        await new Promise((resolve) => setTimeout(resolve, 200));
+        await sleep(200);
       }
       return printed();
     };

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { TreeClient } from '../../agent/this-node/tree/tree-client.ts';
 import type { FileSystemControl, FileSystemStatus } from '../../agent/pmxcfs/control.ts';
 import { ControlServer } from '../../agent/pmxcfs/control-server.ts';
@@ -101,7 +102,7 @@ describe('the control socket', () => {
       await isWatching;
       for (const count of [3, 5_000]) {
         for (let index = 0; index < count; index += 1) server.changed(`large/${index}`);
-        await new Promise((resolve) => setTimeout(resolve, 300));
+        await sleep(300);
       }
       assert.deepEqual(seen, ['large/0', 'large/1', 'large/2', '']);
     } finally {

@@ -7,6 +7,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Drafts } from '../../agent/pmxcfs/fuse/drafts.ts';
 import { Handles } from '../../agent/pmxcfs/fuse/handles.ts';
 import { RemoteRenames, treeInode } from '../../agent/pmxcfs/fuse/remote-renames.ts';
@@ -201,8 +202,7 @@ describe('a caller', () => {
     assert.ok(pid !== undefined);
     child.stdin.write('begun');
     await once(child.stdout, 'data');
-    while (!readFileSync(`/proc/${pid}/stat`, 'latin1').includes(' (cat) S '))
-      await new Promise((resolve) => setTimeout(resolve, 5));
+    while (!readFileSync(`/proc/${pid}/stat`, 'latin1').includes(' (cat) S ')) await sleep(5);
     assert.equal(mayRename(pid), false);
   });
 

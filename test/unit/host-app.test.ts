@@ -21,6 +21,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import ssh2 from 'ssh2';
 import type { Connection } from 'ssh2';
@@ -173,7 +174,7 @@ class Page implements RendererChannel {
     for (const deadline = Date.now() + 15_000; Date.now() < deadline;) {
       const found = this.snapshot === null ? null : look(this.snapshot);
       if (found !== undefined && found !== false && found !== null) return found;
-      await new Promise((resolve) => setTimeout(resolve, 20));
+      await sleep(20);
     }
     throw new Error(`${what} never came: ${JSON.stringify(this.snapshot, null, 1)}`);
   }

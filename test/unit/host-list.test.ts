@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import ssh2 from 'ssh2';
 import { HostApp } from '../../electron/host/app.ts';
 import type { HostAddress, SecretQuestion } from '../../electron/host/api.ts';
@@ -94,7 +95,7 @@ test('the passphrase of a key is asked for once, although several hosts need it'
   const states = (): string[] =>
     app.snapshot().hosts.flatMap(({ id, connection }) => (ids.includes(id) ? [connection.kind] : []));
   const until = async (kind: string): Promise<void> => {
-    while (!states().every((state) => state === kind)) await new Promise((resolve) => setTimeout(resolve, 20));
+    while (!states().every((state) => state === kind)) await sleep(20);
   };
   await until('needs-credentials');
   const question: SecretQuestion = { kind: 'passphrase', target: identityFile };

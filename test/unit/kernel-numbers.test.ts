@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { csError } from '../../agent/engine/corosync/corosync-calls.ts';
 import { mayRename } from '../../agent/pmxcfs/fuse/callers.ts';
 import { ERRNO, FOPEN, OPCODE, SETATTR } from '../../agent/pmxcfs/fuse/protocol.ts';
@@ -54,7 +55,6 @@ test('a thread that waits in io_uring_enter may be in a rename', async (context)
   context.after(() => child.kill());
   const [said] = await Promise.race([once(child.stdout, 'data'), once(child, 'error')]);
   if (String(said) !== 'yes' || child.pid === undefined) return context.skip('io_uring or perl is missing here');
-  while (!readFileSync(`/proc/${child.pid}/stat`, 'latin1').includes(' (perl) S '))
-    await new Promise((resolve) => setTimeout(resolve, 5));
+  while (!readFileSync(`/proc/${child.pid}/stat`, 'latin1').includes(' (perl) S ')) await sleep(5);
   assert.equal(mayRename(child.pid), true);
 });

@@ -2,9 +2,9 @@
  * Members of one cluster that run procedures at the same time. Each has its own replica of the tree, and applies the
  * total order at its own pace. Time is virtual, and a seed decides the order of events.
  */
+import { messageOf } from '../../agent/result.ts';
 import type { Node } from '../../agent/this-node/node.ts';
 import { whyNotInTree } from '../../agent/changes/edit-conf/conf-refusal.ts';
-import { sentence } from '../../agent/procedure.ts';
 import { isOpen, joiningOf, type Outcome } from '../../agent/rollout/record.ts';
 import { changeRecord, readRecord } from '../../agent/rollout/store.ts';
 import { toBase64 } from '../../agent/this-node/tree/tree-files.ts';
@@ -171,7 +171,7 @@ export class Member {
         await schedule.sleep(schedule.below(500));
         await end('confirmed', 'it joined');
       } catch (error) {
-        await end('refused', sentence(error));
+        await end('refused', messageOf(error));
       }
     }
   }

@@ -13,6 +13,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { backupsDirectory, backupsIn, makeBackup, moveAside } from '../../agent/pmxcfs/store/backups.ts';
 import { noteTookPart, replaceMissing, restoreFrom } from '../../agent/pmxcfs/store/restore.ts';
 import { checkDatabase, holderOf } from '../../agent/pmxcfs/store/store-check.ts';
@@ -104,7 +105,7 @@ describe('a backup of a full tree', () => {
       const begun = performance.now();
       store.commit(changed(tree, [{ kind: 'write', target: 'small', data: new Uint8Array(9), create: true }], index));
       waits.push(performance.now() - begun);
-      await new Promise((resolve) => setTimeout(resolve, 2));
+      await sleep(2);
     }
     const file = await making;
     store.close();

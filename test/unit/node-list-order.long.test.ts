@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { addNodeToCluster, undoAddNode } from '../../agent/changes/join/add-node.ts';
+import { messageOf } from '../../agent/result.ts';
 import type { Rollout } from '../../agent/rollout/record.ts';
 import { beginRollout, changeRecord, readRecord } from '../../agent/rollout/store.ts';
 import { modelOf, replaceTreeConf, TREE_CONF } from '../../agent/this-node/conf-write.ts';
@@ -54,7 +55,7 @@ function eachSeed(run: (schedule: Schedule, all: readonly [Member, Member, Membe
       try {
         await run(schedule, [one, two, three]);
       } catch (error) {
-        throw new Error(`seed ${seed}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+        throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
       }
     }
   };

@@ -3,6 +3,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, st
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { openInBrowser, writeRedirect } from '../../build/open-browser.ts';
 
 test(
@@ -21,8 +22,7 @@ test(
     Object.assign(process.env, { DISPLAY: ':9', XDG_RUNTIME_DIR: home, PATH: `${home}/bin:${before['PATH']}` });
     try {
       assert.ok(await openInBrowser('http://127.0.0.1:1/?token=secret'));
-      for (let tries = 0; !existsSync(seen) && tries < 200; tries += 1)
-        await new Promise((next) => setTimeout(next, 20));
+      for (let tries = 0; !existsSync(seen) && tries < 200; tries += 1) await sleep(20);
       const [file = '', ...more] = readFileSync(seen, 'utf8').trim().split('\n');
       assert.deepEqual(more, []);
       assert.ok(file.startsWith(home) && !file.includes('secret'), file);

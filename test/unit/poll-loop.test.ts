@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { openDoorbell, ringDoorbell, type Doorbell } from '../../agent/node/doorbell.ts';
 import { openAlarm } from '../../agent/node/poll-loop.ts';
@@ -25,7 +25,7 @@ async function ringInRow(rings: number, rung: (count: number) => void): Promise<
     if (count < rings) ringDoorbell(fd);
   });
   ringDoorbell(bell.fd);
-  while (count < rings) await pause(20);
+  while (count < rings) await sleep(20);
   bell.close();
 }
 
@@ -52,7 +52,7 @@ for (const [name, isBusy] of [
   test(`Node's timers, files and signals are served beside a descriptor that is ${name}`, async () => {
     const bell = doorbell(({ fd }) => ringDoorbell(fd));
     if (isBusy) ringDoorbell(bell.fd);
-    await pause(5);
+    await sleep(5);
     assert.match(await readFile(import.meta.filename, 'utf8'), /doorbell/);
     const alive = setTimeout(() => assert.fail('the signal did not arrive'), 20_000);
     const signal = once(process, 'SIGWINCH');
@@ -65,7 +65,7 @@ for (const [name, isBusy] of [
 test('the thread sleeps while nothing is ready', async () => {
   const bell = doorbell(() => assert.fail('nobody has rung'));
   const before = process.threadCpuUsage();
-  await pause(300);
+  await sleep(300);
   const { system, user } = process.threadCpuUsage(before);
   bell.close();
   assert.ok(system + user < 50_000, `${system + user} us`);
@@ -80,8 +80,8 @@ test('a descriptor that another handler has closed is not served any more', asyn
   const second = doorbell(() => served.push('second'));
   ringDoorbell(second.fd);
   ringDoorbell(first.fd);
-  while (served.length === 0) await pause(5);
-  await pause(20);
+  while (served.length === 0) await sleep(5);
+  await sleep(20);
   first.close();
   assert.deepEqual(served, ['first']);
 });
@@ -95,7 +95,7 @@ const ALARMS = `
   for (const alarm of [moved, closed]) alarm.set(begun + 10);
   moved.set(begun + 60);
   closed.close();
-  do await new Promise((resolve) => setTimeout(resolve, 100));
+  do await sleep(100);
   while (rings.length === 0);
   moved.close();
   return rings;`;

@@ -3,11 +3,12 @@ import { mkdtempSync, rmSync, appendFileSync, renameSync, writeFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { eventFile, eventLog } from '../../agent/node/event-log.ts';
 import { nodeLayout } from '../../agent/node/layout.ts';
 import { tailEvents } from '../../agent/rpc/event-tail.ts';
 
-const settle = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 450));
+const settle = (): Promise<void> => sleep(450);
 
 test('new events are reported, also after a rotation and when a line is written in two parts', async () => {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-tail-'));

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { setTimeout as pause } from 'node:timers/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { StoreThread, type StoreDone } from '../../agent/pmxcfs/store/store-thread.ts';
 import type { Result } from '../../agent/result.ts';
 import { Tree } from '../../agent/tree/tree.ts';
@@ -31,7 +31,7 @@ test('the thread stores small rows at once, large ones, and those that come afte
   await write(file('large', new Uint8Array(400_000).fill(7)));
   await write(file('after the large one', new Uint8Array()));
   await Promise.all([1, 2, 3].map((count) => write(file(`at once ${count}`, Buffer.from('z')))));
-  await pause(150);
+  await sleep(150);
   await write(file('after a pause', Buffer.from('x')));
   assert.equal(await store.hasSpace(), true);
   const [, backup] = await Promise.all([write(file('beside a backup', Buffer.from('y'))), store.backUp()]);

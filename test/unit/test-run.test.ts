@@ -4,6 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { LEFT_OUT } from '../../build/test-run/environment.ts';
 import type { TestResult } from '../../build/test-run/reporter.ts';
 import { runFile } from '../../build/test-run/run-file.ts';
@@ -85,7 +86,7 @@ describe('the schedule of a run', () => {
     inBackground: false,
     run: async () => {
       steps.push(`${name} begins`);
-      await new Promise((resolve) => setTimeout(resolve, 10));
+      await sleep(10);
       steps.push(`${name} ends`);
       return { tests: [{ name, outcome: 'passed', reason: '' }], output: '' };
     },

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { TotemClient } from '../../agent/engine/totem/client.ts';
 import { EngineServer, type ServedEngine } from '../../agent/engine/totem/server.ts';
 import { nodeLayout } from '../../agent/node/layout.ts';
@@ -21,8 +22,7 @@ test('reads the status and calls the engine again after each restart, and says m
     reload: () => Promise.reject(new Error('not here')),
   };
   const becomes = async (kind: 'operational' | 'down'): Promise<void> => {
-    for (const end = Date.now() + 5_000; client.status().state.kind !== kind && Date.now() < end;)
-      await new Promise((resolve) => setTimeout(resolve, 5));
+    for (const end = Date.now() + 5_000; client.status().state.kind !== kind && Date.now() < end;) await sleep(5);
     assert.equal(client.status().state.kind, kind);
   };
   let server: EngineServer | null = null;

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { TreeClient } from '../../agent/this-node/tree/tree-client.ts';
 import type { FileSystemStatus } from '../../agent/pmxcfs/control.ts';
 import { ControlServer } from '../../agent/pmxcfs/control-server.ts';
@@ -38,9 +39,8 @@ test('a status event that arrives with an older answer wins', async () => {
   try {
     const seen: boolean[] = [];
     link.watch({ changed: () => undefined, statusChanged: (status) => seen.push(status.synced) }, () => undefined);
-    for (const end = Date.now() + 5_000; !seen.includes(true) && Date.now() < end;)
-      await new Promise((resolve) => setTimeout(resolve, 10));
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    for (const end = Date.now() + 5_000; !seen.includes(true) && Date.now() < end;) await sleep(10);
+    await sleep(50);
     assert.equal(seen.at(-1), true, `it saw ${seen.join(', ')}`);
   } finally {
     link.close();

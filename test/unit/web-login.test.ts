@@ -8,10 +8,10 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { WebSocket } from 'ws';
+import { until } from '../../agent/node/wait.ts';
 import { author } from '../../electron/host/author.ts';
 import { Logins } from '../../electron/host/web/login.ts';
 import { serveBrowser } from '../../electron/host/web/server.ts';
-import { until } from '../../electron/lab/wait.ts';
 
 test('after five failures an address has to wait, also with the right password, and others do not', async () => {
   const audit: string[] = [];

@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { WebSocket } from 'ws';
 import type { RendererChannel } from '../../electron/host/renderers.ts';
 import { serveBrowser } from '../../electron/host/web/server.ts';
@@ -212,7 +213,7 @@ describe('the browser mode', () => {
     const before = left;
     opened.close();
     await new Promise((resolve) => opened.on('close', resolve));
-    await new Promise((resolve) => setTimeout(resolve, 50));
+    await sleep(50);
     assert.equal(left, before + 1);
   });
 });

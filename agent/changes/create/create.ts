@@ -1,5 +1,6 @@
 /** `pvecm create`: this node becomes the first node of a new cluster. */
 import { diagnose, newConf } from '../../conf/index.ts';
+import { messageOf } from '../../result.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import {
   ConfChanged,
@@ -12,7 +13,7 @@ import {
 import type { LinkAddress } from '../join/new-node.ts';
 import { installCorosync, installStep, isExampleConf } from '../../this-node/packages/install.ts';
 import type { Node } from '../../this-node/node.ts';
-import { type PlannedStep, Procedure, type Say, sentence, type Watcher } from '../../procedure.ts';
+import { type PlannedStep, Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { checkClusterName, checkNodeId, checkNodeName, checkVotes, isLoopback } from '../../conf/valid-names.ts';
 import { FOLDER, removeAll, toBase64 } from '../../this-node/tree/tree-files.ts';
 import { introduce, trustSteps } from '../../this-node/ssh/introduce.ts';
@@ -136,7 +137,7 @@ async function create(node: Node, request: CreateRequest, watcher: Watcher): Pro
   } catch (error) {
     procedure.end();
     if (undo.stopped.length + undo.local.length > 0) await putBack(node, procedure, undo);
-    node.log('error', `creating the cluster ${request.clusterName} failed: ${sentence(error)}`);
+    node.log('error', `creating the cluster ${request.clusterName} failed: ${messageOf(error)}`);
     throw error;
   }
 }
@@ -286,5 +287,5 @@ async function putBack(node: Node, procedure: Procedure, undo: Undo): Promise<vo
       }
       say('this node is in no cluster, as before');
     })
-    .catch((error: unknown) => node.log('error', `going back failed: ${sentence(error)}`));
+    .catch((error: unknown) => node.log('error', `going back failed: ${messageOf(error)}`));
 }

@@ -1,6 +1,6 @@
 /** Checks whether this node can run a new corosync.conf. No node uses the file before all nodes have agreed. */
+import { messageOf } from '../../result.ts';
 import { faultWords } from '../../rollout/last-good/choose-conf.ts';
-import { sentence } from '../../procedure.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { noteConfirmed, type ConfTrial } from './conf-trial.ts';
 import type { Said } from '../../rollout/follower.ts';
@@ -35,7 +35,7 @@ export async function checkConf(
   try {
     trial.stage(rollout);
   } catch (error) {
-    return refused(`it cannot be written here: ${sentence(error)}`);
+    return refused(`it cannot be written here: ${messageOf(error)}`);
   }
   return { state: 'done', detail: 'it can be installed here' };
 }

@@ -1,7 +1,7 @@
 /** Has the engine of this node run a new corosync.conf, and the old one again on the way back. */
 import { plannedChanges } from '../../conf/index.ts';
+import { messageOf } from '../../result.ts';
 import { versionOf } from '../../this-node/conf-write.ts';
-import { sentence } from '../../procedure.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
 import type { Said } from '../../rollout/follower.ts';
@@ -63,7 +63,7 @@ export class ConfLoading {
           this.#loaded = '';
           return null;
         }
-        return { state: 'failed', detail: `the engine did not take it: ${sentence(error)}` };
+        return { state: 'failed', detail: `the engine did not take it: ${messageOf(error)}` };
       }
     }
     const { steadyMs } = stage;
@@ -142,7 +142,7 @@ export class ConfLoading {
         }
         log('warning', 'the engine still runs something else after a reload of the old file; it is restarted');
       } catch (error) {
-        log('warning', `the engine did not reload the old file (${sentence(error)}); it is restarted`);
+        log('warning', `the engine did not reload the old file (${messageOf(error)}); it is restarted`);
       }
     }
     await engine.restart();

@@ -2,11 +2,11 @@
  * A node's part in a new corosync.conf: it checks the file, installs it, has the engine load it, and goes back by its own
  * clock unless the rollout is confirmed. Every step may be repeated from anywhere.
  */
+import { messageOf } from '../../result.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
 import type { ExpectedFile } from '../../pmxcfs/control.ts';
 import { versionOf } from '../../this-node/conf-write.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';
-import { sentence } from '../../procedure.ts';
 import { ConfAtRest } from './conf-at-rest.ts';
 import { checkConf, othersLeave } from './conf-check.ts';
 import { changeTreeConf } from './conf-in-tree.ts';
@@ -96,7 +96,7 @@ export class ConfPart implements PartOnTrial {
       if (text !== after) disk.writeConf(text);
       else if (engine === undefined) disk.install(after);
     } catch (error) {
-      return { state: 'failed', detail: `it cannot be installed here: ${sentence(error)}` };
+      return { state: 'failed', detail: `it cannot be installed here: ${messageOf(error)}` };
     }
     log('notice', `corosync.conf version ${version} of ${rollout.author} is on trial on this node`);
     return { state: 'done', detail: `version ${version} is on disk` };

@@ -1,7 +1,7 @@
 /** The corosync.conf that is on trial on this node: what the node goes back to, and when. */
 import type { EngineKind } from '../../node/engine-preference.ts';
+import { messageOf } from '../../result.ts';
 import { versionOf } from '../../this-node/conf-write.ts';
-import { sentence } from '../../procedure.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { awaitsNode } from './hand-written.ts';
 import { patienceMs } from '../../rollout/decide.ts';
@@ -92,7 +92,7 @@ export class ConfTrial {
     try {
       this.#ports.disk.writeTrial(this.#present);
     } catch (error) {
-      this.#ports.log('warning', `the trial of corosync.conf cannot be noted: ${sentence(error)}`);
+      this.#ports.log('warning', `the trial of corosync.conf cannot be noted: ${messageOf(error)}`);
     }
   }
 
@@ -121,6 +121,6 @@ export async function noteConfirmed(
     await confirmed.add(text, kind, isWhole);
   } catch (error) {
     // A full disk must not keep a trial open. The node notes it later (last-good/keep-last-good.ts).
-    log('warning', `the confirmed corosync.conf cannot be noted: ${sentence(error)}`);
+    log('warning', `the confirmed corosync.conf cannot be noted: ${messageOf(error)}`);
   }
 }

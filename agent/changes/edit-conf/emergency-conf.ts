@@ -2,10 +2,11 @@
  * Changes corosync.conf without quorum (pvecm manual, "Write Configuration When Not Quorate"): replaces the node's own
  * copy and restarts its engine. Once there is quorum, the tree gets the same file.
  */
+import { messageOf } from '../../result.ts';
 import { ConfChanged, readTreeConf, replaceTreeConf, versionOf } from '../../this-node/conf-write.ts';
 import { refuseErrors } from '../join/add-node.ts';
 import { authorOf, type Node } from '../../this-node/node.ts';
-import { Procedure, sentence, type Say, type Watcher } from '../../procedure.ts';
+import { Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { fileChange } from '../../rollout/file-change.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';
 import { engineStatus, waitFor, whyNotWritable } from '../../this-node/wait-for.ts';
@@ -76,7 +77,7 @@ async function replaceLocalConf(
     return { digest };
   } catch (error) {
     procedure.end();
-    node.log('error', `replacing ${conf} for ${request.author} failed: ${sentence(error)}`);
+    node.log('error', `replacing ${conf} for ${request.author} failed: ${messageOf(error)}`);
     throw error;
   }
 }

@@ -1,8 +1,9 @@
 /** Restarts the engine of this node alone, and waits until it takes part again. */
+import { messageOf } from '../../result.ts';
 import type { Node } from '../../this-node/node.ts';
 import { refuseRestartUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
-import { Procedure, sentence, type Watcher } from '../../procedure.ts';
+import { Procedure, type Watcher } from '../../procedure.ts';
 import { engineStatus, waitFor } from '../../this-node/wait-for.ts';
 
 /** A ring of Corosync with nine nodes forms in 8 s (measured). */
@@ -41,7 +42,7 @@ async function restart(node: Node, author: string, watcher: Watcher): Promise<vo
     );
   } catch (error) {
     procedure.end();
-    node.log('error', `restarting the cluster engine for ${author} failed: ${sentence(error)}`);
+    node.log('error', `restarting the cluster engine for ${author} failed: ${messageOf(error)}`);
     throw error;
   }
 }

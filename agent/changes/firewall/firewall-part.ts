@@ -5,11 +5,11 @@
 import { CLUSTER_FILE, hostFile } from '../../firewall/conf/paths.ts';
 import type { FirewallTexts } from '../../firewall/rules/plan.ts';
 import type { NetworkAddress } from '../../node/network-addresses.ts';
+import { messageOf } from '../../result.ts';
 import { patienceMs } from '../../rollout/decide.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
 import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
 import { isOpen, type NodeFacts, type Rollout, type Stage } from '../../rollout/record.ts';
-import { sentence } from '../../procedure.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { readOrNull } from '../../this-node/tree/tree-files.ts';
 import { isSame, refusedWords, type NodeRules } from './node-rules.ts';
@@ -78,7 +78,7 @@ export class FirewallPart implements Part {
       this.#said = '';
     } catch (error) {
       // Every second tries again, but only the first failure is logged.
-      const message = `the firewall: ${sentence(error)}`;
+      const message = `the firewall: ${messageOf(error)}`;
       if (message !== this.#said) this.#ports.log('warning', message);
       this.#said = message;
     } finally {
@@ -127,7 +127,7 @@ export class FirewallPart implements Part {
         if (stage.name === 'load') return await this.#load(rollout, forMs);
         return { state: 'failed', detail: `this node's agent knows no stage "${stage.name}" of a firewall` };
       } catch (error) {
-        return { state: 'failed', detail: sentence(error) };
+        return { state: 'failed', detail: messageOf(error) };
       }
     });
   }
@@ -222,7 +222,7 @@ export class FirewallPart implements Part {
         return rules.refuse(texts, { path: null, line: null, reason: 'nftables is being installed on this node' });
       }
     } catch (error) {
-      return rules.refuse(texts, { path: null, line: null, reason: sentence(error) });
+      return rules.refuse(texts, { path: null, line: null, reason: messageOf(error) });
     }
     const wrong = await rules.whyNot(texts);
     if (wrong !== null) rules.refuse(texts, wrong);

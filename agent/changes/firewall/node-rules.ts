@@ -5,8 +5,7 @@
 import { clusterRulesText, loginsText, nftText } from '../../firewall/rules/nft-text.ts';
 import type { FirewallTexts, Mistake } from '../../firewall/rules/plan.ts';
 import { REMEMBERED_S, type Login } from '../../firewall/rules/surroundings.ts';
-import { sentence } from '../../procedure.ts';
-import { err, type Result } from '../../result.ts';
+import { messageOf, err, type Result } from '../../result.ts';
 import type { Around, Compile, Compiled } from './compile.ts';
 import type { Kernel } from './kernel.ts';
 import { trialLeftMs, type FirewallTrial, type KeptFirewall, type RulesDisk } from './kept-rules.ts';
@@ -262,7 +261,7 @@ export class NodeRules {
     try {
       this.#ports.disk.writeAtBoot(text);
     } catch (error) {
-      this.#say(`the firewall cannot be kept for the next start: ${sentence(error)}`);
+      this.#say(`the firewall cannot be kept for the next start: ${messageOf(error)}`);
     }
   }
 
@@ -295,7 +294,7 @@ export class NodeRules {
     try {
       this.#ports.disk.write(this.#kept);
     } catch (error) {
-      this.#say(`the firewall cannot be noted on the disk: ${sentence(error)}`);
+      this.#say(`the firewall cannot be noted on the disk: ${messageOf(error)}`);
     }
   }
 

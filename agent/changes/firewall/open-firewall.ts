@@ -8,6 +8,7 @@ import { localConf } from '../../node/local-conf.ts';
 import { networkAddresses } from '../../node/network-addresses.ts';
 import type { Calm } from '../../node/calm.ts';
 import { runProgram } from '../../node/run-program.ts';
+import { messageOf } from '../../result.ts';
 import { requestUndo } from '../../rollout/run-rollout.ts';
 import { TREE_CONF } from '../../this-node/conf-write.ts';
 import { localNetwork } from '../../this-node/network.ts';
@@ -15,7 +16,6 @@ import type { TreeAccess } from '../../this-node/node.ts';
 import { installByApt } from '../../this-node/packages/apt-get.ts';
 import { nodePackages } from '../../this-node/packages/node-packages.ts';
 import { readOrNull } from '../../this-node/tree/tree-files.ts';
-import { sentence } from '../../procedure.ts';
 import { compileApart } from './compile.ts';
 import { SurroundingsFinder } from './find-surroundings.ts';
 import { FirewallPart, type FirewallPartPorts } from './firewall-part.ts';
@@ -93,7 +93,7 @@ export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree
     confsChanging: (texts) => (changing = texts),
     requestUndo: (id, reason) => requestUndo({ tree }, id, { by: self.name, reason }),
   });
-  part.start().catch((error: unknown) => log('error', `the firewall cannot be loaded: ${sentence(error)}`));
+  part.start().catch((error: unknown) => log('error', `the firewall cannot be loaded: ${messageOf(error)}`));
   const tick = async (): Promise<void> => {
     await part.tick();
     // Rules on trial are taken back by this clock, so that it must not slow down.

@@ -4,6 +4,7 @@
 import { diagnose, restingHost } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
+import { messageOf } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
 import {
   ConfChanged,
@@ -17,7 +18,7 @@ import { listed } from '../../conf/named-node.ts';
 import type { AddNodeRequest, KnownNodes } from './new-node.ts';
 import { authorOf, type Node } from '../../this-node/node.ts';
 import { knownNodes, refuseApart, withNodes } from './places.ts';
-import { Failure, fullSentence, Procedure, type Say, sentence, type Watcher } from '../../procedure.ts';
+import { Failure, fullSentence, Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { owedVotes } from './first-votes.ts';
 import { joinStages, newcomersConf } from '../../rollout/joining.ts';
 import { FACTS, isOpen, joiningOf, type ConfRollout, type Rollout } from '../../rollout/record.ts';
@@ -113,13 +114,13 @@ export async function addNodeToCluster(
     return ticket;
   } catch (error) {
     procedure.end();
-    node.log('error', `adding ${names} failed: ${sentence(error)}`);
+    node.log('error', `adding ${names} failed: ${messageOf(error)}`);
     if (begun === null) throw error;
     const rollout = begun;
     const planned = { id: 'undo', title: `Take ${names} out of corosync.conf again`, command: null };
     const outcome = await procedure
-      .undo(planned, (say) => takeBack(node, rollout, sentence(error), say))
-      .catch(sentence);
+      .undo(planned, (say) => takeBack(node, rollout, messageOf(error), say))
+      .catch(messageOf);
     throw new Error(`${fullSentence(error)} ${outcome}`, { cause: error });
   }
 }
@@ -265,7 +266,7 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
     return isChanged;
   } catch (error) {
     procedure.end();
-    self.log('error', `taking node ${nodeId} out failed: ${sentence(error)}`);
+    self.log('error', `taking node ${nodeId} out failed: ${messageOf(error)}`);
     throw error;
   }
 }

@@ -1,4 +1,5 @@
 /** The new node's part of a join: takes the cluster's configuration and, once quorate, the cluster's tree. */
+import { messageOf } from '../../result.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import type { JoinTicket } from './add-node.ts';
 import { bringBelongings, readBelongings } from './belongings.ts';
@@ -7,7 +8,7 @@ import { refuseForeign, refuseMembers } from '../create/create.ts';
 import { installCorosync, installStep } from '../../this-node/packages/install.ts';
 import type { Node } from '../../this-node/node.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
-import { fullSentence, type PlannedStep, Procedure, sentence, type Watcher } from '../../procedure.ts';
+import { fullSentence, type PlannedStep, Procedure, type Watcher } from '../../procedure.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
 import { introduce, trustSteps } from '../../this-node/ssh/introduce.ts';
@@ -128,7 +129,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
     node.log('notice', `${node.hostname} joined the cluster ${ticket.clusterName} as node ${ticket.nodeId}`);
   } catch (error) {
     procedure.end();
-    node.log('error', `joining the cluster ${ticket.clusterName} failed: ${sentence(error)}`);
+    node.log('error', `joining the cluster ${ticket.clusterName} failed: ${messageOf(error)}`);
     if (!isChanged) throw error;
     const restored = await putBack(node, procedure);
     throw new Error(`${fullSentence(error)} ${restored}`, { cause: error });
@@ -184,7 +185,7 @@ async function putBack(node: Node, procedure: Procedure): Promise<string> {
     });
     return 'This node was put back as it was before the join.';
   } catch (error) {
-    node.log('error', `going back failed: ${sentence(error)}`);
-    return `Going back failed too: ${sentence(error)}. The tree from before the join is kept in ${node.paths.tree}.`;
+    node.log('error', `going back failed: ${messageOf(error)}`);
+    return `Going back failed too: ${messageOf(error)}. The tree from before the join is kept in ${node.paths.tree}.`;
   }
 }

@@ -5,11 +5,12 @@
  * sockets and files: it calls both sides through ports.
  */
 import type { EngineKind } from '../../node/engine-preference.ts';
+import { messageOf } from '../../result.ts';
 import type { JoinTicket } from './add-node.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { AddNodeRequest } from './new-node.ts';
 import type { Clock } from '../../this-node/node.ts';
-import { fullSentence, sentence, throwIfCancelled, type Check, type Step } from '../../procedure.ts';
+import { fullSentence, throwIfCancelled, type Check, type Step } from '../../procedure.ts';
 
 export interface JoiningHost {
   readonly request: AddNodeRequest;
@@ -107,7 +108,7 @@ async function checked({ check, hosts, onStep }: JoinPorts): Promise<Findings> {
   try {
     found = await check();
   } catch (error) {
-    say({ state: 'failed', output: [sentence(error)] });
+    say({ state: 'failed', output: [messageOf(error)] });
     throw error;
   }
   const failed = found.checks.filter(({ state }) => state === 'fail');
@@ -148,7 +149,7 @@ async function joinTogether(
       member.undoAddNode(nodeId).then(
         () => earlier,
         (reason: unknown) =>
-          `${name} may still be in corosync.conf (${sentence(reason)}). To take it out, run on a member: pvecm undoadd ${nodeId}`,
+          `${name} may still be in corosync.conf (${messageOf(reason)}). To take it out, run on a member: pvecm undoadd ${nodeId}`,
       ),
     );
   };

@@ -1,7 +1,8 @@
 /** The checks before a join, on the new node and on a member. They change nothing. */
+import { messageOf } from '../../result.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import type { AddNodeRequest, NewPlace } from './new-node.ts';
-import { type Cause, causeOf, type Check, sentence } from '../../procedure.ts';
+import { type Cause, causeOf, type Check } from '../../procedure.ts';
 import { modelOf, readTreeConf } from '../../this-node/conf-write.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { toldBy } from '../../guests/told-guests.ts';
@@ -141,7 +142,7 @@ async function checks(
     try {
       verdict = await look();
     } catch (error) {
-      verdict = fail(sentence(error), causeOf(error));
+      verdict = fail(messageOf(error), causeOf(error));
     }
     done.push({ id, title, ...verdict });
   }

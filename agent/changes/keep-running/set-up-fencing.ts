@@ -1,4 +1,5 @@
 /** Gives the cluster a way to reset a failed node (fencing), and tests everything about it that resets no node. */
+import { until as poll } from '../../node/wait.ts';
 import { isTrue, type Configuration } from '../../pacemaker/configuration.ts';
 import { givenOptions, layered, storedOptions } from '../../pacemaker/fencing/device-options.ts';
 import { judgeDevice, sharedDevice, type TriedDevice } from '../../pacemaker/fencing/judge-device.ts';
@@ -14,7 +15,6 @@ import { deviceId, deviceOptionId, deviceXml, notOnItsOwnNode, type WrittenDevic
 import type { Say } from '../../procedure.ts';
 import type { FenceOrder } from './ha-orders.ts';
 import type { ReachedNode } from './reach-nodes.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
 
 /** Ask this many devices at a time, because a management controller takes few connections. */
 const MOST_ASKING = 3;
@@ -114,8 +114,5 @@ export async function allowFencing(): Promise<void> {
 }
 
 export async function until(otherwise: string, look: () => Promise<boolean>): Promise<void> {
-  for (const last = monotonicMs() + WORKS_MS; !(await look());) {
-    if (monotonicMs() > last) throw new Error(otherwise);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-  }
+  if (!(await poll(look, WORKS_MS, LOOK_MS))) throw new Error(otherwise);
 }

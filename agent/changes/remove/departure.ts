@@ -3,8 +3,8 @@
  * When the others keep it, it returns. Without an engine it cannot read their decision in the tree, so it asks them
  * (rollout/news/).
  */
+import { messageOf } from '../../result.ts';
 import type { Clock } from '../../this-node/node.ts';
-import { sentence } from '../../procedure.ts';
 import type { News } from '../../rollout/news/news.ts';
 import type { LeftCluster } from '../../this-node/left-cluster/left-cluster.ts';
 
@@ -109,7 +109,7 @@ export class Departure {
     try {
       await work();
     } catch (error) {
-      this.#ports.log('error', `leaving the cluster: ${sentence(error)}`);
+      this.#ports.log('error', `leaving the cluster: ${messageOf(error)}`);
     } finally {
       this.#isBusy = false;
     }

@@ -7,9 +7,9 @@
  * 3.1.7). So every node first has the new file on its disk.
  */
 import type { EngineKind } from '../../node/engine-preference.ts';
+import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { digestOfKey, fingerprint, type KeyDisk, type KeysOnDisk } from '../../this-node/key-files.ts';
-import { sentence } from '../../procedure.ts';
 import { errnoOf } from '../../this-node/tree/tree-files.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
 import type { NodeFacts, Rollout, Stage } from '../../rollout/record.ts';
@@ -92,7 +92,7 @@ export class KeyPart implements Part {
       }
     } catch (error) {
       // A final stage is not undone: it is tried again.
-      return isFinal === true ? null : { state: 'failed', detail: `the engine did not load it: ${sentence(error)}` };
+      return isFinal === true ? null : { state: 'failed', detail: `the engine did not load it: ${messageOf(error)}` };
     }
     return { state: 'done', detail: DONE_WORDS[name] };
   }

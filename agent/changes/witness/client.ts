@@ -7,9 +7,9 @@ import { deviceOf, type QuorumDevice } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
 import type { Services } from '../../node/services.ts';
+import { messageOf } from '../../result.ts';
 import type { Packages, TreeAccess } from '../../this-node/node.ts';
 import { installQdevice } from '../../this-node/packages/install.ts';
-import { sentence } from '../../procedure.ts';
 import { forgetCertificates, importCertificates } from '../../this-node/witness/certificates.ts';
 import { readCredentials } from '../../this-node/witness/credentials.ts';
 
@@ -83,7 +83,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
       }
       return null;
     } catch (error) {
-      return sentence(error);
+      return messageOf(error);
     }
   };
 
@@ -110,7 +110,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
         putKey(null);
       }
     } catch (error) {
-      say('warning', `the client of the witness does not follow: ${sentence(error)}`);
+      say('warning', `the client of the witness does not follow: ${messageOf(error)}`);
     }
   };
 
@@ -138,7 +138,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
       repairAt ??= now + FIRST_REPAIR_MS;
       if (now < repairAt) return;
       repairAt = now + REPAIR_MS;
-      await start(device).catch((error: unknown) => say('warning', `the witness cannot be asked: ${sentence(error)}`));
+      await start(device).catch((error: unknown) => say('warning', `the witness cannot be asked: ${messageOf(error)}`));
     },
   };
 }

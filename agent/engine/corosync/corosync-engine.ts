@@ -4,7 +4,10 @@
  * synchronous, because an asynchronous dispatch crashes (measured).
  */
 import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeLayout } from '../../node/layout.ts';
+import { withinOr } from '../../node/wait.ts';
+import { messageOf } from '../../result.ts';
 import { nodeId, sameRing, type NodeId, type RingId } from '../../totem/ids.ts';
 import {
   type Departure,
@@ -134,7 +137,7 @@ class CorosyncEngine implements GroupEngine {
     let code = await corosync.reload();
     // "Overload, tell library to retry": exec/ipc_glue.c of Corosync. It also answers this while its ring is changing.
     for (const end = monotonicMs() + RELOAD_MS; code === CS.tryAgain && monotonicMs() < end;) {
-      await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      await sleep(RETRY_MS);
       code = await corosync.reload();
     }
     if (code !== CS.ok) throw new Error(`Corosync did not take the file: ${csError(code)}`);
@@ -176,7 +179,11 @@ class CorosyncEngine implements GroupEngine {
       this.#asked = null;
       this.#noteStill(connections, false);
     });
-    const answered = await Promise.race([this.#asked.then(() => true), pause(ANSWER_MS).then(() => false)]);
+    const answered = await withinOr(
+      this.#asked.then(() => true),
+      ANSWER_MS,
+      false,
+    );
     if (!answered) this.#noteStill(connections, true);
     return answered;
   }
@@ -228,10 +235,10 @@ class CorosyncEngine implements GroupEngine {
         this.#connect(this.#corosync);
         await this.#follow(this.#corosync);
       } catch (error) {
-        this.#reason = error instanceof Error ? error.message : String(error);
+        this.#reason = messageOf(error);
       }
       this.#disconnect();
-      if (!this.#closed) await pause(RETRY_MS);
+      if (!this.#closed) await sleep(RETRY_MS);
     }
     for (const group of this.#groups.values()) group.lost();
   }
@@ -457,5 +464,3 @@ const ringIdOf = ({ representative, sequence }: QuorumRing): RingId => ({
   representative: nodeId(representative),
   sequence,
 });
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));

@@ -1,5 +1,6 @@
 /** Announces this node's version of corosync.conf, and fetches a newer one from other nodes. */
 import type { LocalConf } from '../../node/local-conf.ts';
+import { messageOf } from '../../result.ts';
 import type { NodeId } from '../../totem/ids.ts';
 import { engineSettings, type EngineSettings } from '../settings.ts';
 
@@ -132,7 +133,7 @@ export class ConfVersions {
       log('notice', `corosync.conf of ${nameOf(by)} is installed; the one before is corosync.conf.bak`);
       await this.#ports.reload();
     } catch (error) {
-      const words = error instanceof Error ? error.message : String(error);
+      const words = messageOf(error);
       log('error', `corosync.conf of ${nameOf(by)} could not be taken over: ${words}`);
     }
   }

@@ -6,7 +6,7 @@ import * as z from 'zod/mini';
 import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
 import type { NodeLayout } from '../../node/layout.ts';
 import type { QuorumMemory } from '../../quorum/quorum.ts';
-import { ok, type Result } from '../../result.ts';
+import { messageOf, ok, type Result } from '../../result.ts';
 import { type NodeId, sequenceWithoutDisk } from '../../totem/ids.ts';
 import type { ClusterKey } from '../../totem/security/cluster-key.ts';
 import { engineSettings, type EngineSettings } from '../settings.ts';
@@ -23,7 +23,7 @@ export function readSettings(layout: NodeLayout): EngineSettings {
   try {
     text = readFileSync(layout.corosyncConf, 'utf8');
   } catch (error) {
-    throw new ConfRefused(`${layout.corosyncConf} cannot be read: ${error instanceof Error ? error.message : ''}`);
+    throw new ConfRefused(`${layout.corosyncConf} cannot be read: ${messageOf(error)}`);
   }
   const settings = engineSettings(text);
   if (!settings.ok) throw new ConfRefused(`${layout.corosyncConf} is refused:\n${settings.error}`);

@@ -2,6 +2,7 @@
  * The bundled engine in this process, for pmxcfs: a write would otherwise go through another process several times. Starts it
  * again whenever that fails. Groups outlive a restart.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { EventSeverity } from '../../node/event-log.ts';
 import type { NodeLayout } from '../../node/layout.ts';
 import { messageOf } from '../../result.ts';
@@ -184,8 +185,7 @@ export class OwnEngine implements GroupEngine {
     return core.waiting() < MOST_WAITING ? TAKEN : this.#room(core);
   }
   async #room(core: EngineCore): Promise<void> {
-    while (core.waiting() >= MOST_WAITING && this.#running?.core === core)
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    while (core.waiting() >= MOST_WAITING && this.#running?.core === core) await sleep(LOOK_MS);
   }
 
   #core(): EngineCore {

@@ -9,6 +9,7 @@ import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
 import { jsonLines } from '../../node/json-lines.ts';
 import type { NodeLayout } from '../../node/layout.ts';
 import { askWitness, startWitness, type WitnessState } from '../../quorum/witness.ts';
+import { messageOf } from '../../result.ts';
 import { readMemory, readQuestion, TLS, type RingAnswer } from './wire.ts';
 
 /** As corosync-qnetd(8): a section "device" without a port means this one for both engines. */
@@ -93,7 +94,7 @@ export async function serveWitness(layout: NodeLayout, log: Log): Promise<Server
           else channel.post(JSON.stringify(answer));
         } catch (error) {
           // Without its memory on the disk it must not vote.
-          log('error', `a question is not answered: ${error instanceof Error ? error.message : String(error)}`);
+          log('error', `a question is not answered: ${messageOf(error)}`);
           socket.destroy();
         }
       });

@@ -1,10 +1,9 @@
 /** Mounts the images of a container on this node, and takes them away until the kernel has closed them. */
 import { lchownSync, lstatSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { readFileOrNull } from '../../node/durable-file.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
 import { runProgram } from '../../node/run-program.ts';
+import { until } from '../../node/wait.ts';
 import { backingFile, isWithin, mounts } from '../mounts.ts';
 
 /** Unmounting writes all that is left in memory, and a file system on shared storage is mounted only after its guard (mmp). */
@@ -56,10 +55,8 @@ export async function unmountAll(folder: string): Promise<void> {
   if (loops.length > 0) writeFileSync(loopsFile(folder), JSON.stringify([...openLoops(folder), ...loops]));
   for (const { at } of own.reverse()) await runProgram('umount', [at], { timeoutMs: MOUNT_MS });
   // A process with a mount namespace of its own can keep the file system alive after umount.
-  for (const end = monotonicMs() + CLOSE_MS; ; await pause(50)) {
-    const [open] = openLoops(folder);
-    if (open === undefined) break;
-    if (monotonicMs() > end) throw new Error(`${open[0]} still has ${open[1]}: a process of this node uses it`);
-  }
+  await until(() => openLoops(folder).length === 0, CLOSE_MS, 50);
+  const [open] = openLoops(folder);
+  if (open !== undefined) throw new Error(`${open[0]} still has ${open[1]}: a process of this node uses it`);
   rmSync(loopsFile(folder), { force: true });
 }

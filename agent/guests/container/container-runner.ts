@@ -1,10 +1,9 @@
 /** Runs containers with lxc's own tools, in a folder of our own. Containers of other people are never touched. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
 import { readFileOrNull } from '../../node/durable-file.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
 import { runProgram } from '../../node/run-program.ts';
+import { until } from '../../node/wait.ts';
 import { messageOf } from '../../result.ts';
 import { containerSettings, type MountPoint } from '../conf/container-settings.ts';
 import type { GuestFile } from '../guest-files.ts';
@@ -85,8 +84,8 @@ export function containerRunner({ node, run, storages }: GuestHost): GuestRunner
 
   /** Call it with the lock. Rejects while the container runs, or something else holds its disks. */
   const release = async (vmid: number): Promise<void> => {
-    for (const end = monotonicMs() + START_MS; (await running(vmid)) !== null; await pause(50))
-      if (monotonicMs() > end) throw new Error(`CT ${vmid} does not end`);
+    if (!(await until(async () => (await running(vmid)) === null, START_MS, 50)))
+      throw new Error(`CT ${vmid} does not end`);
     await unmountAll(folder(vmid));
   };
 

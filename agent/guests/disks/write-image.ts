@@ -4,6 +4,7 @@ import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../node/monotonic.ts';
 import { DISK_JOB_MS, startProgram } from '../../node/run-program.ts';
 import { messageOf } from '../../result.ts';
@@ -52,7 +53,7 @@ export async function withImage<T>(path: string, work: (write: WriteAt) => Promi
 }
 
 async function connect(path: string, hasEnded: () => boolean, reason: () => string): Promise<Socket> {
-  for (const end = monotonicMs() + START_MS; ; await new Promise((resolve) => setTimeout(resolve, 20))) {
+  for (const end = monotonicMs() + START_MS; ; await sleep(20)) {
     if (hasEnded() || monotonicMs() > end) throw new Error(`qemu-nbd did not start: ${reason()}`);
     if (!existsSync(path)) continue;
     const socket = createConnection(path);

@@ -1,6 +1,7 @@
 /** Copies the disks of a running virtual machine as they are at one moment (virsh backup-begin in push mode). */
 import { closeSync, openSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Cancelled, type Say } from '../../procedure.ts';
 import { thawingAfter } from '../frozen-guests.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
@@ -86,7 +87,7 @@ async function untilCopied(name: string, signal: AbortSignal): Promise<void> {
       await virsh('domjobabort', name);
       throw new Cancelled();
     }
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    await sleep(POLL_MS);
   }
   const done = await virsh('domjobinfo', name, '--completed');
   if (typeOf(done) !== 'Completed')

@@ -2,10 +2,10 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { createConnection } from 'node:net';
 import { readFileOrNull } from '../../node/durable-file.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
 import { processState } from '../../node/process-state.ts';
 import { runProgram } from '../../node/run-program.ts';
 import { systemctl } from '../../node/services.ts';
+import { until } from '../../node/wait.ts';
 import { withProcessLock } from '../process-lock.ts';
 import { canRun } from '../programs.ts';
 import { allowMigrations } from './apparmor.ts';
@@ -67,11 +67,10 @@ async function endDaemon(): Promise<void> {
   const pid = Number(readFileOrNull(PID_FILE)?.toString('utf8') ?? 0);
   if (pid === 0 || !(await answers())) return;
   process.kill(pid, 'SIGTERM');
-  for (const end = monotonicMs() + START_MS; monotonicMs() < end && processState(pid) !== null;) await pause();
+  await until(() => processState(pid) === null, START_MS, 50);
 }
 
 const START_MS = 20_000;
-const pause = (): Promise<void> => new Promise((resolve) => setTimeout(resolve, 50));
 
 async function startDaemon(): Promise<void> {
   if (isUnderSystemd() || (await answers())) return;
@@ -80,6 +79,5 @@ async function startDaemon(): Promise<void> {
     () => null,
     (error: unknown) => error,
   );
-  for (const end = monotonicMs() + START_MS; monotonicMs() < end && !(await answers());) await pause();
-  if (failure !== null && !(await answers())) throw failure;
+  if (!(await until(answers, START_MS, 50)) && failure !== null) throw failure;
 }

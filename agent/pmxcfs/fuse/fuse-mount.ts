@@ -5,6 +5,7 @@
  * No code of this process may wait for a file of the mount: it would wait for itself (standstill.ts).
  */
 import { performance } from 'node:perf_hooks';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { BriefMap } from '../../totem/brief-map.ts';
 import { splitPath } from '../../tree/names.ts';
 import { Tree } from '../../tree/tree.ts';
@@ -214,7 +215,7 @@ export class FuseMount {
     this.#parts.serving.createOpenDrafts(0);
     this.#submitAll();
     for (const end = now() + PAUSE_MS; now() < end && !(this.#pending.isEmpty && this.#drafts.isEmpty);)
-      await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+      await sleep(POLL_MS);
     this.#failOverdue(Infinity);
     this.#endChecks();
     clearTimeout(this.#draftTimer ?? undefined);

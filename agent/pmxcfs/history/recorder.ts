@@ -4,6 +4,7 @@
  * this node only.
  */
 import { createHash } from 'node:crypto';
+import { withinOr } from '../../node/wait.ts';
 import { messageOf } from '../../result.ts';
 import { historyRule } from '../../tree/history-rule.ts';
 import type { Tree } from '../../tree/tree.ts';
@@ -93,7 +94,7 @@ export class HistoryRecorder {
   /** Resolves when everything is written, or after a moment: the disk may hang. */
   async close(): Promise<void> {
     this.#begin();
-    await Promise.race([this.#recording, new Promise((resolve) => setTimeout(resolve, CLOSE_MS).unref())]);
+    if (this.#recording !== null) await withinOr(this.#recording, CLOSE_MS, undefined);
   }
 
   #begin(): void {

@@ -5,6 +5,7 @@
 import { openSync, closeSync, rmSync, writeSync, fsyncSync } from 'node:fs';
 import { join } from 'node:path';
 import { parentPort, Worker } from 'node:worker_threads';
+import { withinOr } from '../../node/wait.ts';
 import { BriefMap } from '../../totem/brief-map.ts';
 import type { ReplicaImage, StoreRecord } from '../../replica/types.ts';
 import { unmountAtStandstill, type SharedCount } from '../standstill.ts';
@@ -160,11 +161,12 @@ export class StoreThread {
   /** Waits for earlier jobs, but not forever: the disk may hang. */
   async close(): Promise<void> {
     if (this.#ended) return;
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => (timer = setTimeout(resolve, CLOSE_MS)));
-    await Promise.race([this.#ask({ kind: 'close' }).catch(() => undefined), late]);
-    clearTimeout(timer);
-    await Promise.race([this.#worker.terminate(), new Promise((resolve) => setTimeout(resolve, 1_000).unref())]);
+    await withinOr(
+      this.#ask({ kind: 'close' }).catch(() => undefined),
+      CLOSE_MS,
+      undefined,
+    );
+    await withinOr(this.#worker.terminate(), 1_000, undefined);
   }
 
   #ask(ask: Request['ask']): Promise<Reply> {

@@ -4,8 +4,8 @@
  */
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EventSeverity } from '../../node/event-log.ts';
+import { messageOf } from '../../result.ts';
 import { versionOf } from '../../this-node/conf-write.ts';
-import { sentence } from '../../procedure.ts';
 import type { News } from '../news/news.ts';
 import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.ts';
 import type { KeptRecord } from '../../this-node/conf-record.ts';
@@ -131,7 +131,7 @@ export function keepLastGood(
     looking = true;
     void lastGood
       .look()
-      .catch((error: unknown) => ports.log('warning', `the last good corosync.conf: ${sentence(error)}`))
+      .catch((error: unknown) => ports.log('warning', `the last good corosync.conf: ${messageOf(error)}`))
       .finally(() => (looking = false));
   });
   return { close: end, fruitless: () => lastGood.fruitless() };

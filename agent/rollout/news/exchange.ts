@@ -5,7 +5,7 @@
  */
 import { createHash, hkdfSync } from 'node:crypto';
 import { connect, createServer, type Server } from 'node:tls';
-import { sentence } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
 import { newsSchema, type Asker, type News } from './news.ts';
 
 /** Same number as the engines' UDP port: a firewall that allows Corosync is likely to allow this too. */
@@ -145,7 +145,7 @@ export class NewsServer {
     );
     opened.on('tlsClientError', () => undefined);
     opened.once('error', (error) => {
-      const words = `nodes that were away cannot ask this one for news of the cluster: ${sentence(error)}`;
+      const words = `nodes that were away cannot ask this one for news of the cluster: ${messageOf(error)}`;
       if (words !== this.#said) this.#ports.log('warning', words);
       this.#said = words;
       this.#server = null;

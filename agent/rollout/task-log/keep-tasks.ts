@@ -3,8 +3,8 @@
  * takes them from and writes them to its disk. Those that are rollouts each node reads from their records.
  */
 import type { regularly } from '../../node/regularly.ts';
+import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
-import { sentence } from '../../procedure.ts';
 import { HISTORY, RECORD_FILE, TASKS } from '../record.ts';
 import { endedRollouts, lastRollout } from '../store.ts';
 import { FOLDER, errnoOf, makeFolder, namesIn, readOrNull, toBase64 } from '../../this-node/tree/tree-files.ts';
@@ -136,8 +136,8 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
       .catch((error: unknown) => {
         isChanged = true;
         // The tree has no quorum, or the ring changes. The next look tries again.
-        if (['EACCES', 'EIO'].includes(errnoOf(error) ?? '') || sentence(error) === said) return;
-        said = sentence(error);
+        if (['EACCES', 'EIO'].includes(errnoOf(error) ?? '') || messageOf(error) === said) return;
+        said = messageOf(error);
         log('warning', `the log of tasks is not complete: ${said}`);
       })
       .finally(() => (running = null)));

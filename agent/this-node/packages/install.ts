@@ -3,10 +3,11 @@
  * which command to type.
  */
 import type { CorosyncConf } from '../../conf/index.ts';
+import { messageOf } from '../../result.ts';
 import { modelOf } from '../conf-write.ts';
 import { APT_OPTIONS, aptGetOrThrow, asTyped, download, installByApt, installLine } from './apt-get.ts';
 import type { Node, NodeFiles, Packages } from '../node.ts';
-import { Procedure, sentence, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
+import { Procedure, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
 
 export interface InstallPorts {
   readonly packages: Packages;
@@ -120,7 +121,7 @@ async function install(ports: InstallPorts, watcher: Watcher): Promise<void> {
     await procedure.step(id, (say) => installCorosync(ports, say, watcher.signal));
   } catch (error) {
     procedure.end();
-    ports.log('error', `installing Corosync failed: ${sentence(error)}`);
+    ports.log('error', `installing Corosync failed: ${messageOf(error)}`);
     throw error;
   }
 }

@@ -1,7 +1,7 @@
 /** Keeps the copies of the cluster's SSH keys on this node up to date. Runs inside pmxcfs, also in local mode. */
 import type { NodeLayout } from '../../node/layout.ts';
+import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../node.ts';
-import { sentence } from '../../procedure.ts';
 import { copyKeys, isCopied } from './own-ssh.ts';
 
 /** Until the tree has arrived from the other nodes. */
@@ -36,7 +36,7 @@ export function followKeys(
     timer ??= setTimeout(() => {
       timer = null;
       look().catch((error: unknown) => {
-        const words = `the SSH keys of the cluster could not be copied: ${sentence(error)}`;
+        const words = `the SSH keys of the cluster could not be copied: ${messageOf(error)}`;
         if (words !== said) log('warning', words);
         said = words;
       });

@@ -1,7 +1,8 @@
 /** Makes this node known to the SSH of the others: the last step of creating and of joining a cluster. */
+import { messageOf } from '../../result.ts';
 import { modelOf } from '../conf-write.ts';
 import type { Node } from '../node.ts';
-import { sentence, type PlannedStep, type Say } from '../../procedure.ts';
+import type { PlannedStep, Say } from '../../procedure.ts';
 import { isLoopback } from '../../conf/valid-names.ts';
 import { publishNodeKeys } from './node-keys.ts';
 
@@ -16,7 +17,7 @@ export async function introduce(node: Node, say: Say): Promise<void> {
     await enterKeys(node);
     say('the keys of this node are in /etc/pve/priv');
   } catch (error) {
-    const words = `the nodes cannot log in to ${node.hostname} yet: ${sentence(error)}. Try again with: pvecm updatecerts`;
+    const words = `the nodes cannot log in to ${node.hostname} yet: ${messageOf(error)}. Try again with: pvecm updatecerts`;
     node.log('warning', words);
     say(words);
   }

@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto';
 import type { NodeLayout } from '../../node/layout.ts';
 import { loginOf, type Login } from '../../node/login.ts';
 import { processMark } from '../../node/process-state.ts';
-import { Cancelled, sentence, type Step, type Watcher } from '../../procedure.ts';
+import { Cancelled, type Step, type Watcher } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
 import { latest, matching, shortSteps, TASK_FORMAT, type Task, type TaskQuery } from './task.ts';
 import { appendTo, countNewer, readTasks, taskFolder } from './task-files.ts';
 
@@ -70,7 +71,7 @@ export const taskLog = ({ append, login, newer, node, now, process: mark, read }
         error instanceof Cancelled || (error instanceof Error && error.cause instanceof Cancelled)
           ? 'cancelled'
           : 'failed',
-        sentence(error),
+        messageOf(error),
       );
       throw error;
     }

@@ -6,7 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from '../../../agent/node/foreign-software.ts';
 import type { ForeignSoftware } from '../../../agent/node/foreign-software.ts';
-import { err, ok } from '../../../agent/result.ts';
+import { messageOf, err, ok } from '../../../agent/result.ts';
 import type { Result } from '../../../agent/result.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
 import { author } from '../author.ts';
@@ -126,7 +126,7 @@ export async function bootstrapAgent(
     );
     return ok({ version: manifest.version, fresh: found.version === null });
   } catch (error) {
-    return err((error as Error).message);
+    return err(messageOf(error));
   } finally {
     await connection.exec(`rm -rf ${incoming}`).catch(() => undefined);
   }

@@ -1,6 +1,8 @@
 /** The agent of one node, called over the standard input and output of `ringmaster-agent rpc`. */
 import { createBirpc } from 'birpc';
 import { jsonLines } from '../../../agent/node/json-lines.ts';
+import { within } from '../../../agent/node/wait.ts';
+import { carriedMessage } from '../../../agent/result.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type AgentHello } from '../../../agent/rpc/api.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import type { SshConnection } from '../ssh/connection.ts';
@@ -142,10 +144,10 @@ export async function openAgent(
   const call = async (name: keyof AgentApi, args: unknown[]): Promise<unknown> => {
     const answer = rpc.$callRaw({ method: name, args }) as Promise<unknown>;
     try {
-      return await (CALLS[name] === 'quick' ? within(answer, QUICK_MS) : answer);
+      return await (CALLS[name] === 'quick' ? within(answer, QUICK_MS, words.agentSilent) : answer);
     } catch (error) {
       if (rpc.$closed) throw new Error((await closed).message, { cause: error });
-      throw new Error(visibleText(messageOf(error)), { cause: error });
+      throw new Error(visibleText(carriedMessage(error) ?? words.failedSilently), { cause: error });
     }
   };
   const calls = Object.fromEntries(
@@ -207,24 +209,4 @@ function ownMethods(events: AgentEvents, disconnect: (reason: Error) => void): A
     treeChanged: (path) => ignoringInvalid(() => events.treeChanged(String(path))),
   };
   return Object.assign(Object.create(null) as AgentEvents, own);
-}
-
-function messageOf(error: unknown): string {
-  if (typeof error === 'object' && error !== null && 'message' in error && typeof error.message === 'string') {
-    return error.message;
-  }
-  return typeof error === 'string' ? error : words.failedSilently;
-}
-
-/** Rejects after `ms` milliseconds without an answer. */
-async function within<T>(answer: Promise<T>, ms: number): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(words.agentSilent)), ms);
-  });
-  try {
-    return await Promise.race([answer, late]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

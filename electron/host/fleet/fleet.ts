@@ -1,5 +1,6 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
+import { messageOf } from '../../../agent/result.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { Lab, LabStatus } from '../../lab/lab.ts';
 import type {
@@ -298,7 +299,7 @@ export class Fleet {
     try {
       this.#updateLabHosts(await lab.status());
     } catch (error) {
-      if (this.#labStatus !== null) this.#note('warning', words.labSilent((error as Error).message));
+      if (this.#labStatus !== null) this.#note('warning', words.labSilent(messageOf(error)));
       this.#labStatus = null;
       this.#changed();
     } finally {

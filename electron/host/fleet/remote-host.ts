@@ -1,4 +1,6 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
+import { until } from '../../../agent/node/wait.ts';
+import { messageOf } from '../../../agent/result.ts';
 import type { EventEntry, NodeReport, Step } from '../../../agent/rpc/api.ts';
 import type { AdoptedNode, AgentState, ConnectionState, ForeignSoftware, HostAddress, SecretQuestion } from '../api.ts';
 import { adoptedNode } from '../inspect/adopted-cluster.ts';
@@ -196,7 +198,7 @@ export class RemoteHost {
     try {
       await work;
     } catch (error) {
-      this.#setAgent({ kind: 'failed', reason: (error as Error).message });
+      this.#setAgent({ kind: 'failed', reason: messageOf(error) });
       throw error;
     } finally {
       this.#installing = null;
@@ -204,11 +206,8 @@ export class RemoteHost {
     this.#client?.close();
     this.#setAgent({ kind: 'unknown' });
     this.#pause.wake();
-    const deadline = Date.now() + 30_000;
-    while (!this.reachable) {
-      if (Date.now() > deadline || this.#stopped) throw new Error(words.agentSilentOn(this.entry.name));
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+    await until(() => this.reachable || this.#stopped, 30_000, 50);
+    if (!this.reachable) throw new Error(words.agentSilentOn(this.entry.name));
   }
 
   async #remove(ssh: SshConnection): Promise<void> {
@@ -337,7 +336,7 @@ export class RemoteHost {
     } catch (error) {
       if (lost()) return;
       const kind = error instanceof LimitExceeded ? 'refused' : 'failed';
-      this.#setAgent({ kind, reason: (error as Error).message });
+      this.#setAgent({ kind, reason: messageOf(error) });
       await this.#pause.wait(5000);
     }
   }

@@ -1,5 +1,6 @@
 /** Asks a host without an agent, over SSH. What comes in time counts; the rest is known to be missing. */
 import { randomBytes } from 'node:crypto';
+import { withinOr } from '../../../agent/node/wait.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { readFacts, readStanding } from './facts.ts';
 import type { AdoptedFacts, Standing } from './facts.ts';
@@ -37,9 +38,8 @@ async function answersOf(ssh: SshConnection, whole: boolean): Promise<ReadonlyMa
     else chunks.push(chunk);
   });
   const timer = setTimeout(() => command.close(), ALL_MS);
-  const late = new Promise<null>((resolve) => setTimeout(resolve, ALL_MS + 1000, null).unref());
   try {
-    await Promise.race([command.closed, late]);
+    await withinOr(command.closed, ALL_MS + 1000, null);
   } finally {
     clearTimeout(timer);
   }

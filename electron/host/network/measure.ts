@@ -1,9 +1,11 @@
 /** Runs a network test: every agent gets the plan at the same time, and their reports become one result. */
 import { randomBytes } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { resultOf, type ProbeResult } from '../../../agent/probe/result.ts';
 import { leastInterval, type ProbePlan } from '../../../agent/probe/plan.ts';
 import type { HostReport } from '../../../agent/probe/report.ts';
 import { problemsOf, type Problem } from '../../../agent/health/network/rules.ts';
+import { messageOf } from '../../../agent/result.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { Participant } from './participants.ts';
 import { words } from '../../words/index.ts';
@@ -71,7 +73,7 @@ export async function measure(measuring: Measuring): Promise<Measured> {
   let isRunning = true;
   const watch = async (): Promise<void> => {
     while (isRunning) {
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await sleep(LOOK_MS);
       const told = await Promise.all(
         asked.map(async ({ id, client }) => ({ id, told: await client.probeReports(operation).catch(() => []) })),
       );
@@ -87,7 +89,7 @@ export async function measure(measuring: Measuring): Promise<Measured> {
         try {
           take(id, await client.probeNetwork(operation, { plan, self: id, key }));
         } catch (error) {
-          reasons.set(id, (error as Error).message);
+          reasons.set(id, messageOf(error));
         }
       }),
     );

@@ -2,6 +2,7 @@
 import type { Client } from 'ssh2';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
+import { withinOr } from '../../../agent/node/wait.ts';
 import { words } from '../../words/index.ts';
 
 export interface Executed {
@@ -89,8 +90,7 @@ export async function finish(
  * Called when a channel has ended: resolves to the reason when the whole connection was lost, which is reported a moment later,
  * and to null otherwise.
  */
-export const lossOf = (closed: Promise<string>): Promise<string | null> =>
-  Promise.race([closed, new Promise<null>((done) => setTimeout(done, 50, null))]);
+export const lossOf = (closed: Promise<string>): Promise<string | null> => withinOr(closed, 50, null);
 
 /** Bytes per write: small enough for a smooth progress bar, large enough for speed (measured: 56 MB/s). */
 const CHUNK = 256 * 1024;

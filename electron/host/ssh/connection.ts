@@ -9,7 +9,7 @@ import {
   skipGreeting,
   skipGreetings,
 } from '../../../agent/node/sudo.ts';
-import { err, ok, type Result } from '../../../agent/result.ts';
+import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
 import type { SecretQuestion, TerminalSize } from '../api.ts';
 import { type Executed, finish, lossOf, type OpenedCommand, start } from './command.ts';
 import { type ConnectOptions, openSession, type Session } from './log-in.ts';
@@ -84,7 +84,7 @@ export async function openConnection(
     );
   } catch (error) {
     session.end();
-    return err({ kind: 'unreachable', reason: (error as Error).message });
+    return err({ kind: 'unreachable', reason: messageOf(error) });
   }
 }
 

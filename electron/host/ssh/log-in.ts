@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Client, ClientChannel, ConnectConfig, NextAuthHandler, VerifyCallback } from 'ssh2';
 import { quote } from '../../../agent/shell-word.ts';
-import { err, ok } from '../../../agent/result.ts';
+import { messageOf, err, ok } from '../../../agent/result.ts';
 import type { Result } from '../../../agent/result.ts';
 import { allowCertificates } from './certificates.ts';
 import { parseConfig } from './config-file.ts';
@@ -250,7 +250,7 @@ function logIn(
       client.connect(config);
       allowCertificates(client);
     } catch (error) {
-      resolve(err({ kind: 'unreachable', reason: (error as Error).message }));
+      resolve(err({ kind: 'unreachable', reason: messageOf(error) }));
     }
   });
 }

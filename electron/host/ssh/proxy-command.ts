@@ -1,6 +1,7 @@
 /** Runs a command whose input and output are the connection to an SSH server (ssh_config(5), ProxyCommand). */
 import { spawn } from 'node:child_process';
 import { Duplex } from 'node:stream';
+import { withinOr } from '../../../agent/node/wait.ts';
 
 export interface ProxyCommand {
   /** Closing the stream ends the command, and the end of the command closes the stream. */
@@ -45,7 +46,7 @@ export function runProxyCommand(command: string): ProxyCommand {
   return {
     stream,
     lastWords: async () => {
-      await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, LAST_WORDS_WITHIN_MS))]);
+      await withinOr(ended, LAST_WORDS_WITHIN_MS, undefined);
       return said.trim();
     },
   };

@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
+import { withinOr } from '../../../agent/node/wait.ts';
 import type { SecretQuestion } from '../api.ts';
 import { SECRETS_VERSION, writeSettings } from '../settings.ts';
 import { sameQuestion } from './credentials.ts';
@@ -74,8 +75,7 @@ export class RememberedSecrets {
         () => [],
       ),
     );
-    const late = new Promise<never[]>((resolve) => setTimeout(resolve, UNLOCK_WITHIN_MS, []).unref());
-    return (await Promise.race([Promise.all(read), late])).flat();
+    return (await withinOr(Promise.all(read), UNLOCK_WITHIN_MS, [])).flat();
   }
 
   /** Encrypts a secret for `keep`. */

@@ -1,4 +1,5 @@
 /** Searches the task logs of every cluster and host that can be reached, and that of this app. */
+import { messageOf } from '../../../agent/result.ts';
 import { latest, matching, type Task } from '../../../agent/this-node/task-log/task.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { FoundTasks, TaskQuery } from '../api.ts';
@@ -44,7 +45,7 @@ async function ask(
     } catch (error) {
       // birpc reports this when an older agent does not know the call.
       const isOld = error instanceof Error && /function "tasks" not found/.test(error.message);
-      reason = isOld ? words.logNeedsNewerAgent(name) : words.logUnreadable(name, String((error as Error).message));
+      reason = isOld ? words.logNeedsNewerAgent(name) : words.logUnreadable(name, messageOf(error));
     }
   }
   return { tasks: [], reason };

@@ -3,10 +3,11 @@ import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { SYSTEM_PATH } from '../../../agent/node/run-program.ts';
+import { until } from '../../../agent/node/wait.ts';
 import { isRunning, readIdentity, killAllOf } from '../processes.ts';
 import { ensureKey, knownHostsLine } from '../keys.ts';
 import type { LabBackend } from '../lab.ts';
-import { until, sshAnswers } from '../wait.ts';
+import { sshAnswers } from '../ssh-answers.ts';
 import type { LabPaths, LabState, NodeState } from '../state.ts';
 import { join } from 'node:path';
 

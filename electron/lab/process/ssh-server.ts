@@ -6,6 +6,7 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Connection, ParsedKey, PublicKeyAuthContext, ServerChannel, Session, WindowChangeInfo } from 'ssh2';
+import { withinOr } from '../../../agent/node/wait.ts';
 
 interface NodeServerOptions {
   readonly address: string;
@@ -151,7 +152,7 @@ async function drained(child: ChildProcess): Promise<void> {
         else stream.once('close', () => resolve());
       }),
   );
-  await Promise.race([Promise.all(ended), new Promise((resolve) => setTimeout(resolve, 500))]);
+  await withinOr(Promise.all(ended), 500, undefined);
 }
 
 function finish(channel: ServerChannel, code: number | null, signal: NodeJS.Signals | null): void {

@@ -3,6 +3,7 @@
  * action and one after it, one JSON line each. `stop` on standard input ends it.
  */
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { seeded, type Chance } from '../../sim/chance.ts';
 import type { Action, Event, ReadMode } from '../history.ts';
 import { FOLDER, Mount } from './actions.ts';
@@ -25,7 +26,6 @@ export interface ClientSettings {
 }
 
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 const say = (line: Event | object): boolean => process.stdout.write(`${JSON.stringify(line)}\n`);
 
 /**
@@ -56,7 +56,7 @@ class Worker {
 
   async work(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
-      await pause(this.#chance.below(this.#settings.rest));
+      await sleep(this.#chance.below(this.#settings.rest));
       if (!stopped()) await this.#one();
     }
   }
@@ -72,7 +72,7 @@ class Worker {
     const event: Event = { ...done, time: now(), process: this.#name };
     say(event);
     // While nothing is mounted each action fails at once: the pause avoids a busy loop.
-    if (event.type !== 'ok') await pause(20);
+    if (event.type !== 'ok') await sleep(20);
     return event;
   }
 
@@ -114,7 +114,7 @@ class Worker {
     const key = `j${this.#slot('lock')}.${this.#chance.below(2)}`;
     const { type } = await this.#do({ f: 'lock', key });
     if (type !== 'ok') return;
-    await pause(this.#chance.below(60));
+    await sleep(this.#chance.below(60));
     await this.#do({ f: 'unlock', key });
   }
 

@@ -7,6 +7,7 @@ import { KEY_STAGES } from '../../../agent/changes/replace-key/replace-key.ts';
 import { planAddresses } from '../../../agent/changes/addresses-and-names/addresses.ts';
 import { rolloutOf, type LiveOrder } from '../../../agent/changes/addresses-and-names/carry-out.ts';
 import { planNames } from '../../../agent/changes/addresses-and-names/names.ts';
+import { messageOf } from '../../../agent/result.ts';
 import type { Node } from '../../../agent/this-node/node.ts';
 import { DEPART } from '../../../agent/changes/remove/remove-node.ts';
 import { Procedure } from '../../../agent/procedure.ts';
@@ -335,7 +336,7 @@ export async function underEach(scenario: Scenario, faults: readonly Fault[]): P
     try {
       await carryOut(scenario, 1, fault);
     } catch (error) {
-      failed.push(`${JSON.stringify(fault)}: ${error instanceof Error ? error.message : String(error)}`);
+      failed.push(`${JSON.stringify(fault)}: ${messageOf(error)}`);
     }
   }
   assert.deepEqual(failed, []);

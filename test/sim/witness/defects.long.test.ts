@@ -1,6 +1,7 @@
 /** The simulation works: it finds each deliberate defect of the witness within some seeds. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { messageOf } from '../../../agent/result.ts';
 import { mutatedCopy, removeCopy, type Mutation } from '../defects/mutant.ts';
 import type * as HalvesModule from './halves.ts';
 
@@ -45,6 +46,6 @@ function breachOf(run: () => string | null): string | null {
   try {
     return run();
   } catch (error) {
-    return (error as Error).message;
+    return messageOf(error);
   }
 }

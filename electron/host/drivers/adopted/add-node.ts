@@ -7,7 +7,7 @@ import { Procedure } from '../../../../agent/procedure.ts';
 import { checkPlainName } from '../../../../agent/conf/valid-names.ts';
 import { addNode, model, parse, removeKey } from '../../../../agent/conf/index.ts';
 import { chooseAddresses, offer, type LinkAddress } from '../../../../agent/changes/join/new-node.ts';
-import type { Result } from '../../../../agent/result.ts';
+import { messageOf, type Result } from '../../../../agent/result.ts';
 import type { ApplyPlan, Check, JoinPreflight } from '../../api.ts';
 import { newcomerFacts } from '../agent/join.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -237,7 +237,7 @@ export async function joinAdopted(fleet: Fleet, clusterId: string, link: RemoteH
     await procedure.step('verify', () => until(SEEN_MS, () => notSeen(trial, addition.nodeId, name)));
     await procedure.step('keep', () => confirmTrial(trial.meta.id, trial.nodes));
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     const back = await takeBack(trial, reason, procedure);
     const undone = started ? await undoNewcomer(host, mark, procedure) : '';
     throw new Error(`${reason}${/[.!?]$/.test(reason) ? '' : '.'} ${back}${undone}`, { cause: error });
@@ -294,7 +294,7 @@ echo 'Corosync does not stop'; exit 81`;
     await procedure.undo(planned, () => host.shell(script, (PACEMAKER_STOP_S + 120) * 1000));
     return ` ${words.newcomerRestored(host.name)}`;
   } catch (error) {
-    return ` ${words.newcomerNotRestored(host.name, error instanceof Error ? error.message : String(error))}`;
+    return ` ${words.newcomerNotRestored(host.name, messageOf(error))}`;
   }
 }
 

@@ -2,6 +2,7 @@
 import { hostname } from 'node:os';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { model, parse } from '../../../../agent/conf/index.ts';
+import { messageOf } from '../../../../agent/result.ts';
 import type { ApplyOrder, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { PlacedStep } from '../agent/join.ts';
@@ -100,7 +101,7 @@ export async function applyAdopted(
     await awaitConfirmation(trial);
     await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     const { fromVersion, version, method } = plan;
     const changes = plan.changes.map((change) => change.sentence);
     const unarmed = {

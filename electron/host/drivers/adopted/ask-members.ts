@@ -1,4 +1,5 @@
 /** Asks a cluster without our agent: one member after the other, until one answers. */
+import { within } from '../../../../agent/node/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { ClusterView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -58,12 +59,8 @@ export async function askMembers<T>(
 
 /** Resolves to what the script printed. Rejects with its last line when it fails. */
 export async function runOn({ ssh }: Member, script: string, withinMs: number): Promise<string> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(words.hostSilent)), withinMs);
-  });
   const running = ssh.exec(`${NODE_SHELL}\n${script}`);
-  const { code, stderr, stdout } = await Promise.race([running, late]).finally(() => clearTimeout(timer));
+  const { code, stderr, stdout } = await within(running, withinMs, words.hostSilent);
   if (code === 0) return stdout;
   const last = (stderr.trim() || stdout.slice(stdout.lastIndexOf('\f') + 1).trim()).split('\n').at(-1) ?? '';
   throw new Error(last === '' ? words.stepFailed(code) : last);

@@ -3,8 +3,9 @@
  * load a file without it, on trial. On Proxmox VE its own pvecm does it, and the node must be off (the manual's rule).
  */
 import { hostname } from 'node:os';
-import { Procedure, type Say, sentence } from '../../../../agent/procedure.ts';
+import { Procedure, type Say } from '../../../../agent/procedure.ts';
 import { removeNode } from '../../../../agent/conf/index.ts';
+import { messageOf } from '../../../../agent/result.ts';
 import type { ApplyPlan, RemovalPlan } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { quote } from '../../../../agent/shell-word.ts';
@@ -103,7 +104,7 @@ export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: num
     await procedure.step('keep', () => confirmTrial(trial.meta.id, trial.nodes));
   } catch (error) {
     procedure.end();
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = messageOf(error);
     const back = stopped && leaving !== null ? await startAgain(leaving, procedure) : '';
     throw new Error(`${reason}${/[.!?]$/.test(reason) ? '' : '.'}${back}`, { cause: error });
   }
@@ -128,7 +129,7 @@ async function forget(staying: readonly GroundNode[], name: string, say: Say): P
     say('done');
   } catch (error) {
     // The node is out of the cluster all the same.
-    say(words.staysAsLost(command, sentence(error)));
+    say(words.staysAsLost(command, messageOf(error)));
   }
 }
 

@@ -1,6 +1,7 @@
 /** Looks at the nodes of an adopted cluster until something is as it should be. */
-import { sentence } from '../../../../agent/procedure.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
+import { until as poll } from '../../../../agent/node/wait.ts';
+import { messageOf } from '../../../../agent/result.ts';
 import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { GroundNode } from './survey.ts';
@@ -30,12 +31,14 @@ export class WentBack extends Error {
 
 /** Looks until nothing is missing. Rejects with what was, and at once when a node has gone back. */
 export async function until(withinMs: number, look: () => Promise<string | null>): Promise<void> {
-  for (const end = Date.now() + withinMs; ; await new Promise((resolve) => setTimeout(resolve, POLL_MS))) {
-    const missing = await look().catch((error: unknown) => {
+  let missing: string | null = null;
+  const isThere = async (): Promise<boolean> => {
+    missing = await look().catch((error: unknown) => {
       if (error instanceof WentBack) throw error;
-      return sentence(error);
+      return messageOf(error);
     });
-    if (missing === null) return;
-    if (Date.now() > end) throw new Error(words.waited(missing, Math.round(withinMs / 1000)));
-  }
+    return missing === null;
+  };
+  await poll(isThere, withinMs, POLL_MS);
+  if (missing !== null) throw new Error(words.waited(missing, Math.round(withinMs / 1000)));
 }

@@ -1,6 +1,8 @@
 /** The procedures of the desktop, each as an operation with live steps. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { offer, type NewPlace } from '../../../../agent/changes/join/new-node.ts';
+import { messageOf } from '../../../../agent/result.ts';
 import type { Check, CreateRequest, MovePlan } from '../../../../agent/rpc/api.ts';
 import type { EngineKind } from '../../../../agent/node/engine-preference.ts';
 import { detectAgent, readManifest, whyUnsupported } from '../../agent/bootstrap.ts';
@@ -138,7 +140,7 @@ export async function followTrial(
   everyMs = TRIAL_POLL_MS,
 ): Promise<void> {
   for (const end = Date.now() + TRIAL_MS; Date.now() < end;) {
-    await new Promise((resolve) => setTimeout(resolve, everyMs).unref());
+    await sleep(everyMs, undefined, { ref: false });
     try {
       const [last] = await history();
       if (last === undefined || last.id === earlier) continue;
@@ -386,7 +388,7 @@ export async function installStep({ step }: Pick<Running, 'step'>, host: RemoteH
     const version = host.agent.kind === 'running' ? host.agent.version : 'unknown';
     step({ ...shown, state: 'done', output: [words.versionRuns(version)] });
   } catch (error) {
-    step({ ...shown, state: 'failed', output: [(error as Error).message] });
+    step({ ...shown, state: 'failed', output: [messageOf(error)] });
     throw error;
   }
 }
@@ -401,7 +403,7 @@ async function agentCheck(host: RemoteHost, bundleDirectory: string): Promise<Ch
     const detail = words.joinInstallsAgent(found.system, found.machine);
     return { ...check, state: 'pass', detail };
   } catch (error) {
-    return { ...check, state: 'fail', detail: (error as Error).message };
+    return { ...check, state: 'fail', detail: messageOf(error) };
   }
 }
 

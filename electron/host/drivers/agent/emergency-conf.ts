@@ -2,6 +2,7 @@
  * Without quorum: installs one corosync.conf on every reachable node, compares the copies, and writes it to /etc/pve.
  */
 import { model, parse } from '../../../../agent/conf/index.ts';
+import { messageOf } from '../../../../agent/result.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { PlacedStep } from './join.ts';
 import { words } from '../../../words/index.ts';
@@ -36,7 +37,7 @@ export async function emergencyConf({ nodes, text, author, operation, onStep }: 
       const { digest } = await client.installLocalConf(`${operation}.${name}`, { text, author });
       digests.set(name, digest);
     } catch (error) {
-      failed.push(`${name}: ${error instanceof Error ? error.message : String(error)}`);
+      failed.push(`${name}: ${messageOf(error)}`);
     }
   }
   const distinct = new Set(digests.values());

@@ -1,4 +1,5 @@
 /** Shows the firewall of a cluster, changes it on trial, and answers who can reach what. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../../agent/result.ts';
 import * as proxmox from '../adopted/proxmox/firewall.ts';
 import { applyProxmoxFirewall } from '../adopted/proxmox/firewall-operation.ts';
@@ -78,7 +79,7 @@ async function followTrial(
   withinMs: number,
 ): Promise<void> {
   for (const end = Date.now() + 2 * withinMs + 60_000; Date.now() < end;) {
-    await new Promise((resolve) => setTimeout(resolve, TRIAL_POLL_MS).unref());
+    await sleep(TRIAL_POLL_MS, undefined, { ref: false });
     // No node may be reachable at this moment.
     const ended = await firewallOf(context, clusterId).then(
       ({ lastChange }) => lastChange,

@@ -1,4 +1,5 @@
 /** Joins hosts to a cluster with the agent's lead-join.ts, whose ports call the agents of both sides. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { leadJoin, type Findings } from '../../../../agent/changes/join/lead-join.ts';
 import type { NewPlace } from '../../../../agent/changes/join/new-node.ts';
 import type { OwnAddress, AddNodeRequest, Check, NodeReport, Step } from '../../../../agent/rpc/api.ts';
@@ -52,7 +53,7 @@ const POLL_MS = 500;
 const clock = {
   now: () => Date.now(),
   monotonic: () => performance.now(),
-  sleep: (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms)),
+  sleep: (ms: number): Promise<void> => sleep(ms),
 };
 
 export const requestOf = (name: string, offered: AddNodeRequest['offered']): AddNodeRequest => ({

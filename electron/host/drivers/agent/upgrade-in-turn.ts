@@ -1,5 +1,7 @@
 /** Upgrades the agents of a cluster one after the other, so that the cluster stays quorate. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterFailures, decidingOn } from '../../../../agent/quorum/failures.ts';
+import { messageOf } from '../../../../agent/result.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
 import type { PlacedStep } from './join.ts';
 import { words } from '../../../words/index.ts';
@@ -64,7 +66,7 @@ async function upgrade(options: UpgradeOptions, node: UpgradedNode, former: stri
     await node.install();
     await watched(options, node, isBack, () => whyNotServing(options.nodes));
   } catch (error) {
-    const reason = (error as Error).message;
+    const reason = messageOf(error);
     if (former === null || (await node.version()) === former) throw error;
     const undo = { id: 'former', title: words.returnToFormer(node.name, former) };
     await watched(options, node, undo, async () => {
@@ -94,11 +96,11 @@ async function watched(
       if (now !== missing) onStep({ ...shown, state: 'running', output: [now] });
       missing = now;
       if (Date.now() > end) throw new Error(now);
-      await new Promise((resolve) => setTimeout(resolve, LOOK_EVERY_MS));
+      await sleep(LOOK_EVERY_MS);
     }
     onStep({ ...shown, state: 'done', output: [] });
   } catch (error) {
-    onStep({ ...shown, state: 'failed', output: [(error as Error).message] });
+    onStep({ ...shown, state: 'failed', output: [messageOf(error)] });
     throw error;
   }
 }
@@ -110,7 +112,7 @@ async function whyNotServing(nodes: readonly UpgradedNode[]): Promise<string | n
       try {
         return whyNotInService(node.name, await node.report());
       } catch (error) {
-        return (error as Error).message;
+        return messageOf(error);
       }
     }),
   );

@@ -4,6 +4,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { FileEntryWithStats } from 'ssh2';
+import { within } from '../../../../../agent/node/wait.ts';
 import type { FileOutcome, SeenFile, TreeEntry } from '../../../api.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { openSftp, SftpError, type Sftp } from '../../../ssh/sftp.ts';
@@ -124,18 +125,6 @@ async function make(
   if (said === 'unmounted') throw new Error(notMounted(name));
   if (said.startsWith('refused ')) return { kind: 'refused', errno: said.slice('refused '.length) };
   throw new Error(words.changeUnclear(name));
-}
-
-async function within<T>(work: Promise<T>, ms: number, late: string): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const ended = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new Error(late)), ms);
-  });
-  try {
-    return await Promise.race([work, ended]);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 const notMounted = (name: string): string => `${words.treeNotMounted(name)} ${words.startPveCluster}`;

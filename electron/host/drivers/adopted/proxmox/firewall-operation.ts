@@ -1,4 +1,5 @@
 /** A trial of the firewall on Proxmox VE as an operation, which also shows how the trial has ended. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { FirewallChange } from '../../../api.ts';
 import { author } from '../../../author.ts';
 import type { ProcedureContext } from '../../agent/cluster-operations.ts';
@@ -37,7 +38,7 @@ async function follow(
   meta: TrialMeta,
 ): Promise<void> {
   for (const end = Date.now() + meta.confirmWithinMs + BACK_MS; Date.now() < end;) {
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS).unref());
+    await sleep(POLL_MS, undefined, { ref: false });
     try {
       const ended = endOfTrial(fleet, clusterId, meta.id);
       if (ended === null) continue;

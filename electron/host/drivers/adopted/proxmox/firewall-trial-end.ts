@@ -1,5 +1,5 @@
 /** The end of a trial of the firewall on Proxmox VE: the rules stay, or every node goes back. */
-import { sentence } from '../../../../../agent/procedure.ts';
+import { messageOf } from '../../../../../agent/result.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { words } from '../../../../words/index.ts';
 import { type Ground, type GroundNode, survey } from '../survey.ts';
@@ -38,7 +38,7 @@ export async function rollBackFirewall(id: string, reason: string, nodes: readon
   for (const [index, { link, name }] of nodes.entries()) {
     const result = results[index];
     if (result?.status !== 'fulfilled') {
-      failures.push(`${sentence(result?.reason)}.`);
+      failures.push(`${messageOf(result?.reason)}.`);
       continue;
     }
     // The report begins with the reason, which the caller knows.

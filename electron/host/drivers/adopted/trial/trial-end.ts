@@ -1,5 +1,6 @@
 /** The end of a trial on an adopted cluster: the file stays, or every node goes back. */
-import { type Procedure, sentence } from '../../../../../agent/procedure.ts';
+import type { Procedure } from '../../../../../agent/procedure.ts';
+import { messageOf } from '../../../../../agent/result.ts';
 import type { Ground, GroundNode } from '../survey.ts';
 import { type TrialTexts, whereabouts } from './file-state.ts';
 import type { WatchdogSettings } from './rollback-timer.ts';
@@ -28,7 +29,7 @@ const BACK_MS = 90_000;
 export async function confirmTrial(id: string, nodes: readonly Pick<GroundNode, 'host' | 'name'>[]): Promise<void> {
   await onAll(nodes, ({ host }) => host.extend(id, 60, 'confirm'));
   const results = await Promise.allSettled(nodes.map(({ host }) => retried(3, () => host.confirm(id))));
-  const failed = results.flatMap((result) => (result.status === 'rejected' ? [sentence(result.reason)] : []));
+  const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   if (failed.length > 0) {
     throw new Error(words.notEveryNodeConfirmed(failed.join('; ')));
   }
@@ -44,7 +45,7 @@ export async function revertTrial(
   texts: TrialTexts,
 ): Promise<{ readonly did: readonly string[]; readonly now: string }> {
   const did = await Promise.all(
-    nodes.map(({ host, name }) => host.revert(id, reason, BACK_MS).then((words) => `${name}: ${words}`, sentence)),
+    nodes.map(({ host, name }) => host.revert(id, reason, BACK_MS).then((words) => `${name}: ${words}`, messageOf)),
   );
   const seen = await Promise.all(
     nodes.map(async ({ name, link }) => ({ name, facts: await link.inspect().catch(() => null) })),
@@ -72,7 +73,7 @@ export async function takeBack(
 /** Does it on all nodes at once. Rejects with every failure, when all have ended. */
 export async function onAll<T>(nodes: readonly T[], work: (node: T) => Promise<unknown>): Promise<void> {
   const results = await Promise.allSettled(nodes.map(work));
-  const failed = results.flatMap((result) => (result.status === 'rejected' ? [sentence(result.reason)] : []));
+  const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   if (failed.length > 0) throw new Error(failed.join('; '));
 }
 

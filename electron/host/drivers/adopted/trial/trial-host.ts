@@ -1,5 +1,6 @@
 /** One node's part of a trial, over SSH: its watchdog is armed before anything is changed there. */
 import { createHash } from 'node:crypto';
+import { within } from '../../../../../agent/node/wait.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { FENCING_SHELL } from '../fencing-shell.ts';
@@ -257,15 +258,8 @@ watchdog_runs || leave_no_trace`;
   }
 
   async #run(script: string, withinMs: number, stdin = ''): Promise<{ code: number; text: string }> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<never>((_, reject) => {
-      timer = setTimeout(() => reject(new Error(words.doesNotAnswer(this.name))), withinMs);
-    });
-    try {
-      const done = await Promise.race([this.#ssh.exec(script, Buffer.from(stdin, 'utf8')), late]);
-      return { code: done.code, text: `${done.stdout}${done.code === 0 ? '' : done.stderr}`.trim() };
-    } finally {
-      clearTimeout(timer);
-    }
+    const running = this.#ssh.exec(script, Buffer.from(stdin, 'utf8'));
+    const done = await within(running, withinMs, words.doesNotAnswer(this.name));
+    return { code: done.code, text: `${done.stdout}${done.code === 0 ? '' : done.stderr}`.trim() };
   }
 }

@@ -4,8 +4,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
-import { type Procedure, type Say, sentence } from '../../../../../agent/procedure.ts';
+import type { Procedure, Say } from '../../../../../agent/procedure.ts';
 import { setConfigVersion } from '../../../../../agent/conf/index.ts';
+import { messageOf } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import { versionOf } from '../../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
@@ -130,14 +131,14 @@ export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Pro
       say(`${name}: ${await host.arm({ meta, settings: own, before: text, afterText: plan.text, backText, withinS })}`);
     }),
   );
-  const failed = results.flatMap((result) => (result.status === 'rejected' ? [sentence(result.reason)] : []));
+  const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   try {
     if (failed.length === 0) {
       order.onArmed?.(meta);
       return trial;
     }
   } catch (error) {
-    failed.push(sentence(error));
+    failed.push(messageOf(error));
   }
   await Promise.allSettled(nodes.map(({ host }) => host.revert(meta.id, words.notEveryNodeTookPart, 5_000)));
   throw new Error(failed.join('; '));
@@ -256,7 +257,7 @@ export async function runTrial(
     await procedure.step('read-back', (say) => readBackTrial(trial, say));
     return trial;
   } catch (error) {
-    const reason = /[.!?]$/.test(sentence(error)) ? sentence(error) : `${sentence(error)}.`;
+    const reason = /[.!?]$/.test(messageOf(error)) ? messageOf(error) : `${messageOf(error)}.`;
     throw new Error(`${reason} ${await takeBack(trial, reason, procedure)}`, { cause: error });
   }
 }

@@ -1,16 +1,5 @@
-/** Waiting by polling, for the processes and SSH servers of the lab. */
+/** Asks whether the SSH server of a node is up. */
 import { connect } from 'node:net';
-
-export const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
-/** Polls every `everyMs` until `look` is true. False after `withinMs`. */
-export async function until(look: () => boolean | Promise<boolean>, withinMs: number, everyMs = 25): Promise<boolean> {
-  for (const deadline = performance.now() + withinMs; ;) {
-    if (await look()) return true;
-    if (performance.now() > deadline) return false;
-    await pause(everyMs);
-  }
-}
 
 /** Does an SSH server greet there within a second? */
 export function sshAnswers(address: string, port: number): Promise<boolean> {
