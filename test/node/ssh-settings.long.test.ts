@@ -7,6 +7,7 @@ import { tmpdir, userInfo } from 'node:os';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { delimiter, join } from 'node:path';
 import { after, before, beforeEach, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { openConnection, type SshConnection, type SshTarget } from '../../electron/host/ssh/connection.ts';
 
 const SSHD = '/usr/sbin/sshd';
@@ -17,7 +18,6 @@ const whyNot = missing.length === 0 ? false : `not installed: ${missing.join(', 
 const RELAY = `
 import { writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
-import { setTimeout as sleep } from 'node:timers/promises';
 const [note, host, port, ...names] = process.argv.slice(2);
 writeFileSync(note, [process.pid, ...names].join(' '));
 const socket = connect(Number(port), host);
