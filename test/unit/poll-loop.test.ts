@@ -95,7 +95,7 @@ const ALARMS = `
   for (const alarm of [moved, closed]) alarm.set(begun + 10);
   moved.set(begun + 60);
   closed.close();
-  do await sleep(100);
+  do await new Promise((resolve) => setTimeout(resolve, 100));
   while (rings.length === 0);
   moved.close();
   return rings;`;
