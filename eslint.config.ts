@@ -8,7 +8,15 @@ import { forbidden } from './build/lint/forbidden.ts';
 import { noLiteralSpread } from './build/lint/no-literal-spread.ts';
 
 /** Rooms that are plain functions and state machines: the simulator and the browser run them too. */
-const pureRooms = ['agent/conf', 'agent/quorum', 'agent/totem', 'agent/tree', 'agent/replica'];
+const pureRooms = [
+  'agent/conf',
+  'agent/health',
+  'agent/may-stop',
+  'agent/quorum',
+  'agent/totem',
+  'agent/tree',
+  'agent/replica',
+];
 
 const SIGNS = [
   ...['(', ')', ',', '.', '?', '+', '-', '/', '%', ':', '·', '–', '→', '↑', '↓', '⌫', '$', '$ ', 's'],

@@ -2,9 +2,9 @@
  * The rules of `npm run check:arrows` (dependency-cruiser). Imports point one way: from renderer to the types of electron/host,
  * from there to the types of agent/rpc, and inside the agent from cli and rpc over the `floors` below to the pure folders.
  */
-const pure = '^agent/(conf|firewall|may-stop|quorum|totem|tree|replica)/';
+const pure = '^agent/(conf|firewall|health|may-stop|quorum|totem|tree|replica)/';
 const pureAndShared =
-  '^agent/((conf|firewall|may-stop|quorum|totem|tree|replica)/|(result|secret-path|shell-word|visible-text)\\.ts$)';
+  '^agent/((conf|firewall|health|may-stop|quorum|totem|tree|replica)/|(result|secret-path|shell-word|visible-text)\\.ts$)';
 
 /** The folders of the agent that do I/O. Each may import those after it. */
 const floors = [

@@ -16,6 +16,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { CommanderError } from 'commander';
+import { nodeFindings } from '../health/node/machine.ts';
 import { regularly } from '../node/regularly.ts';
 import { until, withinOr } from '../node/wait.ts';
 import { ownTree } from '../this-node/tree/own-tree.ts';
@@ -57,7 +58,7 @@ import { engineOfPmxcfs } from './pmxcfs-engine.ts';
 import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-program.ts';
 import { checkFile, restore } from './pmxcfs-store.ts';
 import { monotonicMs } from '../node/monotonic.ts';
-import { machineFaults } from '../inspect/machine.ts';
+import { machineFacts } from '../inspect/machine.ts';
 
 const STDERR = 2;
 /** How long the command waits for the process in the background to serve. */
@@ -126,8 +127,7 @@ function takeName(): void {
 
 /** The machine may have changed while the node was off. The node starts all the same. */
 async function logMachineFaults(layout: NodeLayout, conf: string, log: ReturnType<typeof eventLog>): Promise<void> {
-  const faults = await machineFaults(layout, conf);
-  for (const fault of [...faults.own, ...faults.conf]) log('warning', fault);
+  for (const { summary } of nodeFindings(null, await machineFacts(layout, conf))) log('warning', summary);
 }
 
 async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<number> {

@@ -1,5 +1,6 @@
 /** The commands of pvecm that show the cluster, its votes and its engine, and change them. */
 import { Argument, type Command } from 'commander';
+import { allFindings } from '../health/cluster/rules.ts';
 import type { EngineKind } from '../node/engine-preference.ts';
 import { authorOf } from '../this-node/node.ts';
 import { moveEngine, planMove } from '../changes/move-engine/move.ts';
@@ -7,6 +8,7 @@ import { expectVotes } from '../changes/engine/expect-votes.ts';
 import { installProcedure } from '../this-node/packages/install.ts';
 import { rejectedConf } from '../rpc/report.ts';
 import { manual } from './manual.ts';
+import { ownFacts } from './own-facts.ts';
 import { dryRun } from './pvecm-members.ts';
 import { answer, downError, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import {
@@ -37,7 +39,8 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const seen = await context.look();
       const { guestsWaiting, status, tree, trouble, unusedDatabase } = seen;
       const rejected = rejectedConf(node);
-      const found = { ...status, rejectedConf: rejected, trouble, unusedDatabase, guestsWaiting };
+      const findings = allFindings(ownFacts(node, seen));
+      const found = { ...status, rejectedConf: rejected, trouble, findings, unusedDatabase, guestsWaiting };
       if (status.state.kind === 'down') {
         if (options.json === true) answer(options, found, '');
         throw downError(seen);
@@ -60,6 +63,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
     Notes: [
       'On a node that is not in the ring it says why, and what helps: no key, another program on the port, an address that is gone, a process that does not answer. The app shows the same sentence, and with --json it is in "trouble".',
       'It also checks the machine, as a change of the cluster does: that it has the name of its node, that the names in corosync.conf resolve, that it has its addresses, and that no disk with its files or logs is full or read-only. A node may be in the ring with such a fault; "trouble" then has the part "machine". The log of the node has the same sentences after each start.',
+      'With --json, "findings" lists these faults one by one, and those of the cluster that this node can see, such as a link that is down. Each has "id", "severity" (error, warning or info), "message", "nodes", "evidence" and "remedy".',
       'Ends with 1 while the engine of this node does not run or does not answer; with --json the document is printed then too.',
     ],
   });

@@ -9,10 +9,12 @@ import type { Watcher } from '../procedure.ts';
 import { readLeftCluster, removedWords, WAYS_ON } from '../this-node/left-cluster/left-cluster.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../this-node/this-node.ts';
-import { troubleFinder } from '../inspect/inspect-node.ts';
+import { nodeInspector } from '../inspect/inspect-node.ts';
 import { quorateWithTree } from '../pmxcfs/quorate.ts';
 import { unusedDatabase } from '../pmxcfs/store/take-over.ts';
-import { presentStatus, type NodeTrouble } from '../health/node/outage.ts';
+import type { NodeFinding } from '../health/node/fault.ts';
+import { troubleOf, type NodeTrouble } from '../health/node/reported.ts';
+import { presentStatus } from '../inspect/present-status.ts';
 import { TreeClient } from '../this-node/tree/tree-client.ts';
 import { notSupervised } from '../rpc/report.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
@@ -42,6 +44,8 @@ export interface NodeState {
   readonly status: EngineStatus;
   /** Null when pmxcfs does not answer. */
   readonly tree: FileSystemStatus | null;
+  readonly findings: readonly NodeFinding[];
+  /** The summary of `findings`. */
   readonly trouble: NodeTrouble | null;
   /** A second database of the tree (store/take-over.ts), or null. */
   readonly unusedDatabase: string | null;
@@ -72,11 +76,13 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
       Promise.race([tree.status(), node.clock.sleep(ANSWER_MS).then(() => null)]),
       node.services.list().catch(notSupervised),
     ]);
-    const trouble = await troubleFinder(layout, node)({ status, services, fileSystem });
+    const findings = await nodeInspector(layout, node)({ status, services, fileSystem });
+    const trouble = troubleOf(findings);
     const present = quorateWithTree(presentStatus(status, trouble), fileSystem);
     return {
       status: present,
       tree: fileSystem,
+      findings,
       trouble,
       unusedDatabase: unusedDatabase(layout),
       guestsWaiting: guestsWaiting(layout, present),

@@ -5,8 +5,9 @@ import { answerText, mayStop } from '../may-stop/may-stop.ts';
 import { messageOf } from '../result.ts';
 import { visibleText } from '../visible-text.ts';
 import { manual } from './manual.ts';
+import { printedAnswer } from './printed-findings.ts';
 import { answer, downError, EXIT_USAGE, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
-import { stopFacts } from './stop-facts.ts';
+import { readStopFacts } from './stop-facts.ts';
 import { complain } from './terminal.ts';
 
 export function addMayStopCommand(program: Command, context: PvecmContext): void {
@@ -21,8 +22,12 @@ export function addMayStopCommand(program: Command, context: PvecmContext): void
         const found = nodeNamed(state.status.members, wanted);
         if (!found.ok) throw new Error(found.error);
         const { name, nodeId } = found.value;
-        const said = mayStop(await stopFacts(context.node.tree, state, found.value));
-        answer(options, { node: name ?? `node ${nodeId}`, nodeId, ...said }, visibleText(answerText(said)));
+        const said = mayStop(await readStopFacts(context.node, state, found.value));
+        answer(
+          options,
+          { node: name ?? `node ${nodeId}`, nodeId, ...printedAnswer(said) },
+          visibleText(answerText(said)),
+        );
         if (said.answer === 'no') context.exitCode = 1;
       } catch (error) {
         complain(`pvecm: ${messageOf(error)}\n`);

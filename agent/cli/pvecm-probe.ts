@@ -8,6 +8,7 @@ import { testAddresses } from '../probe/test-addresses.ts';
 import { testCluster, type TestedNetwork, type TestWatcher } from '../probe/test-cluster.ts';
 import { visibleLine } from '../visible-text.ts';
 import { manual } from './manual.ts';
+import { printedProblem } from './printed-findings.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 
 interface ProbeOptions extends JsonOption {
@@ -55,9 +56,9 @@ export function addProbeCommand(program: Command, context: PvecmContext): void {
         ? testAddresses(addresses, request, watcher)
         : testCluster(context.node, request, watcher));
       if (showsProgress) process.stderr.write('\r\x1b[K');
-      const { plan, result, problems } = tested;
-      answer(options, { ...result, hosts: plan.hosts, problems }, formatTest(tested));
-      if (problems.some(({ severity }) => severity === 'bad')) context.exitCode = 1;
+      const { plan, result, findings } = tested;
+      answer(options, { ...result, hosts: plan.hosts, problems: findings.map(printedProblem) }, formatTest(tested));
+      if (findings.some(({ severity }) => severity === 'error')) context.exitCode = 1;
     });
   manual(probe, {
     Examples: [
@@ -91,12 +92,12 @@ function progressWords(plan: ProbePlan, reports: readonly HostReport[]): string 
 /** Wider tables do not fit a terminal; then only the problems and a summary are shown. */
 const MOST_COLUMNS = 8;
 
-export function formatTest({ plan, result, problems }: TestedNetwork): string {
-  const lines = problems.flatMap(({ severity, sentence, remedy }) => [
-    `${severity === 'bad' ? 'PROBLEM' : 'warning'}  ${sentence}`,
-    `         ${remedy}`,
+export function formatTest({ plan, result, findings }: TestedNetwork): string {
+  const lines = findings.flatMap(({ severity, message, remedy }) => [
+    `${severity === 'error' ? 'PROBLEM' : 'warning'}  ${message}`,
+    `         ${remedy?.text ?? ''}`,
   ]);
-  if (problems.length === 0) lines.push('No problems found.');
+  if (findings.length === 0) lines.push('No problems found.');
   const { hosts } = plan;
   const width = Math.max(18, ...hosts.map(({ name }) => name.length + 2));
   for (const link of hosts.length > MOST_COLUMNS ? [] : linksOf(plan)) {

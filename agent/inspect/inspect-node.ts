@@ -2,6 +2,11 @@
 import type { EngineStatus } from '../engine/engine.ts';
 import { STANDS_STILL } from '../engine/corosync/corosync-engine.ts';
 import { readKeys } from '../engine/totem/cipher.ts';
+import type { MachineFacts, ProcessFacts } from '../health/node/facts.ts';
+import { fault, type NodeFinding } from '../health/node/fault.ts';
+import { nodeFindings } from '../health/node/machine.ts';
+import { outageOf } from '../health/node/outage.ts';
+import { endpointFault } from '../health/node/ring.ts';
 import { readEvents } from '../node/event-log.ts';
 import { engineState, lastTurnOfPmxcfs, SILENT_PMXCFS, WITHOUT_PMXCFS } from '../node/engine-in-pmxcfs.ts';
 import { presentHostname, type NodeLayout } from '../node/layout.ts';
@@ -11,9 +16,8 @@ import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import { startFault } from '../rollout/last-good/start-check.ts';
 import { messageOf } from '../result.ts';
 import type { Node } from '../this-node/node.ts';
-import { whyAlone, whyNoAddress, whyNoPort } from './alone.ts';
-import { troubleOf, withMachine, type NodeTrouble, type SeenProcess } from '../health/node/outage.ts';
-import { machineFaults, type MachineFaults } from './machine.ts';
+import { endpointFacts, whyAlone } from './alone.ts';
+import { machineFacts } from './machine.ts';
 
 /** pmxcfs renews its sign of life once a second. */
 const LATE_MS = 3_500;
@@ -22,9 +26,8 @@ const KEPT_MS = 6_000;
 /** A program that ends at each start is started again within this time. */
 const RECENT_MS = 40_000;
 const MOST_EVENTS = 50;
-/** A node without any trouble looks at its machine too, and should stay idle. */
+/** A node without any finding looks at its machine too, and should stay idle. */
 const MACHINE_KEPT_MS = 20_000;
-const NO_FAULTS: MachineFaults = { own: [], conf: [] };
 
 interface Look {
   readonly status: EngineStatus | null;
@@ -33,17 +36,17 @@ interface Look {
   readonly fileSystem: FileSystemStatus | null;
 }
 
-export type FindTrouble = (look: Look) => Promise<NodeTrouble | null>;
+export type InspectNode = (look: Look) => Promise<NodeFinding[]>;
 
 /** The returned function never rejects. It may be called every second. */
-export function troubleFinder(layout: NodeLayout, node: Node): FindTrouble {
+export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
   const [keep, keepLong] = [keeper(KEPT_MS), keeper(MACHINE_KEPT_MS)];
-  const find = async ({ status, services, fileSystem }: Look): Promise<NodeTrouble | null> => {
+  const find = async ({ status, services, fileSystem }: Look): Promise<NodeFinding | null> => {
     if (status === null) return null;
     const isOwn = status.engine === 'totem';
     const engine = services.find(({ name }) => name === 'engine') ?? null;
     const pmxcfs = services.find(({ name }) => name === 'pmxcfs') ?? null;
-    return troubleOf(
+    return outageOf(
       {
         status,
         fileSystem,
@@ -63,44 +66,45 @@ export function troubleFinder(layout: NodeLayout, node: Node): FindTrouble {
       },
     );
   };
-  const lookAtMachine = async (): Promise<MachineFaults> => {
+  const lookAtMachine = async (): Promise<MachineFacts | null> => {
     const conf = node.files.readConf();
     // A change on trial renames the machine and its node one after the other, and has its own checks.
-    if (conf === null || node.onTrial() !== null) return NO_FAULTS;
+    if (conf === null || node.onTrial() !== null) return null;
     const hostname = presentHostname();
-    return keepLong('machine', `${hostname} ${startsWith(node)}`, () => machineFaults({ ...layout, hostname }, conf));
+    return keepLong('machine', `${hostname} ${startsWith(node)}`, () => machineFacts({ ...layout, hostname }, conf));
   };
   return async (look) => {
-    if (look.status === null) return null;
-    const [trouble, faults] = await Promise.all([find(look).catch(() => null), lookAtMachine().catch(() => NO_FAULTS)]);
-    return withMachine(trouble, faults);
+    if (look.status === null) return [];
+    const [outage, machine] = await Promise.all([find(look).catch(() => null), lookAtMachine().catch(() => null)]);
+    return nodeFindings(outage, machine);
   };
 }
 
-const stateOf = (service: ServiceState | null): SeenProcess['process'] =>
+const stateOf = (service: ServiceState | null): ProcessFacts['process'] =>
   service === null || service.pid === null ? null : processState(service.pid);
 
 /** Null while Corosync answers. */
-const silenceOfCorosync = ({ state }: EngineStatus): SeenProcess['silence'] =>
+const silenceOfCorosync = ({ state }: EngineStatus): ProcessFacts['silence'] =>
   state.kind === 'down' && state.reason === STANDS_STILL ? { sinceMs: state.silentSinceMs ?? null } : null;
 
 /** Since when pmxcfs has run without answering. Null when it answers, and when it does not run. */
-async function silenceOfPmxcfs(layout: NodeLayout, nowMs: number): Promise<SeenProcess['silence']> {
+async function silenceOfPmxcfs(layout: NodeLayout, nowMs: number): Promise<ProcessFacts['silence']> {
   const last = lastTurnOfPmxcfs(layout);
   if (last === null || Math.abs(nowMs - last) < LATE_MS) return null;
   // The clock may have jumped, or a process that has crashed has left the file.
   return (await engineState(layout)) === SILENT_PMXCFS ? { sinceMs: last } : null;
 }
 
-async function whyNoStart(layout: NodeLayout, node: Node, status: EngineStatus): Promise<string | null> {
+async function whyNoStart(layout: NodeLayout, node: Node, status: EngineStatus): Promise<NodeFinding | null> {
   const conf = node.files.readConf();
   // Corosync tells the cause to its own log only.
-  const fault =
+  const refusal =
     conf === null || status.engine === 'totem' ? null : await startFault(layout, conf, 'corosync').catch(() => null);
   // Both engines say the same of a key.
-  const keys = fault?.reason.includes(layout.authkey) === true ? readKeys(layout) : null;
-  if (keys?.ok === false) return keys.error;
-  return fault?.reason ?? (await whyNoAddress(node, status)) ?? whyNoPort(node, status);
+  const keys = refusal?.reason.includes(layout.authkey) === true ? readKeys(layout) : null;
+  if (keys?.ok === false) return fault('engine', 'bad-key', keys.error);
+  if (refusal !== null) return fault('engine', 'failed', refusal.reason);
+  return endpointFault(await endpointFacts(node, status));
 }
 
 /** Returns the last line that pmxcfs logged before it ended. */

@@ -1,31 +1,11 @@
-/**
- * The facts from which "may this node stop now?" is answered. The command reads them on a node, the app from the reports of its
- * hosts.
- */
-import type { Deciding } from '../quorum/failures.ts';
+/** The facts from which "may this node stop now?" is answered: those of the cluster, and those of the node's guests and services. */
+import type { ClusterFacts } from '../health/cluster/facts.ts';
 
 /**
  * `off`: the node is switched off. `pause`: only its engine stops, for some seconds. `leave`: the node also leaves the cluster, which
  * then expects fewer votes.
  */
 export type StopKind = 'off' | 'pause' | 'leave';
-
-export interface StopNode {
-  readonly nodeId: number;
-  readonly name: string;
-  readonly votes: number;
-  /** `behind`: in the ring, but its /etc/pve does not serve, or lacks the latest files. `away`: not in the ring. */
-  readonly state: 'works' | 'behind' | 'away';
-}
-
-export interface StopVotes {
-  readonly quorate: boolean;
-  readonly expectedVotes: number;
-  /** Includes the votes that a witness gives. */
-  readonly totalVotes: number;
-  readonly quorum: number;
-  readonly flags: readonly string[];
-}
 
 export interface StopGuest {
   readonly vmid: number;
@@ -60,23 +40,32 @@ export interface Forecast {
   readonly stops: readonly string[];
 }
 
-export interface StopFacts {
+export interface GuestLimits {
+  /** Why it can migrate to no node, as a sentence; null when it can. */
+  readonly unmovable: string | null;
+  /** The nodes to which HA would not migrate it for good. */
+  readonly barred: readonly string[];
+  /** Another node could start it after this one is gone. */
+  readonly canRestart: boolean;
+}
+
+/** Facts that are in no report, because they cost time. They are read when somebody asks. */
+export interface StopDetails {
+  /** Null where no Pacemaker runs. A sentence when it cannot tell. */
+  readonly pacemaker: Forecast | string | null;
+  /** Free memory of each node in bytes, by its name, from the file `.rrd` of /etc/pve. */
+  readonly free: Readonly<Record<string, number>>;
+  /** Our pmxcfs has written `free`, so a node that is missing there has no working /etc/pve. */
+  readonly isFromPmxcfs?: boolean;
+  /** Storages that only the guest's node has, by the number of the guest. Only on Proxmox VE. */
+  readonly ownStorages: Readonly<Record<string, readonly string[]>>;
+  /** What restricts the migration of a guest, by its number. Only on Proxmox VE. */
+  readonly limits?: Readonly<Record<string, GuestLimits>>;
+}
+
+export interface StopFacts extends ClusterFacts {
   readonly kind: StopKind;
   readonly nodeId: number;
-  /** All nodes of the cluster. */
-  readonly nodes: readonly StopNode[];
-  readonly quorum: StopVotes;
-  readonly deciding: Deciding;
-  /** The nodes share /etc/pve, which needs quorum. Other clusters pause their services without it. */
-  readonly hasFiles: boolean;
-  /** Pairs of members that reach each other only through a third one. */
-  readonly apart: readonly (readonly [number, number])[];
-  /** Pairs of members with a link that is down, and its number. */
-  readonly linksDown: readonly { readonly nodes: readonly [number, number]; readonly link: number }[];
-  /** The witness of the cluster does not vote. */
-  readonly witnessAway: boolean;
-  /** A sentence for each change of the cluster that is under way. */
-  readonly underWay: readonly string[];
   /** The guests of the node; null when they are unknown. */
   readonly guests: readonly StopGuest[] | null;
   /** The other nodes that can take guests. */

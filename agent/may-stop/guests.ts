@@ -1,7 +1,8 @@
 /** Finds out what happens to the guests and services of a node that stops. Pure. */
 import { listed } from '../conf/named-node.ts';
+import type { Finding } from '../health/finding.ts';
 import type { StopFacts, StopGuest } from './facts.ts';
-import { costs, fact, type Weighed } from './finding.ts';
+import { costs, fact } from './reasons.ts';
 import { spread } from './spread.ts';
 
 const MOST_NAMES = 5;
@@ -19,7 +20,7 @@ const counted = (guests: readonly StopGuest[]): string =>
   `${guests.length} ${guests.length === 1 ? 'guest' : 'guests'}`;
 
 /** `name`: of the node. `hasQuorum`: the other nodes go on, and can take over its guests. */
-export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean): Weighed[] {
+export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean): Finding[] {
   const { guests, kind, pacemaker, rooms } = facts;
   const services = pacemaker === null || !hasQuorum ? [] : serviceFindings(pacemaker);
   if (kind === 'pause') return services;
@@ -28,7 +29,7 @@ export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean
   return [...services, ...stoppingGuests(facts, guests, name, hasQuorum)];
 }
 
-function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFacts['rooms']): Weighed[] {
+function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFacts['rooms']): Finding[] {
   if (guests.length === 0) return [];
   const [leave, their] = guests.length === 1 ? ['leaves', 'it'] : ['leave', 'them'];
   const sentence = `${namesOf(guests)} ${leave} the cluster with ${name}, unless you move ${their} first.`;
@@ -40,12 +41,12 @@ function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFa
   ];
 }
 
-const unmovableFindings = (guests: readonly StopGuest[]): Weighed[] =>
+const unmovableFindings = (guests: readonly StopGuest[]): Finding[] =>
   guests.flatMap((one) =>
     one.unmovable === undefined ? [] : [fact('guests', `${nameOf(one)} cannot be moved. ${one.unmovable}`)],
   );
 
-const lack = (left: readonly StopGuest[]): Weighed =>
+const lack = (left: readonly StopGuest[]): Finding =>
   fact('room', `The other nodes lack the memory for ${namesOf(left)}.`);
 
 function stoppingGuests(
@@ -53,7 +54,7 @@ function stoppingGuests(
   guests: readonly StopGuest[],
   name: string,
   hasQuorum: boolean,
-): Weighed[] {
+): Finding[] {
   const isBound = ({ ownStorages = [] }: StopGuest): boolean => ownStorages.length > 0;
   const isKept = (guest: StopGuest): boolean => hasQuorum && guest.keptBy !== undefined && !isBound(guest);
   const running = guests.filter(({ runs }) => runs);
@@ -85,7 +86,7 @@ function stoppingGuests(
   ];
 }
 
-function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms']): Weighed[] {
+function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms']): Finding[] {
   const movable = stopping.filter(({ unmovable }) => unmovable === undefined);
   if (movable.length === 0) return [];
   const { left } = spread(movable, rooms);
@@ -97,7 +98,7 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
   return isKnown ? [fact('room', `The other nodes have the memory for ${which}: move ${them} first.`)] : [];
 }
 
-function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Weighed[] {
+function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Finding[] {
   if (typeof pacemaker === 'string') return [fact('unknown', pacemaker)];
   const { moves, stops } = pacemaker;
   const targets = Map.groupBy(moves, ({ to }) => to);

@@ -1,7 +1,8 @@
 /** Answers "may this node stop now?", with all reasons for and against. Pure. */
+import { worstFirst, type Finding } from '../health/finding.ts';
 import type { StopFacts } from './facts.ts';
-import { fact, prevents, type Finding, type Weighed } from './finding.ts';
 import { guestFindings } from './guests.ts';
+import { fact, prevents } from './reasons.ts';
 import { leavingVotes, stateOfOthers, stoppingVotes } from './votes.ts';
 
 export interface StopAnswer {
@@ -12,22 +13,20 @@ export interface StopAnswer {
   readonly findings: readonly Finding[];
 }
 
-const WEIGHTS: readonly Finding['weight'][] = ['prevents', 'costs', 'fact'];
-
 export function mayStop(facts: StopFacts): StopAnswer {
-  const found = findings(facts).toSorted((a, b) => WEIGHTS.indexOf(a.weight) - WEIGHTS.indexOf(b.weight));
+  const found = worstFirst(findings(facts));
   const [worst] = found;
-  const short = worst?.short ?? '';
+  const short = worst?.summary ?? '';
   const [answer, headline]: [StopAnswer['answer'], string] =
-    worst?.weight === 'prevents'
+    worst?.severity === 'error'
       ? ['no', `No: ${short}`]
-      : worst?.weight === 'costs'
+      : worst?.severity === 'warning'
         ? ['yes-but', `Yes, but ${short}`]
         : ['yes', 'Yes'];
-  return { answer, headline, findings: found.map(({ id, sentence, weight }) => ({ id, weight, sentence })) };
+  return { answer, headline, findings: found };
 }
 
-function findings(facts: StopFacts): readonly Weighed[] {
+function findings(facts: StopFacts): readonly Finding[] {
   const { kind, nodeId, nodes, underWay } = facts;
   const self = nodes.find((one) => one.nodeId === nodeId);
   if (self === undefined || self.state === 'away') {
@@ -35,7 +34,7 @@ function findings(facts: StopFacts): readonly Weighed[] {
     return [fact('away', `${name} is not in the ring: the others already go on without it.`)];
   }
   const votes = kind === 'leave' ? leavingVotes(facts, self) : stoppingVotes(facts, self);
-  const hasQuorum = !votes.some(({ weight }) => weight === 'prevents');
+  const hasQuorum = !votes.some(({ severity }) => severity === 'error');
   return [
     ...underWay.map((sentence) => prevents('change', 'a change of the cluster is under way', sentence)),
     ...guestFindings(facts, self.name, hasQuorum),
@@ -46,4 +45,4 @@ function findings(facts: StopFacts): readonly Weighed[] {
 
 /** "Yes, but 2 guests stop." and a line for each finding. */
 export const answerText = ({ findings, headline }: StopAnswer): string =>
-  `${headline}.\n${findings.map(({ sentence }) => `  ${sentence}\n`).join('')}`;
+  `${headline}.\n${findings.map(({ message }) => `  ${message}\n`).join('')}`;

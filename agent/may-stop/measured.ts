@@ -2,6 +2,7 @@
  * Reads the file `.rrd` of /etc/pve, into which each node writes its own measurements every ten seconds. Proxmox VE has the
  * same file. Pure.
  */
+import type { StopDetails } from './facts.ts';
 
 /** Free memory in bytes, by the name of the node. A node is missing while its pmxcfs does not run. */
 export function freeMemory(rrd: string): ReadonlyMap<string, number> {
@@ -13,3 +14,9 @@ export function freeMemory(rrd: string): ReadonlyMap<string, number> {
     }),
   );
 }
+
+/** For a cluster with our agent. */
+export const measuredByPmxcfs = (rrd: string): Pick<StopDetails, 'free' | 'isFromPmxcfs'> => ({
+  free: Object.fromEntries(freeMemory(rrd)),
+  isFromPmxcfs: true,
+});

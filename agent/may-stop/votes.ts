@@ -1,18 +1,20 @@
 /** Finds out which votes, links and nodes remain when a node stops. Pure. */
 import { listed } from '../conf/named-node.ts';
+import type { NodeFacts } from '../health/cluster/facts.ts';
+import type { Finding } from '../health/finding.ts';
 import { survivableFailures } from '../quorum/failures.ts';
 import { partAfter, type PartLeft } from '../quorum/part-after.ts';
-import type { StopFacts, StopNode } from './facts.ts';
-import { costs, fact, prevents, type Weighed } from './finding.ts';
+import type { StopFacts } from './facts.ts';
+import { costs, fact, prevents } from './reasons.ts';
 
 const votesWords = (votes: number, expected: number, needed: number): string =>
   `${votes} of ${expected} ${expected === 1 ? 'vote' : 'votes'}, ${needed} needed`;
 
-const namesOf = (nodes: readonly StopNode[]): string => listed(nodes.map(({ name }) => name));
+const namesOf = (nodes: readonly NodeFacts[]): string => listed(nodes.map(({ name }) => name));
 
-const isWorking = ({ state }: StopNode): boolean => state !== 'away';
+const isWorking = ({ state }: NodeFacts): boolean => state !== 'away';
 
-export function stoppingVotes(facts: StopFacts, { name, nodeId }: StopNode): Weighed[] {
+export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
   const { hasFiles, nodes, quorum } = facts;
   const working = nodes.filter((one) => one.nodeId !== nodeId && isWorking(one));
   const { expectedVotes, quorum: needed, quorate, totalVotes } = quorum;
@@ -51,9 +53,9 @@ function partWithout({ apart, deciding, nodes, quorum }: StopFacts, gone: readon
 }
 
 /** Counts the votes as if the node had left the cluster, which then expects fewer. */
-export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: StopNode): Weighed[] {
+export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
   const others = nodes.filter((one) => one.nodeId !== nodeId);
-  const sum = (some: readonly StopNode[]): number => some.reduce((total, { votes }) => total + votes, 0);
+  const sum = (some: readonly NodeFacts[]): number => some.reduce((total, { votes }) => total + votes, 0);
   const [present, expected] = [sum(others.filter(isWorking)), sum(others)];
   const needed = Math.floor(expected / 2) + 1;
   const sentence = `Without ${name} the cluster has ${votesWords(present, expected, needed)}.`;
@@ -64,7 +66,7 @@ export function leavingVotes({ nodes, quorum }: StopFacts, { name, nodeId }: Sto
 }
 
 /** Reports problems of the nodes that stay on. */
-export function stateOfOthers(facts: StopFacts, { name, nodeId }: StopNode): Weighed[] {
+export function stateOfOthers(facts: StopFacts, { name, nodeId }: NodeFacts): Finding[] {
   const { deciding, linksDown, nodes, quorum, witnessAway } = facts;
   const others = nodes.filter((one) => one.nodeId !== nodeId);
   const after = partWithout(facts, [nodeId]);
@@ -81,7 +83,7 @@ export function stateOfOthers(facts: StopFacts, { name, nodeId }: StopNode): Wei
 }
 
 /** Names the first links, and how many more there are. */
-function linkWords(links: StopFacts['linksDown'], nodes: readonly StopNode[]): string {
+function linkWords(links: StopFacts['linksDown'], nodes: readonly NodeFacts[]): string {
   const [first] = links;
   const between = first === undefined ? [] : nodes.filter((one) => first.nodes.includes(one.nodeId));
   const more = links.length === 1 ? 'is' : `and ${links.length - 1} more are`;

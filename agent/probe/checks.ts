@@ -1,7 +1,8 @@
 /** A short network test as a check before a change. Pure; the desktop uses it too. */
+import { findingText } from '../health/finding.ts';
+import type { ProbeResult } from '../health/network/facts.ts';
+import type { NetworkFinding } from '../health/network/rules.ts';
 import type { Check } from '../procedure.ts';
-import type { ProbeResult } from './result.ts';
-import type { Problem } from '../health/network/rules.ts';
 
 /** With these a cluster would not form. Everything else is a warning, because a second proves little. */
 const STOPS: ReadonlySet<string> = new Set(['no-packets', 'engine-port', 'clock']);
@@ -13,11 +14,11 @@ const MOST_TESTS = 3;
 
 interface Tested {
   readonly result: ProbeResult;
-  readonly problems: readonly Problem[];
+  readonly findings: readonly NetworkFinding[];
 }
 
-const wayOf = ({ rule, link, cells, hosts }: Problem): string =>
-  [rule, link, ...cells.map(({ from, to }) => `${from}>${to}`), ...hosts].join(' ');
+const wayOf = ({ id, link, cells, hosts }: NetworkFinding): string =>
+  [id, link, ...cells.map(({ from, to }) => `${from}>${to}`), ...hosts].join(' ');
 
 /**
  * Tests again when something was found that would stop the change, or when nothing could be measured. A second test costs less
@@ -26,15 +27,15 @@ const wayOf = ({ rule, link, cells, hosts }: Problem): string =>
 export async function testedBeforeChange(test: () => Promise<Tested>): Promise<Tested> {
   let before: ReadonlySet<string> = new Set();
   for (let count = 1; ; count += 1) {
-    const { problems, result } = await test();
-    const isConfirmed = (problem: Problem): boolean => !stops(problem) || before.has(wayOf(problem));
-    const isClear = problems.every((problem) => isConfirmed(problem) && problem.rule !== 'unmeasured');
-    if (isClear || count === MOST_TESTS) return { result, problems: problems.filter(isConfirmed) };
-    before = new Set(problems.filter(stops).map(wayOf));
+    const { findings, result } = await test();
+    const isConfirmed = (found: NetworkFinding): boolean => !stops(found) || before.has(wayOf(found));
+    const isClear = findings.every((found) => isConfirmed(found) && found.id !== 'unmeasured');
+    if (isClear || count === MOST_TESTS) return { result, findings: findings.filter(isConfirmed) };
+    before = new Set(findings.filter(stops).map(wayOf));
   }
 }
 
-const stops = ({ rule, severity }: Problem): boolean => severity === 'bad' && STOPS.has(rule);
+const stops = ({ id, severity }: NetworkFinding): boolean => severity === 'error' && STOPS.has(id);
 
 /** The test could not begin. */
 export const notTested = ({ message }: Error): Check => ({
@@ -44,14 +45,14 @@ export const notTested = ({ message }: Error): Check => ({
   detail: `It could not be tested: ${message}`,
 });
 
-/** One check for each problem, or one that has passed. */
-export function networkChecks({ cells }: ProbeResult, problems: readonly Problem[]): Check[] {
-  if (problems.length > 0) {
-    return problems.map((problem) => ({
-      id: `network-${problem.rule}${problem.link ?? ''}`,
+/** One check for each finding, or one that has passed. */
+export function networkChecks({ cells }: ProbeResult, findings: readonly NetworkFinding[]): Check[] {
+  if (findings.length > 0) {
+    return findings.map((found) => ({
+      id: `network-${found.id}${found.link ?? ''}`,
       title,
-      state: stops(problem) ? 'fail' : 'warn',
-      detail: `${problem.sentence} ${problem.remedy}`,
+      state: stops(found) ? 'fail' : 'warn',
+      detail: findingText(found),
     }));
   }
   const slowest = Math.max(0, ...cells.map(({ latency }) => latency?.median ?? 0));

@@ -7,7 +7,7 @@ import { localAddresses, localNetwork } from '../this-node/network.ts';
 import { resultOf } from './result.ts';
 import { testKeyOf } from './packet.ts';
 import { enginePorts, leastInterval, type ProbePlan } from './plan.ts';
-import { problemsOf } from '../health/network/rules.ts';
+import { networkFindings } from '../health/network/rules.ts';
 import { takePart } from './take-part.ts';
 import type { TestedNetwork, TestRequest, TestWatcher } from './test-cluster.ts';
 
@@ -64,5 +64,5 @@ export async function testAddresses(
     onReports: (all) => onReports?.(plan, all),
   });
   const result = resultOf(plan, reports);
-  return { plan, result, problems: problemsOf(plan, result) };
+  return { plan, result, findings: networkFindings(plan, result) };
 }

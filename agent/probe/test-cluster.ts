@@ -3,17 +3,18 @@ import { randomBytes } from 'node:crypto';
 import { bundledTransport, parse } from '../conf/index.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import { endpointsOf } from '../engine/totem/udp/link-sockets.ts';
+import type { ProbeResult } from '../health/network/facts.ts';
 import { nodeId } from '../totem/ids.ts';
 import type { LinkStatus } from '../engine/engine.ts';
 import type { Node } from '../this-node/node.ts';
 import type { Check } from '../procedure.ts';
 import { localAddresses } from '../this-node/network.ts';
 import { networkChecks, notTested, testedBeforeChange } from './checks.ts';
-import { resultOf, type ProbeResult } from './result.ts';
+import { resultOf } from './result.ts';
 import { testKeyOf } from './packet.ts';
 import { enginePorts, leastInterval, TEST_PORT, type ProbePlan } from './plan.ts';
 import type { HostReport } from './report.ts';
-import { problemsOf, type Problem } from '../health/network/rules.ts';
+import { networkFindings, type NetworkFinding } from '../health/network/rules.ts';
 import { takePart } from './take-part.ts';
 
 /** A node that has said nothing by then is not there. */
@@ -44,7 +45,7 @@ export interface NewAddress {
 export interface TestedNetwork {
   readonly plan: ProbePlan;
   readonly result: ProbeResult;
-  readonly problems: readonly Problem[];
+  readonly findings: readonly NetworkFinding[];
 }
 
 type TestingNode = Pick<Node, 'hostname' | 'files' | 'engine' | 'paths'>;
@@ -90,8 +91,8 @@ export const checkBeforeJoin = (ticket: Ticket, signal: AbortSignal): Promise<Ch
 
 async function checksOf(test: () => Promise<TestedNetwork>): Promise<Check[]> {
   try {
-    const { result, problems } = await testedBeforeChange(test);
-    return networkChecks(result, problems);
+    const { result, findings } = await testedBeforeChange(test);
+    return networkChecks(result, findings);
   } catch (error) {
     return [notTested(error as Error)];
   }
@@ -143,7 +144,7 @@ async function testNodes(
     onReports: (all) => onReports?.(plan, all),
   });
   const result = resultOf(plan, reports);
-  return { plan, result, problems: problemsOf(plan, result) };
+  return { plan, result, findings: networkFindings(plan, result) };
 }
 
 async function planFor(

@@ -130,6 +130,12 @@ export function openRolloutText(open: Rollout): string {
     : `${underWay} just now. Wait for its end, or say "pvecm conf revert".`;
 }
 
+/** A sentence about the change of the cluster that is under way, of whatever kind; null when there is none. */
+export async function changeUnderWay(tree: TreeAccess): Promise<string | null> {
+  const rollout = await lastRollout(tree);
+  return isOpen(rollout) ? openRolloutText(rollout) : null;
+}
+
 /** Keeps the record of an ended rollout when another one takes its place. */
 export async function fileEnded(tree: TreeAccess, ended: Rollout): Promise<void> {
   for (const folder of [FOLDER, HISTORY]) await makeFolder(tree, folder);

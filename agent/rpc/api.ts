@@ -27,7 +27,8 @@ import type { RemovalPlan } from '../changes/remove/plan.ts';
 import type { RemovalOrder } from '../changes/remove/remove-node.ts';
 import type { MachineLoad } from '../node/load.ts';
 import type { NetworkAddress } from '../node/network-addresses.ts';
-import type { NodeTrouble } from '../health/node/outage.ts';
+import type { NodeFinding } from '../health/node/fault.ts';
+import type { NodeTrouble } from '../health/node/reported.ts';
 import type { NodeGuests } from '../guests/guests.ts';
 import type { GuestReport } from '../guests/report-guests.ts';
 import type { GuestMaterial } from '../guests/volumes.ts';
@@ -46,7 +47,7 @@ import type { ServiceState } from '../node/supervisor-control.ts';
 export type { LeftCluster } from '../this-node/left-cluster/left-cluster.ts';
 export type { RemovalPlan } from '../changes/remove/plan.ts';
 export type { RemovalOrder } from '../changes/remove/remove-node.ts';
-export type { NodeTrouble } from '../health/node/outage.ts';
+export type { NodeTrouble } from '../health/node/reported.ts';
 export type { MachineLoad } from '../node/load.ts';
 export type { NetworkAddress, OwnAddress } from '../node/network-addresses.ts';
 export type { ServiceState } from '../node/supervisor-control.ts';
@@ -109,6 +110,10 @@ export interface NodeReport {
    * hosts without an agent.
    */
   readonly trouble?: NodeTrouble | null;
+  /** The findings of which `trouble` is the summary. Missing from older agents and on hosts without an agent. */
+  readonly findings?: readonly NodeFinding[];
+  /** A sentence about the open change of the cluster, of any kind, or null. Missing from older agents and on hosts without an agent. */
+  readonly underWay?: string | null;
   /** The open apply of corosync.conf, or null. */
   readonly apply: OpenApply | null;
   /** The open change of the firewall, or null. Missing from older agents and on hosts without an agent. */

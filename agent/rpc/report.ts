@@ -9,8 +9,10 @@ import { presentHostname } from '../node/layout.ts';
 import { networkAddresses } from '../node/network-addresses.ts';
 import { agentVersion } from '../node/program.ts';
 import type { Node } from '../this-node/node.ts';
-import { presentStatus, type NodeTrouble } from '../health/node/outage.ts';
-import type { FindTrouble } from '../inspect/inspect-node.ts';
+import { troubleOf, type NodeTrouble } from '../health/node/reported.ts';
+import { presentStatus } from '../inspect/present-status.ts';
+import { changeUnderWay } from '../rollout/store.ts';
+import type { InspectNode } from '../inspect/inspect-node.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import { quorateWithTree } from '../pmxcfs/quorate.ts';
@@ -33,21 +35,28 @@ function presentEngine(
 export async function composeReport(
   node: Node,
   latest: FileSystemStatus | null,
-  findTrouble: FindTrouble,
+  inspect: InspectNode,
   {
     firewallTrial,
     ...measured
   }: Pick<NodeReport, 'load' | 'guests' | 'guestsWaiting'> & { firewallTrial(): FirewallTrial | null },
 ): Promise<NodeReport> {
   const isClustered = latest?.mode === 'cluster';
-  const [apply, firewallChange, services] = await Promise.all([
+  const [apply, firewallChange, underWay, services] = await Promise.all([
     isClustered ? withDeadline(node.clock, openApply(node)) : null,
     isClustered ? withDeadline(node.clock, openFirewallChange(node, firewallTrial())) : null,
+    isClustered
+      ? withDeadline(
+          node.clock,
+          changeUnderWay(node.tree).catch(() => null),
+        )
+      : null,
     node.services.list().catch(notSupervised),
   ]);
   const told = apply === 'late' ? null : latest;
   const status = node.engine.status();
-  const trouble = await findTrouble({ status, services, fileSystem: told });
+  const findings = await inspect({ status, services, fileSystem: told });
+  const trouble = troubleOf(findings);
   // Do not report the last status of a process that does not answer now.
   const fileSystem = isOfPmxcfs(trouble, status, told) ? null : told;
   return {
@@ -59,13 +68,15 @@ export async function composeReport(
     addresses: networkAddresses(),
     services,
     trouble,
+    findings,
     fileSystem,
     engine: status === null ? null : presentEngine(status, trouble, fileSystem),
-    localConfigVersion: versionOf(readConfOrNull(node)),
+    localConfigVersion: diskVersionOf(node),
     leftCluster: node.leftCluster(),
     rejectedConf: rejectedConf(node),
     apply: apply === 'late' ? null : apply,
     firewallChange: firewallChange === 'late' ? null : firewallChange,
+    underWay: underWay === 'late' ? null : underWay,
     ...measured,
   };
 }
@@ -87,8 +98,10 @@ export function rejectedConf(node: Pick<Node, 'rejectedConf' | 'files'>): Reject
   const refused = node.rejectedConf();
   if (refused === null) return null;
   const { version, reason, line, sinceMs } = refused;
-  return { version, runs: versionOf(readConfOrNull(node)), reason, line, sinceMs };
+  return { version, runs: diskVersionOf(node), reason, line, sinceMs };
 }
+
+export const diskVersionOf = (node: Pick<Node, 'files'>): number | null => versionOf(readConfOrNull(node));
 
 function readConfOrNull(node: Pick<Node, 'files'>): string | null {
   try {

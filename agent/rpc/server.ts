@@ -41,7 +41,7 @@ import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../this-node/this-node.ts';
 import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
 import type { Watcher } from '../procedure.ts';
-import { troubleFinder } from '../inspect/inspect-node.ts';
+import { nodeInspector } from '../inspect/inspect-node.ts';
 import { TreeClient } from '../this-node/tree/tree-client.ts';
 import { readEvents } from '../node/event-log.ts';
 import { LoadMeter } from '../node/load.ts';
@@ -79,7 +79,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
 
   const surroundings = surroundingsFinder(layout, tree);
   const firewallTrial = (): FirewallTrial | null => keptFirewall(layout).trial;
-  const findTrouble = troubleFinder(layout, node);
+  const inspect = nodeInspector(layout, node);
   const meter = new LoadMeter(monotonicMs());
   const guests = new GuestCounter(tree, () => soon());
   const guestPorts = openGuests(layout, node);
@@ -87,7 +87,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
 
   const report = (): Promise<NodeReport> => {
     const [load, counts] = [meter.load(monotonicMs()), guests.counts(monotonicMs())];
-    return composeReport(node, fileSystem, findTrouble, {
+    return composeReport(node, fileSystem, inspect, {
       ...(load !== null && { load }),
       ...(counts !== null && { guests: counts }),
       guestsWaiting: guestsWaiting(layout, engine.status()),

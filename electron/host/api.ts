@@ -33,8 +33,8 @@ import type {
   TaskQuery,
 } from '../../agent/rpc/api.ts';
 import type { LinkStatus, QuorumStatus } from '../../agent/engine/engine.ts';
-import type { Cell } from '../../agent/probe/result.ts';
-import type { Problem } from '../../agent/health/network/rules.ts';
+import type { Cell } from '../../agent/health/network/facts.ts';
+import type { NetworkFinding } from '../../agent/health/network/rules.ts';
 import type { TreeEntry } from '../../agent/pmxcfs/control.ts';
 import type { ForeignSoftware } from '../../agent/node/foreign-software.ts';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
@@ -83,7 +83,7 @@ export interface FileHistory extends Omit<KeptHistory, 'rule'> {
 
 /** One way of a network test, from one host to another on one link. */
 export type NetworkCell = Cell;
-export type NetworkProblem = Problem;
+export type { NetworkFinding };
 
 /** The last network test of a cluster, or of the hosts that are in none. */
 export interface NetworkTest {
@@ -100,7 +100,7 @@ export interface NetworkTest {
   readonly links: readonly number[];
   readonly cells: readonly NetworkCell[];
   /** The worst first. */
-  readonly problems: readonly NetworkProblem[];
+  readonly findings: readonly NetworkFinding[];
 }
 
 export interface NetworkTestOrder {

@@ -44,8 +44,6 @@ export const health = {
     `No quorum: ${total} of ${expected} votes, ${needed} needed.`,
   noNodeInRing: 'No reachable node is in the ring.',
   lastKnown: (votes: string) => `Last known: ${votes}`,
-  pmxcfsSilent: 'pmxcfs runs but does not answer.',
-  pmxcfsDown: 'pmxcfs is not running',
 
   // Reasons why a member is down.
   waitsForConf: 'it waits for the new corosync.conf',

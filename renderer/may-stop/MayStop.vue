@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import type { StopKind } from '../../agent/may-stop/facts.ts';
 import MoveAway from '../guests/MoveAway.vue';
+import FindingList from '../health/FindingList.vue';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
 import { texts } from '../words/texts/may-stop.ts';
@@ -26,10 +27,8 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
   <Banner v-else :tone="TONES[answer.answer]" data-testid="may-stop" :data-answer="answer.answer">
     <div class="answer">
       <p class="headline" data-testid="may-stop-headline">{{ answer.headline }}</p>
-      <ul class="findings">
-        <li v-for="{ sentence, weight } in answer.findings" :key="sentence" :class="weight">{{ sentence }}</li>
-        <li v-if="error !== null">{{ texts.notAsked(error) }}</li>
-      </ul>
+      <FindingList :findings="answer.findings" plain />
+      <p v-if="error !== null">{{ texts.notAsked(error) }}</p>
       <MoveAway v-if="kind !== 'pause' && answer.answer !== 'no'" :cluster-id="clusterId" :facts="facts" />
     </div>
   </Banner>
@@ -45,15 +44,5 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
 
 .headline {
   font-weight: 600;
-}
-
-.findings {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-1);
-}
-
-.fact {
-  color: var(--text-muted);
 }
 </style>

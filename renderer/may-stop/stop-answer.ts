@@ -32,8 +32,8 @@ export function useStopAnswer(clusterId: string, nodeId: number, kind: StopKind)
     const cluster = fleet.clusters.find(({ id }) => id === clusterId);
     const isReady = isAsked.value && (guests.guests !== null || guests.error !== null);
     if (cluster === undefined || !isReady) return null;
-    const { operations, reportOf } = fleet;
-    return factsOf({ cluster, guests: guests.guests, operations, reportOf, details: details.value }, nodeId, kind);
+    const { operations } = fleet;
+    return factsOf({ cluster, guests: guests.guests, operations, details: details.value }, nodeId, kind);
   });
   return { facts, answer: computed(() => (facts.value === null ? null : mayStop(facts.value))), error };
 }

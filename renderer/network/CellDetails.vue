@@ -2,6 +2,7 @@
 import { ArrowRight, X } from '@lucide/vue';
 import { computed } from 'vue';
 import type { NetworkCell, NetworkTest } from '../../electron/host/api.ts';
+import FindingList from '../health/FindingList.vue';
 import IconButton from '../ui/IconButton.vue';
 import Name from '../ui/Name.vue';
 import { latency } from '../words/time.ts';
@@ -22,8 +23,8 @@ const nameOf = (id: number): string => test.hosts.find((host) => host.id === id)
 const back = computed(() =>
   test.cells.find(({ from, to, link }) => from === cell.to && to === cell.from && link === cell.link),
 );
-const problems = computed(() =>
-  test.problems.filter(({ cells }) => cells.some((one) => cellKey(one) === cellKey(cell))),
+const findings = computed(() =>
+  test.findings.filter(({ cells }) => cells.some((one) => cellKey(one) === cellKey(cell))),
 );
 const lossFact = (name: string, way: NetworkCell | undefined): Fact => {
   const loss = way === undefined ? null : knownLoss(way);
@@ -71,10 +72,7 @@ const facts = computed((): Fact[] => {
         <dd :class="{ bad: isBad }">{{ value }}</dd>
       </div>
     </dl>
-    <div v-for="{ rule, sentence, remedy } in problems" :key="rule" class="problem">
-      <h3>{{ sentence }}</h3>
-      <p class="muted">{{ remedy }}</p>
-    </div>
+    <FindingList :findings="findings" plain />
   </section>
 </template>
 
@@ -119,11 +117,5 @@ dt {
 .bad {
   color: var(--bad);
   font-weight: 500;
-}
-
-.problem {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-1);
 }
 </style>

@@ -15,7 +15,7 @@ const MOST_WITH_WORDS = 12;
 const isCompact = computed(() => test.hosts.length > MOST_WITH_WORDS);
 const hosts = computed(() => (isCompact.value ? worstFirst(test) : test.hosts));
 const rows = computed(() => {
-  const tones = cellTones(test.problems);
+  const tones = cellTones(test.findings);
   const cells = new Map(test.cells.map((cell) => [cellKey(cell), cell]));
   const toneOf = (cell: NetworkCell): CellTone =>
     tones.get(cellKey(cell)) ?? (knownLoss(cell) === null ? 'unknown' : 'good');

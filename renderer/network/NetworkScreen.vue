@@ -3,6 +3,7 @@ import { Activity, Cable, Server } from '@lucide/vue';
 import { computed, ref, watch } from 'vue';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
+import FindingList from '../health/FindingList.vue';
 import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
@@ -84,7 +85,7 @@ const subtitle = computed(() => {
 watch(
   [() => test.value?.operation, () => test.value?.endedMs === null],
   () => {
-    const worst = test.value?.problems.find(({ cells }) => cells.length > 0)?.cells[0];
+    const worst = test.value?.findings.find(({ cells }) => cells.length > 0)?.cells[0];
     if (worst !== undefined) showCell(worst);
   },
   { immediate: true },
@@ -176,16 +177,18 @@ async function cancel(): Promise<void> {
       </EmptyState>
       <div v-else class="result">
         <div class="main">
-          <ul v-if="test.problems.length > 0" class="problems" :aria-label="texts.problems">
-            <li v-for="(problem, index) in test.problems" :key="index">
-              <Banner :tone="problem.severity" data-testid="network-problem">
-                <strong class="sentence">{{ problem.sentence }}</strong> {{ problem.remedy }}
-                <template v-if="problem.cells.length > 0" #action>
-                  <Button size="s" variant="ghost" @click="showCell(problem.cells[0])">{{ texts.show }}</Button>
-                </template>
-              </Banner>
-            </li>
-          </ul>
+          <FindingList
+            v-if="test.findings.length > 0"
+            :findings="test.findings"
+            :label="texts.problems"
+            :attributes="() => ({ 'data-testid': 'network-problem' })"
+          >
+            <template #action="{ finding: { cells } }">
+              <Button v-if="cells.length > 0" size="s" variant="ghost" @click="showCell(cells[0])">{{
+                texts.show
+              }}</Button>
+            </template>
+          </FindingList>
           <Banner v-else-if="test.endedMs !== null" tone="good" data-testid="network-good">
             {{ texts.noProblemsFoundThisNetwork }}
           </Banner>
@@ -236,16 +239,6 @@ async function cancel(): Promise<void> {
   min-width: 0;
   padding: var(--gap-5) var(--gap-6);
   overflow-y: auto;
-}
-
-.problems {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-
-.sentence {
-  font-weight: 600;
 }
 
 .scroll {

@@ -1,5 +1,5 @@
 /** The words and colours of the network matrix. Pure. */
-import type { NetworkCell, NetworkProblem, NetworkTest } from '../../electron/host/api.ts';
+import type { NetworkCell, NetworkFinding, NetworkTest } from '../../electron/host/api.ts';
 import { latency } from '../words/time.ts';
 
 export type CellTone = 'good' | 'warn' | 'bad' | 'unknown';
@@ -7,11 +7,12 @@ export type CellTone = 'good' | 'warn' | 'bad' | 'unknown';
 export const cellKey = ({ from, to, link }: Pick<NetworkCell, 'from' | 'to' | 'link'>): string =>
   `${from} ${to} ${link}`;
 
-/** The worst tone of the problems that name each cell. */
-export function cellTones(problems: readonly NetworkProblem[]): ReadonlyMap<string, 'warn' | 'bad'> {
+/** The worst tone of the findings that name each cell. */
+export function cellTones(findings: readonly NetworkFinding[]): ReadonlyMap<string, 'warn' | 'bad'> {
   const tones = new Map<string, 'warn' | 'bad'>();
-  for (const { cells, severity } of problems) {
-    for (const cell of cells) if (tones.get(cellKey(cell)) !== 'bad') tones.set(cellKey(cell), severity);
+  for (const { cells, severity } of findings) {
+    const tone = severity === 'error' ? 'bad' : 'warn';
+    for (const cell of cells) if (tones.get(cellKey(cell)) !== 'bad') tones.set(cellKey(cell), tone);
   }
   return tones;
 }
@@ -37,11 +38,11 @@ export function cellLines(cell: NetworkCell): readonly [string, string] {
   return [latency(times.median), `${latency(times.p99)} · ${lossWords(loss)}`];
 }
 
-/** In front the hosts with problems, so that the bad cells of a large matrix are at its top left. */
-export function worstFirst({ hosts, problems }: NetworkTest): NetworkTest['hosts'] {
+/** In front the hosts with findings, so that the bad cells of a large matrix are at its top left. */
+export function worstFirst({ hosts, findings }: NetworkTest): NetworkTest['hosts'] {
   const weight = new Map<number, number>();
-  for (const { cells, hosts: named, severity } of problems) {
-    const points = severity === 'bad' ? 1000 : 1;
+  for (const { cells, hosts: named, severity } of findings) {
+    const points = severity === 'error' ? 1000 : 1;
     for (const id of [...named, ...cells.flatMap(({ from, to }) => [from, to])])
       weight.set(id, (weight.get(id) ?? 0) + points);
   }

@@ -45,7 +45,7 @@ const badNetwork = computed(
   () =>
     fleet.snapshot?.networkTests
       .find(({ clusterId }) => clusterId === (fleet.cluster?.id ?? null))
-      ?.problems.filter(({ severity }) => severity === 'bad').length ?? 0,
+      ?.findings.filter(({ severity }) => severity === 'error').length ?? 0,
 );
 
 /** What each screen has that needs attention. */

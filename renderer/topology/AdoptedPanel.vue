@@ -2,12 +2,9 @@
 import { Check, Minus, Plus } from '@lucide/vue';
 import { computed } from 'vue';
 import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
-import { backend } from '../connection/backend.ts';
 import { offeredForm } from '../hosts/host-form.ts';
-import { useDrawer } from '../operation/drawer.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { useToasts } from '../stores/toasts.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -15,7 +12,7 @@ import Name from '../ui/Name.vue';
 import { adoptedWords } from '../words/cluster-words.ts';
 import { texts } from '../words/texts/topology.ts';
 
-/** The side panel of a cluster without our agent: its software, its problems, and what can be changed from here. */
+/** The side panel of a cluster without our agent: its software, and what can be changed from here. */
 const { cluster, adopted } = defineProps<{ cluster: ClusterView; adopted: AdoptedCluster }>();
 const dialogs = useDialogs();
 const fleet = useFleet();
@@ -24,13 +21,6 @@ const from = computed(() => {
   return hostId === null ? null : (fleet.host(hostId)?.host ?? null);
 });
 const quiet = computed(() => cluster.reportedBy === null);
-const drawer = useDrawer();
-const toasts = useToasts();
-const isBusy = computed(() =>
-  fleet.operations.some(({ clusterId, state }) => clusterId === cluster.id && state === 'running'),
-);
-const bringBack = (nodeId: number): Promise<unknown> =>
-  toasts.attempt(texts.couldNotBringBack, async () => drawer.follow(await backend.bringBack(cluster.id, nodeId)));
 </script>
 
 <template>
@@ -43,25 +33,7 @@ const bringBack = (nodeId: number): Promise<unknown> =>
       </p>
     </header>
     <Banner v-if="quiet" tone="quiet">{{ texts.noNodeIsReachableShowing }}</Banner>
-    <Banner
-      v-for="finding in adopted.findings"
-      :key="finding.id"
-      :tone="finding.tone === 'info' ? 'quiet' : finding.tone"
-      :data-testid="`finding-${finding.id}`"
-    >
-      <p>{{ finding.sentence }}</p>
-      <p v-if="finding.advice !== null" class="advice">{{ finding.advice }}</p>
-      <Button
-        v-if="finding.stranded"
-        class="remedy"
-        size="s"
-        :disabled="isBusy || fleet.mark.readOnly"
-        data-testid="bring-back"
-        @click="bringBack(finding.stranded.nodeId)"
-        >{{ texts.bringBack(finding.stranded.name) }}</Button
-      >
-    </Banner>
-    <p v-if="adopted.findings.length === 0 && !quiet" class="fine" data-testid="adopted-fine">
+    <p v-if="cluster.findings.length === 0 && !quiet" class="fine" data-testid="adopted-fine">
       {{ texts.filesAndVersionsMatch }}
     </p>
     <div v-if="adopted.offers.length > 0">
@@ -111,19 +83,10 @@ const bringBack = (nodeId: number): Promise<unknown> =>
   margin-top: var(--gap-1);
 }
 
-.advice,
 .fine,
 .address {
   color: var(--text-muted);
   font: var(--type-s);
-}
-
-.advice {
-  margin-top: 2px;
-}
-
-.remedy {
-  margin-top: var(--gap-2);
 }
 
 .offers,

@@ -7,6 +7,7 @@ import { useNow } from '../design/environment.ts';
 import NodeGuests from '../guests/NodeGuests.vue';
 import { namesOf, runs } from '../guests/guest-facts.ts';
 import { useGuests } from '../guests/guests.ts';
+import FindingList from '../health/FindingList.vue';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -83,14 +84,7 @@ const report = computed(() => fleet.reportOf(member.hostId));
       <IconButton :label="texts.closeDetails" :icon="X" @click="emit('close')" />
     </header>
 
-    <Banner v-if="member.trouble !== null" tone="bad" data-testid="node-trouble">
-      {{
-        texts.isDownOnThisNode(member.trouble.part === 'engine' ? texts.engineTitle : '/etc/pve', member.trouble.reason)
-      }}
-    </Banner>
-    <Banner v-if="member.machineFault !== undefined" tone="warn" data-testid="node-machine-fault">
-      {{ texts.onThisMachine(member.machineFault) }}
-    </Banner>
+    <FindingList :findings="member.findings ?? []" data-testid="node-trouble" />
 
     <div class="actions">
       <Button

@@ -6,6 +6,7 @@ import { linksOf } from '../addresses/choices.ts';
 import type { ClusterMember, HostView } from '../../electron/host/api.ts';
 import { useGuestDrag } from '../guests/drag-guest.ts';
 import { useGuests } from '../guests/guests.ts';
+import FindingsPanel from '../health/FindingsPanel.vue';
 import OperationsPlace from '../operation/OperationsPlace.vue';
 import { goTo, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -218,6 +219,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
               <AttentionPanel v-if="selected === null && view === 'ring'" :nodes="nodes" @select="click" />
             </div>
           </Menu>
+          <FindingsPanel :cluster="cluster" />
           <FailurePanel v-if="whatIf === null" :cluster="cluster" :broken="broken" />
           <AdoptedPanel v-if="cluster.adopted !== null" :cluster="cluster" :adopted="cluster.adopted" />
         </template>

@@ -37,8 +37,7 @@ const isRunning = computed(() =>
 
 /** The upgrade would end at this node, because its engine may not restart now. */
 const obstacle = computed(() => {
-  const { reportOf } = fleet;
-  const known = { cluster, guests: null, operations: [], reportOf, details: null };
+  const known = { cluster, guests: null, operations: [], details: null };
   return older.value.find(({ nodeId }) => mayStop(factsOf(known, nodeId, 'pause')).answer === 'no');
 });
 

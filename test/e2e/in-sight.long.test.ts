@@ -1,6 +1,7 @@
 /** Tests that names, menus and table columns stay visible in small windows. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { finding } from '../../agent/health/finding.ts';
 import type { HostView, NetworkCell, OpenApply, OperationView, Snapshot } from '../../electron/host/api.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot } from './invented-clusters.ts';
@@ -114,14 +115,7 @@ test('a chosen cell of the network, and a node that is renamed, stay chosen', as
         engineHears: null,
       })),
   );
-  const lossy = {
-    rule: 'loss',
-    severity: 'bad',
-    link: 0,
-    hosts: [],
-    sentence: 'Packets are lost.',
-    remedy: '',
-  } as const;
+  const lossy = { ...finding('loss', 'error', 'Packets are lost.'), link: 0, hosts: [] };
   const tested: Snapshot = {
     ...snapshot,
     networkTests: [
@@ -135,7 +129,7 @@ test('a chosen cell of the network, and a node that is renamed, stay chosen', as
         links: [0],
         cells,
         hosts: [1, 2, 3].map((id) => ({ id, name: `pve${id}`, hostId: `prod-${id}` })),
-        problems: [{ ...lossy, cells: [{ from: 1, to: 2, link: 0 }] }],
+        findings: [{ ...lossy, cells: [{ from: 1, to: 2, link: 0 }] }],
       },
     ],
   };

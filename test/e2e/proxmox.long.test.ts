@@ -1,8 +1,8 @@
 /** Tests the pages on an invented cluster of Proxmox VE: a trial of the firewall, and the button for a stranded node. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { finding } from '../../agent/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../electron/host/api.ts';
-import { words } from '../../electron/words/index.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';
@@ -12,7 +12,10 @@ const FILE = 'firewall/cluster.fw';
 function withStrandedNode(): Snapshot {
   const snapshot = inventedSnapshot([{ name: 'virt', nodes: 3, off: [3] }], 0);
   const node = { manager: 'proxmox', corosync: '3.1.9', programs: [], running: true, links: [] } as const;
-  const stranded = { nodeId: 3, name: 'pve3' };
+  const stranded = finding('stranded', 'error', 'pve3 cannot return to the ring: it has version 3 of corosync.conf.', {
+    evidence: [{ node: 'pve3', text: '/etc/corosync/corosync.conf has config_version 3.' }],
+    remedy: { text: 'It needs the file of the cluster.', action: { kind: 'bring-back', nodeId: 3, name: 'pve3' } },
+  });
   const adopted: AdoptedCluster = {
     manager: 'proxmox',
     versions: 'Corosync 3.1.9',
@@ -20,19 +23,10 @@ function withStrandedNode(): Snapshot {
     can: [],
     cannot: [],
     offers: [],
-    findings: [
-      {
-        id: 'stranded-pve3',
-        tone: 'bad',
-        sentence: words.isStranded('pve3', 3, 4),
-        advice: words.bringItBack,
-        stranded,
-      },
-    ],
   };
   return {
     ...snapshot,
-    clusters: snapshot.clusters.map((cluster) => ({ ...cluster, adopted })),
+    clusters: snapshot.clusters.map((cluster) => ({ ...cluster, adopted, findings: [stranded] })),
     hosts: snapshot.hosts.map((host) => ({
       ...host,
       agent: { kind: 'absent' },

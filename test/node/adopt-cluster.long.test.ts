@@ -94,16 +94,12 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
     const found = await until(
       'the finding',
       20_000,
-      () => on.cluster.adopted?.findings.find(({ id }) => id === 'drift-db3') ?? null,
+      () => on.cluster.findings.find(({ id, nodes }) => id === 'drift' && nodes.join() === 'db3') ?? null,
     );
-    assert.equal(found.sentence, 'db3 has another corosync.conf than db1 and db2: both say version 1.');
-    assert.match(found.advice ?? '', /apply the right one/);
+    assert.equal(found.message, 'db3 has another corosync.conf than db1 and db2: both say version 1.');
+    assert.match(found.remedy?.text ?? '', /apply the right one/);
     await hosts.run('db3', `sed -i 's/token: 2500/token: 2000/' /${LOCAL_CONF}`);
-    await until(
-      'no finding',
-      20_000,
-      () => on.cluster.adopted?.findings.every(({ id }) => id !== 'drift-db3') === true,
-    );
+    await until('no finding', 20_000, () => on.cluster.findings.every(({ id }) => id !== 'drift'));
   });
 
   test('an apply takes effect on every node, and stays when it is confirmed', async () => {
@@ -235,9 +231,9 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
     const found = await until(
       'the finding',
       30_000,
-      () => on.cluster.adopted?.findings.find(({ id }) => id === 'stopped-db3') ?? null,
+      () => on.cluster.findings.find(({ id, nodes }) => id === 'stopped' && nodes.join() === 'db3') ?? null,
     );
-    assert.match(found.advice ?? '', /corosync start/);
+    assert.match(found.remedy?.text ?? '', /corosync start/);
     // The app reads the hosts one by one, so the votes may still come from an earlier reading of another host.
     await until('two votes', 20_000, () => on.cluster.quorum.totalVotes === 2);
     await hosts.run('db3', 'service corosync start');

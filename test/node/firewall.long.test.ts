@@ -10,11 +10,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { answerText, mayStop } from '../../agent/may-stop/may-stop.ts';
 import type { FirewallState, ReachAnswer } from '../../agent/rpc/api.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { namespacePath, nodeNamespace } from '../../electron/lab/namespace/network.ts';
 import { labPaths, readState, type LabState } from '../../electron/lab/state.ts';
+import { factsOf } from '../../renderer/may-stop/facts-of.ts';
 import { answerOn, sendFrom, type SentPacket } from './firewall/packets.ts';
 import { LabNodes, until, whyNoLab, type Outcome } from './lab-nodes.ts';
 
@@ -259,6 +261,16 @@ IN ACCEPT -p tcp -dport 9104`);
       const seen = createHash('sha256').update(present).digest('hex');
       await done(await app.api.applyFirewall(id, { files: [{ path, text, seen }], confirmWithinMs: 60_000 }));
       await until('the trial in the app', 10_000, () => cluster()?.firewallChange?.phase === 'confirm');
+      const shown = cluster() ?? assert.fail('no cluster');
+      const known = {
+        cluster: shown,
+        guests: (await app.api.guests(id)).guests,
+        operations: [],
+        details: await app.api.askBeforeStop(id, 2),
+      };
+      const inApp = answerText(mayStop(factsOf(known, 2, 'off')));
+      assert.match(inApp, /^No: a change of the cluster is under way\.\n.* is changing the firewall/);
+      assert.equal(lab.on('pve1', 'pvecm may-stop pve2').out, inApp);
       assert.equal(await app.api.confirmFirewall(id), 'Every node keeps the new rules.');
       assert.equal((await app.api.firewall(id)).lastChange?.outcome, 'confirmed');
       assert.deepEqual((await app.api.firewall(id)).nodes[2]?.surroundings?.localNetwork, [`${state.network}.0/24`]);

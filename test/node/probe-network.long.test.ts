@@ -10,7 +10,6 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
 import { nodeLayout } from '../../agent/node/layout.ts';
-import type { Problem } from '../../agent/health/network/rules.ts';
 import { must } from '../../electron/lab/run.ts';
 import { address4, TestNetwork, whyNoNamespaces, type Host } from './namespaces.ts';
 import { until } from './lab-nodes.ts';
@@ -95,7 +94,7 @@ class ProbeHosts {
     const command = [process.execPath, main, 'pvecm', 'probe', '--json', ...options].join(' ');
     // Its exit code says that there are problems.
     const out = await this.network.host(from).run('env', [...names, 'sh', '-c', `${command} || true`]);
-    return (JSON.parse(out) as { problems: Problem[] }).problems.map(({ sentence }) => sentence);
+    return (JSON.parse(out) as { problems: { sentence: string }[] }).problems.map(({ sentence }) => sentence);
   }
 
   async remove(): Promise<void> {

@@ -229,11 +229,11 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     await hosts.run('pve1', 'corosync-cfgtool -R');
     await hosts.on('pve3', 'service corosync start');
     await until('Corosync ends on pve3', 30_000, async () => (await hosts.on('pve3', 'pidof corosync')).stdout === '');
-    const findings = () => on.cluster.adopted?.findings ?? [];
+    const findings = () => on.cluster.findings;
     await until('one finding, and no advice that cannot work', 20_000, () => {
       return (
         findings()
-          .map(({ id }) => id)
+          .map(({ id, nodes }) => `${id}-${nodes.join('-')}`)
           .filter((id) => /^(stranded|drift|stopped)-/.test(id))
           .join() === 'stranded-pve3'
       );
@@ -258,6 +258,6 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     assert.equal(view.state, 'done', JSON.stringify(view, null, 1));
     assert.equal(on.onDisk('pve3'), next);
     assert.equal(readFileSync(hosts.path('pve3', `${LOCAL_CONF}.version-${version}`), 'utf8'), old);
-    await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ stranded }) => stranded));
+    await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ id }) => id === 'stranded'));
   });
 });

@@ -63,6 +63,7 @@ function adopted(nodes: readonly { readonly name: string; readonly facts: Adopte
     hostId,
     reachable: live,
     report: asReport(own),
+    inspection: own,
     reportedMs: 0,
     heardMs: 0,
   }));
@@ -74,7 +75,7 @@ function adopted(nodes: readonly { readonly name: string; readonly facts: Adopte
 }
 
 const FINDINGS = (nodes: Parameters<typeof adopted>[0]): string[] =>
-  adopted(nodes).cluster.findings.map(({ sentence }) => sentence);
+  adopted(nodes).view.findings.map(({ message }) => message);
 
 describe('a host without an agent', () => {
   test('reports as an agent would: members, votes, ring id, links', () => {
@@ -124,7 +125,7 @@ describe('a host without an agent', () => {
     const partly = facts('db1', { stats: { kind: 'late' }, links: { kind: 'missing' } });
     const { view, cluster } = adopted([{ name: 'db1', facts: partly }]);
     assert.equal(view.quorum.quorate, true);
-    const gap = cluster.findings.find(({ id }) => id === 'gaps-db1')?.sentence ?? '';
+    const gap = view.findings.find(({ id, nodes }) => id === 'gaps' && nodes.join() === 'db1')?.message ?? '';
     assert.match(gap, /statistics .*no answer in time/);
     assert.match(gap, /corosync-cfgtool\): the command is not installed/);
   });
@@ -153,7 +154,9 @@ describe('what is said of an adopted cluster', () => {
     const stats = recorded('knet.stats').replace(/(node2\.link0\.connected .* = )1/, '$10');
     const found = FINDINGS([{ name: 'db1', facts: facts('db1', { conf: said(moved), stats: said(stats) }) }]);
     assert.equal(found[0], 'corosync.conf gives db1 the address 10.243.114.11 on link 0, and db1 does not have it.');
-    assert.doesNotMatch(found.join(' '), /Link 0 from db1/);
+    assert.doesNotMatch(found.join(' '), /Link 0 /);
+    const [down] = FINDINGS([{ name: 'db1', facts: facts('db1', { stats: said(stats) }) }]);
+    assert.equal(down, 'Link 0 between db1 and db2 is down.');
   });
   test('a file that lies on the disk and was never loaded', () => {
     const newer = said(setConfigVersion(conf, 2));
@@ -202,14 +205,14 @@ describe('a node of Proxmox VE', () => {
   });
   test('whose pve-cluster has stopped is loud, with how to start it', () => {
     const own = facts('db1', { ...PVE, 'tree-mount': said('', 1), 'tree-conf': said('', 1) });
-    const { cluster, view } = adopted([{ name: 'db1', facts: own }]);
+    const { view } = adopted([{ name: 'db1', facts: own }]);
     assert.deepEqual(view.members[0]?.trouble, {
       part: 'files',
       reason: 'pve-cluster does not run: systemctl start pve-cluster.',
     });
-    const [first] = cluster.findings;
-    assert.deepEqual([first?.id, first?.tone], ['no-tree-db1', 'bad']);
-    assert.match(first?.advice ?? '', /systemctl start pve-cluster/);
+    const [first] = view.findings;
+    assert.deepEqual([first?.id, first?.nodes, first?.severity], ['no-tree', ['db1'], 'error']);
+    assert.match(first?.remedy?.text ?? '', /systemctl start pve-cluster/);
   });
   test('whose own file lags behind the tree’s is named', () => {
     const own = { ...PVE, 'tree-conf': said(setConfigVersion(conf, 5)) };
@@ -331,8 +334,8 @@ quorum {
         conf: said(seed),
         'corosync-version': said(`Corosync Cluster Engine, version '${version}'`),
       });
-      const found = adopted([{ name: 'db1', facts: own }]).cluster.findings.find(({ id }) => id === 'old-dialect');
-      assert.match(found?.advice ?? '', words);
+      const found = adopted([{ name: 'db1', facts: own }]).view.findings.find(({ id }) => id === 'old-dialect');
+      assert.match(found?.remedy?.text ?? '', words);
     });
   }
 });
@@ -352,7 +355,7 @@ describe('a node of Proxmox VE that is off', () => {
     return adopted([
       { name: 'db1', facts: facts('db1', { ...proxmox(clusters), quorum: without('3') }) },
       { name: 'db3', facts: facts('db3', { ...proxmox(own), ...stopped, ...more }) },
-    ]).cluster.findings.flatMap((finding) => finding.stranded?.name ?? []);
+    ]).view.findings.flatMap((finding) => finding.remedy?.action?.name ?? []);
   };
 
   test('is stranded only with an older file of the same cluster, which still lists it', () => {

@@ -6,8 +6,11 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
 import { nodeLayout } from '../../agent/node/layout.ts';
-import { diskFaults, machineFaults, nameFaults, type Disk } from '../../agent/inspect/machine.ts';
-import { withMachine } from '../../agent/health/node/outage.ts';
+import type { DiskFacts, MachineFacts } from '../../agent/health/node/facts.ts';
+import { fault } from '../../agent/health/node/fault.ts';
+import { nodeFindings } from '../../agent/health/node/machine.ts';
+import { troubleOf } from '../../agent/health/node/reported.ts';
+import { machineFacts, nodeNameOf } from '../../agent/inspect/machine.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-machine-'));
 after(() => rmSync(root, { recursive: true }));
@@ -25,9 +28,13 @@ const confOf = (...addresses: readonly string[]): string =>
     })),
   });
 
+const FINE: MachineFacts = { hostname: 'pve1', nodeName: 'pve1', disks: [], confDiagnostics: [] };
+const summaries = (facts: Partial<MachineFacts>): string[] =>
+  nodeFindings(null, { ...FINE, ...facts }).map(({ summary }) => summary);
+
 test('a machine with another name than its node is told both names, and the command that helps', () => {
   const faults = (hostname: string): string =>
-    nameFaults(hostname, confOf('10.0.0.1', '10.0.0.2'), ['10.0.0.2']).join();
+    summaries({ hostname, nodeName: nodeNameOf(hostname, confOf('10.0.0.1', '10.0.0.2'), ['10.0.0.2']) }).join();
   assert.equal(faults('pve2'), '');
   assert.match(
     faults('web01'),
@@ -39,7 +46,7 @@ test('a machine with another name than its node is told both names, and the comm
 test('an address that is gone, and a name that stands for loopback, are named', async () => {
   const layout = nodeLayout({ RINGMASTER_ROOT: root, RINGMASTER_HOSTNAME: 'pve1' });
   const faults = async (...addresses: string[]): Promise<string> =>
-    (await machineFaults(layout, confOf(...addresses))).conf.join();
+    summaries({ confDiagnostics: (await machineFacts(layout, confOf(...addresses))).confDiagnostics }).join();
   assert.equal(await faults('127.0.0.1', '127.0.0.2'), '');
   assert.match(
     await faults('203.0.113.1', '203.0.113.2'),
@@ -48,16 +55,16 @@ test('an address that is gone, and a name that stands for loopback, are named', 
   assert.match(await faults('localhost', '203.0.113.2'), /ring0_addr localhost is .* on this machine.*: give the name/);
 });
 
-test('each disk that takes no writes is named once', async () => {
-  const roomy: Disk = { device: 1, freeBytes: 1e9, freeFiles: null, isReadOnly: false };
-  const disks: Record<string, Disk> = {
+test('each disk that takes no writes is named once', () => {
+  const roomy: DiskFacts = { folder: '', device: 1, freeBytes: 1e9, freeFiles: null, isReadOnly: false };
+  const disks: Record<string, DiskFacts> = {
     '/etc': roomy,
     '/var/log': { ...roomy, device: 2, freeBytes: 0 },
     '/var/lib': { ...roomy, device: 2, freeBytes: 0 },
     '/run': { ...roomy, device: 3, freeFiles: 0 },
     '/srv': { ...roomy, device: 4, isReadOnly: true },
   };
-  assert.deepEqual(await diskFaults(Object.keys(disks), async (folder) => disks[folder] ?? roomy), [
+  assert.deepEqual(summaries({ disks: Object.entries(disks).map(([folder, disk]) => ({ ...disk, folder })) }), [
     'the disk of /var/log is full: make room there',
     'the disk of /run is full, it has no inode left: delete files there',
     'the disk of /srv is read-only: "dmesg" says why',
@@ -65,10 +72,24 @@ test('each disk that takes no writes is named once', async () => {
 });
 
 test('a fault of the machine is a trouble of its own, and hides no other', () => {
-  const faults = { own: ['a disk is full'], conf: ['an address is gone'] };
-  assert.equal(withMachine(null, { own: [], conf: [] }), null);
-  const alone = { part: 'machine', reason: 'a disk is full. Also, an address is gone', sinceMs: null };
-  assert.deepEqual(withMachine(null, faults), alone);
-  const engine = { part: 'engine', reason: 'no address', sinceMs: 4 } as const;
-  assert.deepEqual(withMachine(engine, faults), { ...engine, reason: 'no address. Also, a disk is full' });
+  const disks = [{ folder: '/var', device: 1, freeBytes: 0, freeFiles: null, isReadOnly: false }];
+  const facts = { ...FINE, disks, confDiagnostics: [{ rule: 'unresolvable', message: 'pve9 is unknown.' }] };
+  const full = 'the disk of /var is full: make room there';
+  assert.equal(troubleOf(nodeFindings(null, FINE)), null);
+  assert.deepEqual(troubleOf(nodeFindings(null, facts)), {
+    part: 'machine',
+    reason: `${full}. Also, in corosync.conf, pve9 is unknown: add it to /etc/hosts`,
+    sinceMs: null,
+  });
+  const outage = { ...fault('engine', 'address-lost', 'no address'), sinceMs: 4 };
+  assert.deepEqual(troubleOf(nodeFindings(outage, facts)), {
+    part: 'engine',
+    reason: `no address. Also, ${full}`,
+    sinceMs: 4,
+  });
+  const [first] = nodeFindings(null, facts);
+  assert.deepEqual(
+    [first?.id, first?.severity, first?.message, first?.remedy],
+    ['disk-full', 'warning', 'The disk of /var is full.', { text: 'Make room there.' }],
+  );
 });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { StopKind } from '../../agent/may-stop/facts.ts';
 import { answerText, mayStop } from '../../agent/may-stop/may-stop.ts';
-import type { AdoptedCluster, GuestView, HostView, OperationView, StopDetails } from '../../electron/host/api.ts';
+import type { AdoptedCluster, GuestView, OperationView, StopDetails } from '../../electron/host/api.ts';
 import { readProxmox } from '../../electron/host/drivers/adopted/proxmox/may-stop.ts';
 import { factsOf } from '../../renderer/may-stop/facts-of.ts';
 import { inventedSnapshot, type InventedCluster } from '../e2e/invented-clusters.ts';
@@ -20,16 +20,15 @@ interface Asked {
 
 /** Returns the answer for pve1. */
 function answer({ adopted, cluster, details = {}, guests = [], kind = 'off', operations = [] }: Asked): string {
-  const { clusters, hosts } = inventedSnapshot([{ name: 'prod', nodes: 3, ...cluster }]);
+  const { clusters } = inventedSnapshot([{ name: 'prod', nodes: 3, ...cluster }]);
   const [view] = clusters;
   assert.ok(view);
-  const more = { versions: '', dialect: 'corosync3', can: [], cannot: [], findings: [], offers: [] } as const;
-  const shown = adopted === undefined ? view : { ...view, adopted: { manager: adopted, ...more } };
-  // A host without our agent reports neither load nor file system.
-  const reportOf = (id: string | null): HostView['report'] =>
-    adopted === undefined ? (hosts.find((one) => one.id === id)?.report ?? null) : null;
+  // A host without our agent reports no load.
+  const nodes = view.facts.nodes.map((one) => ({ ...one, freeMemory: null }));
+  const facts = { ...view.facts, nodes, deciding: 'corosync', hasFiles: adopted === 'proxmox' } as const;
+  const shown = adopted === undefined ? view : { ...view, facts };
   const all = { pacemaker: null, free: {}, ownStorages: {}, ...details };
-  return answerText(mayStop(factsOf({ cluster: shown, guests, operations, reportOf, details: all }, 1, kind)));
+  return answerText(mayStop(factsOf({ cluster: shown, guests, operations, details: all }, 1, kind)));
 }
 
 const QUORUM = '  Without pve1 the others keep quorum: 2 of 3 votes, 2 needed.\n';

@@ -1,7 +1,8 @@
 /** Tests that the answer about votes agrees with the bundled engine, when a node stops in the orderly way. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { StopFacts, StopNode } from '../../agent/may-stop/facts.ts';
+import type { NodeFacts } from '../../agent/health/cluster/facts.ts';
+import type { StopFacts } from '../../agent/may-stop/facts.ts';
 import { stoppingVotes } from '../../agent/may-stop/votes.ts';
 import type { QuorumSettings } from '../../agent/quorum/quorum.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
@@ -34,7 +35,7 @@ function compare(count: number, more: Partial<QuorumSettings>, away: readonly nu
   cluster.kill(...away);
   cluster.regroup(ring);
   const quorum = cluster.status(leaver);
-  const nodes = ids.map((id): StopNode => ({
+  const nodes = ids.map((id): NodeFacts => ({
     nodeId: id,
     name: `pve${id}`,
     votes: 1,
@@ -56,7 +57,7 @@ function compare(count: number, more: Partial<QuorumSettings>, away: readonly nu
     pacemaker: null,
   };
   const self = nodes.find((one) => one.nodeId === leaver) ?? assert.fail();
-  const mayStop = !stoppingVotes(facts, self).some(({ weight }) => weight === 'prevents');
+  const mayStop = !stoppingVotes(facts, self).some(({ severity }) => severity === 'error');
 
   const rest = ring.filter((id) => id !== leaver);
   cluster.stop(leaver);

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import type { StopFacts, StopGuest, StopNode } from '../../agent/may-stop/facts.ts';
+import { printedAnswer } from '../../agent/cli/printed-findings.ts';
+import type { NodeFacts } from '../../agent/health/cluster/facts.ts';
+import type { StopFacts, StopGuest } from '../../agent/may-stop/facts.ts';
 import { readForecast } from '../../agent/may-stop/forecast.ts';
 import { answerText, mayStop } from '../../agent/may-stop/may-stop.ts';
 import { spread } from '../../agent/may-stop/spread.ts';
@@ -19,7 +21,7 @@ interface Case {
 
 /** Makes the facts about pve1. */
 function factsOf({ nodes = 3, away = [], behind = [], flags = [], more = {} }: Case): StopFacts {
-  const all = Array.from({ length: nodes }, (_, index): StopNode => {
+  const all = Array.from({ length: nodes }, (_, index): NodeFacts => {
     const nodeId = index + 1;
     const state = away.includes(nodeId) ? 'away' : behind.includes(nodeId) ? 'behind' : 'works';
     return { nodeId, name: `pve${nodeId}`, votes: 1, state };
@@ -254,7 +256,7 @@ describe('may a node stop', () => {
   for (const [what, given, says] of cases) test(what, () => assert.equal(said(factsOf(given)), says));
 
   test('a program reads the same from the fields', () => {
-    const { answer, findings } = mayStop(factsOf({ away: [3] }));
+    const { answer, findings } = printedAnswer(mayStop(factsOf({ away: [3] })));
     assert.equal(answer, 'no');
     assert.deepEqual(
       findings.map(({ id, weight }) => `${weight} ${id}`),

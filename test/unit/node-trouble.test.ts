@@ -7,7 +7,11 @@ import { socketsOn } from '../../agent/node/port-owner.ts';
 import type { ServiceState } from '../../agent/node/supervisor-control.ts';
 import { whyAlone } from '../../agent/inspect/alone.ts';
 import type { Greeting } from '../../agent/rollout/news/exchange.ts';
-import { presentStatus, troubleOf, type Questions, type Seen } from '../../agent/health/node/outage.ts';
+import type { ProgramFacts } from '../../agent/health/node/facts.ts';
+import { fault } from '../../agent/health/node/fault.ts';
+import { outageOf, type Questions } from '../../agent/health/node/outage.ts';
+import { troubleOf } from '../../agent/health/node/reported.ts';
+import { presentStatus } from '../../agent/inspect/present-status.ts';
 import { memoryNode } from './memory-node.ts';
 
 const CONF = `totem {
@@ -43,9 +47,9 @@ const nothing: Questions = {
 };
 
 /** Returns the trouble that a node with a stopped engine reports. `change`: replaces single facts about the node. */
-async function said(change: Partial<Seen>, questions: Partial<Questions> = {}): Promise<string | null> {
+async function said(change: Partial<ProgramFacts>, questions: Partial<Questions> = {}): Promise<string | null> {
   const { status } = aloneNode();
-  const seen: Seen = {
+  const seen: ProgramFacts = {
     status: { ...status, state: { kind: 'down', reason: 'the connection ended' } },
     pmxcfs: { service: service('pmxcfs', 'running'), ...works },
     corosync: null,
@@ -55,7 +59,8 @@ async function said(change: Partial<Seen>, questions: Partial<Questions> = {}): 
     command: (verb, name) => `${verb} ${name}`,
     ...change,
   };
-  const trouble = await troubleOf(seen, { ...nothing, ...questions });
+  const outage = await outageOf(seen, { ...nothing, ...questions });
+  const trouble = troubleOf(outage === null ? [] : [outage]);
   return trouble === null ? null : `${trouble.part}: ${trouble.reason}`;
 }
 
@@ -63,7 +68,7 @@ describe('the trouble of a node', () => {
   test('is the reason why the bundled engine does not start', async () => {
     const ownEngine = service('engine', 'failed', '/etc/corosync/authkey is missing');
     assert.equal(await said({ ownEngine }), 'engine: /etc/corosync/authkey is missing');
-    const whyNotStart = () => Promise.resolve('the program nc has UDP port 5405');
+    const whyNotStart = () => Promise.resolve(fault('ring', 'port-taken', 'the program nc has UDP port 5405'));
     assert.equal(await said({ ownEngine }, { whyNotStart }), 'engine: the program nc has UDP port 5405');
   });
   test('names the command that starts what somebody has stopped', async () => {
@@ -149,7 +154,11 @@ describe('a node that runs without the others', () => {
   ) => {
     const alone = aloneNode();
     change(alone);
-    return whyAlone(alone.node.ports, alone.status, { ask: () => Promise.resolve(greeting), owner: () => owner });
+    const found = await whyAlone(alone.node.ports, alone.status, {
+      ask: () => Promise.resolve(greeting),
+      owner: () => owner,
+    });
+    return found?.summary ?? null;
   };
   test('has another key', async () => {
     assert.match((await why({ kind: 'other-key' })) ?? '', /^the key of this node is not that of pve2: copy .*authkey/);

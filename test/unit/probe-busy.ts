@@ -1,7 +1,6 @@
 /** Runs the product's network test on simulated hosts that are busy at random times. Some of the networks have a real fault. */
 import { seeded, type Chance } from '../sim/chance.ts';
-import type { Problem } from '../../agent/health/network/rules.ts';
-import { planOf, runTest, type VirtualNetwork, type Way } from './probe-network.ts';
+import { planOf, runTest, type Problem, type VirtualNetwork, type Way } from './probe-network.ts';
 
 /** Problems that only say that something could not be measured. */
 const isModest = ({ rule }: Problem): boolean => rule === 'unmeasured' || rule === 'absent';

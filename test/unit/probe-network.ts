@@ -1,11 +1,15 @@
 /** A network test between hosts in memory, in virtual time and with the faults that a test asks for. */
 import { createSecretKey } from 'node:crypto';
+import { printedProblem } from '../../agent/cli/printed-findings.ts';
+import type { ProbeResult } from '../../agent/health/network/facts.ts';
 import { Measurement, type Outgoing } from '../../agent/probe/measurement.ts';
-import { resultOf, type ProbeResult } from '../../agent/probe/result.ts';
+import { resultOf } from '../../agent/probe/result.ts';
 import { comingPacket } from '../../agent/probe/packet.ts';
 import type { ProbePlan } from '../../agent/probe/plan.ts';
 import type { HostReport } from '../../agent/probe/report.ts';
-import { problemsOf, type Problem } from '../../agent/health/network/rules.ts';
+import { networkFindings, type NetworkFinding } from '../../agent/health/network/rules.ts';
+
+export type Problem = ReturnType<typeof printedProblem>;
 
 const key = createSecretKey(Buffer.alloc(32));
 
@@ -54,6 +58,8 @@ const hasEngine = ({ hosts }: ProbePlan, host: number): boolean =>
 export function runTest(network: VirtualNetwork): {
   readonly plan: ProbePlan;
   readonly result: ProbeResult;
+  readonly findings: readonly NetworkFinding[];
+  /** The findings as `pvecm probe --json` prints them. */
   readonly problems: readonly Problem[];
   readonly tookMs: number;
 } {
@@ -125,5 +131,6 @@ export function runTest(network: VirtualNetwork): {
   }
   const reports = plan.leader !== null ? (ended.get(1) ?? []) : [...ended].flatMap(([, all]) => all.slice(0, 1));
   const result = resultOf(plan, reports);
-  return { plan, result, problems: problemsOf(plan, result), tookMs: now };
+  const findings = networkFindings(plan, result);
+  return { plan, result, findings, problems: findings.map(printedProblem), tookMs: now };
 }

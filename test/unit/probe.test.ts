@@ -4,11 +4,11 @@ import { describe, test } from 'node:test';
 import { networkChecks } from '../../agent/probe/checks.ts';
 import { isTestPacket } from '../../agent/engine/totem/test-packet.ts';
 import { decodePacket, encodePacket, testKeyOf, type Packet } from '../../agent/probe/packet.ts';
-import type { Cell } from '../../agent/probe/result.ts';
+import type { Cell } from '../../agent/health/network/facts.ts';
 import type { Outgoing } from '../../agent/probe/measurement.ts';
 import { pathsFrom, readPlan } from '../../agent/probe/plan.ts';
 import { RoundTrips } from '../../agent/probe/round-trips.ts';
-import { problemsOf } from '../../agent/health/network/rules.ts';
+import { networkFindings } from '../../agent/health/network/rules.ts';
 import { storageTraffic } from '../../agent/probe/storage-traffic.ts';
 import { planOf, runTest, type VirtualNetwork } from './probe-network.ts';
 
@@ -24,7 +24,7 @@ function everyNth(n: number): () => boolean {
 
 describe('a network test', () => {
   test('finds no problem on a good network, and measures the round trip', () => {
-    const { problems, result } = runTest({});
+    const { findings, problems, result } = runTest({});
     assert.deepEqual(problems, []);
     assert.equal(result.cells.length, 6);
     for (const { loss, latency, largest } of result.cells) {
@@ -32,7 +32,7 @@ describe('a network test', () => {
       assert.ok(latency !== null && latency.median >= 400 && latency.median <= 1100, `${latency?.median} µs`);
       assert.deepEqual(largest, { sent: 1500, arrived: 1500 });
     }
-    assert.match(networkChecks(result, problems)[0]?.detail ?? '', /every packet arrived/);
+    assert.match(networkChecks(result, findings)[0]?.detail ?? '', /every packet arrived/);
   });
 
   test('names the way on which nothing arrives, the firewall and the port', () => {
@@ -44,6 +44,9 @@ describe('a network test', () => {
       runTest(network).problems[0]?.remedy,
       'Look at the firewall of pve3: it must accept UDP port 5405 from 10.0.0.2.',
     );
+    const [first] = runTest(network).findings;
+    assert.deepEqual([first?.severity, first?.nodes, first?.evidence[0]?.node], ['error', ['pve2', 'pve3'], 'pve3']);
+    assert.match(first?.evidence[0]?.text ?? '', /^(\d+) of \1 packets from pve2 were lost/);
   });
 
   test('names a host once when it has the same problem with all others', () => {
@@ -188,7 +191,7 @@ describe('beside a running engine a network test', () => {
         ...(from === 1 && to.id === 2 ? way : {}),
       })),
     );
-    return problemsOf(plan, { cells, absent: [], clocks: [], links: [] }).map(({ rule }) => rule);
+    return networkFindings(plan, { cells, absent: [], clocks: [], links: [] }).map(({ id }) => id);
   };
 
   test('does not accuse a network on which only the port of the test is blocked', () => {

@@ -1,7 +1,7 @@
 /** Tests which facts `pvecm may-stop` reads on a node: guests, disks, memory of the other nodes, and open changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { stopFacts } from '../../agent/cli/stop-facts.ts';
+import { readStopFacts } from '../../agent/cli/stop-facts.ts';
 import { newConf } from '../../agent/conf/index.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../agent/guests/conf/storage-conf.ts';
@@ -43,7 +43,9 @@ test('the answer follows from the files of the tree', async () => {
     const tree = await node.ports.tree.status();
     const state = { status, tree: tree && { ...tree, synced: true }, trouble: null, unusedDatabase: null };
     const wanted = status.members.find(({ name }) => name === 'pve2') ?? assert.fail('there is no pve2');
-    return answerText(mayStop(await stopFacts(node.ports.tree, { ...state, guestsWaiting: null }, wanted)));
+    return answerText(
+      mayStop(await readStopFacts(node.ports, { ...state, findings: [], guestsWaiting: null }, wanted)),
+    );
   };
   assert.equal(
     await say(),

@@ -1,5 +1,5 @@
 /** Names the places of a fault in few words: "between pve5 and all others" instead of one line for each cell. Pure. */
-import type { Cell } from '../../probe/result.ts';
+import type { Cell } from './facts.ts';
 
 export interface Place {
   readonly cells: readonly Cell[];

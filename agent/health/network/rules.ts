@@ -1,8 +1,8 @@
-/** The rules by which a network is fit for a cluster, each with its sentence and its remedy. Pure; the desktop uses it too. */
+/** The rules by which a network is fit for a cluster, each with its sentence and its remedy. */
 import { networkOf } from '../../conf/index.ts';
-import type { Cell, ProbeResult } from '../../probe/result.ts';
+import { finding, worstFirst, type Evidence, type Finding, type Severity } from '../finding.ts';
+import type { Cell, ProbeResult, TestedAddress, TestedHosts } from './facts.ts';
 import { placesOf, type Place } from './places.ts';
-import { type ProbeAddress, type ProbePlan } from '../../probe/plan.ts';
 
 /**
  * "The final %loss number should be < 1%", "latencies under 2 milliseconds" (pvecm(1), Network Requirements). With more than
@@ -16,51 +16,84 @@ const MOST_LOSS_FOR_SIZES = 0.3;
 /** Every IPv6 network carries packets of this size, and so does every usable one with IPv4. Bytes. */
 const LEAST_MTU = 1280;
 
-export interface Problem {
-  readonly rule: string;
-  /** `bad`: a cluster does not work, or not for long. */
-  readonly severity: 'bad' | 'warn';
+/** An error means that a cluster does not work on this network, or not for long. */
+export interface NetworkFinding extends Finding {
   /** Null when it does not concern one link. */
   readonly link: number | null;
-  /** The ways that have it; empty for a problem of hosts. */
+  /** The ways that have it; empty for a finding about hosts. */
   readonly cells: readonly { readonly from: number; readonly to: number; readonly link: number }[];
   readonly hosts: readonly number[];
-  readonly sentence: string;
-  readonly remedy: string;
+}
+
+/** A finding in a large cluster shows the measurements of no more ways than this. */
+const MOST_EVIDENCE = 6;
+
+interface Found extends Said {
+  readonly id: string;
+  readonly severity: Severity;
+  readonly link: number | null;
+  readonly cells: readonly Cell[];
+  readonly hosts: readonly number[];
+}
+
+function networkFinding(
+  plan: TestedHosts,
+  { cells, hosts, id, link, message, remedy, severity }: Found,
+): NetworkFinding {
+  const { name } = linkOf(plan, link ?? 0);
+  const nodes = [...new Set([...hosts, ...cells.flatMap(({ from, to }) => [from, to])])].map(name);
+  const evidence = cells.slice(0, MOST_EVIDENCE).flatMap((cell) => measurement(cell, name));
+  return {
+    ...finding(id, severity, message, { nodes, evidence, remedy }),
+    link,
+    cells: cells.map((cell) => ({ from: cell.from, to: cell.to, link: cell.link })),
+    hosts,
+  };
+}
+
+function measurement({ counted, from, latency, loss, to }: Cell, name: Link['name']): Evidence[] {
+  if (loss === null) return [];
+  const time = latency === null ? '' : `; a round trip takes ${ms(latency.median)}`;
+  return [
+    {
+      node: name(to),
+      text: `${Math.round(loss * counted)} of ${counted} packets from ${name(from)} were lost${time}.`,
+    },
+  ];
 }
 
 /** The worst first. `whyAbsent`: reasons that are known, by host. */
-export function problemsOf(
-  plan: ProbePlan,
+export function networkFindings(
+  plan: TestedHosts,
   result: ProbeResult,
   whyAbsent: ReadonlyMap<number, string> = new Map(),
-): Problem[] {
+): NetworkFinding[] {
   const found = [
     ...absentHosts(plan, result, whyAbsent),
     ...linksOf(plan).flatMap((link) => [
-      ...CELL_RULES.flatMap((rule) => cellProblems(rule, plan, result, link)),
+      ...CELL_RULES.flatMap((rule) => cellFindings(rule, plan, result, link)),
       ...unmeasured(plan, result, link),
       ...subnets(plan, result, link),
       ...storage(plan, result, link),
     ]),
     ...clocks(plan, result),
   ];
-  return found.sort((a, b) => Number(b.severity === 'bad') - Number(a.severity === 'bad'));
+  return worstFirst(found.map((one) => networkFinding(plan, one)));
 }
 
-export const linksOf = ({ hosts }: Pick<ProbePlan, 'hosts'>): number[] =>
+export const linksOf = ({ hosts }: Pick<TestedHosts, 'hosts'>): number[] =>
   [...new Set(hosts.flatMap(({ addresses }) => addresses.map(({ link }) => link)))].sort((a, b) => a - b);
 
 // --- rules for the way from one host to another ---
 
 interface Said {
-  readonly sentence: string;
+  readonly message: string;
   readonly remedy: string;
 }
 
 interface CellRule {
   readonly id: string;
-  readonly severity: Problem['severity'];
+  readonly severity: Severity;
   /** Packets that were lost in a host's own queues cannot be the cause. */
   readonly provenWhenDisturbed?: boolean;
   /** A host that was busy may be the cause, though it has lost nothing. */
@@ -70,12 +103,12 @@ interface CellRule {
   readonly say: (place: Place, on: Link) => Said;
 }
 
-/** The link of a problem, with words for its sentences. */
+/** The link of a finding, with words for its sentences. */
 interface Link {
   /** ` on link 1`; empty when there is only one. */
   readonly words: string;
   readonly name: (host: number) => string;
-  readonly address: (host: number) => ProbeAddress | undefined;
+  readonly address: (host: number) => TestedAddress | undefined;
 }
 
 const isCut = ({ loss }: Cell): boolean => loss === 1;
@@ -89,11 +122,11 @@ const usual = ({ latency, worth }: Cell): number => (worth.kind === 'late' ? lat
 const CELL_RULES: readonly CellRule[] = [
   {
     id: 'no-packets',
-    severity: 'bad',
+    severity: 'error',
     provenWhenDisturbed: true,
     applies: (cell) => isCut(cell) && !worksForEngine(cell),
     say: (place, on) => ({
-      sentence: `No packet arrives ${place.words}${on.words}${place.isOneWay ? '; the other way works' : ''}.`,
+      message: `No packet arrives ${place.words}${on.words}${place.isOneWay ? '; the other way works' : ''}.`,
       remedy: place.isOneWay
         ? `Look at the firewall of ${receivers(place, on)}: it must accept ${ports(place, on)}${senders(place, on)}.`
         : `Look at cables, VLANs and firewalls: ${ports(place, on)} must pass both ways.`,
@@ -101,76 +134,76 @@ const CELL_RULES: readonly CellRule[] = [
   },
   {
     id: 'engine-port',
-    severity: 'bad',
+    severity: 'error',
     provenWhenDisturbed: true,
     // Only when the packets of the test get through to the same host.
     applies: (cell) => (cell.loss ?? 1) < MOST_LOSS_FOR_SIZES && cell.reachesEngine === false,
     say: (place, on) => ({
-      sentence: `UDP port ${enginePort(place, on)}, which the cluster uses, is blocked ${place.words}${on.words}.`,
+      message: `UDP port ${enginePort(place, on)}, which the cluster uses, is blocked ${place.words}${on.words}.`,
       remedy: `Allow it in the firewall of ${receivers(place, on)}${senders(place, on)}.`,
     }),
   },
   {
     id: 'engine-link',
-    severity: 'bad',
+    severity: 'error',
     provenWhenDisturbed: true,
     applies: (cell, back) =>
       !isCut(cell) && back !== undefined && !isCut(back) && cell.engineHears === false && cell.reachesEngine === null,
     say: (place, on) => ({
-      sentence: `The cluster has no link ${place.words}${on.words}, although the packets of this test arrive.`,
+      message: `The cluster has no link ${place.words}${on.words}, although the packets of this test arrive.`,
       remedy: `Check that the cluster engine runs on both, and that UDP port ${enginePort(place, on)} is open.`,
     }),
   },
   {
     id: 'test-port',
-    severity: 'warn',
+    severity: 'warning',
     provenWhenDisturbed: true,
     applies: (cell) => isCut(cell) && worksForEngine(cell),
     say: (place, on) => ({
-      sentence: `Nothing could be measured ${place.words}${on.words}. The cluster itself works there.`,
+      message: `Nothing could be measured ${place.words}${on.words}. The cluster itself works there.`,
       remedy: `To measure, allow UDP port ${list(place.cells.flatMap(({ to }) => on.address(to)?.port ?? []))} between the nodes.`,
     }),
   },
   {
     id: 'loss',
-    severity: 'bad',
+    severity: 'error',
     applies: (cell) => !isCut(cell) && losesTooMuch(cell.loss ?? 0, cell.counted),
     say: (place, on) => ({
-      sentence: `${percent(worst(place.cells, ({ loss }) => loss ?? 0))} of the packets are lost ${place.words}${on.words}.`,
+      message: `${percent(worst(place.cells, ({ loss }) => loss ?? 0))} of the packets are lost ${place.words}${on.words}.`,
       remedy: 'Look for a bad cable, a duplex mismatch or an overloaded switch. A cluster needs less than 1 %.',
     }),
   },
   {
     id: 'too-slow',
-    severity: 'bad',
+    severity: 'error',
     applies: (cell) => usual(cell) >= LIMITS.tooSlowUs,
     say: (place, on) => ({
-      sentence: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
+      message: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
       remedy: 'A cluster of more than three nodes does not work over such a distance. Use a local network.',
     }),
   },
   {
     id: 'slow',
-    severity: 'warn',
+    severity: 'warning',
     applies: (cell) => usual(cell) >= LIMITS.slowUs && usual(cell) < LIMITS.tooSlowUs,
     say: (place, on) => ({
-      sentence: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
+      message: `A round trip ${place.words}${on.words} takes ${ms(worst(place.cells, usual))}.`,
       remedy: 'A cluster needs less than 2 ms: use a local network that other traffic does not fill.',
     }),
   },
   {
     id: 'peaks',
-    severity: 'warn',
+    severity: 'warning',
     isAboutTime: true,
     applies: (cell) => usual(cell) < LIMITS.slowUs && (cell.latency?.p99 ?? 0) >= LIMITS.tooSlowUs,
     say: (place, on) => ({
-      sentence: `One packet in a hundred takes ${ms(worst(place.cells, ({ latency }) => latency?.p99 ?? 0))} ${place.words}${on.words}.`,
+      message: `One packet in a hundred takes ${ms(worst(place.cells, ({ latency }) => latency?.p99 ?? 0))} ${place.words}${on.words}.`,
       remedy: 'Other traffic or a busy host delays them. Give the cluster a network of its own.',
     }),
   },
   {
     id: 'size',
-    severity: 'warn',
+    severity: 'warning',
     applies: ({ largest, loss }) =>
       largest !== null &&
       (loss ?? 1) < MOST_LOSS_FOR_SIZES &&
@@ -180,32 +213,32 @@ const CELL_RULES: readonly CellRule[] = [
       const sent = worst(place.cells, ({ largest }) => largest?.sent ?? 0);
       const arrived = Math.min(...place.cells.map(({ largest }) => largest?.arrived ?? 0));
       return {
-        sentence: `Packets of ${sent} bytes get lost ${place.words}${on.words}; those of ${arrived} arrive.`,
+        message: `Packets of ${sent} bytes get lost ${place.words}${on.words}; those of ${arrived} arrive.`,
         remedy: `Set the same MTU on all interfaces and switch ports, or ${arrived} on the interfaces of this link.`,
       };
     },
   },
   {
     id: 'querier',
-    severity: 'bad',
+    severity: 'error',
     applies: (cell) => !isCut(cell) && isForgotten(cell),
     say: (place, on) => {
       const last = worst(place.cells, ({ multicast }) => multicast?.lastMs ?? 0);
       return {
-        sentence: `Multicast ${place.words}${on.words} ends after ${Math.round(last / 1000)} s; other packets still arrive.`,
+        message: `Multicast ${place.words}${on.words} ends after ${Math.round(last / 1000)} s; other packets still arrive.`,
         remedy: 'The switch watches IGMP, and nobody asks for members: turn on an IGMP querier, or IGMP snooping off.',
       };
     },
   },
   {
     id: 'multicast',
-    severity: 'bad',
+    severity: 'error',
     applies: (cell) =>
       !losesTooMuch(cell.loss ?? 1, cell.counted) &&
       losesTooMuch(cell.multicast?.loss ?? 0, cell.counted) &&
       !isForgotten(cell),
     say: (place, on) => ({
-      sentence: `${percent(worst(place.cells, ({ multicast }) => multicast?.loss ?? 0))} of the multicast packets are lost ${place.words}${on.words}.`,
+      message: `${percent(worst(place.cells, ({ multicast }) => multicast?.loss ?? 0))} of the multicast packets are lost ${place.words}${on.words}.`,
       remedy: 'Allow multicast on the switches, or use a transport without it: knet or udpu.',
     }),
   },
@@ -223,18 +256,18 @@ function losesTooMuch(loss: number, counted: number): boolean {
 const isForgotten = ({ multicast }: Cell): boolean =>
   multicast !== null && multicast.lastMs > 0 && multicast.silentMs >= MULTICAST_SILENCE_MS;
 
-function cellProblems(rule: CellRule, plan: ProbePlan, { cells }: ProbeResult, link: number): Problem[] {
+function cellFindings(rule: CellRule, plan: TestedHosts, { cells }: ProbeResult, link: number): Found[] {
   const all = cells.filter((cell) => cell.link === link && cell.loss !== null);
   const backOf = ({ from, to }: Cell): Cell | undefined => all.find((one) => one.from === to && one.to === from);
   const faulty = all.filter((cell) => isProven(rule, cell) && rule.applies(cell, backOf(cell)));
   if (faulty.length === 0) return [];
   const on = linkOf(plan, link);
   return placesOf(faulty, all, on.name).map((place) => ({
-    rule: rule.id,
+    id: rule.id,
     severity: rule.severity,
     link,
     hosts: [],
-    cells: place.cells.map(({ from, to }) => ({ from, to, link })),
+    cells: place.cells,
     ...rule.say(place, on),
   }));
 }
@@ -245,7 +278,7 @@ function isProven({ provenWhenDisturbed = false, isAboutTime = false }: CellRule
 }
 
 /** The ways of which nothing can be said, so that a test that was broken off or disturbed does not look like a good one. */
-function unmeasured(plan: ProbePlan, { cells, absent }: ProbeResult, link: number): Problem[] {
+function unmeasured(plan: TestedHosts, { cells, absent }: ProbeResult, link: number): Found[] {
   const all = cells.filter((cell) => cell.link === link && !absent.includes(cell.from) && !absent.includes(cell.to));
   const on = linkOf(plan, link);
   /** The test found a fault that a busy host may have caused. */
@@ -253,17 +286,17 @@ function unmeasured(plan: ProbePlan, { cells, absent }: ProbeResult, link: numbe
     CELL_RULES.some((rule) => !isProven(rule, cell) && rule.applies(cell, undefined));
   const isUnknown = (cell: Cell): boolean =>
     cell.loss === null || cell.worth.kind === 'unfinished' || (cell.worth.kind === 'disturbed' && isDoubtful(cell));
-  const problems = (faulty: readonly Cell[], what: (place: Place) => string, remedy: string): Problem[] =>
+  const findings = (faulty: readonly Cell[], what: (place: Place) => string, remedy: string): Found[] =>
     placesOf(faulty, all, on.name).map((place) => {
       const busy = new Set(place.cells.flatMap(({ worth }) => (worth.kind === 'whole' ? [] : worth.busy)));
       const why = busy.size === 0 ? '' : `: ${list([...busy].map(on.name))} ${busy.size === 1 ? 'was' : 'were'} busy`;
       return {
-        rule: 'unmeasured',
-        severity: 'warn',
+        id: 'unmeasured',
+        severity: 'warning',
         link,
         hosts: [],
-        cells: place.cells.map(({ from, to }) => ({ from, to, link })),
-        sentence: `${what(place)}${on.words} could not be measured${why}.`,
+        cells: place.cells,
+        message: `${what(place)}${on.words} could not be measured${why}.`,
         remedy: busy.size === 0 ? 'Test again, and let the test run to its end.' : remedy,
       };
     });
@@ -276,8 +309,8 @@ function unmeasured(plan: ProbePlan, { cells, absent }: ProbeResult, link: numbe
     !isCutBack(cell) &&
     (cell.latency?.least === undefined || isDoubtful(cell));
   return [
-    ...problems(all.filter(isUnknown), ({ words }) => `The network ${words}`, 'Test again when there is less to do.'),
-    ...problems(
+    ...findings(all.filter(isUnknown), ({ words }) => `The network ${words}`, 'Test again when there is less to do.'),
+    ...findings(
       all.filter((cell) => !isUnknown(cell) && isLate(cell)),
       ({ words }) => `How long packets take ${words}`,
       'All else was measured. Test again when there is less to do.',
@@ -285,8 +318,8 @@ function unmeasured(plan: ProbePlan, { cells, absent }: ProbeResult, link: numbe
   ];
 }
 
-function linkOf(plan: ProbePlan, number: number): Link {
-  const host = (id: number): ProbePlan['hosts'][number] | undefined => plan.hosts.find((one) => one.id === id);
+function linkOf(plan: TestedHosts, number: number): Link {
+  const host = (id: number): TestedHosts['hosts'][number] | undefined => plan.hosts.find((one) => one.id === id);
   return {
     words: linksOf(plan).length > 1 ? ` on link ${number}` : '',
     name: (id) => host(id)?.name ?? `host ${id}`,
@@ -318,16 +351,16 @@ const ports = ({ cells }: Place, on: Link): string => {
 
 // --- rules for hosts ---
 
-function absentHosts(plan: ProbePlan, { absent }: ProbeResult, reasons: ReadonlyMap<number, string>): Problem[] {
+function absentHosts(plan: TestedHosts, { absent }: ProbeResult, reasons: ReadonlyMap<number, string>): Found[] {
   return plan.hosts
     .filter(({ id }) => absent.includes(id))
     .map(({ id, name }) => ({
-      rule: 'absent',
-      severity: 'bad',
+      id: 'absent',
+      severity: 'error',
       link: null,
       cells: [],
       hosts: [id],
-      sentence: `${name} did not take part${reasons.has(id) ? `: ${reasons.get(id)}` : '.'}`,
+      message: `${name} did not take part${reasons.has(id) ? `: ${reasons.get(id)}` : '.'}`,
       remedy: reasons.has(id)
         ? 'Test again when this is solved.'
         : plan.leader === null
@@ -336,7 +369,7 @@ function absentHosts(plan: ProbePlan, { absent }: ProbeResult, reasons: Readonly
     }));
 }
 
-function clocks(plan: ProbePlan, result: ProbeResult): Problem[] {
+function clocks(plan: TestedHosts, result: ProbeResult): Found[] {
   const nameOf = (host: number): string => plan.hosts.find(({ id }) => id === host)?.name ?? `host ${host}`;
   const wrong = result.clocks.filter(({ offsetMs }) => Math.abs(offsetMs) >= LIMITS.clockMs);
   // With two hosts nobody knows which clock is right.
@@ -345,22 +378,22 @@ function clocks(plan: ProbePlan, result: ProbeResult): Problem[] {
     const apart = Math.abs(offsetMs);
     const hosts = isPair ? result.clocks.map((one) => one.host) : [host];
     const by = apart < 1000 ? `${Math.round(apart)} ms` : `${(apart / 1000).toFixed(1)} s`;
-    const sentence = isPair
+    const message = isPair
       ? `The clocks of ${list(hosts.map(nameOf))} differ by ${by}.`
       : `The clock of ${nameOf(host)} is ${by} ${offsetMs > 0 ? 'ahead of' : 'behind'} the others.`;
     return {
-      rule: 'clock',
-      severity: apart >= LIMITS.clockStopMs ? 'bad' : 'warn',
+      id: 'clock',
+      severity: apart >= LIMITS.clockStopMs ? 'error' : 'warning',
       link: null,
       cells: [],
       hosts,
-      sentence,
+      message,
       remedy: 'Synchronise the clocks, for instance with the package chrony.',
     } as const;
   });
 }
 
-function subnets(plan: ProbePlan, { links }: ProbeResult, link: number): Problem[] {
+function subnets(plan: TestedHosts, { links }: ProbeResult, link: number): Found[] {
   const on = linkOf(plan, link);
   const networks = new Map<string, number[]>();
   for (const { host, link: number, prefix } of links) {
@@ -374,12 +407,12 @@ function subnets(plan: ProbePlan, { links }: ProbeResult, link: number): Problem
   const [odd] = smallFirst;
   return [
     {
-      rule: 'subnet',
-      severity: 'warn',
+      id: 'subnet',
+      severity: 'warning',
       link,
       cells: [],
       hosts: odd?.[1] ?? [],
-      sentence: `The hosts are in different networks${on.words}: ${smallFirst
+      message: `The hosts are in different networks${on.words}: ${smallFirst
         .map(([network, hosts]) => `${list(hosts.map(on.name))} in ${network}`)
         .join(', ')}.`,
       remedy: 'Give all of them addresses in one subnet, so that no router is between them.',
@@ -387,7 +420,7 @@ function subnets(plan: ProbePlan, { links }: ProbeResult, link: number): Problem
   ];
 }
 
-function storage(plan: ProbePlan, { links }: ProbeResult, link: number): Problem[] {
+function storage(plan: TestedHosts, { links }: ProbeResult, link: number): Found[] {
   const on = linkOf(plan, link);
   const sharing = links.filter((one) => one.link === link && one.storage.length > 0);
   if (sharing.length === 0) return [];
@@ -395,12 +428,12 @@ function storage(plan: ProbePlan, { links }: ProbeResult, link: number): Problem
   const kinds = list(sharing.flatMap((one) => one.storage).slice(0, 3));
   return [
     {
-      rule: 'storage',
-      severity: 'warn',
+      id: 'storage',
+      severity: 'warning',
       link,
       cells: [],
       hosts,
-      sentence: `Storage uses the same network${on.words} on ${list(hosts.map(on.name))}: ${kinds}.`,
+      message: `Storage uses the same network${on.words} on ${list(hosts.map(on.name))}: ${kinds}.`,
       remedy: 'Give the cluster a network of its own: a busy storage delays its messages, and nodes drop out.',
     },
   ];

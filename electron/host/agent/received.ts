@@ -2,6 +2,7 @@
  * Validates data from other machines, which may be compromised or of another version. Limits keep one value from
  * freezing the page, and control characters are made visible. Pure.
  */
+import { SEVERITIES } from '../../../agent/health/finding.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import { z } from 'zod';
 import { readReport, type HostReport } from '../../../agent/probe/report.ts';
@@ -116,6 +117,20 @@ const engine = z.looseObject({
   }),
 });
 
+const nodePart = z.enum(['engine', 'ring', 'files', 'machine']);
+
+const nodeFinding = z.object({
+  id: name,
+  severity: z.enum(SEVERITIES),
+  message: sentence,
+  summary: sentence,
+  nodes: z.array(name).max(MOST_NODES),
+  evidence: z.array(z.object({ node: name, text: sentence })).max(100),
+  remedy: z.object({ text: sentence }).nullable(),
+  part: nodePart,
+  sinceMs: time.nullable(),
+});
+
 const report = z.looseObject({
   hostname: name,
   agentVersion: name,
@@ -148,11 +163,14 @@ const report = z.looseObject({
     })
     .nullable(),
   trouble: z
-    .object({ part: z.enum(['engine', 'ring', 'files', 'machine']), reason: sentence, sinceMs: time.nullable() })
+    .object({ part: nodePart, reason: sentence, sinceMs: time.nullable() })
     .nullable()
     .optional()
     // A newer agent may know more parts than this app.
     .catch(undefined),
+  // Without them the app shows `trouble`.
+  findings: z.array(nodeFinding).max(100).optional().catch(undefined),
+  underWay: sentence.nullable().optional(),
   apply: z
     .looseObject({
       id: name,

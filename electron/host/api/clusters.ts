@@ -1,4 +1,6 @@
 /** Types for clusters on the page: members, links, health. */
+import type { ClusterFacts } from '../../../agent/health/cluster/facts.ts';
+import type { Finding } from '../../../agent/health/finding.ts';
 import type { OpenFirewallChange, RejectedConf, OpenApply } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
 import type { EngineKind } from '../../../agent/node/engine-preference.ts';
@@ -79,6 +81,8 @@ export interface ClusterMember {
   readonly trouble: { readonly part: 'engine' | 'files'; readonly reason: string } | null;
   /** A clause on what is wrong with its name, addresses or disks while it takes part; missing when nothing is. */
   readonly machineFault?: string;
+  /** What the node has found itself; missing when it has found nothing. `trouble` and `machineFault` summarize it. */
+  readonly findings?: readonly Finding[];
   /** The number of its virtual machines and containers, also while it is down; null when unknown. */
   readonly guests: number | null;
   /** The votes and quorum if it failed now; null when it is absent. */
@@ -105,6 +109,9 @@ export interface ClusterView {
   /** The votes in one sentence: `Quorate: 3 of 3 votes, 2 needed.` */
   readonly summary: string;
   readonly health: ClusterHealth;
+  readonly facts: ClusterFacts;
+  /** The findings of the rules for clusters, the worst first. */
+  readonly findings: readonly Finding[];
   /** Parts that do not hear each other, the shown one first; empty when the cluster is whole. */
   readonly islands: readonly ClusterIsland[];
   readonly writability: 'writable' | 'read-only' | 'unknown';

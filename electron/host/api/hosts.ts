@@ -114,17 +114,6 @@ export interface AdoptedNode {
   readonly gaps: readonly string[];
 }
 
-/** Something about a cluster without our agent that the user should know. */
-export interface AdoptedFinding {
-  readonly id: string;
-  readonly tone: 'info' | 'warn' | 'bad';
-  readonly sentence: string;
-  /** Null when nothing needs to be done. */
-  readonly advice: string | null;
-  /** The node that `bringBack` can return to the ring. */
-  readonly stranded?: { readonly nodeId: number; readonly name: string };
-}
-
 /** A cluster without our agent. */
 export interface AdoptedCluster {
   readonly manager: AdoptedManager;
@@ -135,7 +124,6 @@ export interface AdoptedCluster {
   /** A sentence for each thing that can or cannot be changed from here. */
   readonly can: readonly string[];
   readonly cannot: readonly string[];
-  readonly findings: readonly AdoptedFinding[];
   /**
    * Nodes of the cluster that are not in the host list. The user can add them; they are never connected to
    * automatically.
@@ -144,7 +132,7 @@ export interface AdoptedCluster {
 }
 
 /** A node's report without what it says of its whole cluster, as each of its nodes does: that is in ClusterView, once. */
-export type ShownReport = Omit<NodeReport, 'engine' | 'guests'>;
+export type ShownReport = Omit<NodeReport, 'engine' | 'findings' | 'guests'>;
 
 export interface HostView {
   readonly id: string;

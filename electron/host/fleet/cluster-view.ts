@@ -1,4 +1,8 @@
 /** Combines the reports of its members into the view of one cluster. Pure. */
+import { collectFacts, type Source } from '../../../agent/health/cluster/collect.ts';
+import type { Inspection } from '../../../agent/health/cluster/facts.ts';
+import { clusterFindings, ownFindings } from '../../../agent/health/cluster/rules.ts';
+import { findingsIn } from '../../../agent/health/node/reported.ts';
 import { formatRingId } from '../../../agent/totem/ids.ts';
 import type { Departure, MemberStatus } from '../../../agent/engine/engine.ts';
 import type { NodeReport, NodeTrouble } from '../../../agent/rpc/api.ts';
@@ -18,6 +22,8 @@ export interface HostReport {
   readonly reportedMs: number;
   /** When the host last answered at all. */
   readonly heardMs: number;
+  /** What the report of a host without our agent was made from. */
+  readonly inspection?: Inspection | null;
 }
 
 /** A host entry, to find the host of members without a report. */
@@ -38,7 +44,7 @@ const OLD_MS = 10_000;
 
 export const isOld = (heardMs: number, nowMs: number): boolean => nowMs - heardMs > OLD_MS;
 
-export const shownReport = ({ guests: _, engine: __, ...own }: NodeReport): ShownReport => own;
+export const shownReport = ({ guests: _, engine: __, findings: ___, ...own }: NodeReport): ShownReport => own;
 
 type Engine = NonNullable<NodeReport['engine']>;
 type EngineReport = HostReport & { readonly report: NodeReport & { readonly engine: Engine } };
@@ -86,11 +92,13 @@ export function clusterView(
     const answering = own?.reachable === true ? own.report : null;
     const runs = answering !== null && answering.engine.state.kind !== 'down';
     const hostId = own?.hostId ?? hostByAddress(one, hosts);
+    const findings = answering === null ? [] : findingsIn(answering);
     const trouble = answering === null ? null : troubleOf(answering);
+    const shownName = one.name ?? one.addresses[0]?.address ?? words.node(one.nodeId);
     const host = hosts.find(({ id: known }) => known === hostId);
     return {
       nodeId: one.nodeId,
-      name: one.name ?? one.addresses[0]?.address ?? words.node(one.nodeId),
+      name: shownName,
       votes: one.votes,
       addresses: one.addresses.map((own) => withInterface(own, answering)),
       state,
@@ -113,11 +121,13 @@ export function clusterView(
       diskVersion: answering?.localConfigVersion ?? null,
       trouble,
       ...(answering?.trouble?.part === 'machine' && { machineFault: answering.trouble.reason }),
+      ...(findings.length > 0 && { findings: ownFindings({ findings, name: shownName }) }),
       guests: guests === null ? null : (guests.find(({ node }) => node === one.name)?.guests ?? 0),
       ifItFailed: live && state === 'member' ? afterFailure(one.nodeId, engine) : null,
     };
   });
   members.sort((a, b) => a.nodeId - b.nodeId);
+  const facts = collectFacts({ shown: sourceOf(best, members), all: sourcesOf(seen, members), members });
   const writability = live ? (fileSystem?.writability.kind ?? 'unknown') : 'unknown';
 
   return {
@@ -150,6 +160,8 @@ export function clusterView(
       detour: detourWords(reachable, members),
       hasFiles,
     }),
+    facts: facts.cluster,
+    findings: clusterFindings(facts),
     islands: live ? islandsOf(best, reachable) : [],
     writability,
     apply: live ? openApply(reachable) : null,
@@ -168,20 +180,31 @@ function newestRejected(seen: readonly EngineReport[]): ClusterView['rejectedCon
   return { ...newest, nodes: same.map(({ report }) => report.hostname).sort() };
 }
 
-/**
- * The part that is down on a reachable node. A host without our agent lists no services, so nothing is said about its
- * /etc/pve.
- */
-function troubleOf({ engine, fileSystem, services, trouble }: EngineReport['report']): ClusterMember['trouble'] {
-  if (trouble?.part === 'engine' || trouble?.part === 'files')
-    return { part: trouble.part, reason: sentence(trouble.reason) };
-  if (trouble !== undefined && engine.state.kind !== 'down') return null;
-  // Agents of earlier versions, and hosts without an agent, report no trouble: the app finds it in the rest of their report.
-  if (engine.state.kind === 'down') return { part: 'engine', reason: sentence(engine.state.reason) };
-  const pmxcfs = services.find(({ name }) => name === 'pmxcfs');
-  if (fileSystem !== null || pmxcfs === undefined) return null;
-  if (pmxcfs.state === 'running') return { part: 'files', reason: words.pmxcfsSilent };
-  return { part: 'files', reason: sentence(pmxcfs.reason ?? words.pmxcfsDown) };
+const sourceOf = (
+  { hostId, inspection = null, reachable, report }: EngineReport,
+  members: readonly ClusterMember[],
+): Source => ({
+  nodeId: members.find((member) => member.hostId === hostId)?.nodeId ?? null,
+  isLive: reachable,
+  report,
+  inspection,
+});
+
+/** A node that was removed, and is off, says what it said last. */
+function sourcesOf(seen: readonly EngineReport[], members: readonly ClusterMember[]): Source[] {
+  const all = seen.map((one) => sourceOf(one, members));
+  const listed = all.filter(({ nodeId }) => nodeId !== null);
+  return listed.length > 0 ? listed : all;
+}
+
+/** The part that is down on a reachable node. */
+function troubleOf(report: EngineReport['report']): ClusterMember['trouble'] {
+  const [first] = findingsIn(report);
+  if (first?.part !== 'engine' && first?.part !== 'files') return null;
+  return {
+    part: first.part,
+    reason: sentence(report.trouble?.part === first.part ? report.trouble.reason : first.summary),
+  };
 }
 
 /**

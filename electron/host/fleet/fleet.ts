@@ -107,8 +107,20 @@ export class Fleet {
     if (this.#stale) {
       this.#stale = false;
       const hostsNow = [...this.#hosts.values()];
-      const reports = hostsNow.flatMap(({ id, reachable, adoptedLive, lab, report, reportedMs, heardMs }) =>
-        report === null ? [] : [{ hostId: id, reachable: reachable || adoptedLive, lab, report, reportedMs, heardMs }],
+      const reports = hostsNow.flatMap(({ id, reachable, adopted, adoptedLive, lab, report, reportedMs, heardMs }) =>
+        report === null
+          ? []
+          : [
+              {
+                hostId: id,
+                reachable: reachable || adoptedLive,
+                lab,
+                report,
+                reportedMs,
+                heardMs,
+                inspection: adopted,
+              },
+            ],
       );
       const hosts = hostsNow.map((host) => ({
         id: host.id,

@@ -1,5 +1,6 @@
 /** How healthy a cluster is, and why a member does not take part. Pure. */
 import type { Departure, EngineState, QuorumStatus } from '../../../agent/engine/engine.ts';
+import { isWitnessAway } from '../../../agent/health/cluster/collect.ts';
 import type { NodeReport, NodeTrouble } from '../../../agent/rpc/api.ts';
 import { decidingOn, survivableFailures } from '../../../agent/quorum/failures.ts';
 import type { ClusterHealth, ClusterMember, ConnectionState, EngineKind, MemberDown } from '../api.ts';
@@ -59,7 +60,7 @@ export function healthOf(cluster: ClusterState): ClusterHealth {
         : deadFiles > 0
           ? words.filesDownOn(deadFiles)
           : (detour ??
-            (linkDown ? words.linkIsDown : witnessIsAway(quorum) ? words.witnessIsAway : machineWords(members)));
+            (linkDown ? words.linkIsDown : isWitnessAway(quorum) ? words.witnessIsAway : machineWords(members)));
   if (fault === null) {
     const fragile = survives === 0 && members.length > 1;
     return { level: 'good', survives, headline: fragile ? words.allNodesWorkNow(halts) : words.allNodesWork };
@@ -72,9 +73,6 @@ function machineWords(members: ClusterState['members']): string | null {
   const faulty = members.filter(({ machineFault }) => machineFault !== undefined).length;
   return faulty === 0 ? null : words.machineFaultOn(faulty);
 }
-
-const witnessIsAway = ({ witness }: QuorumStatus): boolean =>
-  witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes);
 
 /** Counts the nodes that are away on purpose. */
 const awayWords = (changing: number, away: number): string =>

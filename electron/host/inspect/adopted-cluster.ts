@@ -1,8 +1,6 @@
-/** A cluster without our agent as the page shows it: what it is, what can be done, what is not as it should be. Pure. */
+/** A cluster without our agent as the page shows it: what it is and what can be done. Pure. */
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
 import type { AdoptedFacts } from './facts.ts';
-import { findingsOf } from './findings.ts';
-import type { AskedNode } from './findings.ts';
 import { dialectOf, majorOf } from './read-versions.ts';
 import { words } from '../../words/index.ts';
 
@@ -35,6 +33,14 @@ export function adoptedNode(facts: AdoptedFacts): AdoptedNode {
   };
 }
 
+/** One host of the cluster that was asked. */
+export interface AskedNode {
+  readonly name: string;
+  readonly facts: AdoptedFacts;
+  /** It answers now; otherwise the facts are the last that it gave. */
+  readonly live: boolean;
+}
+
 export interface Asked extends AskedNode {
   readonly hostId: string;
 }
@@ -43,8 +49,6 @@ export interface Asked extends AskedNode {
 export function adoptedCluster(nodes: readonly Asked[], members: readonly ClusterMember[]): AdoptedCluster | null {
   const [first] = nodes;
   if (first === undefined) return null;
-  // A node that was removed, and is off, says what it said last.
-  const listed = nodes.filter(({ hostId }) => members.some((member) => member.hostId === hostId));
   const manager = managerOf(nodes);
   const versions = [...new Set(nodes.flatMap(({ facts }) => facts.versions.corosync ?? []))].sort(byVersion);
   const lowest = majorOf(versions[0] ?? null);
@@ -53,7 +57,6 @@ export function adoptedCluster(nodes: readonly Asked[], members: readonly Cluste
     versions: versionWords(versions),
     dialect: dialectOf(lowest) === 'corosync2' ? 'corosync2' : 'corosync3',
     ...abilities(manager, lowest, nodes),
-    findings: findingsOf(listed.length === 0 ? nodes : listed, members),
     offers: members.flatMap(({ nodeId, name, hostId, addresses }) => {
       const address = addresses[0]?.address;
       return hostId !== null || address === undefined ? [] : [{ nodeId, name, address }];

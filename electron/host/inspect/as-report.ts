@@ -8,6 +8,7 @@ import type {
   MemberStatus,
   QuorumStatus,
 } from '../../../agent/engine/engine.ts';
+import { clusterConf, versionOf } from '../../../agent/health/cluster/inspected.ts';
 import type { NodeReport, OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import type { NodeId } from '../../../agent/totem/ids.ts';
@@ -44,13 +45,6 @@ export function asReport(facts: AdoptedFacts): NodeReport {
  */
 export const lacksTree = ({ manager, running, treeConf }: AdoptedFacts): boolean =>
   manager === 'proxmox' && running.corosync && treeConf === null;
-
-export const versionOf = (text: string | null): number | null =>
-  text === null ? null : model(parse(text)).totem.configVersion;
-
-/** The file that the cluster's settings are kept in on this host. */
-export const clusterConf = (facts: AdoptedFacts): string | null =>
-  facts.manager === 'proxmox' ? (facts.treeConf ?? facts.conf) : facts.conf;
 
 function engineStatus(facts: AdoptedFacts): EngineStatus {
   const { cmap, quorum } = facts;

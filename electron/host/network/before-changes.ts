@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { networkChecks, notTested, testedBeforeChange } from '../../../agent/probe/checks.ts';
 import { enginePorts } from '../../../agent/probe/plan.ts';
-import type { Problem } from '../../../agent/health/network/rules.ts';
+import type { NetworkFinding } from '../../../agent/health/network/rules.ts';
 import type { LinkAddress } from '../../../agent/rpc/api.ts';
 import type { Check, HostView } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -61,7 +61,7 @@ async function shortTest(
     const participants = (await who(fleet.hosts())).filter(({ whyNot }) => whyNot === null);
     const tested = participants.flatMap(({ hostId, id }) => (hostId !== null && hostIds.includes(hostId) ? [id] : []));
     const [centre = null] = tested.length === 1 ? tested : [];
-    const { result, problems } = await testedBeforeChange(async () => {
+    const { result, findings } = await testedBeforeChange(async () => {
       const measured = await measure({
         participants,
         signal,
@@ -69,9 +69,9 @@ async function shortTest(
         course: { ...COURSE, centre },
         clientOf: (one) => (one.hostId === null ? null : fleet.host(one.hostId).client),
       });
-      return { ...measured, problems: measured.problems.filter((one) => concerns(one, tested)) };
+      return { ...measured, findings: measured.findings.filter((one) => concerns(one, tested)) };
     });
-    return networkChecks(result, problems);
+    return networkChecks(result, findings);
   } catch (error) {
     return [notTested(error as Error)];
   }
@@ -81,7 +81,7 @@ async function shortTest(
  * Tells whether a problem concerns one of the tested hosts. A test of several hosts also measures the paths between the
  * members.
  */
-function concerns({ cells, hosts }: Problem, tested: readonly number[]): boolean {
+function concerns({ cells, hosts }: NetworkFinding, tested: readonly number[]): boolean {
   const about = [...hosts, ...cells.flatMap(({ from, to }) => [from, to])];
   return about.length === 0 || about.some((id) => tested.includes(id));
 }

@@ -1,10 +1,11 @@
 /** Runs a network test: every agent gets the plan at the same time, and their reports become one result. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { resultOf, type ProbeResult } from '../../../agent/probe/result.ts';
+import type { ProbeResult } from '../../../agent/health/network/facts.ts';
+import { resultOf } from '../../../agent/probe/result.ts';
 import { leastInterval, type ProbePlan } from '../../../agent/probe/plan.ts';
 import type { HostReport } from '../../../agent/probe/report.ts';
-import { problemsOf, type Problem } from '../../../agent/health/network/rules.ts';
+import { networkFindings, type NetworkFinding } from '../../../agent/health/network/rules.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { Participant } from './participants.ts';
@@ -13,7 +14,7 @@ import { words } from '../../words/index.ts';
 export interface Measured {
   readonly plan: ProbePlan;
   readonly result: ProbeResult;
-  readonly problems: readonly Problem[];
+  readonly findings: readonly NetworkFinding[];
 }
 
 interface Measuring {
@@ -98,5 +99,5 @@ export async function measure(measuring: Measuring): Promise<Measured> {
     signal.removeEventListener('abort', cancel);
   }
   const result = resultOf(plan, [...reports.values()]);
-  return { plan, result, problems: problemsOf(plan, result, reasons) };
+  return { plan, result, findings: networkFindings(plan, result, reasons) };
 }

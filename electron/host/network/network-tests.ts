@@ -1,7 +1,8 @@
 /** The network tests that the user has started: one for each cluster, and one for the free hosts. */
+import { findingText } from '../../../agent/health/finding.ts';
 import { resultOf, progressOf } from '../../../agent/probe/result.ts';
 import { enginePorts } from '../../../agent/probe/plan.ts';
-import { linksOf, problemsOf } from '../../../agent/health/network/rules.ts';
+import { linksOf, networkFindings } from '../../../agent/health/network/rules.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { NetworkTest, NetworkTestOrder } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -54,7 +55,7 @@ export class NetworkTests {
             links: linksOf(measured.plan),
             packets,
             cells: measured.result.cells,
-            problems: measured.problems,
+            findings: measured.findings,
             hosts: participants.map(({ id: host, name: called, hostId }) => ({ id: host, name: called, hostId })),
           });
           this.#changed();
@@ -70,12 +71,12 @@ export class NetworkTests {
           onReports: (plan, reports) => {
             const result = resultOf(plan, reports);
             // The missing packets may still come.
-            const problems = problemsOf(plan, result).filter(({ rule }) => rule !== 'absent' && rule !== 'unmeasured');
-            show({ plan, result, problems }, progressOf(plan, reports), null);
+            const findings = networkFindings(plan, result).filter(({ id }) => id !== 'absent' && id !== 'unmeasured');
+            show({ plan, result, findings }, progressOf(plan, reports), null);
           },
         });
         show(measured, 1, Date.now());
-        const output = measured.problems.map(({ sentence, remedy }) => `${sentence} ${remedy}`);
+        const output = measured.findings.map(findingText);
         step({ ...shown, state: 'done', output: output.length === 0 ? [words.noProblems] : output });
         if (signal.aborted) throw new Error(words.cancelled);
       },

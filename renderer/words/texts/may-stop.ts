@@ -6,9 +6,6 @@ export const texts = {
   mayBeSwitchedOff: (name: Shown) => `May ${name} be switched off now?`,
   asking: 'Asking the nodes',
   notAsked: (why: Shown) => `The nodes did not answer all questions: ${why}`,
-  proxmoxHa: 'HA of Proxmox VE',
-  isBeingApplied: (version: Shown, author: Shown) =>
-    `Version ${version} of corosync.conf, applied by ${author}, is on trial. Wait for its end.`,
   isUnderWay: (title: Shown) => `This app is at work: ${title}. Wait for its end.`,
   beginMaintenance: 'Begin maintenance…',
 } as const;

@@ -1,12 +1,12 @@
 /** corosync.conf of an adopted cluster: opened, planned, put on trial, confirmed, rolled back. */
 import { hostname } from 'node:os';
+import { versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { model, parse } from '../../../../agent/conf/index.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { ApplyOrder, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { PlacedStep } from '../agent/join.ts';
-import { versionOf } from '../../inspect/as-report.ts';
 import { askFencing, withSbd, type Fencing } from './fencing.ts';
 import type { AdoptedHistory, BegunApply } from './history.ts';
 import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './survey.ts';

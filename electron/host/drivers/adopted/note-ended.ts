@@ -1,5 +1,6 @@
 /** Learns from the nodes how applies ended that this app did not end itself. */
-import { asReport, clusterConf } from '../../inspect/as-report.ts';
+import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
+import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { AdoptedHistory } from './history.ts';
 import type { SshConnection } from '../../ssh/connection.ts';

@@ -1,6 +1,7 @@
 /** Plans an apply on an adopted cluster: the agent's own plan, changed where there is no agent. Pure. */
 import { planApply, type PastApply, type Wanted } from '../../../../agent/changes/edit-conf/plan.ts';
 import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.ts';
+import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse } from '../../../../agent/conf/index.ts';
 import { keptSettings } from '../../../../agent/engine/kept-settings.ts';
@@ -8,9 +9,8 @@ import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import { err, ok, type Result } from '../../../../agent/result.ts';
 import type { AdoptedManager, ApplyPlan } from '../../api.ts';
-import { clusterConf, versionOf } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
-import { strangeAddresses } from '../../inspect/own-addresses.ts';
+import { strangeAddresses } from '../../../../agent/health/cluster/own-addresses.ts';
 import { words } from '../../../words/index.ts';
 
 export interface PlanGround {

@@ -1,11 +1,12 @@
 /** The cluster that a procedure works on: its nodes as they are now, and whether it can be changed from here. */
 import { createHash } from 'node:crypto';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
+import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
 import type { AdoptedManager, ClusterView } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { managerOf, whyReadOnly } from '../../inspect/adopted-cluster.ts';
-import { asReport, clusterConf, lacksTree } from '../../inspect/as-report.ts';
+import { asReport, lacksTree } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 import { TrialHost } from './trial/trial-host.ts';
 import { words } from '../../../words/index.ts';

@@ -3,9 +3,9 @@ import { Procedure } from '../../../../../agent/procedure.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { words } from '../../../../words/index.ts';
 import { digestOf, type GroundNode, survey } from '../survey.ts';
-import { strangeAddresses } from '../../../inspect/own-addresses.ts';
+import { strangeAddresses } from '../../../../../agent/health/cluster/own-addresses.ts';
 import { LOCAL_CONF } from '../../../inspect/questions.ts';
-import { strandedOf } from '../../../inspect/stranded.ts';
+import { strandedOf } from '../../../../../agent/health/cluster/stranded.ts';
 import { firstMissing, until } from '../wait.ts';
 import type { Watch } from '../watch.ts';
 

@@ -1,7 +1,7 @@
 /** Asks a cluster for the facts about a node that is to stop which only its nodes know. Changes nothing. */
 import { ownStoragesIn } from '../../../../../agent/guests/own-storages.ts';
 import { forecastScript, readForecast } from '../../../../../agent/may-stop/forecast.ts';
-import { freeMemory } from '../../../../../agent/may-stop/measured.ts';
+import { freeMemory, measuredByPmxcfs } from '../../../../../agent/may-stop/measured.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { words } from '../../../../words/index.ts';
 import { askMembers, membersOf } from '../ask-members.ts';
@@ -29,7 +29,12 @@ export async function askBeforeStop(fleet: Fleet, clusterId: string, nodeId: num
     const isFinal = typeof pacemaker !== 'string' && (pacemaker !== null || adopted?.manager !== 'pacemaker');
     return isFinal ? { pacemaker } : null;
   });
-  return sanitized({ pacemaker: forecast?.pacemaker ?? doubt, free: {}, ownStorages: {} });
+  const rrd = await fleet
+    .reachableMembers(clusterId)[0]
+    ?.client?.read('.rrd')
+    .catch(() => undefined);
+  const measured = rrd === undefined ? { free: {} } : measuredByPmxcfs(Buffer.from(rrd, 'base64').toString());
+  return sanitized({ ...measured, pacemaker: forecast?.pacemaker ?? doubt, ownStorages: {} });
 }
 
 async function askProxmox(fleet: Fleet, clusterId: string, node: string): Promise<StopDetails> {

@@ -1,6 +1,6 @@
 /** Which file the nodes have after a trial, as they say themselves. Pure. */
 import { setConfigVersion } from '../../../../../agent/conf/index.ts';
-import { clusterConf } from '../../../inspect/as-report.ts';
+import { clusterConf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import { words } from '../../../../words/index.ts';
 

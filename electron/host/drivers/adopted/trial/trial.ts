@@ -4,11 +4,11 @@
  */
 import { randomUUID } from 'node:crypto';
 import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
+import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { Procedure, Say } from '../../../../../agent/procedure.ts';
 import { setConfigVersion } from '../../../../../agent/conf/index.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
-import { versionOf } from '../../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import { digestOf, type Ground, type GroundNode } from '../survey.ts';
 import { patienceS } from './patience.ts';

@@ -1,9 +1,7 @@
-/**
- * Finds addresses in corosync.conf that their nodes do not have. Such a link fails although the network works. Pure.
- */
-import { isIP } from 'node:net';
-import { model, parse, plainAddress } from '../../../agent/conf/index.ts';
-import type { AdoptedFacts } from './facts.ts';
+/** Finds addresses in corosync.conf that their nodes do not have. Such a link fails although the network works. */
+import { familyOf } from '../../conf/address.ts';
+import { model, parse, plainAddress } from '../../conf/index.ts';
+import type { Inspection } from './facts.ts';
 
 export interface StrangeAddress {
   readonly nodeId: number;
@@ -16,7 +14,7 @@ export interface StrangeAddress {
 
 export function strangeAddresses(
   conf: string,
-  nodes: readonly { readonly nodeId: number; readonly name: string; readonly facts: Pick<AdoptedFacts, 'addresses'> }[],
+  nodes: readonly { readonly nodeId: number; readonly name: string; readonly facts: Pick<Inspection, 'addresses'> }[],
 ): StrangeAddress[] {
   const { nodelist } = model(parse(conf));
   return nodes.flatMap(({ nodeId, name, facts }) => {
@@ -25,7 +23,7 @@ export function strangeAddresses(
     const listed = nodelist.find((node) => node.nodeId === nodeId)?.addresses ?? [];
     return listed.flatMap(({ link, address }) =>
       // Skip names, which may have another address on that node, and nodes that reported no address.
-      own.length === 0 || isIP(address) === 0 || address.startsWith('127.') || has.has(plainAddress(address))
+      own.length === 0 || familyOf(address) === null || address.startsWith('127.') || has.has(plainAddress(address))
         ? []
         : [{ nodeId, name, link, address, own }],
     );

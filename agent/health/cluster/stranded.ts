@@ -1,13 +1,13 @@
 /**
  * Finds nodes of Proxmox VE that missed a change of corosync.conf. Corosync ends where its config_version is lower than that of
- * the ring (cmap_sync_activate in exec/cmap.c), and pmxcfs gets the new file only through that ring. Pure.
+ * the ring (cmap_sync_activate in exec/cmap.c), and pmxcfs gets the new file only through that ring.
  */
-import { model, parse } from '../../../agent/conf/index.ts';
-import type { AdoptedFacts } from './facts.ts';
-import { versionOf } from './as-report.ts';
+import { model, parse } from '../../conf/index.ts';
+import type { Inspection } from './facts.ts';
+import { versionOf } from './inspected.ts';
 
 interface Seen {
-  readonly facts: AdoptedFacts;
+  readonly facts: Inspection;
 }
 
 export interface Stranded<T extends Seen> {

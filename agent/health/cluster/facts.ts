@@ -1,0 +1,103 @@
+/** The one set of facts about a cluster, with or without our agent. collect.ts makes it; every rule reads it. */
+import type { Deciding } from '../../quorum/failures.ts';
+import type { NodeFinding } from '../node/fault.ts';
+
+export interface NodeFacts {
+  readonly nodeId: number;
+  readonly name: string;
+  readonly votes: number;
+  /** `behind`: in the ring, but its /etc/pve does not serve, or lacks the latest files. `away`: not in the ring. */
+  readonly state: 'works' | 'behind' | 'away';
+  /** The node itself answers. Of the other nodes only the ring tells. */
+  readonly hasReported?: boolean;
+  readonly inMaintenance?: boolean;
+  /** Bytes; null when unknown. */
+  readonly freeMemory?: number | null;
+  /** The number of its guests; null when unknown. */
+  readonly guests?: number | null;
+}
+
+export interface Votes {
+  readonly quorate: boolean;
+  readonly expectedVotes: number;
+  /** Includes the votes that a witness gives. */
+  readonly totalVotes: number;
+  readonly quorum: number;
+  readonly flags: readonly string[];
+}
+
+export interface BrokenLink {
+  /** The lower id first. */
+  readonly nodes: readonly [number, number];
+  readonly link: number;
+}
+
+/** What holds for the whole cluster. It is small, because the page gets it each second. */
+export interface ClusterFacts {
+  /** All nodes of the cluster. */
+  readonly nodes: readonly NodeFacts[];
+  readonly quorum: Votes;
+  readonly deciding: Deciding;
+  /** The nodes share /etc/pve, which needs quorum. Other clusters pause their services without it. */
+  readonly hasFiles: boolean;
+  /** Pairs of members that reach each other only through a third one. */
+  readonly apart: readonly (readonly [number, number])[];
+  /** The links between members that are down. */
+  readonly linksDown: readonly BrokenLink[];
+  /** The witness of the cluster does not vote. */
+  readonly witnessAway: boolean;
+  /** A sentence for each change of the cluster that is under way. */
+  readonly underWay: readonly string[];
+}
+
+/** What the app reads over SSH on a host without our agent (electron/host/inspect). */
+export interface Inspection {
+  readonly hostname: string;
+  readonly addresses: readonly { readonly address: string }[];
+  readonly versions: {
+    readonly corosync: string | null;
+    readonly proxmox: string | null;
+    readonly packages: ReadonlyMap<string, string>;
+  };
+  /** The release of Corosync. */
+  readonly major: number | null;
+  readonly systemd: boolean;
+  readonly manager: 'proxmox' | 'pacemaker' | 'plain';
+  readonly running: { readonly corosync: boolean };
+  readonly treeMounted: boolean;
+  /** /etc/corosync/corosync.conf, and on Proxmox VE /etc/pve/corosync.conf. */
+  readonly conf: string | null;
+  readonly treeConf: string | null;
+  readonly cmap: ReadonlyMap<string, string>;
+  readonly quorum: { readonly quorate: boolean; readonly members: readonly { readonly nodeId: number }[] } | null;
+  /** `downs`: how often knet has lost the link since Corosync started. */
+  readonly links: readonly { readonly peer: number; readonly link: number; readonly downs: number }[];
+  /** The redundant rings of Corosync 2. */
+  readonly toolLinks: readonly { readonly link: number; readonly fault: string | null }[];
+  readonly trial: { readonly decided: string | null; readonly meta: { readonly firewall?: unknown } } | null;
+  /** A sentence for each fact that could not be read. */
+  readonly gaps: readonly string[];
+}
+
+/** What one host has told of itself. */
+export interface HostFacts {
+  readonly name: string;
+  /** Null when the host cannot be matched with a node. */
+  readonly nodeId: number | null;
+  /** It answers now; otherwise these are the last facts that it gave. */
+  readonly isLive: boolean;
+  /** The config_version that its engine runs, and that of the file on its disk. Null when unknown. */
+  readonly runningVersion: number | null;
+  readonly diskVersion: number | null;
+  /** What the node has found itself. */
+  readonly findings: readonly NodeFinding[];
+  /** Null on a node with our agent. */
+  readonly inspection: Inspection | null;
+}
+
+export interface Facts {
+  readonly cluster: ClusterFacts;
+  readonly hosts: readonly HostFacts[];
+  /** The names of the nodes that are not in the app's list of hosts. */
+  readonly unlisted: readonly string[];
+}

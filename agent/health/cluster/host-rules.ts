@@ -1,0 +1,66 @@
+/** Rules for hosts on which a program does not run, and for those of which something is unknown. */
+import { listed } from '../../conf/named-node.ts';
+import { finding, type Rule } from '../finding.ts';
+import type { Facts } from './facts.ts';
+import { answering, inspected } from './inspected.ts';
+import { strandedOf } from './stranded.ts';
+
+const stranded: Rule<Facts> = (facts) =>
+  strandedOf(answering(facts)).map(({ node: { name }, nodeId, source, version, clusterVersion }) => {
+    const message = `${name} cannot return to the ring: it has version ${version} of corosync.conf, and the cluster has version ${clusterVersion}.`;
+    return finding('stranded', 'error', message, {
+      nodes: [name],
+      evidence: [
+        { node: name, text: `/etc/corosync/corosync.conf has config_version ${version}.` },
+        { node: source.name, text: `It has quorum, and /etc/pve/corosync.conf has config_version ${clusterVersion}.` },
+      ],
+      remedy: {
+        text: 'It needs the file of the cluster and a restart of Corosync. Then it starts its guests that start at boot.',
+        action: { kind: 'bring-back', nodeId, name },
+      },
+    });
+  });
+
+const corosyncStopped: Rule<Facts> = (facts) => {
+  const hosts = answering(facts).filter((one) => !one.facts.running.corosync);
+  // A start of Corosync does not help a stranded node.
+  const lost = hosts.length === 0 ? [] : strandedOf(answering(facts)).map(({ node }) => node.name);
+  return hosts
+    .filter(({ name }) => !lost.includes(name))
+    .map(({ name, facts: { systemd } }) =>
+      finding('stopped', 'error', `Corosync does not run on ${name}.`, {
+        nodes: [name],
+        remedy: systemd
+          ? 'Look at "journalctl -b -u corosync" there, then start it: systemctl start corosync.'
+          : 'Start it there: service corosync start.',
+      }),
+    );
+};
+
+const treeNotMounted: Rule<Facts> = (facts) =>
+  answering(facts)
+    .filter(({ facts: { manager, treeMounted } }) => manager === 'proxmox' && !treeMounted)
+    .map(({ name }) => {
+      const message = `/etc/pve is not mounted on ${name}: pve-cluster does not run. No guest can be started or changed there.`;
+      const remedy = 'Look at "journalctl -b -u pve-cluster" there, then start it: systemctl start pve-cluster.';
+      return finding('no-tree', 'error', message, { nodes: [name], remedy });
+    });
+
+const gaps: Rule<Facts> = (facts) =>
+  inspected(facts).flatMap(({ name, isLive, facts: own }) => {
+    const nodes = [name];
+    if (!isLive)
+      return finding('unreachable', 'info', `${name} is unreachable. What it said last is shown.`, { nodes });
+    if (own.gaps.length === 0 || !own.running.corosync) return [];
+    return finding('gaps', 'info', `${name} did not answer every question: ${own.gaps.join(' ')}`, { nodes });
+  });
+
+const notCompared: Rule<Facts> = (facts) => {
+  const { unlisted: nodes } = facts;
+  if (nodes.length === 0 || inspected(facts).length === 0) return [];
+  const message = `${listed(nodes)} ${nodes.length === 1 ? 'is' : 'are'} known by name only: files and versions there are not compared.`;
+  const remedy = 'Add them as hosts to see them too, and to be able to change the cluster.';
+  return [finding('unseen', 'info', message, { nodes, remedy })];
+};
+
+export const HOST_RULES = [stranded, corosyncStopped, treeNotMounted, gaps, notCompared];

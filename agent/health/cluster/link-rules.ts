@@ -1,0 +1,81 @@
+/** Rules for the links between the nodes. */
+import { listed } from '../../conf/named-node.ts';
+import { finding, type Rule } from '../finding.ts';
+import type { Facts } from './facts.ts';
+import { answering, clusterConf } from './inspected.ts';
+import { strangeAddresses, type StrangeAddress } from './own-addresses.ts';
+
+/** More falls than this of one link since the start are worth a word. */
+const MANY_DOWNS = 3;
+/** A link of a large cluster joins thousands of pairs. */
+const MOST_EVIDENCE = 6;
+
+const strangeOf = (facts: Facts): StrangeAddress[] =>
+  answering(facts).flatMap(({ facts: own, name, nodeId }) =>
+    nodeId === null || !own.running.corosync
+      ? []
+      : strangeAddresses(clusterConf(own) ?? '', [{ nodeId, name, facts: own }]),
+  );
+
+/** The network is not the cause where a node does not have its address. */
+const isExplained = (strange: readonly StrangeAddress[], link: number, ends: readonly (number | null)[]): boolean =>
+  strange.some((one) => one.link === link && ends.includes(one.nodeId));
+
+const nameIn = ({ cluster }: Facts, id: number): string =>
+  cluster.nodes.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
+
+const wrongAddresses: Rule<Facts> = (facts) =>
+  strangeOf(facts).map(({ name, link, address, own }) => {
+    const message = `corosync.conf gives ${name} the address ${address} on link ${link}, and ${name} does not have it.`;
+    const remedy = `${name} has ${listed(own)}. Correct corosync.conf, or give the address to an interface of ${name}.`;
+    return finding('address', 'error', message, { nodes: [name], remedy });
+  });
+
+const faultyRings: Rule<Facts> = (facts) =>
+  answering(facts).flatMap(({ name, facts: { toolLinks } }) =>
+    toolLinks.flatMap(({ link, fault }) => {
+      if (fault === null) return [];
+      const remedy = `Repair that network, then run on ${name}: corosync-cfgtool -r.`;
+      return finding('ring-faulty', 'error', `Ring ${link} is faulty on ${name}: ${fault}.`, { nodes: [name], remedy });
+    }),
+  );
+
+/** One finding for each link, because one cable or switch breaks it for many pairs of nodes. */
+const linksDown: Rule<Facts> = (facts) => {
+  const strange = strangeOf(facts);
+  const down = facts.cluster.linksDown.filter(({ link, nodes }) => !isExplained(strange, link, nodes));
+  const apart = new Set(facts.cluster.apart.map((pair) => pair.join()));
+  const nameOf = (id: number): string => nameIn(facts, id);
+  return [...Map.groupBy(down, ({ link }) => link)].map(([link, pairs]) => {
+    const common = (pairs[0]?.nodes ?? []).filter((id) => pairs.every(({ nodes }) => nodes.includes(id))).map(nameOf);
+    const where =
+      common.length === 0
+        ? `between ${pairs.length} pairs of nodes`
+        : `between ${common.join(' and ')}${common.length === 1 ? ` and ${pairs.length} other nodes` : ''}`;
+    const other = pairs.some(({ nodes }) => apart.has(nodes.join())) ? '' : '; the ring uses another link';
+    const shown = pairs.length === 1 ? [] : pairs.slice(0, MOST_EVIDENCE);
+    return finding('link-down', 'warning', `Link ${link} ${where} is down${other}.`, {
+      nodes: common,
+      evidence: shown.map(({ nodes: [a, b] }) => ({ node: nameOf(a), text: `No connection to ${nameOf(b)}.` })),
+      remedy: `Check the network of link ${link} between them.`,
+    });
+  });
+};
+
+const flappingLinks: Rule<Facts> = (facts) => {
+  const strange = strangeOf(facts);
+  const isDown = (link: number, ends: readonly (number | null)[]): boolean =>
+    facts.cluster.linksDown.some((one) => one.link === link && one.nodes.every((id) => ends.includes(id)));
+  return answering(facts).flatMap(({ name, nodeId, facts: { links } }) =>
+    links.flatMap(({ peer, link, downs }) => {
+      const ends = [nodeId, peer];
+      if (downs < MANY_DOWNS || isExplained(strange, link, ends) || isDown(link, ends)) return [];
+      const other = nameIn(facts, peer);
+      const message = `Link ${link} from ${name} to ${other} has gone down ${downs} times since Corosync started there.`;
+      const remedy = 'Check the cable, the switch and the load of that network.';
+      return finding('link-flaps', 'warning', message, { nodes: [name, other], remedy });
+    }),
+  );
+};
+
+export const LINK_RULES = [wrongAddresses, faultyRings, linksDown, flappingLinks];

@@ -1,0 +1,32 @@
+/** The rules for a cluster. A new one goes into the list of its subject; the app and `pvecm` then show its findings. */
+import { applyRules, worstFirst, type Finding } from '../finding.ts';
+import type { NodeFinding } from '../node/fault.ts';
+import { CONF_RULES } from './conf-rules.ts';
+import type { Facts, HostFacts } from './facts.ts';
+import { HOST_RULES } from './host-rules.ts';
+import { LINK_RULES } from './link-rules.ts';
+import { VERSION_RULES } from './version-rules.ts';
+
+const RULES = [...HOST_RULES, ...CONF_RULES, ...VERSION_RULES, ...LINK_RULES];
+
+/** The worst first. */
+export const clusterFindings = (facts: Facts): Finding[] => applyRules(RULES, facts);
+
+const leads = (name: string): Readonly<Record<NodeFinding['part'], string>> => ({
+  engine: `The engine is down on ${name}. `,
+  ring: `${name} is in no ring with quorum. `,
+  files: `/etc/pve does not work on ${name}. `,
+  machine: '',
+});
+
+/** What a node has found itself, worded for a reader who is elsewhere. */
+export const ownFindings = ({ findings, name }: Pick<HostFacts, 'findings' | 'name'>): Finding[] =>
+  findings.map(({ part, sinceMs: _, ...found }) => ({
+    ...found,
+    message: leads(name)[part] + found.message,
+    nodes: [name],
+  }));
+
+/** The findings of the nodes and of the cluster, the worst first. */
+export const allFindings = (facts: Facts): Finding[] =>
+  worstFirst([...facts.hosts.flatMap(ownFindings), ...clusterFindings(facts)]);

@@ -1,0 +1,59 @@
+/** Rules for nodes that run different programs, or different versions of one. */
+import { listed } from '../../conf/named-node.ts';
+import { finding, type Rule } from '../finding.ts';
+import type { Facts, Inspection } from './facts.ts';
+import { groupsBy, inspected, type Group } from './inspected.ts';
+
+const groupWords = (groups: readonly Group[]): string =>
+  listed(groups.map(([value, names]) => `${value} on ${listed(names)}`));
+
+function mixed(id: string, program: string, version: (host: Inspection) => string | null, remedy: string): Rule<Facts> {
+  return (facts) => {
+    const groups = groupsBy(inspected(facts), version);
+    if (groups.length < 2) return [];
+    return [finding(id, 'warning', `Not every node has the same ${program}: ${groupWords(groups)}.`, { remedy })];
+  };
+}
+
+const corosyncOf = ({ versions }: Inspection): string | null => versions.corosync;
+
+const withinRelease = mixed(
+  'mixed-corosync',
+  'Corosync',
+  corosyncOf,
+  'A difference within one release is fine while you upgrade node by node. Finish the upgrade.',
+);
+
+const mixedCorosync: Rule<Facts> = (facts) => {
+  const hosts = inspected(facts);
+  const majors = [...new Set(hosts.flatMap((one) => one.facts.major ?? []))].sort().map(String);
+  if (majors.length < 2) return withinRelease(facts);
+  const message = `Corosync ${listed(majors)} are in one cluster: ${groupWords(groupsBy(hosts, corosyncOf))}. These releases are incompatible.`;
+  const remedy =
+    'Bring all nodes to the same release in one maintenance window. Until then the cluster cannot be changed from here.';
+  return [finding('mixed-majors', 'error', message, { remedy })];
+};
+
+const mixedProxmox = mixed(
+  'mixed-proxmox',
+  'Proxmox VE',
+  ({ versions }) => versions.proxmox,
+  'Finish the upgrade: guests migrate from older nodes to newer ones only.',
+);
+
+const mixedPacemaker = mixed(
+  'mixed-pacemaker',
+  'Pacemaker',
+  ({ versions }) => versions.packages.get('pacemaker') ?? null,
+  'Finish the upgrade: the newest features wait until every node has them.',
+);
+
+const MANAGERS = { proxmox: 'Proxmox VE', pacemaker: 'Pacemaker', plain: 'nothing else' } as const;
+
+const mixedManagers: Rule<Facts> = (facts) => {
+  const groups = groupsBy(inspected(facts), ({ manager }) => MANAGERS[manager]);
+  if (groups.length < 2) return [];
+  return [finding('mixed-managers', 'warning', `Different programs manage the nodes: ${groupWords(groups)}.`)];
+};
+
+export const VERSION_RULES = [mixedCorosync, mixedProxmox, mixedPacemaker, mixedManagers];

@@ -1,0 +1,38 @@
+/** Words the findings of a node. Their summary is one clause, which the log and `pvecm status` print. */
+import { finding, type Details, type Finding, type Severity } from '../finding.ts';
+
+export interface NodeFinding extends Finding {
+  /** The cause and, after a colon, the step that helps. */
+  readonly summary: string;
+  /**
+   * `engine`: it does not run, or does not answer. `ring`: it runs, and does not meet a majority. `files`: only /etc/pve is not
+   * served. `machine`: the node takes part, but its name, an address or a disk is not as it needs them.
+   */
+  readonly part: 'engine' | 'ring' | 'files' | 'machine';
+  /** Milliseconds since 1970, by the node's clock; null when unknown. */
+  readonly sinceMs: number | null;
+}
+
+/** The name of a program, a file or a node keeps its small first letter. */
+export function asSentence(clause: string): string {
+  const begun = clause.replace(/^(?!pmxcfs)[a-z](?=[a-z]*[ ,])/, (letter) => letter.toUpperCase());
+  return /[.!?]$/.test(begun) ? begun : `${begun}.`;
+}
+
+/** `cause` and `step` are clauses without a full stop. */
+export function fault(
+  part: NodeFinding['part'],
+  id: string,
+  cause: string,
+  step: string | null = null,
+  details: Pick<Details, 'evidence'> = {},
+): NodeFinding {
+  const severity: Severity = part === 'machine' ? 'warning' : 'error';
+  const remedy = step === null ? null : asSentence(step);
+  return {
+    ...finding(id, severity, asSentence(cause), { ...details, remedy }),
+    summary: step === null ? cause : `${cause}: ${step}`,
+    part,
+    sinceMs: null,
+  };
+}

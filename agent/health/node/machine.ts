@@ -1,0 +1,59 @@
+/**
+ * Rules for what has changed on the machine under a member: its name, what names resolve to, its addresses and its disks. A change
+ * of the cluster checks these first, but cloud-init, DHCP or a full disk ask nobody. The node may be in the ring all the same.
+ */
+import { applyRules, type Rule } from '../finding.ts';
+import type { MachineFacts } from './facts.ts';
+import { fault, type NodeFinding } from './fault.ts';
+
+type MachineRule = Rule<MachineFacts, NodeFinding>;
+
+/** The engine finds its node by an address too. Guests and host.fw are found by the name of the machine alone. */
+const otherName: MachineRule = ({ hostname, nodeName }) => {
+  if (nodeName === null || nodeName === hostname) return [];
+  const cause = `this machine is called ${hostname}, but its node is ${nodeName}, so it does not find its guests and its host.fw`;
+  const step = `run "hostnamectl set-hostname ${nodeName}" and reboot (cloud-init needs "preserve_hostname: true")`;
+  return [fault('machine', 'hostname', cause, step)];
+};
+
+/** With less, the next few writes fail. */
+const LEAST_BYTES = 256 * 1024;
+
+/** Names each disk once, by the first of its folders. */
+const unwritableDisks: MachineRule = ({ disks, hostname }) =>
+  disks
+    .filter(({ device }, index) => disks.findIndex((one) => one.device === device) === index)
+    .flatMap(({ folder, freeBytes, freeFiles, isReadOnly }) => {
+      const disk = `the disk of ${folder}`;
+      if (isReadOnly) return fault('machine', 'disk-read-only', `${disk} is read-only`, '"dmesg" says why');
+      const details = { evidence: [{ node: hostname, text: `${freeBytes} bytes are free.` }] };
+      if (freeBytes < LEAST_BYTES) return fault('machine', 'disk-full', `${disk} is full`, 'make room there', details);
+      if (freeFiles !== 0) return [];
+      return fault('machine', 'disk-full', `${disk} is full, it has no inode left`, 'delete files there', details);
+    });
+
+/** The rules of a change that depend on the machine (conf/rules/environment.ts), and the step that helps. */
+const STEPS: Readonly<Record<string, string>> = {
+  unresolvable: 'add it to /etc/hosts',
+  'local-address-loopback': 'give the name its network address in /etc/hosts',
+  'local-address-absent': 'see "ip address", and /etc/hosts for a name',
+  'local-missing': 'see "hostname" and "ip address"',
+  'address-broadcast': 'see the prefix in "ip address"',
+  'folder-missing': 'create it',
+};
+
+const unfitForConf: MachineRule = ({ confDiagnostics }) =>
+  confDiagnostics.flatMap(({ message, rule }) => {
+    const step = STEPS[rule];
+    const cause = `in corosync.conf, ${message.replace(/\.$/, '').replace(/^No /, 'no ')}`;
+    return step === undefined ? [] : fault('machine', rule, cause, step);
+  });
+
+const RULES: readonly MachineRule[] = [otherName, unwritableDisks, unfitForConf];
+
+/** All findings of a node. The faults of its machine may be the cause of its outage. `machine` is null when it is unknown. */
+export function nodeFindings(outage: NodeFinding | null, machine: MachineFacts | null): NodeFinding[] {
+  if (outage === null) return machine === null ? [] : applyRules(RULES, machine);
+  // When corosync.conf keeps the node out of the ring, the outage says so already.
+  return [outage, ...nodeFindings(null, machine && { ...machine, confDiagnostics: [] })];
+}

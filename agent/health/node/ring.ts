@@ -1,0 +1,52 @@
+/** Rules that say why the engine of a node does not meet the others. */
+import { plannedChanges } from '../../conf/index.ts';
+import type { EndpointFacts, PeerAnswer, PeerFacts } from './facts.ts';
+import { fault, type NodeFinding } from './fault.ts';
+
+/** The names of the processes that have the port by right. */
+const ENGINES = new Set(['corosync', 'pmxcfs']);
+
+/** The engine cannot hear anybody: its address is gone, another program has its port, or it runs without one. */
+export function endpointFault(facts: EndpointFacts): NodeFinding | null {
+  const { confPath, engineRuns, lostAddresses, port, portOwner, restart } = facts;
+  if (lostAddresses.length > 0) {
+    const cause = `no interface that is up has ${lostAddresses.join(' or ')}, the address of this node in ${confPath}`;
+    return fault('ring', 'address-lost', cause, 'see "ip address"');
+  }
+  if (portOwner === 'unknown' || (portOwner !== null && ENGINES.has(portOwner.program))) return null;
+  if (portOwner !== null) {
+    const cause = `the program ${portOwner.program} (process ${portOwner.pid}) has UDP port ${port}, which the ring needs`;
+    return fault('ring', 'port-taken', cause, `end it, then run "${restart}"`);
+  }
+  if (!engineRuns) return null;
+  return fault('ring', 'port-closed', `the engine does not listen on its UDP port ${port}`, `run "${restart}"`);
+}
+
+/** Compares the answers of the absent nodes with the files of this one. */
+export function peerFault(facts: PeerFacts): NodeFinding | null {
+  const { answers } = facts;
+  for (const answer of answers) {
+    const found = faultIn(answer, facts);
+    if (found !== null) return found;
+  }
+  if (answers.some(({ kind }) => kind !== 'silent')) return null;
+  const names = answers.map(({ name }) => name).join(', ');
+  return fault('ring', 'no-answer', `no answer comes from ${names}: they are off, or the network between is down`);
+}
+
+function faultIn({ conf: theirs, kind, linksAreDown, name }: PeerAnswer, facts: PeerFacts): NodeFinding | null {
+  const { conf, confPath, keyPath, port, restart } = facts;
+  if (kind === 'other-key') {
+    const step = `copy ${keyPath} from there, then run "${restart}"`;
+    return fault('ring', 'wrong-key', `the key of this node is not that of ${name}`, step);
+  }
+  if (theirs === null) return null;
+  const [difference] = plannedChanges(theirs, conf).filter(({ effect }) => effect !== 'none');
+  if (difference !== undefined) {
+    const cause = `${confPath} of this node is not that of ${name} (${difference.sentence.replace(/\.$/, '')})`;
+    return fault('ring', 'conf-differs', cause, `copy it from there, then run "${restart}"`);
+  }
+  if (!linksAreDown) return null;
+  const cause = `this node reaches ${name}, but not on UDP port ${port}, which the ring uses`;
+  return fault('ring', 'port-blocked', cause, '"pvecm probe" shows where packets are lost');
+}

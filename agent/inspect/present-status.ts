@@ -1,0 +1,16 @@
+/** The status of the engine without its last words, where it does not answer. */
+import type { EngineStatus } from '../engine/engine.ts';
+import type { NodeTrouble } from '../health/node/reported.ts';
+
+export function presentStatus(status: EngineStatus, trouble: NodeTrouble | null): EngineStatus {
+  if (trouble?.part !== 'engine') return status;
+  const { members, quorum } = status;
+  return {
+    ...status,
+    state: { kind: 'down', reason: trouble.reason },
+    ringId: null,
+    members: members.map((one) => ({ ...one, state: 'absent' })),
+    links: [],
+    quorum: { ...quorum, quorate: false, totalVotes: 0, flags: quorum.flags.filter((flag) => flag !== 'Quorate') },
+  };
+}

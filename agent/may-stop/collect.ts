@@ -1,0 +1,76 @@
+/** Puts the facts for the answer together. The app and `pvecm may-stop` both call it. Pure. */
+import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
+import type { StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
+import { withKeptGuests } from './kept-guests.ts';
+
+export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory' | 'ownStorages'> {
+  readonly node: string;
+  readonly state: string;
+  readonly isTemplate: boolean;
+  /** What the HA of Proxmox VE wants for it. */
+  readonly haState?: string | null;
+}
+
+export interface Known {
+  readonly cluster: ClusterFacts;
+  /** They may belong to any node. Null while they are unknown. */
+  readonly guests: readonly ListedGuest[] | null;
+  /** Null when the nodes could not be asked. */
+  readonly details: StopDetails | null;
+}
+
+export function stopFacts(known: Known, nodeId: number, kind: StopKind): StopFacts {
+  const { cluster, details } = known;
+  const nodes = withMeasurements(cluster.nodes, details);
+  const self = nodes.find((one) => one.nodeId === nodeId);
+  return {
+    ...cluster,
+    kind,
+    nodeId,
+    nodes,
+    ...withKeptGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }),
+    rooms: nodes
+      .filter((one) => one !== self && one.state === 'works' && one.inMaintenance !== true)
+      .map(({ freeMemory = null, name }) => ({ node: name, free: freeMemory })),
+  };
+}
+
+/** The measurements in /etc/pve stand in for the report of a node that has given none. */
+function withMeasurements(nodes: readonly NodeFacts[], details: StopDetails | null): readonly NodeFacts[] {
+  if (details === null) return nodes;
+  const free = new Map(Object.entries(details.free));
+  // A missing node means something only when the nodes measure under their names in corosync.conf.
+  const isComplete =
+    details.isFromPmxcfs === true && [...free.keys()].every((name) => nodes.some((one) => one.name === name));
+  return nodes.map((one) => {
+    const isSilent = isComplete && one.state === 'works' && one.hasReported !== true && !free.has(one.name);
+    return { ...one, state: isSilent ? 'behind' : one.state, freeMemory: one.freeMemory ?? free.get(one.name) ?? null };
+  });
+}
+
+function guestsOf(
+  { cluster, details, guests }: Known,
+  node: NodeFacts | undefined,
+  kind: StopKind,
+): StopGuest[] | null {
+  // Guests are in /etc/pve. What Pacemaker runs on a cluster without it is in its forecast.
+  if (!cluster.hasFiles) return [];
+  if (guests === null) return node?.guests === 0 ? [] : null;
+  const own = guests.filter((guest) => guest.node === node?.name && (kind === 'leave' || !guest.isTemplate));
+  return own.map((guest): StopGuest => {
+    const { haState, memory, name, state, vmid } = guest;
+    const ownStorages = guest.ownStorages ?? details?.ownStorages[vmid];
+    const { barred = [], canRestart = true, unmovable = null } = details?.limits?.[vmid] ?? {};
+    return {
+      vmid,
+      name,
+      memory,
+      kind: guest.kind,
+      runs: state !== 'off' && state !== 'failed',
+      ...(ownStorages !== undefined && { ownStorages }),
+      ...(unmovable !== null && { unmovable }),
+      ...(barred.length > 0 && { barred }),
+      ...(haState === 'started' && canRestart && { keptBy: 'HA of Proxmox VE' }),
+    };
+  });
+}

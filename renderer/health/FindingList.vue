@@ -1,0 +1,139 @@
+<script setup lang="ts" generic="Found extends Finding">
+import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
+import { computed } from 'vue';
+import type { Finding } from '../../agent/health/finding.ts';
+import { texts } from '../words/texts/health.ts';
+
+/** Shows findings, whichever rule has made them. Nothing when there are none. */
+const {
+  findings,
+  label = texts.findings,
+  attributes = ({ id }: Finding) => ({ 'data-testid': `finding-${id}` }),
+  plain = false,
+  ofChecks = false,
+} = defineProps<{
+  findings: readonly Found[];
+  label?: string;
+  attributes?: (finding: Found) => Readonly<Record<string, string>>;
+  /** Only the words, for a place that has a frame and a colour of its own. */
+  plain?: boolean;
+  /** Each has its summary as a heading, and one without a fault has passed. */
+  ofChecks?: boolean;
+}>();
+const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info: ofChecks ? CircleCheck : Info }));
+</script>
+
+<template>
+  <div v-if="findings.length > 0 || $slots.after" class="findings" :class="{ framed: !plain, checks: ofChecks }">
+    <ul v-if="findings.length > 0" :aria-label="label">
+      <li
+        v-for="(finding, index) in findings"
+        :key="`${finding.id} ${index}`"
+        class="finding"
+        :class="finding.severity"
+        v-bind="attributes(finding)"
+      >
+        <component :is="icons[finding.severity]" v-if="!plain" class="icon" aria-hidden="true" />
+        <div class="words">
+          <p class="message">
+            <span>{{ ofChecks ? finding.summary : finding.message }}</span>
+            <span v-if="!plain" class="unseen">{{
+              ` (${(ofChecks ? texts.outcome : texts.severity)[finding.severity]})`
+            }}</span>
+          </p>
+          <p v-if="ofChecks" class="detail">{{ finding.message }}</p>
+          <p v-if="finding.remedy !== null" class="detail">{{ finding.remedy.text }}</p>
+          <details v-if="!plain && finding.evidence.length > 0" class="detail">
+            <summary>{{ texts.evidence }}</summary>
+            <p v-for="({ node, text }, line) in finding.evidence" :key="line"><b>{{ node }}:</b> {{ text }}</p>
+          </details>
+          <slot name="remedy" :finding="finding" />
+        </div>
+        <slot name="action" :finding="finding" />
+      </li>
+    </ul>
+    <div v-if="$slots.after" class="after"><slot name="after" /></div>
+  </div>
+</template>
+
+<style scoped>
+.framed {
+  flex: none;
+  overflow: hidden;
+  border: 1px solid var(--line);
+  border-radius: var(--radius-3);
+}
+
+.finding {
+  display: flex;
+  align-items: flex-start;
+  gap: 10px;
+}
+
+.finding + .finding {
+  margin-top: var(--gap-1);
+}
+
+.framed .finding {
+  margin: 0;
+  padding: var(--gap-2) var(--gap-3);
+}
+
+.framed .finding + .finding,
+ul + .after {
+  border-top: 1px solid var(--line);
+}
+
+.icon {
+  width: 16px;
+  height: 16px;
+  margin-top: 2px;
+  flex: none;
+  color: var(--quiet);
+}
+
+.words {
+  flex: 1;
+  min-width: 0;
+  overflow-wrap: anywhere;
+}
+
+.framed .message,
+b {
+  font-weight: 500;
+}
+
+.detail {
+  margin-top: 2px;
+  font: var(--type-s);
+}
+
+summary {
+  cursor: pointer;
+}
+
+.info .detail,
+.findings:not(.framed) .info {
+  color: var(--text-muted);
+}
+
+.checks .info .icon {
+  color: var(--good);
+}
+
+.framed .warning {
+  background: var(--warn-soft);
+}
+
+.warning .icon {
+  color: var(--warn);
+}
+
+.framed .error {
+  background: var(--bad-soft);
+}
+
+.error .icon {
+  color: var(--bad);
+}
+</style>
