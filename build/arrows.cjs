@@ -73,13 +73,15 @@ module.exports = {
           '^agent/pacemaker/(configuration|monitor|fencing/(quorum-risk|sbd|self-reset|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
           '^agent/guests/own-storages\\.ts$',
+          // The schemas of what a node reports.
+          '^agent/guests/report-schemas\\.ts$',
           // The groups of Proxmox VE's HA have the same format as its storages.
           '^agent/guests/conf/sections\\.ts$',
           // The order of a folder's entries, for hosts without our agent too.
           '^agent/tree/folder-order\\.ts$',
           // The desktop inspects a host before it uploads the agent.
           '^agent/node/(engine-preference|foreign-software|json-lines|process-state|sudo|witness-host)\\.ts$',
-          '^agent/(procedure|result|shell-word|visible-text)\\.ts$',
+          '^agent/(inferred|procedure|result|shell-word|visible-text)\\.ts$',
         ],
       },
     ),

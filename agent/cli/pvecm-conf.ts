@@ -234,7 +234,7 @@ const environmentSchema = z.object({
       z.object({ kind: z.enum(['missing', 'file', 'folder', 'unreadable']), bytes: z.exactOptional(z.number()) }),
     ),
   ),
-});
+}) satisfies z.ZodMiniType<Environment>;
 
 interface CheckOptions extends JsonOption {
   readonly dialect?: Dialect;

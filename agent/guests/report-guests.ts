@@ -9,38 +9,9 @@ import { isProtected } from './deletion/may-delete.ts';
 import { guestFiles, storagesOf, type GuestFile, type GuestKind } from './guest-files.ts';
 import type { GuestRunner, GuestUsage, LocalGuest } from './guest-runner.ts';
 import { ownStorages } from './own-storages.ts';
+import type { GuestReport } from './report-schemas.ts';
 import type { GuestPorts } from './start/start-guest.ts';
 import { allTold, type ToldGuest } from './told-guests.ts';
-
-export interface GuestReport {
-  readonly vmid: number;
-  readonly kind: GuestKind;
-  /** The node whose folder has its file. */
-  readonly node: string;
-  readonly name: string | null;
-  /** `failed`: it could not start. `unknown`: its node is away, or has not reported it. */
-  readonly state: 'running' | 'paused' | 'off' | 'failed' | 'unknown';
-  /** Why it failed, or why its state is unknown; null otherwise. */
-  readonly detail: string | null;
-  /** The share of its processors that the guest uses, from 0 to 1; null while it is not known. */
-  readonly cpu: number | null;
-  readonly cores: number;
-  /** Bytes of the node's memory that it takes. Null while it is not known. */
-  readonly memoryUsed: number | null;
-  /** The most memory that it may have, in bytes. */
-  readonly memory: number;
-  /** How long it has run, in milliseconds; null when it does not run, or it is not known. */
-  readonly upMs: number | null;
-  /** It starts with its node. */
-  readonly onBoot: boolean;
-  /** The option "startup", as written. */
-  readonly startup: string | null;
-  readonly lock: string | null;
-  readonly isTemplate: boolean;
-  readonly isProtected: boolean;
-  /** Storages of its disks that no other node has. Missing from older agents. */
-  readonly ownStorages?: readonly string[];
-}
 
 type Settings = Pick<
   GuestReport,

@@ -3,6 +3,7 @@
  * starts, so that no other node starts it as well, even when somebody has moved its file by hand.
  */
 import * as z from 'zod/mini';
+import { firewallRefusal } from '../rollout/kinds/firewall-change.ts';
 import type { TreeAccess } from '../this-node/node.ts';
 import { FOLDER, makeFolder, namesIn, readOrNull, toBase64 } from '../this-node/tree/tree-files.ts';
 
@@ -25,7 +26,7 @@ const lock = z.object({
   process: z.string(),
 });
 
-const refusal = z.object({ path: z.nullable(z.string()), line: z.nullable(z.number()), reason: z.string() });
+const refusal = z.omit(firewallRefusal, { sinceMs: true });
 
 const firewall = z.object({
   /** The kernel has rules for the guest. */

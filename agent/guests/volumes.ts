@@ -12,41 +12,10 @@ import {
   type FolderStorage,
   type Storage,
 } from './conf/storage-conf.ts';
+import type { FoundStorage, FoundVolume, GuestMaterial } from './report-schemas.ts';
 import { activate } from './storage.ts';
 
-/** `iso`: a disc to install from. `disk`: the disk of a machine, ready to run. `template`: the root of a container. */
-export type VolumeKind = 'iso' | 'disk' | 'template' | 'backup';
-
-export interface FoundVolume {
-  /** local:iso/debian-12.iso */
-  readonly volume: string;
-  readonly kind: VolumeKind;
-  /** Bytes. */
-  readonly size: number;
-  /** Milliseconds since 1970. */
-  readonly changedMs: number;
-}
-
-export interface FoundStorage {
-  readonly id: string;
-  readonly isShared: boolean;
-  /** The content that the storage accepts, as in storage.cfg; empty for all. */
-  readonly content: readonly string[];
-  /** Bytes. */
-  readonly free: number;
-  readonly total: number;
-  /** The folder for images that are uploaded. */
-  readonly isoFolder: string;
-}
-
-export interface GuestMaterial {
-  readonly storages: readonly FoundStorage[];
-  readonly volumes: readonly FoundVolume[];
-  /** Bridges for the network of guests. */
-  readonly bridges: readonly string[];
-  /** A sentence for each storage that cannot be read now, and for what storage.cfg says in vain. */
-  readonly missing: readonly string[];
-}
+export type VolumeKind = FoundVolume['kind'];
 
 interface Place {
   readonly name: Content;

@@ -8,7 +8,7 @@ import { remembered } from '../conf/remembered.ts';
 import { FOLDER } from '../this-node/tree/tree-files.ts';
 import { addedBy, confChange, CONF_WORDS, type ConfChange } from './kinds/conf-change.ts';
 import { dissolution, DISSOLUTION_WORDS } from './kinds/dissolution.ts';
-import { firewallChange, FIREWALL_WORDS } from './kinds/firewall-change.ts';
+import { firewallRefusal, firewallChange, FIREWALL_WORDS } from './kinds/firewall-change.ts';
 import { keyChange, KEY_WORDS } from './kinds/key-change.ts';
 import type { KindWords, NamedNode } from './kinds/kind-words.ts';
 import { steadyDeadline } from '../node/stored-deadline.ts';
@@ -113,13 +113,11 @@ export const stageOf = ({ stages, stage: index }: Rollout): Stage => {
   return found;
 };
 
-/** What a node tells of its firewall. `refusal`: why it keeps the rules that it has. */
+/** What a node tells of its firewall. */
 const firewallFacts = z.object({
   isOn: z.boolean(),
   sinceMs: z.nullable(z.number()),
-  refusal: z.nullable(
-    z.object({ path: z.nullable(z.string()), line: z.nullable(z.number()), reason: z.string(), sinceMs: z.number() }),
-  ),
+  refusal: z.nullable(firewallRefusal),
   sshPorts: z.array(z.number()),
   /** It votes for another cluster. */
   isWitness: z.boolean(),

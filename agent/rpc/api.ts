@@ -3,6 +3,8 @@
  * `ringmaster-agent rpc`, which runs through SSH. Types only: the desktop imports no other file of this folder.
  */
 import type { EngineStatus } from '../engine/engine.ts';
+import { type GuestMaterial, type GuestReport } from '../guests/report-schemas.ts';
+import type { LoggedEvent } from '../node/event-log.ts';
 import type { FileSystemStatus, TreeEntry } from '../pmxcfs/control.ts';
 import type { Page, PageQuery } from '../tree/folder-order.ts';
 import type { Step, Check } from '../procedure.ts';
@@ -29,8 +31,6 @@ import type { MachineLoad } from '../node/load.ts';
 import type { NetworkAddress } from '../node/network-addresses.ts';
 import type { NodeTrouble } from '../health/node/outage.ts';
 import type { NodeGuests } from '../guests/guests.ts';
-import type { GuestReport } from '../guests/report-guests.ts';
-import type { GuestMaterial } from '../guests/volumes.ts';
 import type { GuestOrder } from '../changes/guests/carry-out.ts';
 import type {
   FirewallOrder,
@@ -64,8 +64,8 @@ export type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts'
 export type { FileHistory, HistoryEntry } from '../changes/edit-files/file-history.ts';
 export type { KeptVersion } from '../pmxcfs/history/version.ts';
 export type { Task, TaskOutcome, TaskQuery, TaskStep } from '../this-node/task-log/task.ts';
-export type { GuestReport } from '../guests/report-guests.ts';
-export type { FoundStorage, FoundVolume, GuestMaterial } from '../guests/volumes.ts';
+export type { GuestReport } from '../guests/report-schemas.ts';
+export type { FoundStorage, FoundVolume, GuestMaterial } from '../guests/report-schemas.ts';
 export type { GuestOrder } from '../changes/guests/carry-out.ts';
 export type * from '../changes/firewall/state.ts';
 export type { FenceOrder, HaApi, HaOrder, HaPlan, HaRuleOrder } from '../changes/keep-running/ha-orders.ts';
@@ -147,13 +147,7 @@ export interface ConfFiles {
   readonly rejected: ConfFile | null;
 }
 
-export interface EventEntry {
-  /** Milliseconds since 1970. */
-  readonly timeMs: number;
-  readonly severity: 'info' | 'notice' | 'warning' | 'error';
-  readonly source: 'engine' | 'pmxcfs' | 'supervisor' | 'cluster';
-  readonly message: string;
-}
+export type EventEntry = LoggedEvent;
 
 /** This host's part in a network test. */
 export interface ProbeOrder {

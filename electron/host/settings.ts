@@ -3,16 +3,14 @@ import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
+import type { Inferred } from '../../agent/inferred.ts';
 import { readFileOrNull, replaceFile } from '../../agent/node/durable-file.ts';
 import { CLUSTER_COLOURS, type SavedMark } from './cluster-marks.ts';
 import type { HostAddress } from './api.ts';
 import { oneAtATime, reasonOf, saving } from './saving.ts';
 import { words } from '../words/index.ts';
 
-interface SavedHost {
-  readonly id: string;
-  readonly host: HostAddress;
-}
+type SavedHost = Inferred<typeof hosts>[number];
 
 export interface Saved {
   readonly hosts: readonly SavedHost[];
@@ -36,7 +34,7 @@ const hosts = z.array(
       user: z.string(),
       identityFile: z.string().nullable(),
       jump: z.string().optional(),
-    }),
+    }) satisfies z.ZodType<HostAddress>,
   }),
 );
 

@@ -6,15 +6,9 @@ import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
 import type { NodeLayout } from '../../node/layout.ts';
+import { firewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 
 const texts = z.object({ cluster: z.string(), host: z.string() });
-
-const refusal = z.object({
-  path: z.nullable(z.string()),
-  line: z.nullable(z.number()),
-  reason: z.string(),
-  sinceMs: z.number(),
-});
 
 const trial = z.object({
   /** Id of the rollout; null for files that somebody wrote into /etc/pve. */
@@ -45,7 +39,7 @@ const kept = z.object({
   sinceMs: z.nullable(z.number()),
   trial: z.nullable(trial),
   /** Files that this node refuses to use, and the reason. */
-  refused: z.nullable(z.object({ texts, refusal, isFinal: z.boolean() })),
+  refused: z.nullable(z.object({ texts, refusal: firewallRefusal, isFinal: z.boolean() })),
   loggedIn: z.array(z.object({ from: z.string(), leftS: z.number() })),
 });
 

@@ -6,10 +6,10 @@ import { clusterRulesText, loginsText, nftText } from '../../firewall/rules/nft-
 import type { FirewallTexts, Mistake } from '../../firewall/rules/plan.ts';
 import { REMEMBERED_S, type Login } from '../../firewall/rules/surroundings.ts';
 import { messageOf, err, type Result } from '../../result.ts';
+import type { FirewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 import type { Around, Compile, Compiled } from './compile.ts';
 import type { Kernel } from './kernel.ts';
 import { trialLeftMs, type FirewallTrial, type KeptFirewall, type RulesDisk } from './kept-rules.ts';
-import type { FirewallRefusal } from './state.ts';
 
 export interface RulesPorts {
   readonly kernel: Kernel;
@@ -30,11 +30,7 @@ export interface RulesPorts {
 }
 
 /** The place of a mistake is a path in the tree. */
-export interface Refused {
-  readonly path: string | null;
-  readonly line: number | null;
-  readonly reason: string;
-}
+export type Refused = Omit<FirewallRefusal, 'sinceMs'>;
 
 export const refusedWords = ({ line, path, reason }: Refused): string =>
   path === null ? reason : `${path}${line === null ? '' : ` line ${line}`}: ${reason}`;

@@ -1,6 +1,9 @@
 /** The firewall of all nodes as the app and `pvecm firewall status` show it. Types only. */
 import type { Action } from '../../firewall/conf/index.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
+import type { FirewallRefusal } from '../../rollout/kinds/firewall-change.ts';
+
+export type { FirewallRefusal };
 
 /** A file of the firewall in the tree: `firewall/cluster.fw`, `nodes/NODE/host.fw` or `firewall/VMID.fw`. */
 export interface FirewallText {
@@ -17,16 +20,6 @@ export interface FirewallOrder {
   readonly author: string;
   /** Milliseconds in which it must be confirmed once every node has the rules. */
   readonly confirmWithinMs: number;
-}
-
-/** Why a node refuses newer files and keeps its rules. */
-export interface FirewallRefusal {
-  /** The path in the tree; null when the reason is in no file. */
-  readonly path: string | null;
-  readonly line: number | null;
-  readonly reason: string;
-  /** Milliseconds since 1970, by that node's clock. */
-  readonly sinceMs: number;
 }
 
 export interface NodeFirewall {

@@ -31,7 +31,7 @@ const question = z.object({
   synced: z.nullable(ring),
   nodes,
   version: z.number(),
-});
+}) satisfies z.ZodMiniType<WitnessQuestion>;
 
 /** The file in which the witness remembers its votes. */
 export const witnessMemory = z.object({
@@ -40,7 +40,7 @@ export const witnessMemory = z.object({
   current: z.nullable(nodes),
   last: z.nullable(ring),
   halves: z.array(z.object({ ring, members: nodes, holders: nodes })),
-});
+}) satisfies z.ZodMiniType<WitnessMemory>;
 
 /** An answer belongs to the ring that was asked about. */
 export type RingAnswer = WitnessAnswer & { readonly ring: RingId };
@@ -52,7 +52,7 @@ const answer = z.discriminatedUnion('votes', [
     votes: z.literal(false),
     because: z.enum(['late', 'outdated', 'learning', 'minority', 'taken', 'behind']),
   }),
-]);
+]) satisfies z.ZodMiniType<RingAnswer>;
 
 /** These throw when the text is something else. */
 export const readQuestion = (line: string): WitnessQuestion => question.parse(JSON.parse(line));

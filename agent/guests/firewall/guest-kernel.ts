@@ -3,21 +3,23 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { GUEST_TABLES, guestTables, PROBED_CHAIN, type GuestRules } from '../../firewall/guests/tables.ts';
+import type { Inferred } from '../../inferred.ts';
 import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
 import { ProgramError, runProgram, stderrOf } from '../../node/run-program.ts';
 import { messageOf } from '../../result.ts';
 
 const loadedGuest = z.object({
+  /** Changes with everything from which the rules are made. */
   digest: z.string(),
-  rules: z.object({ devices: z.array(z.string()), sets: z.array(z.string()), chains: z.array(z.string()) }),
+  rules: z.object({
+    devices: z.array(z.string()),
+    sets: z.array(z.string()),
+    chains: z.array(z.string()),
+  }) satisfies z.ZodMiniType<GuestRules>,
 });
 const loadedGuests = z.record(z.string(), loadedGuest);
 
-export interface LoadedGuest {
-  /** Changes with everything from which the rules are made. */
-  readonly digest: string;
-  readonly rules: GuestRules;
-}
+export type LoadedGuest = Inferred<typeof loadedGuest>;
 
 /** By the numbers of the guests. */
 export type LoadedGuests = ReadonlyMap<number, LoadedGuest>;

@@ -2,7 +2,9 @@
  * The text of `.members`, `.vmlist`, `.version` and `.clusterlog`, byte for byte as pmxcfs writes them (measured).
  * Pure.
  */
+import * as z from 'zod/mini';
 import type { EngineStatus } from '../../engine/engine.ts';
+import type { Inferred } from '../../inferred.ts';
 import type { Guest } from '../../tree/tree.ts';
 import type { Counters } from './counters.ts';
 
@@ -56,20 +58,23 @@ export function versionFile(facts: VersionFacts, counters: Counters): string {
   return `{\n${lines.join(',\n')},\n"kvstore": {\n${nodes.join(',\n')}\n}\n}\n`;
 }
 
+export const LONGEST_MESSAGE = 4096;
+
 /** One entry of the cluster's log. */
-export interface LogEntry {
+export const logEntry = z.object({
   /** Numbers the entries of one process. */
-  readonly uid: number;
+  uid: z.int().check(z.nonnegative()),
   /** Seconds since 1970. */
-  readonly time: number;
+  time: z.int().check(z.nonnegative()),
   /** As in syslog(3). */
-  readonly pri: number;
-  readonly tag: string;
-  readonly pid: number;
-  readonly node: string;
-  readonly user: string;
-  readonly msg: string;
-}
+  pri: z.int().check(z.minimum(0), z.maximum(7)),
+  tag: z.string().check(z.maxLength(64)),
+  pid: z.int().check(z.nonnegative()),
+  node: z.string().check(z.maxLength(255)),
+  user: z.string().check(z.maxLength(64)),
+  msg: z.string().check(z.maxLength(LONGEST_MESSAGE)),
+});
+export type LogEntry = Inferred<typeof logEntry>;
 
 /** `.clusterlog`. `entries`: newest first. */
 export function clusterLogFile(entries: readonly LogEntry[]): string {

@@ -3,23 +3,12 @@
  * `note` and `view` return the message to multicast.
  */
 import * as z from 'zod/mini';
-import { clusterLogFile, type LogEntry } from './formats.ts';
+import { logEntry, LONGEST_MESSAGE, clusterLogFile, type LogEntry } from './formats.ts';
 
 /** The newest entries that are kept; pmxcfs limits its log too. */
 const LOG_ENTRIES = 500;
-const LONGEST_MESSAGE = 4096;
 const MOST_KEYS = 64;
 
-const logEntry = z.object({
-  uid: z.int().check(z.nonnegative()),
-  time: z.int().check(z.nonnegative()),
-  pri: z.int().check(z.minimum(0), z.maximum(7)),
-  tag: z.string().check(z.maxLength(64)),
-  pid: z.int().check(z.nonnegative()),
-  node: z.string().check(z.maxLength(255)),
-  user: z.string().check(z.maxLength(64)),
-  msg: z.string().check(z.maxLength(LONGEST_MESSAGE)),
-});
 const message = z.object({
   node: z.string().check(z.minLength(1), z.maxLength(255)),
   /** All data of the sender: by key, version and value. */

@@ -2,6 +2,7 @@
  * Validates data from other machines, which may be compromised or of another version. Limits keep one value from
  * freezing the page, and control characters are made visible. Pure.
  */
+import { foundStorage, foundVolume, guestMaterial, guestReport } from '../../../agent/guests/report-schemas.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import { z } from 'zod';
 import { readReport, type HostReport } from '../../../agent/probe/report.ts';
@@ -213,54 +214,17 @@ const step = z.object({
   cause,
 });
 
-const amount = z.number().min(0);
-
-const guest = z.looseObject({
-  vmid: amount,
-  kind: z.enum(['vm', 'container']),
-  node: name,
-  name: name.nullable(),
-  /** A newer agent may know more states than this app. */
-  state: z.enum(['running', 'paused', 'off', 'failed', 'unknown']).catch('unknown'),
-  detail: sentence.nullable(),
-  cpu: amount.max(1).nullable(),
-  cores: amount,
-  memoryUsed: amount.nullable(),
-  memory: amount,
-  upMs: amount.nullable(),
-  onBoot: z.boolean(),
-  startup: name.nullable(),
-  lock: name.nullable(),
-  isTemplate: z.boolean(),
-  isProtected: z.boolean(),
-  ownStorages: z.array(z.string().max(4096)).optional().catch(undefined),
+const material = guestMaterial.loose().extend({
+  storages: z.array(foundStorage.loose()),
+  volumes: z.array(foundVolume.loose().extend({ kind: z.string() })),
 });
 
-const volumeKind = z.enum(['iso', 'disk', 'template', 'backup']);
-const material = z.looseObject({
-  storages: z.array(
-    z.looseObject({
-      id: name,
-      isShared: z.boolean(),
-      content: z.array(name),
-      free: amount,
-      total: amount,
-      isoFolder: z.string().startsWith('/').max(4096),
-    }),
-  ),
-  volumes: z.array(
-    z.looseObject({ volume: z.string().max(4096), kind: z.string(), size: amount, changedMs: z.number() }),
-  ),
-  bridges: z.array(name),
-  missing: z.array(sentence),
-});
-
-export const parseGuests = (given: unknown): GuestReport[] => z.array(guest).parse(sanitized(given)) as GuestReport[];
+export const parseGuests = (given: unknown): GuestReport[] => z.array(guestReport.loose()).parse(sanitized(given));
 export function parseMaterial(given: unknown): GuestMaterial {
   const { volumes, ...rest } = material.parse(sanitized(given));
   // A newer agent may know more kinds than this app.
   const known = volumes.flatMap((volume) => {
-    const kind = volumeKind.safeParse(volume.kind);
+    const kind = foundVolume.shape.kind.safeParse(volume.kind);
     return kind.success ? [{ ...volume, kind: kind.data }] : [];
   });
   return { ...rest, volumes: known };

@@ -1,0 +1,74 @@
+/** What a node tells the desktop of its guests and storages. The desktop checks it; the agent imports only the types. */
+import { z } from 'zod';
+import type { Inferred } from '../inferred.ts';
+
+const name = z.string().max(255);
+const path = z.string().max(4096);
+const amount = z.number().min(0);
+
+export const guestReport = z.object({
+  vmid: amount,
+  kind: z.enum(['vm', 'container']),
+  /** The node whose folder has its file. */
+  node: name,
+  name: name.nullable(),
+  /** `failed`: it could not start. `unknown`: its node is away, has not reported it, or knows more states than the reader. */
+  state: z.enum(['running', 'paused', 'off', 'failed', 'unknown']).catch('unknown'),
+  /** Why it failed, or why its state is unknown; null otherwise. */
+  detail: z.string().max(20_000).nullable(),
+  /** The share of its processors that the guest uses, from 0 to 1; null while it is not known. */
+  cpu: amount.max(1).nullable(),
+  cores: amount,
+  /** Bytes of the node's memory that it takes. Null while it is not known. */
+  memoryUsed: amount.nullable(),
+  /** The most memory that it may have, in bytes. */
+  memory: amount,
+  /** How long it has run, in milliseconds; null when it does not run, or it is not known. */
+  upMs: amount.nullable(),
+  /** It starts with its node. */
+  onBoot: z.boolean(),
+  /** The option "startup", as written. */
+  startup: name.nullable(),
+  lock: name.nullable(),
+  isTemplate: z.boolean(),
+  isProtected: z.boolean(),
+  /** Storages of its disks that no other node has. Missing from older agents. */
+  ownStorages: z.array(path).optional().catch(undefined),
+});
+
+export const foundVolume = z.object({
+  /** local:iso/debian-12.iso */
+  volume: path,
+  /** `iso`: a disc to install from. `disk`: the disk of a machine, ready to run. `template`: the root of a container. */
+  kind: z.enum(['iso', 'disk', 'template', 'backup']),
+  /** Bytes. */
+  size: amount,
+  /** Milliseconds since 1970. */
+  changedMs: z.number(),
+});
+
+export const foundStorage = z.object({
+  id: name,
+  isShared: z.boolean(),
+  /** The content that the storage accepts, as in storage.cfg; empty for all. */
+  content: z.array(name),
+  /** Bytes. */
+  free: amount,
+  total: amount,
+  /** The folder for images that are uploaded. */
+  isoFolder: path.startsWith('/'),
+});
+
+export const guestMaterial = z.object({
+  storages: z.array(foundStorage),
+  volumes: z.array(foundVolume),
+  /** Bridges for the network of guests. */
+  bridges: z.array(name),
+  /** A sentence for each storage that cannot be read now, and for what storage.cfg says in vain. */
+  missing: z.array(z.string().max(20_000)),
+});
+
+export type GuestReport = Inferred<typeof guestReport>;
+export type FoundVolume = Inferred<typeof foundVolume>;
+export type FoundStorage = Inferred<typeof foundStorage>;
+export type GuestMaterial = Inferred<typeof guestMaterial>;
