@@ -10,7 +10,7 @@ import { checkForming, checkTotem } from './rules/totem.ts';
 import { checkNodes } from './rules/nodes.ts';
 import { checkProxmox } from './rules/proxmox.ts';
 import { checkQuorum } from './rules/quorum.ts';
-import type { Diagnostic, Dialect, Environment, Finding, Report } from './rules/report.ts';
+import type { Diagnostic, Dialect, Environment, Mistake, Report } from './rules/report.ts';
 import { exceeded } from './rules/limits.ts';
 import { checkRequired, checkValues } from './rules/values.ts';
 
@@ -54,7 +54,7 @@ export function diagnose(
   const found: Diagnostic[] = [];
   const add =
     (severity: Diagnostic['severity']) =>
-    ({ rule, at, message, why, fix = null, timeBomb = TIME_BOMBS.has(rule) }: Finding): void => {
+    ({ rule, at, message, why, fix = null, timeBomb = TIME_BOMBS.has(rule) }: Mistake): void => {
       // Messages quote the file, which may contain characters that change the direction of the text around them.
       const words = { message: visibleText(message), why: visibleText(why) };
       const key = 'key' in at ? at.key : null;

@@ -3,7 +3,8 @@ import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
 import type { StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
 import { withKeptGuests } from './kept-guests.ts';
 
-export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory' | 'ownStorages'> {
+export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory'> {
+  readonly ownStorages?: readonly string[] | undefined;
   readonly node: string;
   readonly state: string;
   readonly isTemplate: boolean;

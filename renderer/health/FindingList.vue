@@ -24,7 +24,7 @@ const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info
 </script>
 
 <template>
-  <div v-if="findings.length > 0 || $slots.after" class="findings" :class="{ framed: !plain, checks: ofChecks }">
+  <div v-if="findings.length > 0 || $slots['after']" class="findings" :class="{ framed: !plain, checks: ofChecks }">
     <ul v-if="findings.length > 0" :aria-label="label">
       <li
         v-for="(finding, index) in findings"
@@ -52,7 +52,7 @@ const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info
         <slot name="action" :finding="finding" />
       </li>
     </ul>
-    <div v-if="$slots.after" class="after"><slot name="after" /></div>
+    <div v-if="$slots['after']" class="after"><slot name="after" /></div>
   </div>
 </template>
 

@@ -123,7 +123,7 @@ describe('a host without an agent', () => {
   });
   test('that answers in part shows that part, and says what is missing', () => {
     const partly = facts('db1', { stats: { kind: 'late' }, links: { kind: 'missing' } });
-    const { view, cluster } = adopted([{ name: 'db1', facts: partly }]);
+    const { view } = adopted([{ name: 'db1', facts: partly }]);
     assert.equal(view.quorum.quorate, true);
     const gap = view.findings.find(({ id, nodes }) => id === 'gaps' && nodes.join() === 'db1')?.message ?? '';
     assert.match(gap, /statistics .*no answer in time/);

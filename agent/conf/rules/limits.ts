@@ -1,6 +1,6 @@
 /** A corosync.conf must not exceed these limits. A larger one gets one finding at once, and no other rule reads it. */
 import { type ConfDocument, LONGEST_PATH, allSections, lineRange, nameRange, print, sectionsAt } from '../syntax.ts';
-import type { Finding } from './report.ts';
+import type { Mistake } from './report.ts';
 
 /** /etc/pve holds no larger file. Bytes. */
 const LARGEST_FILE = 1024 * 1024;
@@ -15,7 +15,7 @@ export const LIMITS = [
 ];
 
 /** Null for a file within the limits. */
-export function exceeded(document: ConfDocument): Finding | null {
+export function exceeded(document: ConfDocument): Mistake | null {
   if (new TextEncoder().encode(print(document)).length > LARGEST_FILE) {
     return {
       rule: 'file-too-large',

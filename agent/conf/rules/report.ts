@@ -46,7 +46,7 @@ export interface Diagnostic extends Range {
   readonly timeBomb: boolean;
 }
 
-export interface Finding {
+export interface Mistake {
   readonly rule: string;
   readonly at: Range | PlaceOfKey;
   readonly message: string;
@@ -56,9 +56,9 @@ export interface Finding {
 }
 
 export interface Report {
-  error(finding: Finding): void;
-  warn(finding: Finding): void;
-  info(finding: Finding): void;
+  error(mistake: Mistake): void;
+  warn(mistake: Mistake): void;
+  info(mistake: Mistake): void;
 }
 
 export interface Subject {
