@@ -18,6 +18,9 @@ const floors = [
   'node',
 ];
 
+/** The folders of the desktop's back end. Each may import those after it. */
+const hostFloors = ['calls', 'drivers', 'network|task-log|guests', 'fleet', 'inspect', 'agent', 'ssh'];
+
 /** @param {string} name @param {string} comment @param {object} from @param {object} to */
 const forbid = (name, comment, from, to) => ({ name, comment, severity: 'error', from, to });
 
@@ -41,6 +44,38 @@ module.exports = {
           { path: `^agent/(${floors.slice(0, above + 1).join('|')})/` },
         ),
       ),
+    ...hostFloors
+      .slice(1)
+      .map((room, above) =>
+        forbid(
+          `host-${room.replaceAll('|', '-')}-knows-no-room-above-it`,
+          'Each folder of the back end imports only folders below it.',
+          { path: `^electron/host/(${room})/` },
+          { path: `^electron/host/(${hostFloors.slice(0, above + 1).join('|')})/` },
+        ),
+      ),
+    forbid(
+      'drivers-do-not-know-each-other',
+      'What both drivers need stands beside them in drivers/, or below them.',
+      { path: '^electron/host/drivers/(agent|adopted)/' },
+      { path: '^electron/host/drivers/(agent/|adopted/|pick-driver)', pathNot: '^electron/host/drivers/$1/' },
+    ),
+    forbid(
+      'proxmox-and-pacemaker-stay-apart',
+      'What Proxmox VE and Pacemaker both need stands beside them in drivers/adopted/.',
+      { path: '^electron/host/drivers/adopted/(proxmox|pacemaker)/' },
+      { path: '^electron/host/drivers/adopted/(proxmox|pacemaker)/', pathNot: '^electron/host/drivers/adopted/$1/' },
+    ),
+    forbid(
+      'one-switch-picks-the-driver',
+      'Calls reach a cluster through drivers/pick-driver.ts.',
+      { path: '^electron/host/(calls/|drivers/[^/]+$)', pathNot: '^electron/host/drivers/pick-driver\\.ts$' },
+      {
+        path: '^electron/host/drivers/(agent|adopted)/',
+        // These serve a host, which may be in no cluster.
+        pathNot: '^electron/host/drivers/agent/(single-host|file-history)\\.ts$',
+      },
+    ),
     forbid(
       'agent-stands-alone',
       'The agent never imports the desktop.',

@@ -82,6 +82,8 @@ export interface AgentHello {
   readonly version: string;
   readonly hostname: string;
   readonly pid: number;
+  /** The names of the calls that this agent answers. Missing from releases 8b31de8 and 4ab355c8. */
+  readonly calls?: readonly string[];
 }
 
 /** The state of a node. The whole report is sent on every change. */

@@ -163,6 +163,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       version: agentVersion(),
       hostname: layout.hostname,
       pid: process.pid,
+      calls: Object.keys(api),
     }),
     watch: async () => {
       if (!watching) {

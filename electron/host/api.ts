@@ -53,6 +53,7 @@ import type {
 } from './api/guests.ts';
 
 export type * from './api/hosts.ts';
+export type * from './api/capabilities.ts';
 export type * from './api/clusters.ts';
 export type * from './api/firewall.ts';
 export type * from './api/guests.ts';

@@ -1,39 +1,27 @@
 /**
  * The desktop's back end: holds all state, pushes it to the connected pages, and runs their calls. Runs in Electron and
- * without a window. The calls of each subject are answered in a file of their own: host-calls.ts, conf-calls.ts and so on.
+ * without a window. The calls are in calls/.
  */
-import packageFile from '../../package.json' with { type: 'json' };
 import type { EventEntry } from '../../agent/rpc/api.ts';
 import type { Lab } from '../lab/lab.ts';
-import { AdoptedHistory } from './drivers/adopted/history.ts';
-import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
-import type { AdoptedWorkshop } from './drivers/adopted/driver.ts';
 import type { BackendApi, Snapshot } from './api.ts';
 import { author } from './author.ts';
-import { consoleCalls } from './calls/consoles.ts';
+import { unguardedApi, withoutChanges } from './calls/guarded-api.ts';
 import { Consoles } from './consoles.ts';
+import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
+import { driverOf } from './drivers/pick-driver.ts';
 import { emptyEventLog } from './event-log.ts';
 import { Fleet } from './fleet/fleet.ts';
-import { hostCalls } from './calls/hosts.ts';
-import { labCalls } from './calls/lab.ts';
 import type { RemoteHost } from './fleet/remote-host.ts';
-import { withoutChanges } from './calls/guarded-api.ts';
-import { guestCalls } from './calls/guests.ts';
 import { Screens } from './guests/screens.ts';
 import { Uploads } from './guests/uploads.ts';
-import { haCalls } from './calls/ha.ts';
-import { askBeforeStop } from './drivers/adopted/proxmox/may-stop.ts';
-import { checkNetworkBeforeCreate } from './network/before-changes.ts';
 import { NetworkTests } from './network/network-tests.ts';
 import { Operations } from './operations.ts';
-import { confCalls } from './calls/conf.ts';
-import { fileCalls } from './calls/files.ts';
-import { firewallCalls } from './calls/firewall.ts';
-import { membershipCalls } from './calls/membership.ts';
-import { type RendererChannel, Renderers } from './renderers.ts';
+import { Renderers, type RendererChannel } from './renderers.ts';
 import type { Keychain } from './ssh/remembered-secrets.ts';
-import { findTasks } from './task-log/find-tasks.ts';
+import { AdoptedHistory } from './task-log/adopted-history.ts';
 import { OwnTasks } from './task-log/own-tasks.ts';
+import packageFile from '../../package.json' with { type: 'json' };
 
 interface HostAppOptions {
   /** The directory of hosts.json; created when missing. */
@@ -71,6 +59,7 @@ export class HostApp {
       event: (host, entry) => this.#event(host, entry),
       step: (host, operation, step) =>
         this.#operations.stepOfAgent(operation, { where: host.entry.name, hostId: host.id }, step),
+      capabilities: (cluster) => driverOf(cluster).capabilities,
       changing: (hostId) => this.#operations.changing(hostId),
       treeChanged: (clusterId, path) => this.#renderers.treeChanged(clusterId, path),
       inspected: (host, facts) => {
@@ -86,16 +75,22 @@ export class HostApp {
     this.#adopted = new AdoptedHistory(options.settingsDirectory, warn);
     this.#ownTasks = new OwnTasks({
       settingsDirectory: options.settingsDirectory,
-      isAdopted: (clusterId) => this.#fleet.isAdopted(clusterId),
+      keepsTaskLog: (clusterId) => this.#fleet.cluster(clusterId).capabilities.keepTaskLog,
       applies: () => this.#adopted.all(),
       author,
       warn,
     });
-    this.api = this.#answers({
+    this.api = unguardedApi({
+      ...this.#opened,
       fleet: this.#fleet,
       operations: this.#operations,
       history: this.#adopted,
       bundleDirectory: options.bundleDirectory,
+      networkTests: this.#networkTests,
+      ownTasks: this.#ownTasks,
+      events: () => this.#events.all(),
+      snapshot: () => this.snapshot(),
+      changed,
     });
   }
 
@@ -136,30 +131,6 @@ export class HostApp {
     this.#opened.screens.closeAll();
     this.#opened.uploads.closeAll();
     this.#fleet.close();
-  }
-
-  #answers(context: AdoptedWorkshop): BackendApi {
-    const { fleet, operations } = context;
-    return {
-      watch: async () => this.snapshot(),
-      eventLog: async () => this.#events.all(),
-      tasks: async (query) => findTasks(fleet, this.#ownTasks.all(), query),
-      checkNetwork: async (hostId) => checkNetworkBeforeCreate(fleet, hostId),
-      testNetwork: async (order) => ({ operation: this.#networkTests.start(order) }),
-      cancel: async (operation) => operations.cancel(operation),
-      retry: async (operation) => ({ operation: operations.retry(operation) }),
-      dismiss: async (operation) => operations.dismiss(operation),
-      askBeforeStop: (...asked) => askBeforeStop(fleet, ...asked),
-      ...hostCalls(context, () => this.changed()),
-      ...membershipCalls(context),
-      ...confCalls(context),
-      ...fileCalls(fleet),
-      ...firewallCalls(context),
-      ...guestCalls(context, this.#opened),
-      ...haCalls(context),
-      ...consoleCalls(fleet, this.#opened.consoles),
-      ...labCalls(fleet),
-    };
   }
 
   #event(host: RemoteHost | null, entry: EventEntry): void {

@@ -3,8 +3,14 @@ import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../agent/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
-import type { PlacedStep } from './drivers/agent/join.ts';
 import { words } from '../words/index.ts';
+
+/** A step with the name of the host it runs on, and the host's id where it is known. */
+export type PlacedStep = Step & {
+  readonly where: string;
+  readonly hostId?: string | undefined;
+  readonly queuedGuest?: number;
+};
 
 export interface Running {
   /** Also identifies the operation on the agents. Letters and digits only. */

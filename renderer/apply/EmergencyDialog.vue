@@ -117,7 +117,7 @@ async function act(): Promise<void> {
           <div v-if="way === 'votes'" class="details">
             <TextField v-model="votes" :label="texts.expectedVotes" />
           </div>
-          <template v-if="cluster.adopted === null && absent.length > 0">
+          <template v-if="cluster.capabilities.removeWithoutQuorum && absent.length > 0">
             <label class="way">
               <input v-model="way" type="radio" value="nodes" data-testid="emergency-nodes" />
               <span>

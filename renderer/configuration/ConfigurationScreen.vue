@@ -51,7 +51,7 @@ const cluster = computed(() => fleet.cluster);
 const draft = useDraft(
   useDrafts(),
   () => (cluster.value === null ? 'ringmaster' : dialectOf(cluster.value)),
-  () => cluster.value?.adopted?.manager === 'proxmox',
+  () => cluster.value?.capabilities.proxmoxConfRules === true,
 );
 const { applied, changed, dialect, differences, earlier, edition, errors, opened, problems, raised, text } = draft;
 /** The form or the text, as this user left it. */

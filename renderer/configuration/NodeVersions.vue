@@ -42,7 +42,7 @@ const rows = computed(() =>
     </li>
   </ul>
   <Button
-    v-if="cluster.adopted === null"
+    v-if="cluster.capabilities.changeLive"
     size="s"
     class="addresses"
     :disabled="readOnly || changed"

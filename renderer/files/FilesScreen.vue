@@ -26,7 +26,7 @@ import { useListings } from './listings.ts';
 import type { FileNode } from './listings.ts';
 import NameDialog from './NameDialog.vue';
 import { useRegularLook } from './regular-look.ts';
-import { isProxmox, servesFiles } from './sources.ts';
+import { servesFiles } from './sources.ts';
 import UploadDialog from './UploadDialog.vue';
 import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/files.ts';
@@ -51,7 +51,7 @@ const source = computed(() => {
   );
 });
 const hostId = computed(() => source.value?.id ?? null);
-const isOnProxmox = computed(() => source.value !== null && isProxmox(source.value));
+const isOverSsh = computed(() => source.value?.filesOverSsh === true);
 const shownId = computed({ get: () => hostId.value ?? '', set: (id) => (chosen.value = id) });
 const options = computed(() =>
   sources.value.map(({ id, host, clusterId }) => {
@@ -127,7 +127,7 @@ onBeforeUnmount(stop);
 let readings = 0;
 watch([hostId, open, () => node.value?.entry.mtimeMs, () => node.value?.entry.size], () => (readings = 2));
 useRegularLook(async () => {
-  if (!isOnProxmox.value) return;
+  if (!isOverSsh.value) return;
   await files.look(open.value);
   if (readings === 0) return;
   readings -= 1;
@@ -315,7 +315,7 @@ const nameOf = (writer: number | undefined): string | null =>
             :writer="nameOf(node?.entry.writer)"
             :change="change"
             :read-only="fileReadOnly"
-            :keeps-history="!isOnProxmox"
+            :keeps-history="!isOverSsh"
             :entries="node === null ? [] : entriesOf(node)"
             @follow="follow"
             @saved="files.changed"
@@ -351,7 +351,7 @@ const nameOf = (writer: number | undefined): string | null =>
         :host-id="hostId"
         :folder="dialog.path"
         :files="dialog.files"
-        :keeps-history="!isOnProxmox"
+        :keeps-history="!isOverSsh"
         @close="dialog = null"
         @done="refresh"
       />

@@ -16,7 +16,6 @@ const hostId = computed(() => {
   const able = fleet.hosts.filter((host) => host.clusterId === cluster.value?.id && servesFiles(host));
   return (able.find(({ id }) => id === cluster.value?.reportedBy) ?? able[0])?.id ?? null;
 });
-const manager = computed(() => cluster.value?.adopted?.manager ?? null);
 </script>
 
 <template>
@@ -25,12 +24,12 @@ const manager = computed(() => cluster.value?.adopted?.manager ?? null);
     :key="cluster.id"
     :cluster="cluster"
     :host-id="hostId"
-    :on-proxmox="manager === 'proxmox'"
+    :on-proxmox="cluster.capabilities.firewall === 'pve-firewall'"
   />
   <ScreenFrame v-else :title="texts.firewall">
     <EmptyState :icon="BrickWallShield" :title="texts.noFirewallHere">
       <template v-if="cluster === null">{{ texts.nodesShareFirewall }}</template>
-      <template v-else-if="manager !== null && manager !== 'proxmox'">{{ texts.needsAgent(cluster.name) }}</template>
+      <template v-else-if="cluster.capabilities.firewall === null">{{ texts.needsAgent(cluster.name) }}</template>
       <template v-else>{{ texts.noNodeIsReachable(cluster.name) }}</template>
       <template v-if="cluster === null" #action><NextStep /></template>
     </EmptyState>

@@ -21,7 +21,6 @@ import GuestPage from './GuestPage.vue';
 import GuestTable from './GuestTable.vue';
 import SelectionBar from './SelectionBar.vue';
 import { matching, runs, type ShownGuest, type StateFilter } from './guest-facts.ts';
-import { isOurs } from './guest-menu.ts';
 import { useGuests } from './guests.ts';
 
 const fleet = useFleet();
@@ -30,7 +29,7 @@ const store = useGuests();
 store.follow();
 
 const cluster = computed(() => fleet.cluster);
-const canCreate = computed(() => cluster.value !== null && isOurs(cluster.value));
+const canCreate = computed(() => cluster.value?.capabilities.editGuests === true);
 const isReadOnly = computed(() => cluster.value?.writability === 'read-only');
 /** The address names a guest by its number: `#/guests/101`. */
 const opened = computed(() => (/^[1-9][0-9]*$/.test(route.value.rest) ? Number(route.value.rest) : null));
@@ -42,9 +41,7 @@ const VIEWS = [
   { value: KEPT, text: haTexts.title, icon: HeartPulse },
 ] as const;
 /** Where Pacemaker or Corosync run alone, there are no guests that this app could show. */
-const hasGuests = computed(
-  () => cluster.value === null || isOurs(cluster.value) || cluster.value.adopted?.manager === 'proxmox',
-);
+const hasGuests = computed(() => cluster.value?.capabilities.listGuests ?? true);
 const view = computed<'all' | typeof KEPT>({
   get: () => (route.value.rest === KEPT || !hasGuests.value ? KEPT : 'all'),
   set: (chosenView) => goTo({ screen: 'guests', rest: chosenView === KEPT ? KEPT : '', query: route.value.query }),

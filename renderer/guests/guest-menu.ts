@@ -26,9 +26,6 @@ import { texts } from '../words/texts/guests.ts';
 import { texts as haTexts } from '../words/texts/keep-running.ts';
 import { nameOf, namesOf, runs } from './guest-facts.ts';
 
-/** Our agent, which can do all of it, is on no node of a cluster of Proxmox VE. */
-export const isOurs = ({ adopted }: ClusterView): boolean => adopted === null;
-
 export function startGuests(clusterId: string, guests: readonly GuestView[]): Promise<boolean> {
   const vmids = guests.map(({ vmid }) => vmid);
   return useToasts().attempt(texts.couldNotStart(namesOf(guests)), async () =>
@@ -70,7 +67,7 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
             run: () => openGuestConsole({ clusterId: cluster.id, vmid: one.vmid, name: nameOf(one) }),
           },
         ];
-  const ofOurs: MenuEntry[] = isOurs(cluster)
+  const edits: MenuEntry[] = cluster.capabilities.editGuests
     ? [
         { kind: 'item', text: texts.backUpMenu, icon: Archive, disabled: isReadOnly, run: ask('back-up', guests) },
         ...(one === null
@@ -118,7 +115,7 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
       disabled: cluster.members.length < 2 || isReadOnly,
       run: () => dialogs.open({ kind: 'guests', clusterId: cluster.id, ask: { kind: 'move', guests, target: null } }),
     },
-    ...ofOurs,
+    ...edits,
     ...(one === null || file === null
       ? []
       : [
@@ -132,7 +129,7 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
         ]),
     { kind: 'line' },
     { kind: 'item', text: texts.stopMenu, icon: Zap, danger: true, disabled: on.length === 0, run: ask('stop', on) },
-    ...(isOurs(cluster)
+    ...(cluster.capabilities.editGuests
       ? [
           {
             kind: 'item' as const,

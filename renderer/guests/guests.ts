@@ -9,7 +9,7 @@ import { doingNow, keepSame, lastKnown, stateOf, type GuestState } from './guest
 
 const USUALLY_EVERY_MS = 2_000;
 /** Proxmox VE is asked less often: each answer takes its tool a second of a processor. */
-const PROXMOX_FACTOR = 5;
+const WHOLE_LIST_FACTOR = 5;
 
 interface Known extends ClusterGuests {
   readonly clusterId: string;
@@ -39,7 +39,7 @@ export const useGuests = defineStore('guests', () => {
   }
   const stateNow = (guest: GuestView): GuestState =>
     // Our agents answer one by one, and each silent node is told apart. Proxmox VE gives the whole list or none.
-    error.value !== null && fleet.cluster?.adopted
+    error.value !== null && fleet.cluster?.capabilities.listGuestsByNode === false
       ? lastKnown(guest)
       : stateOf(guest, doing.value.get(guest.vmid) ?? null, waits(guest.node));
 
@@ -63,7 +63,7 @@ export const useGuests = defineStore('guests', () => {
     if (timer !== null) clearTimeout(timer);
     timer = null;
     if (document.visibilityState === 'visible') await ask();
-    const factor = (fleet.cluster?.adopted ?? null) === null ? 1 : PROXMOX_FACTOR;
+    const factor = fleet.cluster?.capabilities.listGuestsByNode === false ? WHOLE_LIST_FACTOR : 1;
     if (pauses.length > 0) timer ??= setTimeout(() => void askAgain(), Math.min(...pauses) * factor);
   }
 

@@ -26,7 +26,7 @@ export interface Known {
 
 export function factsOf(known: Known, nodeId: number, kind: StopKind): StopFacts {
   const { cluster, details, reportOf } = known;
-  const { adopted, engine, members, quorum } = cluster;
+  const { capabilities, engine, members, quorum } = cluster;
   const self = members.find((one) => one.nodeId === nodeId);
   // The others have yet to notice that these are gone: their votes still count.
   const leaving = members.filter(({ down, state }) => state === 'member' && down !== null);
@@ -36,7 +36,7 @@ export function factsOf(known: Known, nodeId: number, kind: StopKind): StopFacts
   return {
     kind,
     nodeId,
-    deciding: decidingOn(engine, adopted === null),
+    deciding: decidingOn(engine, capabilities.ackByMajority),
     nodes: members.map((one) => ({
       nodeId: one.nodeId,
       name: one.name,
@@ -44,7 +44,7 @@ export function factsOf(known: Known, nodeId: number, kind: StopKind): StopFacts
       state: stateOf(one, reportOf(one.hostId)),
     })),
     quorum: { ...quorum, totalVotes: leaving.reduce((sum, { votes }) => sum - votes, quorum.totalVotes) },
-    hasFiles: adopted === null || adopted.manager === 'proxmox',
+    hasFiles: capabilities.shareFiles,
     apart: pairs.filter((pair) => pair.links.length >= links.size).map(({ nodes }) => nodes),
     linksDown: pairs.flatMap(({ links: down, nodes }) => down.map((link) => ({ nodes, link }))),
     witnessAway: witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes),
@@ -79,7 +79,7 @@ function guestsOf(
   kind: StopKind,
 ): StopGuest[] | null {
   // Only clusters with our agent or Proxmox VE tell of guests. What Pacemaker runs elsewhere is in its forecast.
-  if (cluster.adopted !== null && cluster.adopted.manager !== 'proxmox') return [];
+  if (!cluster.capabilities.listGuests) return [];
   const own = guests?.filter((guest) => guest.node === node?.name && (kind === 'leave' || !guest.isTemplate)) ?? [];
   if (own.length === 0 && guests === null) return node?.guests === 0 ? [] : null;
   return own.map((guest): StopGuest => {

@@ -119,7 +119,7 @@ async function cancel(): Promise<void> {
 
 <template>
   <ScreenFrame :title="texts.network" :subtitle="subtitle">
-    <template v-if="cluster?.adopted == null" #actions>
+    <template v-if="cluster?.capabilities.testNetwork ?? true" #actions>
       <SelectInput v-if="links.length > 1" v-model="link" :options="links" :aria-label="texts.link" />
       <Button v-if="isRunning" data-testid="network-cancel" @click="cancel()">{{ everywhere.cancel }}</Button>
       <Button
@@ -133,7 +133,11 @@ async function cancel(): Promise<void> {
         {{ texts.testNow }}
       </Button>
     </template>
-    <EmptyState v-if="cluster !== null && cluster.adopted !== null" :icon="Cable" :title="texts.noAgentOnThisCluster">
+    <EmptyState
+      v-if="cluster !== null && !cluster.capabilities.testNetwork"
+      :icon="Cable"
+      :title="texts.noAgentOnThisCluster"
+    >
       {{ texts.agentMeasuresNetworkAndRuns(cluster.name) }}
     </EmptyState>
     <div v-else class="network">

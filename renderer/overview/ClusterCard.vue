@@ -7,7 +7,7 @@ import { brokenIn } from '../topology/member-links.ts';
 import { nodeFacts } from '../topology/node-facts.ts';
 import Badge from '../ui/Badge.vue';
 import Name from '../ui/Name.vue';
-import { adoptedWords, ENGINE_WORDS, votesWords } from '../words/cluster-words.ts';
+import { softwareWords, votesWords } from '../words/cluster-words.ts';
 import { LEVEL_TONES, LEVEL_WORDS, troubleWords } from '../words/health-words.ts';
 import { count } from '../words/time.ts';
 import { texts } from '../words/texts/overview.ts';
@@ -30,7 +30,7 @@ const guests = computed(() => {
 });
 const about = computed(() =>
   [
-    cluster.adopted === null ? ENGINE_WORDS[cluster.engine] : adoptedWords(cluster.adopted),
+    softwareWords(cluster),
     count(cluster.members.length, 'node'),
     ...(guests.value === null ? [] : [count(guests.value, 'guest')]),
   ].join(' · '),

@@ -24,7 +24,7 @@ const confirmed = computed(() => typed.value.trim() === name.value);
 /** The nodes whose firewall is on. */
 const guarded = ref<readonly string[]>([]);
 void useCall().run(async () => {
-  if (cluster?.adopted !== null) return;
+  if (cluster?.capabilities.firewall !== 'agent') return;
   const state = await backend.firewall(clusterId);
   guarded.value = state.nodes.filter((one) => one.state === 'on').map(({ node }) => node);
 });

@@ -39,8 +39,7 @@ const usable = (host: HostView): boolean =>
   fleet.operationOn(host.id) === null;
 const joinable = (host: HostView): boolean => cluster !== null && usable(host) && mayJoin(host, cluster);
 const ready = computed(() => fleet.freeHosts.filter(joinable));
-/** Clusters without our agent take one host at a time. */
-const several = computed(() => cluster?.adopted === null && ready.value.length > 1);
+const several = computed(() => cluster?.capabilities.joinSeveral === true && ready.value.length > 1);
 const ticked = ref<readonly string[]>([]);
 const chosen = computed(() => (several.value ? ready.value.filter(({ id }) => ticked.value.includes(id)) : []));
 const hint = computed(() => {

@@ -4,7 +4,6 @@ import { backend } from '../connection/backend.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import MayStop from '../may-stop/MayStop.vue';
-import { MANAGERS } from '../words/cluster-words.ts';
 import { texts as stopTexts } from '../words/texts/may-stop.ts';
 import { texts } from '../words/texts/topology.ts';
 
@@ -15,10 +14,7 @@ const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId)
 const member = computed(() => cluster.value?.members.find((one) => one.nodeId === nodeId) ?? null);
 const name = computed(() => member.value?.name ?? texts.nodeWith(nodeId));
 /** High availability that moves what runs on the node. */
-const manager = computed(() => {
-  const found = cluster.value?.adopted?.manager ?? 'plain';
-  return found === 'plain' ? null : MANAGERS[found];
-});
+const manager = computed(() => cluster.value?.capabilities.standbyBy ?? null);
 
 const begin = (): Promise<void> => backend.maintain(clusterId, nodeId, true);
 </script>

@@ -22,7 +22,7 @@ const drawer = useDrawer();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
 const member = computed(() => cluster.value?.members.find((one) => one.nodeId === nodeId) ?? null);
 const name = ref(member.value?.name ?? texts.nodeWith(nodeId));
-const adopted = ref(cluster.value?.adopted ?? null);
+const { removal = 'leaves', removeWithoutQuorum = true } = cluster.value?.capabilities ?? {};
 const plan = shallowRef<RemovalPlan | null>(null);
 const planning = useCall();
 /** Its vote and its guests are told by MayStop. */
@@ -36,7 +36,7 @@ const isOff = ref(false);
 /** An older agent has no plan without quorum, and removes the node when only its vote is missing. */
 const isUnplanned = computed(() => {
   const absent = cluster.value?.members.filter(({ state }) => state === 'absent') ?? [];
-  const isLacking = adopted.value === null && cluster.value?.quorum.quorate === false;
+  const isLacking = removeWithoutQuorum && cluster.value?.quorum.quorate === false;
   return planning.error.value !== null && isLacking && absent.length === 1 && absent[0] === member.value;
 });
 /** A cluster that goes on with too few votes is safe only when the node does not run. */
@@ -46,7 +46,7 @@ const mustBeOff = computed(
 /** Guests that have not arrived yet would leave with the node. */
 const isMoving = computed(() => lastSpread(fleet.operations, clusterId, Infinity) !== null);
 const ready = computed(() =>
-  adopted.value !== null
+  removal !== 'leaves'
     ? !planning.busy.value && planning.error.value === null
     : (plan.value !== null || isUnplanned.value) && (!mustBeOff.value || isOff.value),
 );
@@ -78,17 +78,17 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     :act="remove"
     @close="emit('close')"
   >
-    <p v-if="adopted?.manager === 'proxmox'">
+    <p v-if="removal === 'must-be-off'">
       {{ texts.proxmoxVeCanOnlyRemove(name) }}
     </p>
-    <p v-else-if="adopted !== null">
+    <p v-else-if="removal === 'stops-corosync'">
       {{ texts.corosyncStopsOnTogether(name) }}
     </p>
     <MayStop
       v-if="isInRing"
       :cluster-id="clusterId"
       :node-id="nodeId"
-      :kind="adopted?.manager === 'proxmox' ? 'off' : 'leave'"
+      :kind="removal === 'must-be-off' ? 'off' : 'leave'"
     />
     <Loading v-if="planning.busy.value" :text="texts.checkingCluster" />
     <template v-if="plan !== null">

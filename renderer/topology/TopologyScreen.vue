@@ -18,7 +18,7 @@ import Views from '../ui/Views.vue';
 import UpgradePanel from '../upgrade/UpgradePanel.vue';
 import WitnessPanel from '../witness/WitnessPanel.vue';
 import { namesOrCount } from '../words/host-words.ts';
-import { adoptedWords, canRemove, ENGINE_WORDS } from '../words/cluster-words.ts';
+import { canRemove, softwareWords } from '../words/cluster-words.ts';
 import { count } from '../words/time.ts';
 import AdoptedPanel from './AdoptedPanel.vue';
 import AttentionPanel from './AttentionPanel.vue';
@@ -76,7 +76,7 @@ const subtitle = computed(() => {
   const shown = cluster.value;
   if (shown === null) return '';
   const links = linksOf(shown).length;
-  const engine = shown.adopted === null ? ENGINE_WORDS[shown.engine] : adoptedWords(shown.adopted);
+  const engine = softwareWords(shown);
   return [
     `${count(shown.members.length, 'node')}${links > 1 ? texts.onLinks(links) : ''}`,
     ...[engine, texts.configurationWith(shown.configVersion)],
@@ -200,7 +200,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         </p>
         <OperationsPlace class="operations" />
         <template v-if="cluster !== null">
-          <UpgradePanel v-if="cluster.adopted === null" :cluster="cluster" />
+          <UpgradePanel v-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
           <FailurePanel v-if="whatIf !== null" :cluster="cluster" :broken="broken" />
           <NodeDetails v-if="selected !== null" :cluster="cluster" :member="selected" @close="select(null)" />
           <Menu opens="right-click" :entries="() => aim()">
@@ -223,7 +223,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
         </template>
         <FreeHosts :cluster="cluster" :dragged-ids="drag?.ids ?? []" @press="pressHosts" />
         <details
-          v-if="cluster !== null && cluster.adopted === null"
+          v-if="cluster?.capabilities.changeEngine"
           class="settings"
           @toggle="showsSettings = ($event.target as HTMLDetailsElement).open"
         >

@@ -24,7 +24,7 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
       note: host.host.address,
       run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: [host.id] }),
     })),
-    ...(free.length > 1 && cluster.adopted === null
+    ...(free.length > 1 && cluster.capabilities.joinSeveral
       ? [
           {
             kind: 'item' as const,
@@ -51,51 +51,51 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
     icon: Cable,
     run: () => goTo({ screen: 'network', rest: '', cluster: clusterId }),
   };
-  if (cluster.adopted !== null) return [{ kind: 'label', text: cluster.name }, test];
+  const { changeEngine, changeLive, changeWitness, dissolve } = cluster.capabilities;
+  const when = (isPossible: boolean, ...entries: MenuEntry[]): MenuEntry[] => (isPossible ? entries : []);
   return [
     { kind: 'label', text: cluster.name },
     test,
-    ...(newLink(cluster) === null
-      ? []
-      : [
-          {
-            kind: 'item' as const,
-            text: texts.addLink,
-            icon: Plus,
-            disabled,
-            run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
-          },
-        ]),
-    {
+    ...when(changeLive && newLink(cluster) !== null, {
+      kind: 'item',
+      text: texts.addLink,
+      icon: Plus,
+      disabled,
+      run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
+    }),
+    ...when(changeWitness, {
       kind: 'item',
       text: witnessed ? texts.removeWitness : texts.addWitness,
       icon: Scale,
       disabled,
       run: () => dialogs.open({ kind: witnessed ? 'remove-witness' : 'add-witness', clusterId }),
-    },
-    {
+    }),
+    ...when(changeLive, {
       kind: 'item',
       text: texts.renameCluster,
       icon: PencilLine,
       disabled,
       run: () => dialogs.open({ kind: 'rename', clusterId, nodeId: null }),
-    },
-    {
+    }),
+    ...when(changeEngine, {
       kind: 'item',
       icon: Rotate3d,
       disabled,
       text: texts.moveToMenu(other === 'totem' ? 'the ' : '', ENGINE_WORDS[other]),
       run: () => dialogs.open({ kind: 'move-engine', clusterId, to: other }),
-    },
-    { kind: 'line' },
-    {
-      kind: 'item',
-      text: texts.dissolveMenu(cluster.name),
-      icon: Unplug,
-      danger: true,
-      disabled,
-      testId: 'dissolve',
-      run: () => dialogs.open({ kind: 'dissolve', clusterId }),
-    },
+    }),
+    ...when(
+      dissolve,
+      { kind: 'line' },
+      {
+        kind: 'item',
+        text: texts.dissolveMenu(cluster.name),
+        icon: Unplug,
+        danger: true,
+        disabled,
+        testId: 'dissolve',
+        run: () => dialogs.open({ kind: 'dissolve', clusterId }),
+      },
+    ),
   ];
 }

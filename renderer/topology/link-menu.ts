@@ -40,7 +40,7 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
       icon: Cable,
       run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id }),
     },
-    ...(cluster.adopted !== null
+    ...(!cluster.capabilities.changeLive
       ? []
       : [
           {

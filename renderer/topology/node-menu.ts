@@ -19,7 +19,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
   const dialogs = useDialogs();
   const toasts = useToasts();
   const host = useFleet().host(hostId);
-  const isChangeable = cluster.adopted === null && cluster.writability === 'writable' && cluster.apply === null;
+  const isChangeable = cluster.capabilities.changeLive && cluster.writability === 'writable' && cluster.apply === null;
   const isFailing = whatIf.value?.nodeIds.includes(nodeId) === true;
   const isConnected = host?.connection.kind === 'connected';
   const ofHost: MenuEntry[] =
@@ -57,7 +57,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
         ]
       : [];
   const ofAgent: MenuEntry[] =
-    cluster.adopted !== null || !isConnected
+    !cluster.capabilities.changeEngine || !isConnected
       ? []
       : [
           {

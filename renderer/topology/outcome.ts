@@ -28,11 +28,14 @@ export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], {
     const down = broken.find(({ nodes: pair }) => pair.includes(a) && pair.includes(b))?.links ?? [];
     return links.some((one) => !down.includes(one) && !failsWith(cluster, one, link, [a, b]));
   };
-  const left = partAfter(ring, quorum, decidingOn(engine, cluster.adopted === null), { gone: nodeIds, isJoined });
+  const left = partAfter(ring, quorum, decidingOn(engine, cluster.capabilities.ackByMajority), {
+    gone: nodeIds,
+    isJoined,
+  });
   const { quorate, votes } = left;
   const lost = members.filter(({ nodeId }) => nodeIds.includes(nodeId));
   const guests = lost.reduce((sum, one) => sum + (one.guests ?? 0), 0);
-  const hasFiles = cluster.adopted === null || cluster.adopted.manager === 'proxmox';
+  const hasFiles = cluster.capabilities.shareFiles;
   const cut = ring.filter(({ nodeId }) => !nodeIds.includes(nodeId)).length - left.nodeIds.length;
   const stops = [
     ...(guests > 0 ? [`${count(guests, 'guest')} on ${lost.length === 1 ? texts.thisNode : texts.theseNodes}.`] : []),

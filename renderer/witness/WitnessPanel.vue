@@ -26,7 +26,7 @@ const blocked = computed(() => cluster.writability !== 'writable' || cluster.app
         <Name class="name" :text="words.name" />
         <Badge :tone="words.tone" dot>{{ words.label }}</Badge>
         <Button
-          v-if="cluster.adopted === null"
+          v-if="cluster.capabilities.changeWitness"
           size="s"
           variant="ghost"
           class="remove"

@@ -59,7 +59,7 @@ export function ifItFailedWords(
     : `${rest}: the cluster would lose quorum and become read-only.`;
 }
 
-export const MANAGERS: Readonly<Record<AdoptedManager, string>> = {
+const MANAGERS: Readonly<Record<AdoptedManager, string>> = {
   proxmox: 'Proxmox VE',
   pacemaker: 'Pacemaker',
   plain: 'Corosync alone',
@@ -68,6 +68,10 @@ export const MANAGERS: Readonly<Record<AdoptedManager, string>> = {
 /** `Corosync 3.1.7 · Pacemaker`. */
 export const adoptedWords = ({ versions, manager }: AdoptedCluster): string =>
   manager === 'plain' ? versions : `${versions} · ${MANAGERS[manager]}`;
+
+/** Names what the cluster runs on. */
+export const softwareWords = ({ adopted, engine }: ClusterView): string =>
+  adopted === null ? ENGINE_WORDS[engine] : adoptedWords(adopted);
 
 /** `Corosync 3.1.7, Pacemaker 2.1.5`. */
 export const programWords = ({ corosync, programs }: AdoptedNode): string =>
@@ -84,7 +88,7 @@ export const isAdopted = ({ adopted, clusterId }: HostView): boolean => adopted 
  * agent; they join only Proxmox VE clusters, with their own tools.
  */
 export const mayJoin = ({ foreign }: HostView, cluster: ClusterView | null): boolean =>
-  foreign === null || cluster?.adopted?.manager === 'proxmox';
+  foreign === null || cluster?.capabilities.joinProxmoxHosts === true;
 
 /** Every node can be removed except the last one. */
 export const canRemove = ({ members }: ClusterView): boolean => members.length > 1;

@@ -21,6 +21,7 @@ function onProxmox(snapshot: Snapshot): Snapshot {
       ...host,
       agent: { kind: 'absent' },
       adopted: { ...node, statistics: null, gaps: [] },
+      filesOverSsh: true,
       report: host.report === null ? null : { ...host.report, fileSystem: null },
     })),
   };

@@ -9,10 +9,13 @@ import type {
   ConnectionState,
   EngineKind,
   HostAddress,
+  ClusterState,
+  ClusterView,
   HostView,
   Snapshot,
 } from '../../electron/host/api.ts';
 import { shownReport } from '../../electron/host/fleet/cluster-view.ts';
+import { driverOf } from '../../electron/host/drivers/pick-driver.ts';
 import { emptyClusters } from '../../electron/host/fleet/clusters.ts';
 
 export interface InventedCluster {
@@ -248,7 +251,7 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
         report: null,
       })),
     ],
-    clusters: views,
+    clusters: views.map(withCapabilities),
     operations: [],
     networkTests: [],
     lab: null,
@@ -256,3 +259,8 @@ export function inventedSnapshot(clusters: readonly InventedCluster[], free = 1)
     marks: Object.fromEntries(clusters.flatMap(({ name, mark }) => (mark === undefined ? [] : [[name, mark]]))),
   };
 }
+
+export const withCapabilities = (cluster: ClusterState): ClusterView => ({
+  ...cluster,
+  capabilities: driverOf(cluster).capabilities,
+});

@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import type { AdoptedCluster, Snapshot } from '../../electron/host/api.ts';
 import { words } from '../../electron/words/index.ts';
 import { openPage, type OpenPage } from './app.ts';
-import { inventedSnapshot } from './invented-clusters.ts';
+import { inventedSnapshot, withCapabilities } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';
 
 const FILE = 'firewall/cluster.fw';
@@ -32,11 +32,12 @@ function withStrandedNode(): Snapshot {
   };
   return {
     ...snapshot,
-    clusters: snapshot.clusters.map((cluster) => ({ ...cluster, adopted })),
+    clusters: snapshot.clusters.map((cluster) => withCapabilities({ ...cluster, adopted })),
     hosts: snapshot.hosts.map((host) => ({
       ...host,
       agent: { kind: 'absent' },
       adopted: { ...node, statistics: null, gaps: [] },
+      filesOverSsh: true,
     })),
   };
 }

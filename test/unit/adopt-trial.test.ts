@@ -9,7 +9,7 @@ import { newConf, setConfigVersion, setValue } from '../../agent/conf/index.ts';
 import { readFacts, readStanding } from '../../electron/host/inspect/facts.ts';
 import type { AdoptedFacts } from '../../electron/host/inspect/facts.ts';
 import { fencingOfPacemaker, fencingOfProxmox } from '../../electron/host/drivers/adopted/fencing.ts';
-import { AdoptedHistory } from '../../electron/host/drivers/adopted/history.ts';
+import { AdoptedHistory } from '../../electron/host/task-log/adopted-history.ts';
 import { NODE_SHELL } from '../../electron/host/inspect/node-shell.ts';
 import { noteEnded } from '../../electron/host/drivers/adopted/note-ended.ts';
 import { patienceS } from '../../electron/host/drivers/adopted/trial/patience.ts';

@@ -85,3 +85,19 @@ fails('two files may not import each other, not even types', 'no-circles', {
   'agent/node/layout.ts': "import type { Log } from './log.ts';\nexport type Layout = Log | null;\n",
   'agent/node/log.ts': "import type { Layout } from './layout.ts';\nexport type Log = Layout | null;\n",
 });
+fails('a driver may not import the other one', 'drivers-do-not-know-each-other', {
+  'electron/host/drivers/agent/join.ts': 'export const join = 1;\n',
+  'electron/host/drivers/adopted/add-node.ts': "import '../agent/join.ts';\n",
+});
+fails('Pacemaker may not import Proxmox VE', 'proxmox-and-pacemaker-stay-apart', {
+  'electron/host/drivers/adopted/proxmox/ha.ts': 'export const ha = 1;\n',
+  'electron/host/drivers/adopted/pacemaker/ha.ts': "import '../proxmox/ha.ts';\n",
+});
+fails('what reads a host may not know a driver', 'host-inspect-knows-no-room-above-it', {
+  'electron/host/drivers/adopted/plan.ts': 'export const plan = 1;\n',
+  'electron/host/inspect/ask.ts': "import '../drivers/adopted/plan.ts';\n",
+});
+fails('a call may not choose a driver by itself', 'one-switch-picks-the-driver', {
+  'electron/host/drivers/agent/driver.ts': 'export const driver = 1;\n',
+  'electron/host/calls/conf.ts': "import '../drivers/agent/driver.ts';\n",
+});

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import type { BackendApi } from '../../electron/host/api.ts';
 import { emptyEventLog } from '../../electron/host/event-log.ts';
-import { calls } from '../../electron/host/calls/schemas.ts';
+import { calls } from '../../electron/host/calls/all-calls.ts';
 import { checkedApi, checkedArguments } from '../../electron/host/calls/guarded-api.ts';
 import { Operations } from '../../electron/host/operations.ts';
 import { EMPTY, loadSettings, saveSettings } from '../../electron/host/settings.ts';

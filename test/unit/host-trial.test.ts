@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Operations } from '../../electron/host/operations.ts';
-import { followTrial } from '../../electron/host/drivers/agent/cluster-operations.ts';
+import { followTrial } from '../../electron/host/drivers/follow-trial.ts';
 
 const entry = (id: string, outcome: 'confirmed' | 'reverted') => ({
   id,

@@ -6,7 +6,7 @@ import { answerText, mayStop } from '../../agent/may-stop/may-stop.ts';
 import type { AdoptedCluster, GuestView, HostView, OperationView, StopDetails } from '../../electron/host/api.ts';
 import { readProxmox } from '../../electron/host/drivers/adopted/proxmox/may-stop.ts';
 import { factsOf } from '../../renderer/may-stop/facts-of.ts';
-import { inventedSnapshot, type InventedCluster } from '../e2e/invented-clusters.ts';
+import { inventedSnapshot, withCapabilities, type InventedCluster } from '../e2e/invented-clusters.ts';
 import { inventedGuest } from '../e2e/invented-guests.ts';
 
 interface Asked {
@@ -24,7 +24,7 @@ function answer({ adopted, cluster, details = {}, guests = [], kind = 'off', ope
   const [view] = clusters;
   assert.ok(view);
   const more = { versions: '', dialect: 'corosync3', can: [], cannot: [], findings: [], offers: [] } as const;
-  const shown = adopted === undefined ? view : { ...view, adopted: { manager: adopted, ...more } };
+  const shown = adopted === undefined ? view : withCapabilities({ ...view, adopted: { manager: adopted, ...more } });
   // A host without our agent reports neither load nor file system.
   const reportOf = (id: string | null): HostView['report'] =>
     adopted === undefined ? (hosts.find((one) => one.id === id)?.report ?? null) : null;

@@ -33,7 +33,7 @@ const applied: EndedApply = {
 const open = (): OwnTasks =>
   new OwnTasks({
     settingsDirectory,
-    isAdopted: (clusterId) => clusterId === 'proxmox',
+    keepsTaskLog: (clusterId) => clusterId !== 'proxmox',
     applies: () => [applied],
     author: () => 'ann@laptop',
     warn: (message) => assert.fail(message),

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { spread } from '../../agent/may-stop/spread.ts';
-import { askMembers, type Member } from '../../electron/host/drivers/adopted/ask-members.ts';
+import { askMembers, type Member } from '../../electron/host/inspect/ask-members.ts';
 import { readResources, type ProxmoxOrder } from '../../electron/host/drivers/adopted/proxmox/guests.ts';
-import { proxmoxBegins, proxmoxEnds } from '../../electron/host/drivers/adopted/standby-progress.ts';
+import { proxmoxBegins, proxmoxEnds } from '../../electron/host/drivers/adopted/proxmox/standby-progress.ts';
 import { queued, SEEN, untilSeen, type Clock, type Progress } from '../../electron/host/drivers/adopted/until-seen.ts';
 import { progressOf, taskError, whyRefused } from '../../electron/host/drivers/adopted/proxmox/guest-progress.ts';
-import { pauseProgress } from '../../electron/host/drivers/adopted/ha.ts';
+import { pauseProgress } from '../../electron/host/drivers/adopted/pause-ha.ts';
 import { readState, type ProxmoxState } from '../../electron/host/drivers/adopted/proxmox/state.ts';
 import { proxmoxHaView } from '../../electron/host/drivers/adopted/proxmox/ha-view.ts';
 import { limitsOf } from '../../electron/host/drivers/adopted/proxmox/migration-limits.ts';

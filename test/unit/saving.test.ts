@@ -12,7 +12,7 @@ import { after, afterEach, beforeEach, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { appendLine, replaceFile, writeNewFile } from '../../agent/node/durable-file.ts';
 import { readConfRecord, writeConfRecord } from '../../agent/this-node/conf-record.ts';
-import { AdoptedHistory } from '../../electron/host/drivers/adopted/history.ts';
+import { AdoptedHistory } from '../../electron/host/task-log/adopted-history.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { saveLine } from '../../electron/host/saving.ts';
 import { EMPTY, type Saved, unusableSecrets, loadSettings, saveSettings } from '../../electron/host/settings.ts';

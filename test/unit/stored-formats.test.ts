@@ -13,7 +13,7 @@ import { toldBy } from '../../agent/guests/told-guests.ts';
 import { readGuestsNote } from '../../agent/node/guests-note.ts';
 import { Store } from '../../agent/pmxcfs/store/store.ts';
 import { readConfRecord } from '../../agent/this-node/conf-record.ts';
-import { AdoptedHistory } from '../../electron/host/drivers/adopted/history.ts';
+import { AdoptedHistory } from '../../electron/host/task-log/adopted-history.ts';
 import { loadSettings } from '../../electron/host/settings.ts';
 import { readKnownHosts, recordedTypes } from '../../electron/host/ssh/known-hosts.ts';
 import { takeDown } from '../../electron/lab/open.ts';

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { NodeReport } from '../../agent/rpc/api.ts';
 import { isUpgrade } from '../../electron/host/agent/bootstrap.ts';
 import { Operations } from '../../electron/host/operations.ts';
-import type { PlacedStep } from '../../electron/host/drivers/agent/join.ts';
+import type { PlacedStep } from '../../electron/host/operations.ts';
 import { upgradeInTurn, type UpgradedNode } from '../../electron/host/drivers/agent/upgrade-in-turn.ts';
 
 /** A cluster in which the nodes of `broken` do not return with the new version. */

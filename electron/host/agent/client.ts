@@ -6,6 +6,7 @@ import { carriedMessage } from '../../../agent/result.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type AgentHello } from '../../../agent/rpc/api.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import type { SshConnection } from '../ssh/connection.ts';
+import { callsOf } from './agent-calls.ts';
 import { AGENT_HOME } from './bootstrap.ts';
 import {
   LimitExceeded,
@@ -29,6 +30,8 @@ type Remote = {
 /** A failed call rejects with an Error whose message can be shown to the user, also when the connection is lost. */
 export interface AgentClient extends Remote {
   readonly greeting: AgentHello;
+  /** Tells whether the agent answers this call. An older one does not know all of them. */
+  can(call: keyof AgentApi): boolean;
   close(): void;
   /** Resolves with the reason when the connection has ended. With LimitExceeded the agent must not be reconnected. */
   readonly closed: Promise<Error>;
@@ -159,9 +162,15 @@ export async function openAgent(
     if (greeting.protocol !== AGENT_PROTOCOL) {
       throw new Error(words.otherProtocol(greeting.version));
     }
+    let known = callsOf(greeting, null);
     return {
       ...calls,
-      watch: async () => parseReport(await calls.watch()),
+      can: (name) => known.includes(name),
+      watch: async () => {
+        const report = parseReport(await calls.watch());
+        known = callsOf(greeting, report);
+        return report;
+      },
       preflightJoin: async (request) => sanitized(await calls.preflightJoin(request)),
       // The arguments are passed on as they came, because JSON would turn a missing one into null.
       preflightAdd: async (...args) => sanitized(await calls.preflightAdd(...args)),

@@ -2,6 +2,7 @@
 import type { OpenFirewallChange, RejectedConf, OpenApply } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
 import type { EngineKind } from '../../../agent/node/engine-preference.ts';
+import type { Capabilities } from './capabilities.ts';
 import type { AdoptedCluster } from './hosts.ts';
 
 export interface MemberDown {
@@ -86,7 +87,7 @@ export interface ClusterMember {
 }
 
 /** A cluster as the most credible report of its members describes it. */
-export interface ClusterView {
+export interface ClusterState {
   readonly id: string;
   readonly name: string;
   readonly engine: EngineKind;
@@ -116,4 +117,8 @@ export interface ClusterView {
   readonly rejectedConf: (RejectedConf & { readonly nodes: readonly string[] }) | null;
   /** Facts about a cluster without our agent; null when one of its hosts has our agent. */
   readonly adopted: AdoptedCluster | null;
+}
+
+export interface ClusterView extends ClusterState {
+  readonly capabilities: Capabilities;
 }

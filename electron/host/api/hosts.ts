@@ -162,6 +162,8 @@ export interface HostView {
   readonly adopted: AdoptedNode | null;
   /** Software that manages the host, such as Proxmox VE. Our agent is never installed beside it. */
   readonly foreign: ForeignSoftware | null;
+  /** Its /etc/pve is reached over SSH: nobody tells of changes there, and no history is kept. */
+  readonly filesOverSsh?: boolean;
   /** It is a node of the lab on this machine. */
   readonly lab: boolean;
   /** The system's keychain holds secrets of this host. */

@@ -1,75 +1,118 @@
-/** Answers the page's calls about corosync.conf, the engine and the votes of a cluster, with our agent or without it. */
-import * as adopted from '../drivers/adopted/driver.ts';
-import type { BackendApi } from '../api.ts';
-import { author } from '../author.ts';
+/** The calls about corosync.conf, the engine and the votes of a cluster. */
+import { z } from 'zod';
 import { words } from '../../words/index.ts';
-import * as procedures from '../drivers/agent/cluster-operations.ts';
-import { changeLive, planLiveChange } from '../drivers/agent/live-change.ts';
-import { openConf } from '../drivers/agent/open-conf.ts';
+import { expectVotesOn } from '../drivers/agent/single-host.ts';
+import { driverOf } from '../drivers/pick-driver.ts';
+import { byDriver, starts, type Calls } from './call.ts';
+import {
+  address,
+  clusterName,
+  confText,
+  digest,
+  engine,
+  id,
+  link,
+  nodeId,
+  nodeName,
+  presentName,
+  priority,
+} from './schemas.ts';
 
-type ConfCalls = Pick<
-  BackendApi,
-  | 'applyConf'
-  | 'bringBack'
-  | 'changeLive'
-  | 'confHistory'
-  | 'confirmConf'
-  | 'emergencyConf'
-  | 'expectVotes'
-  | 'moveEngine'
-  | 'openConf'
-  | 'planConf'
-  | 'planLiveChange'
-  | 'planMove'
-  | 'restartEngine'
-  | 'revertConf'
->;
+const nodeAddresses = z
+  .record(presentName, address)
+  .refine((given) => Object.keys(given).length <= 400, words.tooManyNodes);
 
-export function confCalls(context: adopted.AdoptedWorkshop): ConfCalls {
-  const { fleet, history } = context;
-  return {
-    openConf: async (clusterId) =>
-      fleet.isAdopted(clusterId) ? adopted.open(context, clusterId) : openConf(fleet, clusterId),
-    planConf: async (clusterId, text, baseDigest) => {
-      if (fleet.isAdopted(clusterId)) return adopted.plan(context, clusterId, { text, baseDigest });
-      const plan = await procedures.memberOf(fleet, clusterId).planConf({ text, baseDigest, editedMs: null });
-      return { ...plan, ha: null };
+const liveOrder = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('add-link'), link, addresses: nodeAddresses, priority }),
+  z.object({ kind: z.literal('remove-link'), link }),
+  z.object({ kind: z.literal('readdress'), link, addresses: nodeAddresses }),
+  z.object({ kind: z.literal('rename-node'), from: presentName, to: nodeName }),
+  z.object({ kind: z.literal('rename-cluster'), to: clusterName }),
+]);
+
+export const confCalls = {
+  openConf: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: byDriver((driver) => driver.openConf),
+  },
+  planConf: {
+    input: z.tuple([id, confText, digest]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planConf),
+  },
+  applyConf: {
+    input: z.tuple([
+      id,
+      z.object({
+        text: confText,
+        baseDigest: digest,
+        method: z.enum(['reload', 'rolling-restart', 'whole-restart']),
+        confirmWithinMs: z.number().int().min(5_000, words.tooShort).max(3_600_000, words.tooLong),
+        disarmHa: z.boolean().optional(),
+      }),
+    ]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.applyConf)),
+  },
+  confirmConf: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: byDriver((driver) => driver.confirmConf),
+  },
+  revertConf: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: byDriver((driver) => driver.rollBackConf),
+  },
+  confHistory: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: byDriver((driver) => driver.confHistory),
+  },
+  emergencyConf: {
+    input: z.tuple([id, confText]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.emergencyConf)),
+  },
+  planLiveChange: {
+    input: z.tuple([id, liveOrder]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planLiveChange),
+  },
+  changeLive: {
+    input: z.tuple([id, liveOrder]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.changeLive)),
+  },
+  planMove: {
+    input: z.tuple([id, engine]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planMove),
+  },
+  moveEngine: {
+    input: z.tuple([id, engine]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.moveEngine)),
+  },
+  restartEngine: {
+    input: z.tuple([id, nodeId]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.restartEngine)),
+  },
+  bringBack: {
+    input: z.tuple([id, nodeId]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.bringBack)),
+  },
+  expectVotes: {
+    input: z.tuple([id, z.number().int().min(1, words.expectsOneVote).max(1_000_000)]),
+    permission: 'changes',
+    run: (context, hostId, votes) => {
+      const { fleet } = context;
+      const clusterId = fleet.hosts().find((host) => host.id === hostId)?.clusterId ?? null;
+      if (clusterId === null) return expectVotesOn(fleet, hostId, votes);
+      return driverOf(fleet.cluster(clusterId)).expectVotes(context, clusterId, hostId, votes);
     },
-    applyConf: async (clusterId, order) => {
-      const operation = fleet.isAdopted(clusterId)
-        ? adopted.apply(context, clusterId, order)
-        : procedures.applyConf(context, clusterId, order);
-      return { operation };
-    },
-    confirmConf: async (clusterId) =>
-      fleet.isAdopted(clusterId)
-        ? adopted.confirm(context, clusterId)
-        : procedures.memberOf(fleet, clusterId).confirmConf(author()),
-    revertConf: async (clusterId) =>
-      fleet.isAdopted(clusterId)
-        ? adopted.revert(context, clusterId)
-        : procedures.memberOf(fleet, clusterId).revertConf(author()),
-    emergencyConf: async (clusterId, text) => {
-      if (fleet.isAdopted(clusterId)) throw new Error(words.emergencyByHand);
-      return { operation: procedures.emergency(context, clusterId, text) };
-    },
-    confHistory: async (clusterId) => {
-      const { name } = fleet.cluster(clusterId);
-      return fleet.isAdopted(clusterId) ? history.of(name) : procedures.memberOf(fleet, clusterId).confHistory();
-    },
-    planLiveChange: async (clusterId, order) => planLiveChange(context, clusterId, order),
-    changeLive: async (clusterId, order) => ({ operation: changeLive(context, clusterId, order) }),
-    planMove: async (clusterId, to) => procedures.planMove(context, clusterId, to),
-    moveEngine: async (clusterId, to) => ({ operation: procedures.moveEngine(context, clusterId, to) }),
-    restartEngine: async (clusterId, nodeId) => ({
-      operation: procedures.restartEngine(context, clusterId, nodeId),
-    }),
-    bringBack: async (clusterId, nodeId) => ({ operation: adopted.bringBack(context, clusterId, nodeId) }),
-    expectVotes: async (hostId, votes) => {
-      const clusterId = fleet.hosts().find(({ id }) => id === hostId)?.clusterId ?? null;
-      if (clusterId !== null && fleet.isAdopted(clusterId)) {
-        await adopted.expectVotes(context, clusterId, hostId, votes);
-      } else await procedures.agentOn(fleet, hostId).expectVotes(votes, author());
-    },
-  };
-}
+  },
+} satisfies Partial<Calls>;

@@ -1,19 +1,38 @@
-/** Answers the page's calls about consoles: shells on hosts, and those of guests once they are open. */
+/** The calls about consoles: shells on hosts, and those of guests once they are open. */
+import { z } from 'zod';
 import { words } from '../../words/index.ts';
-import type { BackendApi } from '../api.ts';
-import type { Consoles } from '../consoles.ts';
-import type { Fleet } from '../fleet/fleet.ts';
+import type { Calls } from './call.ts';
+import { id, terminalSize } from './schemas.ts';
 
-type ConsoleCalls = Pick<BackendApi, 'closeConsole' | 'openConsole' | 'readConsole' | 'resizeConsole' | 'writeConsole'>;
-
-export const consoleCalls = (fleet: Fleet, consoles: Consoles): ConsoleCalls => ({
-  openConsole: async (hostId, size, asRoot) => {
-    const { ssh, entry } = fleet.host(hostId);
-    if (ssh === null) throw new Error(words.notConnected(entry.name));
-    return consoles.add(await ssh.terminal(size, asRoot));
+/** Read-only mode allows consoles, which serve for reading too; their tabs show the mode. */
+export const consoleCalls = {
+  openConsole: {
+    input: z.tuple([id, terminalSize, z.boolean()]),
+    permission: 'always',
+    run: async ({ consoles, fleet }, hostId, size, asRoot) => {
+      const { ssh, entry } = fleet.host(hostId);
+      if (ssh === null) throw new Error(words.notConnected(entry.name));
+      return consoles.add(await ssh.terminal(size, asRoot));
+    },
   },
-  readConsole: async (id, from) => consoles.read(id, from),
-  writeConsole: async (id, text) => void (await consoles.write(id, text)),
-  resizeConsole: async (id, size) => consoles.resize(id, size),
-  closeConsole: async (id) => consoles.close(id),
-});
+  readConsole: {
+    input: z.tuple([id, z.number().int().min(0)]),
+    permission: 'always',
+    run: ({ consoles }, consoleId, from) => consoles.read(consoleId, from),
+  },
+  writeConsole: {
+    input: z.tuple([id, z.string().max(100_000, words.tooLong)]),
+    permission: 'always',
+    run: async ({ consoles }, consoleId, text) => void (await consoles.write(consoleId, text)),
+  },
+  resizeConsole: {
+    input: z.tuple([id, terminalSize]),
+    permission: 'always',
+    run: ({ consoles }, consoleId, size) => consoles.resize(consoleId, size),
+  },
+  closeConsole: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ consoles }, consoleId) => consoles.close(consoleId),
+  },
+} satisfies Partial<Calls>;

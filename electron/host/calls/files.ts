@@ -1,21 +1,70 @@
-/** Answers the page's calls about the files of /etc/pve. */
-import type { BackendApi } from '../api.ts';
-import type { Fleet } from '../fleet/fleet.ts';
+/** The calls about the files of /etc/pve. */
+import { z } from 'zod';
+import { words } from '../../words/index.ts';
 import { fileVersion } from '../drivers/agent/file-history.ts';
-import { filesOn } from '../drivers/agent/files.ts';
+import { filesOn } from '../drivers/pick-driver.ts';
+import type { Calls } from './call.ts';
+import { id, seenFile, treePath } from './schemas.ts';
 
-type FileCalls = Pick<
-  BackendApi,
-  'fileHistory' | 'fileVersion' | 'listPage' | 'makeFolder' | 'readFile' | 'removeFile' | 'renameFile' | 'writeFile'
->;
+/** A path that may be changed. corosync.conf is excluded: it is changed by an apply, which every node can undo. */
+const changedPath = treePath
+  .min(1, words.isMissing(words.thePath))
+  .refine((path) => path !== 'corosync.conf', words.confHasOwnPage);
 
-export const fileCalls = (fleet: Fleet): FileCalls => ({
-  listPage: async (hostId, path, query) => filesOn(fleet, hostId).listPage(path, query),
-  readFile: async (hostId, path) => filesOn(fleet, hostId).read(path),
-  writeFile: async (hostId, path, contents, seen) => filesOn(fleet, hostId).writeFile(path, contents, seen),
-  removeFile: async (hostId, path, seen) => filesOn(fleet, hostId).removeFile(path, seen),
-  renameFile: async (hostId, from, to) => filesOn(fleet, hostId).renameFile(from, to),
-  makeFolder: async (hostId, path) => filesOn(fleet, hostId).makeFolder(path),
-  fileHistory: async (hostId, path) => filesOn(fleet, hostId).fileHistory(path),
-  fileVersion: async (hostId, id) => fileVersion(fleet, hostId, id),
-});
+/** Base64 of at most 1 MiB. */
+const fileContents = z
+  .string()
+  .max(4 * Math.ceil((1024 * 1024) / 3), words.fileTooLarge)
+  .regex(/^[A-Za-z0-9+/]*={0,2}$/, words.notBase64);
+
+export const fileCalls = {
+  listPage: {
+    input: z.tuple([
+      id,
+      treePath,
+      z.object({
+        from: z.number().int().min(0),
+        most: z.number().int().min(1).max(5_000),
+        around: z.string().max(255).exactOptional(),
+        filter: z.string().max(255).exactOptional(),
+      }),
+    ]),
+    permission: 'always',
+    run: ({ fleet }, hostId, path, query) => filesOn(fleet, hostId).listPage(path, query),
+  },
+  readFile: {
+    input: z.tuple([id, treePath]),
+    permission: 'always',
+    run: ({ fleet }, hostId, path) => filesOn(fleet, hostId).read(path),
+  },
+  writeFile: {
+    input: z.tuple([id, changedPath, fileContents, seenFile]),
+    permission: 'changes',
+    run: ({ fleet }, hostId, path, contents, seen) => filesOn(fleet, hostId).writeFile(path, contents, seen),
+  },
+  removeFile: {
+    input: z.tuple([id, changedPath, seenFile]),
+    permission: 'changes',
+    run: ({ fleet }, hostId, path, seen) => filesOn(fleet, hostId).removeFile(path, seen),
+  },
+  renameFile: {
+    input: z.tuple([id, changedPath, changedPath]),
+    permission: 'changes',
+    run: ({ fleet }, hostId, from, to) => filesOn(fleet, hostId).renameFile(from, to),
+  },
+  makeFolder: {
+    input: z.tuple([id, changedPath]),
+    permission: 'changes',
+    run: ({ fleet }, hostId, path) => filesOn(fleet, hostId).makeFolder(path),
+  },
+  fileHistory: {
+    input: z.tuple([id, treePath]),
+    permission: 'always',
+    run: ({ fleet }, hostId, path) => filesOn(fleet, hostId).fileHistory(path),
+  },
+  fileVersion: {
+    input: z.tuple([id, z.string().regex(/^[0-9a-f]{10}$/, words.notAVersion)]),
+    permission: 'always',
+    run: ({ fleet }, hostId, version) => fileVersion(fleet, hostId, version),
+  },
+} satisfies Partial<Calls>;

@@ -1,14 +1,60 @@
-/** Answers the page's calls about the firewall of a cluster. */
-import type { BackendApi } from '../api.ts';
-import type { ProcedureContext } from '../drivers/agent/cluster-operations.ts';
-import { applyFirewall, confirmFirewall, firewallOf, reaches, undoFirewall } from '../drivers/agent/firewall.ts';
+/** The calls about the firewall of a cluster. */
+import { z } from 'zod';
+import { words } from '../../words/index.ts';
+import { byDriver, starts, type Calls } from './call.ts';
+import { address, confText, id, presentName, seenFile, treePath } from './schemas.ts';
 
-type FirewallCalls = Pick<BackendApi, 'applyFirewall' | 'confirmFirewall' | 'firewall' | 'reaches' | 'undoFirewall'>;
+const firewallPath = treePath.regex(
+  /^(?:firewall\/(?:cluster|[1-9][0-9]{2,8})\.fw|nodes\/[^/]+\/host\.fw)$/,
+  words.notAFirewallFile,
+);
 
-export const firewallCalls = (context: ProcedureContext): FirewallCalls => ({
-  firewall: async (clusterId) => firewallOf(context, clusterId),
-  applyFirewall: async (clusterId, change) => ({ operation: applyFirewall(context, clusterId, change) }),
-  confirmFirewall: async (clusterId) => confirmFirewall(context, clusterId),
-  undoFirewall: async (clusterId) => undoFirewall(context, clusterId),
-  reaches: async (clusterId, question) => reaches(context, clusterId, question),
-});
+const firewallText = z.union([z.null(), confText]);
+
+export const firewallCalls = {
+  firewall: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: byDriver((driver) => driver.firewall),
+  },
+  applyFirewall: {
+    input: z.tuple([
+      id,
+      z.object({
+        files: z
+          .array(z.object({ path: firewallPath, text: firewallText, seen: seenFile }))
+          .min(1)
+          .max(400),
+        confirmWithinMs: z.number().int().min(5_000, words.tooShort).max(3_600_000, words.tooLong),
+      }),
+    ]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.applyFirewall)),
+  },
+  confirmFirewall: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: byDriver((driver) => driver.confirmFirewall),
+  },
+  undoFirewall: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: byDriver((driver) => driver.rollBackFirewall),
+  },
+  reaches: {
+    input: z.tuple([
+      id,
+      z.object({
+        source: address,
+        node: presentName,
+        port: z.string().max(40, words.tooLong),
+        files: z
+          .array(z.object({ path: firewallPath, text: firewallText }))
+          .max(400)
+          .exactOptional(),
+      }),
+    ]),
+    permission: 'always',
+    run: byDriver((driver) => driver.reaches),
+  },
+} satisfies Partial<Calls>;

@@ -1,10 +1,24 @@
 /** The API as a page may use it: with valid arguments, and without changes to what is read-only. */
 import type { BackendApi } from '../api.ts';
-import { calls } from './schemas.ts';
+import { calls } from './all-calls.ts';
+import type { CallContext, Permission } from './call.ts';
 import { words } from '../../words/index.ts';
 
 type Call = keyof BackendApi;
 const NAMES = Object.keys(calls) as Call[];
+
+const CHANGED_ARGUMENTS: Readonly<Record<Permission, number>> = { always: 0, changes: 1, 'changes-both': 2 };
+
+/** The handlers of all calls, without any guard. */
+export function unguardedApi(context: CallContext): BackendApi {
+  const all = Object.create(null) as BackendApi;
+  for (const name of NAMES) {
+    // TypeScript cannot relate each call to its own arguments in this loop.
+    const run = calls[name].run as (context: CallContext, ...args: readonly unknown[]) => unknown;
+    Object.assign(all, { [name]: async (...args: unknown[]) => run(context, ...args) });
+  }
+  return all;
+}
 
 /** The validated arguments. Throws an Error with a message for the user when they are invalid. */
 export function checkedArguments(name: Call, given: unknown): readonly unknown[] {
@@ -22,7 +36,7 @@ export const checkedApi = (api: BackendApi): BackendApi => guarded(api, checkedA
 /** The API without changes to what `refusal` gives a reason for. It is called with the id of a cluster, a host or an operation. */
 export const withoutChanges = (api: BackendApi, refusal: (id: string) => string | null): BackendApi =>
   guarded(api, (name, given) => {
-    for (const id of given.slice(0, calls[name].changes).flat()) {
+    for (const id of given.slice(0, CHANGED_ARGUMENTS[calls[name].permission]).flat()) {
       const reason = refusal(String(id));
       if (reason !== null) throw new Error(reason);
     }

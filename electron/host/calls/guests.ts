@@ -1,64 +1,136 @@
-/** Answers the page's calls about guests. */
-import type { BackendApi, GuestMaterial } from '../api.ts';
-import type { Consoles } from '../consoles.ts';
-import { agentOn, type ProcedureContext } from '../drivers/agent/cluster-operations.ts';
+/** The calls about guests, their screens and their images. */
+import { z } from 'zod';
 import { words } from '../../words/index.ts';
-import { changeGuests, hostOf } from '../drivers/agent/change-guests.ts';
-import { listGuests } from '../drivers/agent/list-guests.ts';
-import { openGuestConsole, openGuestScreen } from '../drivers/agent/open-guest.ts';
-import type { Screens } from '../guests/screens.ts';
-import type { Uploads } from '../guests/uploads.ts';
+import { guestIn, labelOf, sshOfNode } from '../drivers/guest-operation.ts';
+import { driverOf } from '../drivers/pick-driver.ts';
+import { byDriver, starts, type Calls } from './call.ts';
+import { id, nodeName, optionName, presentName, terminalSize, word } from './schemas.ts';
 
-type GuestCalls = Pick<
-  BackendApi,
-  | 'beginUpload'
-  | 'changeGuests'
-  | 'closeScreen'
-  | 'endUpload'
-  | 'guestMaterial'
-  | 'guests'
-  | 'openGuestConsole'
-  | 'openGuestScreen'
-  | 'readScreen'
-  | 'sendUpload'
-  | 'writeScreen'
->;
+const vmid = z.number().int().min(100, words.notAGuestNumber).max(999_999_999, words.notAGuestNumber);
 
-interface OpenedByPages {
-  readonly consoles: Consoles;
-  readonly screens: Screens;
-  readonly uploads: Uploads;
-}
+const vmids = z.array(vmid).min(1).max(10_000);
 
-export function guestCalls(context: ProcedureContext, { consoles, screens, uploads }: OpenedByPages): GuestCalls {
-  const { fleet } = context;
-  const materialOf = async (clusterId: string, node: string): Promise<GuestMaterial> => {
-    const { adopted, name } = fleet.cluster(clusterId);
-    if (adopted !== null) throw new Error(words.proxmoxDoesThat(name));
-    return agentOn(fleet, hostOf(context, clusterId, node, node)).guestMaterial();
-  };
-  return {
-    guests: async (clusterId) => listGuests(fleet, clusterId),
-    guestMaterial: materialOf,
-    changeGuests: async (clusterId, order) => ({ operation: await changeGuests(context, clusterId, order) }),
-    openGuestConsole: async (clusterId, vmid, size) =>
-      consoles.add(await openGuestConsole(fleet, clusterId, vmid, size)),
-    openGuestScreen: async (clusterId, vmid) => {
-      const { command, password } = await openGuestScreen(fleet, clusterId, vmid);
-      return { id: screens.add(command), password };
+const storageId = z.string().regex(/^[A-Za-z][A-Za-z0-9_.-]{0,99}$/, words.notAStorage);
+
+/** The value becomes one line of the guest's file, and one argument of a command. */
+const optionValue = word(words.theValue, 10_000);
+
+const guestOptions = z.record(optionName, optionValue);
+
+const base64 = z
+  .string()
+  .max(4 * 1024 * 1024, words.tooLong)
+  .regex(/^[A-Za-z0-9+/]*={0,2}$/, words.notBase64);
+
+const guestsOrder = z.discriminatedUnion('kind', [
+  z.object({ kind: z.enum(['start', 'shut-down', 'stop', 'destroy']), vmids }),
+  z.object({ kind: z.literal('move'), vmids, target: presentName }),
+  z.object({
+    kind: z.literal('spread'),
+    moves: z
+      .array(z.object({ vmid, target: presentName }))
+      .min(1, words.nameAGuest)
+      .max(1_000),
+  }),
+  z.object({ kind: z.literal('back-up'), vmids, to: storageId, mode: z.enum(['snapshot', 'suspend', 'stop']) }),
+  z.object({ kind: z.literal('change'), vmid, set: guestOptions, remove: z.array(optionName).max(100) }),
+  z.object({
+    kind: z.literal('create'),
+    node: presentName,
+    guest: z.enum(['vm', 'container']),
+    name: nodeName,
+    options: guestOptions,
+    storage: storageId.nullable(),
+    start: z.boolean(),
+  }),
+  z.object({
+    kind: z.literal('restore'),
+    node: presentName,
+    archive: word(words.theValue, 4096),
+    storage: storageId.nullable(),
+    start: z.boolean(),
+    unique: z.boolean(),
+  }),
+]);
+
+export const guestCalls = {
+  guests: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: byDriver((driver) => driver.guests),
+  },
+  guestMaterial: {
+    input: z.tuple([id, presentName]),
+    permission: 'always',
+    run: byDriver((driver) => driver.guestMaterial),
+  },
+  changeGuests: {
+    input: z.tuple([id, guestsOrder]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.changeGuests)),
+  },
+  openGuestConsole: {
+    input: z.tuple([id, vmid, terminalSize]),
+    permission: 'always',
+    run: async (context, clusterId, number, size) => {
+      const driver = driverOf(context.fleet.cluster(clusterId));
+      const guest = guestIn(await driver.guests(context, clusterId), number);
+      return context.consoles.add(await driver.openGuestConsole(context, clusterId, guest, size));
     },
-    readScreen: async (id) => screens.read(id),
-    writeScreen: async (id, data) => void (await screens.write(id, data)),
-    closeScreen: async (id) => screens.close(id),
-    beginUpload: async (clusterId, node, image) => {
-      const { storages } = await materialOf(clusterId, node);
-      const storage = storages.find(({ id }) => id === image.storage);
+  },
+  openGuestScreen: {
+    input: z.tuple([id, vmid]),
+    permission: 'always',
+    run: async (context, clusterId, number) => {
+      const driver = driverOf(context.fleet.cluster(clusterId));
+      const guest = guestIn(await driver.guests(context, clusterId), number);
+      if (guest.kind !== 'vm') throw new Error(words.noScreen(labelOf(guest)));
+      const { command, password } = await driver.openGuestScreen(context, clusterId, guest);
+      return { id: context.screens.add(command), password };
+    },
+  },
+  readScreen: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ screens }, screen) => screens.read(screen),
+  },
+  writeScreen: {
+    input: z.tuple([id, base64]),
+    permission: 'always',
+    run: ({ screens }, screen, data) => screens.write(screen, data),
+  },
+  closeScreen: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ screens }, screen) => screens.close(screen),
+  },
+  beginUpload: {
+    input: z.tuple([
+      id,
+      presentName,
+      z.object({
+        storage: storageId,
+        name: z.string().regex(/^[A-Za-z0-9][A-Za-z0-9._+-]{0,200}\.(?:iso|img|qcow2|raw)$/i, words.notAnImageName),
+        size: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
+      }),
+    ]),
+    permission: 'changes',
+    run: async (context, clusterId, node, image) => {
+      const { fleet, uploads } = context;
+      const { storages } = await driverOf(fleet.cluster(clusterId)).guestMaterial(context, clusterId, node);
+      const storage = storages.find((one) => one.id === image.storage);
       if (storage === undefined) throw new Error(words.noSuchStorage(image.storage, node));
-      const { entry, ssh } = fleet.host(hostOf(context, clusterId, node, node));
-      if (ssh === null) throw new Error(words.notConnected(entry.name));
-      return uploads.begin(ssh, storage.isoFolder, image);
+      return uploads.begin(sshOfNode(fleet, clusterId, node, node), storage.isoFolder, image);
     },
-    sendUpload: async (id, data) => void (await uploads.send(id, data)),
-    endUpload: async (id) => uploads.end(id),
-  };
-}
+  },
+  sendUpload: {
+    input: z.tuple([id, base64]),
+    permission: 'always',
+    run: ({ uploads }, upload, data) => uploads.send(upload, data),
+  },
+  endUpload: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ uploads }, upload) => uploads.end(upload),
+  },
+} satisfies Partial<Calls>;

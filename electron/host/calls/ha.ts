@@ -1,60 +1,61 @@
-/** Answers the page's calls about high availability. */
-import { messageOf } from '../../../agent/result.ts';
-import type { AgentClient } from '../agent/client.ts';
-import { sanitized } from '../agent/received.ts';
-import { author } from '../author.ts';
-import type { HaCalls, HaView } from '../api.ts';
-import { cancellable, memberOf, refuseAdopted, type ProcedureContext } from '../drivers/agent/cluster-operations.ts';
+/** The calls about high availability (HA). */
+import { z } from 'zod';
 import { words } from '../../words/index.ts';
-import { adoptedHa, pauseAdoptedHa } from '../drivers/adopted/ha.ts';
+import { byDriver, starts, type Calls } from './call.ts';
+import { id, nodeName, optionName, presentName, secret } from './schemas.ts';
 
-export function haCalls(context: ProcedureContext): HaCalls {
-  const { fleet, operations } = context;
-  const ours = (clusterId: string): AgentClient => {
-    refuseAdopted(fleet.cluster(clusterId));
-    return memberOf(fleet, clusterId);
-  };
-  const start = (
-    clusterId: string,
-    { result, title }: { readonly title: string; readonly result: string },
-    work: (agent: AgentClient, operation: string) => Promise<void>,
-  ): { operation: string } => {
-    const member = ours(clusterId);
-    const about = { kind: 'keep-running', title, result, cancellable: true, locks: [clusterId], clusterId } as const;
-    const operation = operations.start(about, (running) =>
-      cancellable(running, [member], () => work(member, running.id)),
-    );
-    return { operation };
-  };
-  return {
-    haState: async (clusterId) => {
-      const { adopted } = fleet.cluster(clusterId);
-      return adopted === null ? ownHa(context, clusterId) : adoptedHa(fleet, clusterId, adopted.manager);
-    },
-    planHa: async (clusterId, order) => sanitized(await ours(clusterId).planHa(order)),
-    addToHa: async (clusterId, order) => {
-      const about = { title: words.keepRunning(order.names.join(', ')), result: words.keptRunning };
-      return start(clusterId, about, (agent, id) => agent.addToHa(id, { order, author: author() }));
-    },
-    removeFromHa: async (clusterId, names) => {
-      const about = { title: words.letGo(names.join(', ')), result: words.runsAlone };
-      return start(clusterId, about, (agent, id) => agent.removeFromHa(id, { names, author: author() }));
-    },
-    setHaRule: async (clusterId, rule, isWanted) => ours(clusterId).setHaRule({ rule, isWanted, author: author() }),
-    pauseHa: async (clusterId, isPaused) => {
-      const { adopted } = fleet.cluster(clusterId);
-      if (adopted !== null) await pauseAdoptedHa(fleet, clusterId, adopted.manager, isPaused);
-      else await ours(clusterId).pauseHa({ isPaused, author: author() });
-    },
-  };
-}
+const resourceName = z
+  .string()
+  .regex(/^(?:(?:vm|ct):)?[1-9][0-9]{2,8}$|^service:[A-Za-z0-9_.@\\:-]{1,200}$/, words.notAKeptName);
 
-async function ownHa({ fleet }: ProcedureContext, clusterId: string): Promise<HaView> {
-  try {
-    return { ...sanitized(await memberOf(fleet, clusterId).haState()), by: 'pacemaker', canChange: true };
-  } catch (error) {
-    const why = messageOf(error);
-    const isOlder = why.includes('"haState" not found');
-    throw new Error(isOlder ? words.olderAgentKnowsNoHa(fleet.cluster(clusterId).name) : why, { cause: error });
-  }
-}
+const haOrder = z.object({
+  names: z.array(resourceName).min(1).max(100),
+  fencing: z.union([
+    z.null(),
+    z.object({ kind: z.literal('watchdog') }),
+    z.object({
+      kind: z.literal('agent'),
+      agent: z.string().regex(/^fence_[a-z0-9_]{1,60}$/, words.notAFenceAgent),
+      options: z.record(optionName, secret),
+      nodeOptions: z.record(nodeName, z.record(optionName, secret)),
+    }),
+  ]),
+});
+
+const haRule = z.discriminatedUnion('kind', [
+  z.object({ kind: z.enum(['together', 'apart']), names: z.tuple([resourceName, resourceName]) }),
+  z.object({ kind: z.literal('prefer'), names: z.tuple([resourceName]), node: presentName }),
+]);
+
+export const haCalls = {
+  haState: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: byDriver((driver) => driver.haState),
+  },
+  planHa: {
+    input: z.tuple([id, haOrder]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planHa),
+  },
+  addToHa: {
+    input: z.tuple([id, haOrder]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.addToHa)),
+  },
+  removeFromHa: {
+    input: z.tuple([id, z.array(resourceName).min(1).max(100)]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.removeFromHa)),
+  },
+  setHaRule: {
+    input: z.tuple([id, haRule, z.boolean()]),
+    permission: 'changes',
+    run: byDriver((driver) => driver.setHaRule),
+  },
+  pauseHa: {
+    input: z.tuple([id, z.boolean()]),
+    permission: 'changes',
+    run: byDriver((driver) => driver.pauseHa),
+  },
+} satisfies Partial<Calls>;

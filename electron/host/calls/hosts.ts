@@ -1,42 +1,92 @@
-/** Answers the page's calls about hosts: their list, how they are reached, and their agents. */
-import type { BackendApi } from '../api.ts';
-import { installAgent, uninstallAgent, type ProcedureContext } from '../drivers/agent/cluster-operations.ts';
-import { upgradeAgents } from '../drivers/agent/upgrade-agents.ts';
+/** The calls about hosts: their list, how they are reached, and their agents. */
+import { z } from 'zod';
+import { words } from '../../words/index.ts';
+import { CLUSTER_COLOURS } from '../cluster-marks.ts';
+import { installAgent, uninstallAgent } from '../drivers/agent/single-host.ts';
 import { configuredHosts, readUserConfig } from '../ssh/user-config.ts';
+import { byDriver, starts, type Calls } from './call.ts';
+import { address, id, secret, word } from './schemas.ts';
 
-type HostCalls = Pick<
-  BackendApi,
-  | 'addHost'
-  | 'approveKey'
-  | 'changeHost'
-  | 'configuredHosts'
-  | 'forgetSecrets'
-  | 'giveSecret'
-  | 'installAgent'
-  | 'markCluster'
-  | 'reconnect'
-  | 'removeHost'
-  | 'uninstallAgent'
-  | 'upgradeAgents'
->;
+const hostAddress = z.object({
+  name: z.string().trim().max(100, words.isTooLong(words.theName, 100)),
+  address,
+  port: z.number(words.portIsNumber).int(words.portIsWhole).min(1, words.portTooLow).max(65535, words.portTooHigh),
+  user: z
+    .string()
+    .trim()
+    .max(64, words.isTooLong(words.theUserName, 64))
+    .regex(/^(?:[A-Za-z0-9_][A-Za-z0-9._\\@-]*)?$/, words.userForm),
+  identityFile: z.union([z.null(), word(words.thePathOfKey, 4096)]),
+  jump: word(words.theJumpHosts, 1000).optional(),
+});
 
-export function hostCalls(context: ProcedureContext, changed: () => void): HostCalls {
-  const { fleet } = context;
-  return {
-    addHost: async (host) => ({ id: fleet.add(host) }),
-    configuredHosts: async () => configuredHosts(readUserConfig()),
-    changeHost: async (id, host) => fleet.change(id, host),
-    removeHost: async (id) => fleet.remove(id),
-    reconnect: async (id) => fleet.host(id).reconnect(),
-    approveKey: async (id, fingerprint) => fleet.host(id).approveKey(fingerprint),
-    giveSecret: (id, question, secret, remember) => fleet.giveSecret(id, question, secret, remember),
-    forgetSecrets: async (id) => {
-      fleet.remembered.forget(id);
-      changed();
+const secretQuestion = z.object({
+  kind: z.enum(['password', 'passphrase', 'sudo']),
+  target: z.string().min(1).max(4096),
+});
+
+export const hostCalls = {
+  addHost: {
+    input: z.tuple([hostAddress]),
+    permission: 'always',
+    run: ({ fleet }, host) => ({ id: fleet.add(host) }),
+  },
+  configuredHosts: {
+    input: z.tuple([]),
+    permission: 'always',
+    run: () => configuredHosts(readUserConfig()),
+  },
+  changeHost: {
+    input: z.tuple([id, hostAddress]),
+    permission: 'always',
+    run: ({ fleet }, hostId, host) => fleet.change(hostId, host),
+  },
+  removeHost: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ fleet }, hostId) => fleet.remove(hostId),
+  },
+  reconnect: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ fleet }, hostId) => fleet.host(hostId).reconnect(),
+  },
+  approveKey: {
+    input: z.tuple([id, z.string().regex(/^SHA256:[A-Za-z0-9+/]{43}$/, words.notAFingerprint)]),
+    permission: 'always',
+    run: ({ fleet }, hostId, fingerprint) => fleet.host(hostId).approveKey(fingerprint),
+  },
+  giveSecret: {
+    input: z.tuple([id, secretQuestion, secret, z.boolean()]),
+    permission: 'always',
+    run: ({ fleet }, hostId, question, value, remember) => fleet.giveSecret(hostId, question, value, remember),
+  },
+  forgetSecrets: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: (context, hostId) => {
+      context.fleet.remembered.forget(hostId);
+      context.changed();
     },
-    markCluster: async (clusterId, mark) => fleet.mark(clusterId, mark),
-    installAgent: async (hostId) => ({ operation: installAgent(context, hostId) }),
-    uninstallAgent: async (hostId) => ({ operation: uninstallAgent(context, hostId) }),
-    upgradeAgents: async (clusterId) => ({ operation: upgradeAgents(context, clusterId) }),
-  };
-}
+  },
+  markCluster: {
+    input: z.tuple([id, z.object({ colour: z.enum(CLUSTER_COLOURS).nullable(), readOnly: z.boolean() })]),
+    permission: 'always',
+    run: ({ fleet }, clusterId, mark) => fleet.mark(clusterId, mark),
+  },
+  installAgent: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: starts(installAgent),
+  },
+  uninstallAgent: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: starts(uninstallAgent),
+  },
+  upgradeAgents: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.upgradeAgents)),
+  },
+} satisfies Partial<Calls>;

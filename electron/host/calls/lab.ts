@@ -1,10 +1,29 @@
-/** Answers the page's calls about the lab: the failures that a user plays. */
-import type { BackendApi } from '../api.ts';
-import type { Fleet } from '../fleet/fleet.ts';
+/** The calls about the lab: the failures that a user plays. */
+import { z } from 'zod';
+import { words } from '../../words/index.ts';
+import type { Calls } from './call.ts';
+import { nodeName } from './schemas.ts';
 
-export const labCalls = (fleet: Fleet): Pick<BackendApi, 'labCut' | 'labHeal' | 'labKill' | 'labStart'> => ({
-  labKill: async (name) => void (await fleet.withLab((lab) => lab.kill(name))),
-  labStart: async (name) => void (await fleet.withLab((lab) => lab.start(name))),
-  labCut: async (names) => void (await fleet.withLab((lab) => lab.cut(names))),
-  labHeal: async () => void (await fleet.withLab((lab) => lab.heal())),
-});
+/** Read-only mode allows them, because it does not prevent real failures either. */
+export const labCalls = {
+  labKill: {
+    input: z.tuple([nodeName]),
+    permission: 'always',
+    run: ({ fleet }, name) => fleet.withLab((lab) => lab.kill(name)),
+  },
+  labStart: {
+    input: z.tuple([nodeName]),
+    permission: 'always',
+    run: ({ fleet }, name) => fleet.withLab((lab) => lab.start(name)),
+  },
+  labCut: {
+    input: z.tuple([z.array(nodeName).min(1, words.nameANode).max(64)]),
+    permission: 'always',
+    run: ({ fleet }, names) => fleet.withLab((lab) => lab.cut(names)),
+  },
+  labHeal: {
+    input: z.tuple([]),
+    permission: 'always',
+    run: ({ fleet }) => fleet.withLab((lab) => lab.heal()),
+  },
+} satisfies Partial<Calls>;

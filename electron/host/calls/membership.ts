@@ -1,66 +1,78 @@
-/**
- * Answers the page's calls that create and dissolve clusters, that add and remove members and witnesses, and that take members out
- * of use for maintenance.
- */
-import * as adopted from '../drivers/adopted/driver.ts';
-import type { BackendApi } from '../api.ts';
-import { handOverForMaintenance } from '../drivers/agent/standby.ts';
+/** The calls that create and dissolve clusters, and that add and remove members and witnesses. */
+import { z } from 'zod';
 import { words } from '../../words/index.ts';
-import * as procedures from '../drivers/agent/cluster-operations.ts';
-import * as removal from '../drivers/agent/removal.ts';
-import * as witness from '../drivers/agent/witness.ts';
+import { createCluster, standAlone } from '../drivers/agent/single-host.ts';
+import { byDriver, starts, type Calls } from './call.ts';
+import { address, clusterName, engine, id, link, nodeId, priority } from './schemas.ts';
 
-type MembershipCalls = Pick<
-  BackendApi,
-  | 'addWitness'
-  | 'createCluster'
-  | 'dissolve'
-  | 'join'
-  | 'maintain'
-  | 'planRemoval'
-  | 'planWitness'
-  | 'preflightJoin'
-  | 'removeNodes'
-  | 'removeWitness'
-  | 'standAlone'
->;
+const hostIds = z.array(id).min(1).max(400);
 
-export function membershipCalls(context: adopted.AdoptedWorkshop): MembershipCalls {
-  const { fleet } = context;
-  return {
-    createCluster: async (hostId, request) => ({ operation: procedures.createCluster(context, hostId, request) }),
-    preflightJoin: async (clusterId, hostIds) =>
-      fleet.isAdopted(clusterId)
-        ? adopted.preflightJoin(context, clusterId, hostIds)
-        : procedures.preflightJoin(context, clusterId, hostIds),
-    join: async (clusterId, hostIds) => {
-      const operation = fleet.isAdopted(clusterId)
-        ? adopted.join(context, clusterId, hostIds)
-        : procedures.join(context, clusterId, hostIds);
-      return { operation };
-    },
-    planRemoval: async (clusterId, nodeIds) =>
-      fleet.isAdopted(clusterId)
-        ? adopted.planRemoval(context, clusterId, nodeIds)
-        : removal.planRemoval(context, clusterId, nodeIds),
-    removeNodes: async (clusterId, nodeIds, isOff) => {
-      const operation = fleet.isAdopted(clusterId)
-        ? adopted.removeNode(context, clusterId, nodeIds)
-        : removal.removeNodes(context, clusterId, nodeIds, isOff);
-      return { operation };
-    },
-    standAlone: async (hostId) => ({ operation: removal.standAlone(context, hostId) }),
-    dissolve: async (clusterId) => ({ operation: removal.dissolve(context, clusterId) }),
-    maintain: async (clusterId, nodeId, begins) => {
-      const member = fleet.cluster(clusterId).members.find((one) => one.nodeId === nodeId);
-      if (member === undefined || member.hostId === null) throw new Error(words.addNodeFirst);
-      const node = { name: member.name, nodeId, hostId: member.hostId };
-      if (fleet.isAdopted(clusterId)) await adopted.maintain(context, clusterId, node, begins);
-      else await handOverForMaintenance(context, clusterId, member.name, begins);
-      fleet.maintain(member.hostId, begins);
-    },
-    planWitness: async (clusterId, hostId) => witness.planWitness(context, clusterId, hostId),
-    addWitness: async (clusterId, hostId) => ({ operation: witness.addWitness(context, clusterId, hostId) }),
-    removeWitness: async (clusterId) => ({ operation: witness.removeWitness(context, clusterId) }),
-  };
-}
+const nodeIds = z.array(nodeId).min(1).max(400);
+
+const newLink = z.object({
+  link,
+  address,
+  priority,
+});
+
+const createRequest = z.object({
+  clusterName,
+  engine,
+  links: z.array(newLink).max(8, words.linkNumbers),
+  linkMode: z.union([z.null(), z.enum(['passive', 'active'])]),
+  nodeId: z.union([z.null(), z.number().int().min(1, words.nodeIdTooLow).max(0xffffffff)]),
+  votes: z.number().int(words.votesAreWhole).min(0, words.votesTooLow).max(255, words.votesTooHigh),
+});
+
+export const membershipCalls = {
+  createCluster: {
+    input: z.tuple([id, createRequest]),
+    permission: 'changes',
+    run: starts(createCluster),
+  },
+  preflightJoin: {
+    input: z.tuple([id, hostIds]),
+    permission: 'always',
+    run: byDriver((driver) => driver.preflightJoin),
+  },
+  join: {
+    input: z.tuple([id, hostIds]),
+    permission: 'changes-both',
+    run: starts(byDriver((driver) => driver.join)),
+  },
+  planRemoval: {
+    input: z.tuple([id, nodeIds]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planRemoval),
+  },
+  removeNodes: {
+    input: z.tuple([id, nodeIds, z.boolean()]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.removeNodes)),
+  },
+  standAlone: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: starts(standAlone),
+  },
+  dissolve: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.dissolve)),
+  },
+  planWitness: {
+    input: z.tuple([id, id]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planWitness),
+  },
+  addWitness: {
+    input: z.tuple([id, id]),
+    permission: 'changes-both',
+    run: starts(byDriver((driver) => driver.addWitness)),
+  },
+  removeWitness: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.removeWitness)),
+  },
+} satisfies Partial<Calls>;

@@ -2,7 +2,7 @@
 import { formatRingId } from '../../../agent/totem/ids.ts';
 import type { Departure, MemberStatus } from '../../../agent/engine/engine.ts';
 import type { NodeReport, NodeTrouble } from '../../../agent/rpc/api.ts';
-import type { ClusterIsland, ClusterMember, ClusterView, ConnectionState, ShownReport } from '../api.ts';
+import type { ClusterIsland, ClusterMember, ClusterState, ConnectionState, ShownReport } from '../api.ts';
 import { failuresOnBrokenPaths } from './broken-paths.ts';
 import { healthOf, whyDown } from './health.ts';
 import { memberLinks } from './member-links.ts';
@@ -54,9 +54,9 @@ export function clusterView(
   name: string,
   reports: readonly HostReport[],
   hosts: readonly KnownHost[],
-  previous: ClusterView | null,
+  previous: ClusterState | null,
   nowMs: number,
-): ClusterView | null {
+): ClusterState | null {
   const seen = reports.filter(hasEngine);
   const reachable = seen.filter((one) => one.reachable);
   const [best] = mostCredibleFirst(reachable.length > 0 ? reachable : seen);
@@ -160,7 +160,7 @@ export function clusterView(
 }
 
 /** The newest rejected corosync.conf, with the nodes that reject it. */
-function newestRejected(seen: readonly EngineReport[]): ClusterView['rejectedConf'] {
+function newestRejected(seen: readonly EngineReport[]): ClusterState['rejectedConf'] {
   const told = seen.flatMap(({ report }) => report.rejectedConf ?? []);
   const [newest] = told.toSorted((a, b) => (b.version ?? 0) - (a.version ?? 0) || b.sinceMs - a.sinceMs);
   if (newest === undefined) return null;
@@ -271,7 +271,7 @@ function votesWords({ state, quorum }: Engine, live: boolean): string {
 const sentence = (words: string): string => (/[.!?]$/.test(words) ? words : `${words}.`);
 
 /** Returns the report of the node that would go back first. */
-function openFirewallChange(seen: readonly EngineReport[]): NonNullable<ClusterView['firewallChange']> | null {
+function openFirewallChange(seen: readonly EngineReport[]): NonNullable<ClusterState['firewallChange']> | null {
   const all = seen.flatMap(({ report: { firewallChange: open }, reportedMs: atMs }) =>
     open === null || open === undefined ? [] : [{ ...open, atMs }],
   );
@@ -280,7 +280,7 @@ function openFirewallChange(seen: readonly EngineReport[]): NonNullable<ClusterV
 }
 
 /** The apply in progress, with the shortest remaining time of all nodes. */
-function openApply(seen: readonly EngineReport[]): ClusterView['apply'] {
+function openApply(seen: readonly EngineReport[]): ClusterState['apply'] {
   const all = seen.flatMap(({ report, reportedMs }) =>
     report.apply === null ? [] : [{ ...report.apply, atMs: reportedMs }],
   );

@@ -4,7 +4,7 @@
  */
 import { clusterView } from './cluster-view.ts';
 import type { KnownHost, HostReport } from './cluster-view.ts';
-import type { ClusterView } from '../api.ts';
+import type { ClusterState } from '../api.ts';
 import { contradictEachOther } from './report-ranking.ts';
 import { settle, type Settling } from './settle.ts';
 
@@ -17,7 +17,7 @@ interface ClusterReport extends HostReport {
 
 export interface Clusters {
   /** Updates the clusters from the present reports. Returns their views, sorted by name. */
-  update(reports: readonly ClusterReport[], hosts: readonly KnownHost[], nowMs: number): ClusterView[];
+  update(reports: readonly ClusterReport[], hosts: readonly KnownHost[], nowMs: number): ClusterState[];
   /** A worse view of a cluster is held back, so an update is due although no report has changed. */
   readonly settling: boolean;
   /** The cluster of a host, as of the last update. */
@@ -113,7 +113,7 @@ const sameCluster = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean =>
  * Has the cluster removed this host from its nodelist? The host's own corosync.conf may be outdated, so only a quorate
  * view from another host decides. Pure.
  */
-export function wasRemoved(hostId: string, { reportedBy, quorum, members }: ClusterView): boolean {
+export function wasRemoved(hostId: string, { reportedBy, quorum, members }: ClusterState): boolean {
   const isKnown = reportedBy !== null && reportedBy !== hostId && quorum.quorate;
   return isKnown && !members.some((member) => member.hostId === hostId);
 }

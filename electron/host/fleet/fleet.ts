@@ -4,7 +4,9 @@ import { messageOf } from '../../../agent/result.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { Lab, LabStatus } from '../../lab/lab.ts';
 import type {
+  Capabilities,
   ClusterMark,
+  ClusterState,
   ClusterView,
   ConnectionState,
   HostAddress,
@@ -38,6 +40,8 @@ interface FleetEvents {
   event(host: RemoteHost | null, entry: EventEntry): void;
   step(host: RemoteHost, operation: string, step: Step): void;
   treeChanged(clusterId: string, path: string): void;
+  /** What the driver of this cluster can do. */
+  capabilities(cluster: ClusterState): Capabilities;
   /** The title of the operation that changes this host now; null without one. */
   changing(hostId: string): string | null;
   /** A host without an agent was inspected. */
@@ -98,6 +102,7 @@ export class Fleet {
       leftCluster: isRemoved(host.id),
       adopted: host.adopted === null ? null : host.adoptedNode,
       foreign: host.foreign,
+      filesOverSsh: host.filesOverSsh,
       lab: host.lab,
       remembers: this.remembered.has(host.id),
     }));
@@ -107,8 +112,8 @@ export class Fleet {
     if (this.#stale) {
       this.#stale = false;
       const hostsNow = [...this.#hosts.values()];
-      const reports = hostsNow.flatMap(({ id, reachable, adoptedLive, lab, report, reportedMs, heardMs }) =>
-        report === null ? [] : [{ hostId: id, reachable: reachable || adoptedLive, lab, report, reportedMs, heardMs }],
+      const reports = hostsNow.flatMap(({ id, answers, lab, report, reportedMs, heardMs }) =>
+        report === null ? [] : [{ hostId: id, reachable: answers, lab, report, reportedMs, heardMs }],
       );
       const hosts = hostsNow.map((host) => ({
         id: host.id,
@@ -118,7 +123,10 @@ export class Fleet {
         maintenanceMs: this.#settings.maintenance[host.id] ?? null,
         changing: this.#events.changing(host.id),
       }));
-      this.#views = this.#clusters.update(reports, hosts, Date.now()).map((view) => this.#withAdopted(view));
+      this.#views = this.#clusters
+        .update(reports, hosts, Date.now())
+        .map((view) => this.#withAdopted(view))
+        .map((view) => ({ ...view, capabilities: this.#events.capabilities(view) }));
       const members = this.#views.flatMap((view) => view.members);
       for (const host of hostsNow) {
         const member = members.find(({ hostId }) => hostId === host.id);
@@ -174,11 +182,6 @@ export class Fleet {
     return view;
   }
 
-  /** Tells whether the cluster runs without our agent. */
-  isAdopted(clusterId: string): boolean {
-    return this.cluster(clusterId).adopted !== null;
-  }
-
   /** The reachable hosts of a cluster, the most credible first. */
   reachableMembers(clusterId: string): RemoteHost[] {
     const { reportedBy } = this.cluster(clusterId);
@@ -200,7 +203,7 @@ export class Fleet {
   }
 
   /** Adds what is known of a cluster in which no host has an agent. */
-  #withAdopted(view: ClusterView): ClusterView {
+  #withAdopted(view: ClusterState): ClusterState {
     const hosts = this.#ofCluster(view.id);
     if (hosts.some(({ client }) => client !== null)) return view;
     const asked = hosts.flatMap(({ id, report, adopted, adoptedLive }) =>

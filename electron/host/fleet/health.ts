@@ -5,7 +5,7 @@ import { decidingOn, survivableFailures } from '../../../agent/quorum/failures.t
 import type { ClusterHealth, ClusterMember, ConnectionState, EngineKind, MemberDown } from '../api.ts';
 import { words } from '../../words/index.ts';
 
-interface ClusterState {
+interface HealthFacts {
   readonly engine: EngineKind;
   /** Of the node whose report is shown. */
   readonly engineState: EngineState;
@@ -28,7 +28,7 @@ interface ClusterState {
   readonly hasFiles: boolean;
 }
 
-export function healthOf(cluster: ClusterState): ClusterHealth {
+export function healthOf(cluster: HealthFacts): ClusterHealth {
   const { detour = null, engine, quorum, members, live, readOnly, linkDown, hasFiles } = cluster;
   if (!live) return { level: 'unreachable', survives: 0, headline: words.noNodeAnswers };
   const halted = hasFiles ? words.readOnly : words.servicesPaused;
@@ -68,7 +68,7 @@ export function healthOf(cluster: ClusterState): ClusterHealth {
   return { level: 'notice', survives, headline: `${fault}: ${most}.` };
 }
 
-function machineWords(members: ClusterState['members']): string | null {
+function machineWords(members: HealthFacts['members']): string | null {
   const faulty = members.filter(({ machineFault }) => machineFault !== undefined).length;
   return faulty === 0 ? null : words.machineFaultOn(faulty);
 }
@@ -80,11 +80,11 @@ const witnessIsAway = ({ witness }: QuorumStatus): boolean =>
 const awayWords = (changing: number, away: number): string =>
   changing > 0 ? words.nodesChanging(changing) : words.nodesInMaintenance(away);
 
-const whyFilesHalt = ({ whyReadOnly = null }: ClusterState): string =>
+const whyFilesHalt = ({ whyReadOnly = null }: HealthFacts): string =>
   whyReadOnly === null ? words.untilSynchronized : words.because(whyReadOnly);
 
 /** Continues the sentence "Read-only"; null while the cluster has quorum. */
-function whyHalted({ engine, engineState, hostname, quorum, members }: ClusterState): string | null {
+function whyHalted({ engine, engineState, hostname, quorum, members }: HealthFacts): string | null {
   if (engineState.kind === 'down') return words.engineDownOn(hostname);
   if (engineState.kind === 'outdated') return words.untilNewConf(hostname);
   if (quorum.quorate) return null;
@@ -100,7 +100,7 @@ function whyHalted({ engine, engineState, hostname, quorum, members }: ClusterSt
 }
 
 /** The fewest absent nodes that restore quorum when they return; null when all of them are not enough. */
-function nodesMissing(members: ClusterState['members'], quorum: QuorumStatus): number | null {
+function nodesMissing(members: HealthFacts['members'], quorum: QuorumStatus): number | null {
   const votes = members.filter(({ state }) => state === 'absent').map((one) => one.votes);
   votes.sort((a, b) => b - a);
   let sum = quorum.totalVotes;

@@ -143,6 +143,18 @@ export class RemoteHost {
     return this.adopted !== null && fresh && heard;
   }
 
+  /** The agent answers, or Corosync where there is none. */
+  get answers(): boolean {
+    return this.reachable || this.adoptedLive;
+  }
+
+  /** Proxmox VE has /etc/pve without our agent, also on a host that is in no cluster. */
+  get filesOverSsh(): boolean {
+    const { adopted, foreign } = this;
+    const isProxmox = adopted?.manager === 'proxmox' || (foreign?.owner === 'Proxmox VE' && !foreign.remainsOnly);
+    return this.#client === null && isProxmox;
+  }
+
   /** Inspects a host without an agent now. Rejects when it is not connected. */
   async inspect(): Promise<AdoptedFacts | null> {
     if (this.#ssh === null) throw new Error(words.notConnected(this.entry.name));

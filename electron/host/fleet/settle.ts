@@ -3,24 +3,24 @@
  * from a node that is alone, although the others still agree. A worse view is therefore shown only when no node contradicts
  * it, or when it lasts. Pure.
  */
-import type { ClusterView } from '../api.ts';
+import type { ClusterState } from '../api.ts';
 
 /** How long a worse view that other nodes contradict is held back, in milliseconds. */
 const HOLD_MS = 1000;
 const SILENT_MS = 3000;
 
 export interface Settling {
-  readonly view: ClusterView;
+  readonly view: ClusterState;
   /** Since when a worse view is held back, in milliseconds; null while the newest view is shown. */
   readonly heldSinceMs: number | null;
 }
 
 /** After each change of the ring /etc/pve is read-only for a moment, until it is synchronized. */
-const works = ({ reportedBy, engineState, quorum, writability }: ClusterView): boolean =>
+const works = ({ reportedBy, engineState, quorum, writability }: ClusterState): boolean =>
   reportedBy !== null && engineState.kind === 'operational' && quorum.quorate && writability !== 'read-only';
 
 /** `contradicted`: reachable nodes report different rings. */
-export function settle(before: Settling | null, newest: ClusterView, contradicted: boolean, nowMs: number): Settling {
+export function settle(before: Settling | null, newest: ClusterState, contradicted: boolean, nowMs: number): Settling {
   const shown = { view: newest, heldSinceMs: null };
   if (before === null || !works(before.view) || works(newest)) return shown;
   const { reportedBy, engineState, quorum, asOfMs } = newest;

@@ -91,7 +91,7 @@ export class NetworkTests {
     const free = hosts.filter(({ id, clusterId: of }) => freeHostIds.includes(id) && of === null);
     if (clusterId === null) return freeParticipants(free, enginePorts(null));
     const cluster = this.#fleet.cluster(clusterId);
-    if (cluster.adopted !== null) throw new Error(words.needsAgent(cluster.name));
+    if (!cluster.capabilities.testNetwork) throw new Error(words.needsAgent(cluster.name));
     return clusterParticipants(cluster, hosts, free, enginePorts(await this.#confOf(clusterId)));
   }
 

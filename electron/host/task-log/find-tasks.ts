@@ -25,7 +25,7 @@ export async function findTasks(fleet: Fleet, own: readonly Task[], query: TaskQ
 function placesIn(fleet: Fleet): Place[] {
   const clusters = fleet
     .clusters()
-    .filter(({ adopted }) => adopted === null)
+    .filter(({ capabilities }) => capabilities.keepTaskLog)
     .map(({ id, name }) => ({ name, agents: fleet.reachableMembers(id).flatMap(({ client }) => client ?? []) }));
   const free = fleet.hosts().flatMap(({ clusterId, id }) => {
     const host = fleet.host(id);
@@ -40,12 +40,14 @@ async function ask(
 ): Promise<{ tasks: readonly Task[]; reason: string | null }> {
   let reason = words.logUnreachable(name);
   for (const agent of agents) {
+    if (!agent.can('tasks')) {
+      reason = words.logNeedsNewerAgent(name);
+      continue;
+    }
     try {
       return { tasks: await agent.tasks(query), reason: null };
     } catch (error) {
-      // birpc reports this when an older agent does not know the call.
-      const isOld = error instanceof Error && /function "tasks" not found/.test(error.message);
-      reason = isOld ? words.logNeedsNewerAgent(name) : words.logUnreadable(name, messageOf(error));
+      reason = words.logUnreadable(name, messageOf(error));
     }
   }
   return { tasks: [], reason };

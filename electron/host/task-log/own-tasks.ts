@@ -11,9 +11,9 @@ import { words } from '../../words/index.ts';
 
 interface OwnTaskPorts {
   readonly settingsDirectory: string;
-  /** Tells whether the cluster has no agents of ours. */
-  isAdopted(clusterId: string): boolean;
-  /** Applies of corosync.conf on such clusters, which have a record of their own. */
+  /** Tells whether the nodes of the cluster record their tasks themselves. */
+  keepsTaskLog(clusterId: string): boolean;
+  /** Applies of corosync.conf on other clusters, which have a record of their own. */
   applies(): readonly EndedApply[];
   /** The person who uses the app now: `ann@laptop`. */
   author(): string;
@@ -40,7 +40,7 @@ export class OwnTasks {
   begin(operation: OperationView): (end: OperationView) => void {
     const { clusterId, kind } = operation;
     const by = this.#ports.author();
-    const isOurs = kind === 'uninstall-agent' || (clusterId !== null && this.#ports.isAdopted(clusterId));
+    const isOurs = kind === 'uninstall-agent' || (clusterId !== null && !this.#ports.keepsTaskLog(clusterId));
     const isNoted = isOurs && !WITHOUT.has(kind);
     if (isNoted) this.#append({ ...taskOf(operation, by), ...(this.#process !== null && { process: this.#process }) });
     return (end) => {

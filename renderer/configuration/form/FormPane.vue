@@ -104,7 +104,7 @@ function newNode(): void {
 
 function newLink(): void {
   const { cluster } = fleet;
-  if (cluster !== null && cluster.adopted === null) {
+  if (cluster?.capabilities.changeLive === true) {
     // The agents add it while the cluster runs. An edit of the file stays, and is merged afterwards.
     dialogs.open({ kind: 'addresses', clusterId: cluster.id, link: null });
     return;
@@ -117,7 +117,7 @@ function newLink(): void {
 function linkAdded(made: string): void {
   adding.value = null;
   // Proxmox VE also needs an interface section for the new link.
-  const sections = fleet.cluster?.adopted?.manager === 'proxmox' ? diagnose(made, { proxmox: true }) : [];
+  const sections = fleet.cluster?.capabilities.proxmoxConfRules ? diagnose(made, { proxmox: true }) : [];
   const edits = sections.flatMap(({ rule, fix }) => (rule === 'proxmox-interface-missing' ? (fix?.edits ?? []) : []));
   text.value = applyEdits(made, edits);
 }

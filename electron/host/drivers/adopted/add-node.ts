@@ -3,31 +3,31 @@
  * then it gets the same file and the key, and starts. On Proxmox VE its own pvecm does all of that.
  */
 import { hostname } from 'node:os';
-import { Procedure } from '../../../../agent/procedure.ts';
-import { checkPlainName } from '../../../../agent/conf/valid-names.ts';
-import { addNode, model, parse, removeKey } from '../../../../agent/conf/index.ts';
 import { chooseAddresses, offer, type LinkAddress } from '../../../../agent/changes/join/new-node.ts';
+import { addNode, model, parse, removeKey } from '../../../../agent/conf/index.ts';
+import { checkPlainName } from '../../../../agent/conf/valid-names.ts';
+import { Procedure } from '../../../../agent/procedure.ts';
 import { messageOf, type Result } from '../../../../agent/result.ts';
+import { words } from '../../../words/index.ts';
 import type { ApplyPlan, Check, JoinPreflight } from '../../api.ts';
-import { newcomerFacts } from '../agent/join.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
+import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { askHost } from '../../inspect/ask.ts';
-import { type AdoptedFacts, isConfigured } from '../../inspect/facts.ts';
-import { absentOf, digestOf, type Ground, survey, whyNotChanged } from './survey.ts';
+import { isConfigured, type AdoptedFacts } from '../../inspect/facts.ts';
 import { keepOwnFiles, nameOwnFiles, newMark, restoreOwnFiles } from './own-files.ts';
-import { planAdopted } from './plan.ts';
-import { joinProxmox, loginCheck } from './proxmox/join.ts';
-import { checkNewcomer, lookAtNewcomer } from './proxmox/join-rules.ts';
-import { expectedAt, reachCheck } from './reach-members.ts';
 import { resetChecks, stepOf } from './pacemaker/self-reset.ts';
-import { confirmTrial, type RunningTrial, takeBack } from './trial/trial-end.ts';
+import { planAdopted } from './plan.ts';
+import { checkNewcomer, lookAtNewcomer } from './proxmox/join-rules.ts';
+import { joinProxmox, loginCheck } from './proxmox/join.ts';
+import { expectedAt, reachCheck } from './reach-members.ts';
 import { PACEMAKER_STOP_S } from './stop-shell.ts';
-import { holdTrial, runTrial, trialSteps } from './trial/trial.ts';
+import { absentOf, digestOf, survey, whyNotChanged, type Ground } from './survey.ts';
+import { confirmTrial, takeBack, type RunningTrial } from './trial/trial-end.ts';
 import { TrialHost } from './trial/trial-host.ts';
+import { holdTrial, runTrial, trialSteps } from './trial/trial.ts';
 import { firstMissing, until } from './wait.ts';
 import type { Watch } from './watch.ts';
-import { words } from '../../../words/index.ts';
 
 /** How long a new node may take to be seen by all: Corosync needs up to 8 s for a ring of nine (measured). */
 const SEEN_MS = 45_000;

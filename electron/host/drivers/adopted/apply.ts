@@ -1,22 +1,22 @@
 /** corosync.conf of an adopted cluster: opened, planned, put on trial, confirmed, rolled back. */
 import { hostname } from 'node:os';
-import { Procedure } from '../../../../agent/procedure.ts';
 import { model, parse } from '../../../../agent/conf/index.ts';
+import { Procedure } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
+import { words } from '../../../words/index.ts';
 import type { ApplyOrder, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import type { PlacedStep } from '../agent/join.ts';
 import { versionOf } from '../../inspect/as-report.ts';
+import type { TrialMeta } from '../../inspect/trial-state.ts';
+import type { PlacedStep } from '../../operations.ts';
+import type { AdoptedHistory, BegunApply } from '../../task-log/adopted-history.ts';
 import { askFencing, withSbd, type Fencing } from './fencing.ts';
-import type { AdoptedHistory, BegunApply } from './history.ts';
-import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './survey.ts';
-import { planAdopted } from './plan.ts';
 import { askSbd, judgeReset, stepOf } from './pacemaker/self-reset.ts';
+import { planAdopted } from './plan.ts';
+import { digestOf, survey, whyNotChanged, type Ground, type GroundNode } from './survey.ts';
+import type { TrialTexts } from './trial/file-state.ts';
 import { confirmTrial, revertTrial } from './trial/trial-end.ts';
 import { awaitConfirmation, runTrial, trialSteps } from './trial/trial.ts';
-import type { TrialMeta } from '../../inspect/trial-state.ts';
-import type { TrialTexts } from './trial/file-state.ts';
-import { words } from '../../../words/index.ts';
 
 const fileOf = (text: string): ConfFile => ({ text, digest: digestOf(text), configVersion: versionOf(text) });
 

@@ -1,11 +1,11 @@
 /** Learns from the nodes how applies ended that this app did not end itself. */
+import { words } from '../../../words/index.ts';
 import { asReport, clusterConf } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
-import type { AdoptedHistory } from './history.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
-import { TrialHost } from './trial/trial-host.ts';
+import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import { sameSettings } from './trial/file-state.ts';
-import { words } from '../../../words/index.ts';
+import { TrialHost } from './trial/trial-host.ts';
 
 /** The watchdogs have gone back by then, in milliseconds after the time for a confirmation. */
 const SETTLED_MS = 10 * 60_000;

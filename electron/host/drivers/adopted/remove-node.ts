@@ -3,42 +3,25 @@
  * load a file without it, on trial. On Proxmox VE its own pvecm does it, and the node must be off (the manual's rule).
  */
 import { hostname } from 'node:os';
-import { Procedure, type Say } from '../../../../agent/procedure.ts';
 import { removeNode } from '../../../../agent/conf/index.ts';
+import { Procedure, type Say } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import type { ApplyPlan, RemovalPlan } from '../../api.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
 import { quote } from '../../../../agent/shell-word.ts';
-import type { Watch } from './watch.ts';
-import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './survey.ts';
-import { planAdopted, whyNoReloadAdopted } from './plan.ts';
-import { planProxmoxRemoval, removeProxmox } from './proxmox/remove-node.ts';
+import { words } from '../../../words/index.ts';
+import type { ApplyPlan } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
 import { judgeReset, stepOf } from './pacemaker/self-reset.ts';
+import { planAdopted, whyNoReloadAdopted } from './plan.ts';
+import { removeProxmox } from './proxmox/remove-node.ts';
 import { PACEMAKER_STOP_S, STOP_SHELL } from './stop-shell.ts';
+import { digestOf, survey, whyNotChanged, type Ground, type GroundNode } from './survey.ts';
 import { confirmTrial } from './trial/trial-end.ts';
 import { runTrial, trialSteps } from './trial/trial.ts';
 import { firstMissing, until } from './wait.ts';
-import { words } from '../../../words/index.ts';
+import type { Watch } from './watch.ts';
 
 /** Corosync takes a clean leave note of within a second; a dead node up to 17 s (measured on nine). */
 const GONE_MS = 30_000;
-
-/** Resolves to null when there is nothing to say beforehand. Rejects with the reason when the node cannot be removed. */
-export async function planRemovalAdopted(
-  fleet: Fleet,
-  clusterId: string,
-  nodeIds: readonly number[],
-): Promise<RemovalPlan | null> {
-  const [nodeId = 0] = nodeIds;
-  const view = fleet.cluster(clusterId);
-  if (view.adopted?.manager !== 'proxmox') return null;
-  const ground = await survey(fleet, clusterId);
-  const why = whyNotChanged(ground);
-  if (why !== null) throw new Error(why);
-  const member = ground.view.members.find((one) => one.nodeId === nodeId);
-  if (member === undefined) throw new Error(words.noSuchNode(view.name, nodeId));
-  return planProxmoxRemoval(ground, nodeId, member.name);
-}
 
 /** Rejects with a sentence; a node that was stopped for it is started again. */
 export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {

@@ -11,6 +11,9 @@ export interface Waiting {
 }
 export type Progress = Waiting | { readonly kind: 'seen' } | { readonly kind: 'failed'; readonly why: string };
 
+/** How long a resource may stay where it is while the manager does nothing with it. */
+export const IDLE_MS = 60_000;
+
 /** HA of Proxmox VE works in rounds of 10 s, and an idle manager may wait 120 s for its lock: ha-manager(1). */
 const QUEUED_MS = 180_000;
 export const START_STOP_MS = 15 * 60_000;

@@ -1,5 +1,5 @@
 /** The caller of a procedure on an adopted cluster passes this. */
-import type { PlacedStep } from '../agent/join.ts';
+import type { PlacedStep } from '../../operations.ts';
 
 export interface Watch {
   readonly onStep: (step: PlacedStep) => void;

@@ -3,9 +3,9 @@
  */
 import { model, parse } from '../../../../agent/conf/index.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import type { AgentClient } from '../../agent/client.ts';
-import type { PlacedStep } from './join.ts';
 import { words } from '../../../words/index.ts';
+import type { AgentClient } from '../../agent/client.ts';
+import type { PlacedStep } from '../../operations.ts';
 
 export interface EmergencyNode {
   readonly name: string;

@@ -2,11 +2,11 @@
  * The history of a file in /etc/pve from all reachable nodes: each node keeps the versions that it has seen, and a node that
  * was away has gaps.
  */
+import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { FileHistory, HistoryEntry, KeptVersion } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import { agentOn } from './cluster-operations.ts';
-import { words } from '../../../words/index.ts';
+import { agentOn } from './members.ts';
 
 export async function fileHistory(fleet: Fleet, hostId: string, path: string): Promise<FileHistory> {
   const [own, ...others] = agentsBeside(fleet, hostId);

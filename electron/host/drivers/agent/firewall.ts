@@ -1,56 +1,37 @@
 /** Shows the firewall of a cluster, changes it on trial, and answers who can reach what. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { messageOf } from '../../../../agent/result.ts';
-import * as proxmox from '../adopted/proxmox/firewall.ts';
-import { applyProxmoxFirewall } from '../adopted/proxmox/firewall-operation.ts';
-import * as proxmoxTrial from '../adopted/proxmox/firewall-trial-end.ts';
+import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { author } from '../../author.ts';
-import { cancellable, memberOf, type ProcedureContext } from './cluster-operations.ts';
-import { words } from '../../../words/index.ts';
+import type { DriverContext } from '../driver.ts';
+import { cancellable, memberOf } from './members.ts';
 
 /** Nodes to which the app connects at the same time. */
 const AT_ONCE = 8;
 const TRIAL_POLL_MS = 1_000;
 
-const isAdopted = ({ fleet }: ProcedureContext, clusterId: string): boolean =>
-  fleet.cluster(clusterId).adopted !== null;
-
-async function ask<T>(
-  { fleet }: ProcedureContext,
-  clusterId: string,
-  work: (agent: AgentClient) => Promise<T>,
-): Promise<T> {
-  const { adopted, name } = fleet.cluster(clusterId);
-  if (adopted !== null) throw new Error(words.firewallIsNotOurs(name));
-  try {
-    return await work(memberOf(fleet, clusterId));
-  } catch (error) {
-    const isOlder = /"\w+" not found/.test(messageOf(error));
-    throw isOlder ? new Error(words.olderAgentKnowsNoFirewall(name), { cause: error }) : error;
-  }
+/** The member that is asked. Throws when it cannot be reached, or has an older agent. */
+function firewallAgent({ fleet }: DriverContext, clusterId: string, member = memberOf(fleet, clusterId)): AgentClient {
+  if (!member.can('firewall')) throw new Error(words.olderAgentKnowsNoFirewall(fleet.cluster(clusterId).name));
+  return member;
 }
 
-export const firewallOf = (context: ProcedureContext, clusterId: string): Promise<FirewallState> =>
-  isAdopted(context, clusterId)
-    ? proxmox.firewallState(context.fleet, clusterId)
-    : ask(context, clusterId, (agent) => agent.firewall());
+export const firewallOf = async (context: DriverContext, clusterId: string): Promise<FirewallState> =>
+  firewallAgent(context, clusterId).firewall();
 
-export const reaches = (context: ProcedureContext, clusterId: string, question: ReachQuestion): Promise<ReachAnswer> =>
-  isAdopted(context, clusterId)
-    ? proxmox.reaches(context.fleet, clusterId, question)
-    : ask(context, clusterId, (agent) => agent.reaches(question));
+export const reaches = async (
+  context: DriverContext,
+  clusterId: string,
+  question: ReachQuestion,
+): Promise<ReachAnswer> => firewallAgent(context, clusterId).reaches(question);
 
-export const undoFirewall = (context: ProcedureContext, clusterId: string): Promise<string> =>
-  isAdopted(context, clusterId)
-    ? proxmoxTrial.undoFirewall(context.fleet, clusterId, author())
-    : ask(context, clusterId, (agent) => agent.undoFirewall(author()));
+export const rollBackFirewall = async (context: DriverContext, clusterId: string): Promise<string> =>
+  firewallAgent(context, clusterId).undoFirewall(author());
 
-export function applyFirewall(context: ProcedureContext, clusterId: string, change: FirewallChange): string {
+export function applyFirewall(context: DriverContext, clusterId: string, change: FirewallChange): string {
   const { fleet, operations } = context;
-  const { adopted, name } = fleet.cluster(clusterId);
-  if (adopted !== null) return applyProxmoxFirewall(context, clusterId, change);
+  const { name } = fleet.cluster(clusterId);
   const member = memberOf(fleet, clusterId);
   return operations.start(
     {
@@ -63,9 +44,8 @@ export function applyFirewall(context: ProcedureContext, clusterId: string, chan
     },
     async (running) => {
       const order = { ...change, author: author() };
-      await ask(context, clusterId, () =>
-        cancellable(running, [member], () => member.applyFirewall(running.id, order)),
-      );
+      const agent = firewallAgent(context, clusterId, member);
+      await cancellable(running, [agent], () => agent.applyFirewall(running.id, order));
       void followTrial(context, clusterId, running.id, change.confirmWithinMs);
     },
   );
@@ -73,7 +53,7 @@ export function applyFirewall(context: ProcedureContext, clusterId: string, chan
 
 /** Waits for the end of the trial, and shows in the operation how it ended. */
 async function followTrial(
-  context: ProcedureContext,
+  context: DriverContext,
   clusterId: string,
   operation: string,
   withinMs: number,
@@ -101,9 +81,8 @@ async function followTrial(
  * Connects to every reachable node anew before it confirms: an open connection would go on working with rules that let nobody in
  * again.
  */
-export async function confirmFirewall(context: ProcedureContext, clusterId: string): Promise<string> {
+export async function confirmFirewall(context: DriverContext, clusterId: string): Promise<string> {
   const { fleet } = context;
-  if (isAdopted(context, clusterId)) return proxmoxTrial.keepFirewall(fleet, clusterId);
   const hosts = fleet.reachableMembers(clusterId);
   for (let from = 0; from < hosts.length; from += AT_ONCE)
     await Promise.all(

@@ -2,18 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { leadJoin, type Findings } from '../../../../agent/changes/join/lead-join.ts';
 import type { NewPlace } from '../../../../agent/changes/join/new-node.ts';
-import type { OwnAddress, AddNodeRequest, Check, NodeReport, Step } from '../../../../agent/rpc/api.ts';
-import type { AgentClient } from '../../agent/client.ts';
-import type { RemoteHost } from '../../fleet/remote-host.ts';
-import { author } from '../../author.ts';
+import type { AddNodeRequest, Check, NodeReport } from '../../../../agent/rpc/api.ts';
 import { words } from '../../../words/index.ts';
-
-/** A step with the name of the host it runs on, and the host's id where it is known. */
-export type PlacedStep = Step & {
-  readonly where: string;
-  readonly hostId?: string | undefined;
-  readonly queuedGuest?: number;
-};
+import type { AgentClient } from '../../agent/client.ts';
+import { author } from '../../author.ts';
+import type { PlacedStep } from '../../operations.ts';
 
 /** A host that is to join. */
 export interface Newcomer {
@@ -221,23 +214,3 @@ const withArrival = (check: Check, arrival: readonly string[]): Check =>
         ...check,
         detail: `${arrival.map((words) => words.replace(/^./, (first) => first.toUpperCase())).join('. ')}.`,
       };
-
-interface HostFacts {
-  readonly name: string;
-  readonly addresses: readonly OwnAddress[];
-}
-
-/** Its name and addresses, from the report of its agent, or over SSH. Rejects when it is not connected. */
-export async function newcomerFacts(host: RemoteHost): Promise<HostFacts> {
-  if (host.reachable && host.report !== null) {
-    return { name: host.report.hostname, addresses: host.report.addresses };
-  }
-  if (host.ssh === null) throw new Error(words.notConnected(host.entry.name));
-  const { stdout } = await host.ssh.exec('uname -n; ip -o addr show scope global 2>/dev/null; exit 0');
-  const [name = '', ...lines] = stdout.split('\n');
-  const addresses = lines.flatMap((line) => {
-    const [, address, prefix] = / inet6? ([0-9a-f.:]+)\/([0-9]+)/.exec(line) ?? [];
-    return address === undefined ? [] : [{ address, prefix: Number(prefix) }];
-  });
-  return { name: name.trim() === '' ? host.entry.name : name.trim(), addresses };
-}

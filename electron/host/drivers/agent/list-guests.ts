@@ -2,18 +2,13 @@
  * Lists the guests of a cluster. Each node reports its own guests; another node reports those of a node that cannot be asked.
  */
 import { messageOf } from '../../../../agent/result.ts';
-import { guestsOnProxmox } from '../adopted/proxmox/guests.ts';
-import type { ClusterGuests, GuestView } from '../../api.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
-import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { words } from '../../../words/index.ts';
+import type { ClusterGuests, GuestView } from '../../api.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import type { DriverContext } from '../driver.ts';
 
-export async function listGuests(fleet: Fleet, clusterId: string): Promise<ClusterGuests> {
-  const { adopted, members, name } = fleet.cluster(clusterId);
-  if (adopted !== null) {
-    if (adopted.manager !== 'proxmox') return { guests: [], missing: [words.guestsSeenOnlyOnProxmox(name)] };
-    return { guests: await guestsOnProxmox(fleet, clusterId), missing: [] };
-  }
+export async function listGuests({ fleet }: DriverContext, clusterId: string): Promise<ClusterGuests> {
+  const { members } = fleet.cluster(clusterId);
   const hosts = fleet.reachableMembers(clusterId);
   const asked = await Promise.all(hosts.map((host) => ask(host, [nodeOf(host)])));
   const told = new Set(hosts.flatMap((host, index) => (asked[index]?.ok === true ? [nodeOf(host)] : [])));
@@ -49,11 +44,10 @@ const nodeOf = ({ entry, report }: RemoteHost): string => report?.hostname ?? en
 async function ask(host: RemoteHost, nodes: readonly string[]): Promise<Answer> {
   const node = nodeOf(host);
   if (host.client === null) return { ok: false, why: words.agentUnreachable(node) };
+  if (!host.client.can('guests')) return { ok: false, why: words.olderAgentKnowsNoGuests(node) };
   try {
     return { ok: true, guests: await host.client.guests(nodes) };
   } catch (error) {
-    const why = messageOf(error);
-    const isOlder = why.includes('"guests" not found');
-    return { ok: false, why: isOlder ? words.olderAgentKnowsNoGuests(node) : words.guestsUnreadable(node, why) };
+    return { ok: false, why: words.guestsUnreadable(node, messageOf(error)) };
   }
 }

@@ -1,23 +1,18 @@
 /** Changes of addresses, links and names of a running cluster, as operations with live steps. */
+import { words } from '../../../words/index.ts';
 import type { LiveOrder, LivePlan } from '../../api.ts';
 import { author } from '../../author.ts';
-import { cancellable, memberOf, type ProcedureContext } from './cluster-operations.ts';
-import { words } from '../../../words/index.ts';
+import type { DriverContext } from '../driver.ts';
+import { cancellable, memberOf } from './members.ts';
 
 /** Changes nothing; rejects with the reason when it is impossible. */
-export async function planLiveChange(
-  { fleet }: ProcedureContext,
-  clusterId: string,
-  order: LiveOrder,
-): Promise<LivePlan> {
-  refuseAdopted(fleet.cluster(clusterId));
+export async function planLiveChange({ fleet }: DriverContext, clusterId: string, order: LiveOrder): Promise<LivePlan> {
   return memberOf(fleet, clusterId).planLiveChange(order);
 }
 
-export function changeLive(context: ProcedureContext, clusterId: string, order: LiveOrder): string {
+export function changeLive(context: DriverContext, clusterId: string, order: LiveOrder): string {
   const { fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
-  refuseAdopted(cluster);
   const member = memberOf(fleet, clusterId);
   return operations.start(
     {
@@ -30,10 +25,6 @@ export function changeLive(context: ProcedureContext, clusterId: string, order: 
     },
     (running) => cancellable(running, [member], () => member.changeLive(running.id, { order, author: author() })),
   );
-}
-
-function refuseAdopted({ adopted, name }: ReturnType<ProcedureContext['fleet']['cluster']>): void {
-  if (adopted !== null) throw new Error(words.changeUnderConfiguration(name));
 }
 
 function wordsOf(order: LiveOrder, cluster: string): { readonly title: string; readonly result: string } {

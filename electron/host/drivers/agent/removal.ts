@@ -1,11 +1,12 @@
 /** Removes nodes from clusters with our agent, and ends such clusters. */
 import type { RemovalPlan } from '../../../../agent/rpc/api.ts';
-import type { AgentClient } from '../../agent/client.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
-import { author } from '../../author.ts';
-import { agentOn, cancellable, type ProcedureContext } from './cluster-operations.ts';
 import { listed } from '../../../words/findings.ts';
 import { words } from '../../../words/index.ts';
+import type { AgentClient } from '../../agent/client.ts';
+import { author } from '../../author.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import type { DriverContext } from '../driver.ts';
+import { cancellable } from './members.ts';
 
 /**
  * Finds a member that stays, because a leaving node cannot follow the removal to its end. Returns a leaving node when no other
@@ -28,7 +29,7 @@ function namedBy(nodeIds: readonly number[]): { readonly node: string; readonly 
 }
 
 export async function planRemoval(
-  { fleet }: ProcedureContext,
+  { fleet }: DriverContext,
   clusterId: string,
   nodeIds: readonly number[],
 ): Promise<RemovalPlan> {
@@ -40,7 +41,7 @@ export async function planRemoval(
 }
 
 export function removeNodes(
-  context: ProcedureContext,
+  context: DriverContext,
   clusterId: string,
   nodeIds: readonly number[],
   isOff: boolean,
@@ -75,25 +76,7 @@ export function removeNodes(
   );
 }
 
-export function standAlone(context: ProcedureContext, hostId: string): string {
-  const { fleet, operations } = context;
-  const { entry } = fleet.host(hostId);
-  const agent = agentOn(fleet, hostId);
-  return operations.start(
-    {
-      kind: 'stand-alone',
-      title: words.standAlone(entry.name),
-      result: words.standsAlone(entry.name),
-      cancellable: false,
-      locks: [hostId],
-      hostIds: [hostId],
-      again: () => standAlone(context, hostId),
-    },
-    ({ id }) => agent.standAlone(id, author()),
-  );
-}
-
-export function dissolve({ fleet, operations }: ProcedureContext, clusterId: string): string {
+export function dissolve({ fleet, operations }: DriverContext, clusterId: string): string {
   const { name } = fleet.cluster(clusterId);
   const agent = memberBeside(fleet, clusterId, []);
   return operations.start(

@@ -1,15 +1,15 @@
 /** "Upgrade all nodes": installs this app's version of the agent on all nodes of a cluster. */
+import { words } from '../../../words/index.ts';
 import { detectAgent, readManifest } from '../../agent/bootstrap.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
-import { installStep, refuseAdopted, type ProcedureContext } from './cluster-operations.ts';
+import type { DriverContext } from '../driver.ts';
+import { installStep } from './install-agent.ts';
 import { upgradeInTurn, type UpgradedNode } from './upgrade-in-turn.ts';
-import { words } from '../../../words/index.ts';
 
-export function upgradeAgents(context: ProcedureContext, clusterId: string): string {
+export function upgradeAgents(context: DriverContext, clusterId: string): string {
   const { bundleDirectory, fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
-  refuseAdopted(cluster);
   const hosts = cluster.members.flatMap(({ hostId }) => (hostId === null ? [] : [fleet.host(hostId)]));
   const away = cluster.members.filter(({ hostId }) => hosts.find(({ id }) => id === hostId)?.reachable !== true);
   if (away.length > 0) throw new Error(words.upgradeNeedsAll(away.map(({ name }) => name).join(', ')));

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterFailures, decidingOn } from '../../../../agent/quorum/failures.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { NodeReport } from '../../../../agent/rpc/api.ts';
-import type { PlacedStep } from './join.ts';
 import { words } from '../../../words/index.ts';
+import type { PlacedStep } from '../../operations.ts';
 
 export interface UpgradedNode {
   readonly name: string;

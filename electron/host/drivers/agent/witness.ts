@@ -2,27 +2,23 @@
 import { BlockList, isIP } from 'node:net';
 import { forgetScript, witnessRecipe, type HostStep } from '../../../../agent/node/witness-host.ts';
 import type { NodeReport, WitnessPlan } from '../../../../agent/rpc/api.ts';
+import { words } from '../../../words/index.ts';
+import { author } from '../../author.ts';
+import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
-import { author } from '../../author.ts';
-import { agentOf, cancellable, memberOf, refuseAdopted, type ProcedureContext } from './cluster-operations.ts';
-import { newcomerFacts } from './join.ts';
-import { words } from '../../../words/index.ts';
+import type { DriverContext } from '../driver.ts';
+import { agentOf } from './install-agent.ts';
+import { cancellable, memberOf } from './members.ts';
 
-export async function planWitness(
-  { fleet }: ProcedureContext,
-  clusterId: string,
-  hostId: string,
-): Promise<WitnessPlan> {
-  refuseAdopted(fleet.cluster(clusterId));
+export async function planWitness({ fleet }: DriverContext, clusterId: string, hostId: string): Promise<WitnessPlan> {
   const member = memberOf(fleet, clusterId);
   return member.planWitness({ host: await addressFor(await member.watch(), fleet.host(hostId)), force: false });
 }
 
-export function addWitness(context: ProcedureContext, clusterId: string, hostId: string): string {
+export function addWitness(context: DriverContext, clusterId: string, hostId: string): string {
   const { fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
-  refuseAdopted(cluster);
   const host = fleet.host(hostId);
   const member = memberOf(fleet, clusterId);
   return operations.start(
@@ -49,7 +45,7 @@ export function addWitness(context: ProcedureContext, clusterId: string, hostId:
   );
 }
 
-export function removeWitness(context: ProcedureContext, clusterId: string): string {
+export function removeWitness(context: DriverContext, clusterId: string): string {
   const { fleet, operations } = context;
   const cluster = fleet.cluster(clusterId);
   const member = memberOf(fleet, clusterId);

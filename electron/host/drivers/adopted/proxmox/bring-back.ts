@@ -1,11 +1,13 @@
 /** Gives a stranded node of Proxmox VE the cluster's corosync.conf, and starts its Corosync. pmxcfs then brings /etc/pve up to date. */
 import { Procedure } from '../../../../../agent/procedure.ts';
-import type { Fleet } from '../../../fleet/fleet.ts';
 import { words } from '../../../../words/index.ts';
-import { digestOf, type GroundNode, survey } from '../survey.ts';
+import { author } from '../../../author.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
 import { strangeAddresses } from '../../../inspect/own-addresses.ts';
 import { LOCAL_CONF } from '../../../inspect/questions.ts';
 import { strandedOf } from '../../../inspect/stranded.ts';
+import type { DriverContext } from '../../driver.ts';
+import { digestOf, survey, type GroundNode } from '../survey.ts';
 import { firstMissing, until } from '../wait.ts';
 import type { Watch } from '../watch.ts';
 
@@ -14,7 +16,22 @@ const SEEN_MS = 45_000;
 /** The row of inode 0 counts the changes of /etc/pve (src/pmxcfs/database.c). The package pve-cluster depends on sqlite3. */
 const TREE_VERSION = `sqlite3 -readonly /var/lib/pve-cluster/config.db 'SELECT version FROM tree WHERE inode = 0'`;
 
-export async function bringBack(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {
+export function bringBack({ fleet, operations }: DriverContext, clusterId: string, nodeId: number): string {
+  const name = fleet.cluster(clusterId).members.find((one) => one.nodeId === nodeId)?.name ?? words.node(nodeId);
+  return operations.start(
+    {
+      kind: 'restart-engine',
+      title: words.bringBack(name),
+      result: words.inRingAgain(name),
+      cancellable: false,
+      locks: [clusterId],
+      clusterId,
+    },
+    ({ step, signal }) => giveConf(fleet, clusterId, nodeId, { onStep: step, signal, author: author() }),
+  );
+}
+
+async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {
   const ground = await survey(fleet, clusterId);
   const found = strandedOf(ground.nodes).find((one) => one.nodeId === nodeId);
   if (found === undefined) throw new Error(words.isNotStranded);

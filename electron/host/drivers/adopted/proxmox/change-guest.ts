@@ -1,17 +1,20 @@
 /** Changes a guest of Proxmox VE with its own tools, and follows the change until the cluster shows it. */
 import { messageOf } from '../../../../../agent/result.ts';
-import { askMembers, membersOf } from '../ask-members.ts';
-import { proxmoxCommand, runOnProxmox, type ProxmoxOrder } from './guests.ts';
-import { untilSeen, type Waiting } from '../until-seen.ts';
-import type { GuestView } from '../../../api.ts';
-import type { Fleet } from '../../../fleet/fleet.ts';
-import { proxmoxState } from '../ha.ts';
-import { isMigrating, serviceOfGuest } from './ha-status.ts';
-import type { Running } from '../../../operations.ts';
 import { words } from '../../../../words/index.ts';
+import type { GuestsOrder, GuestView } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { askMembers } from '../../../inspect/ask-members.ts';
+import type { Running } from '../../../operations.ts';
+import type { DriverContext } from '../../driver.ts';
+import { hostOfNode, labelOf, startGuestOperation } from '../../guest-operation.ts';
+import { membersOf } from '../members.ts';
+import { untilSeen, type Waiting } from '../until-seen.ts';
 import { progressOf, taskError, whyRefused } from './guest-progress.ts';
+import { proxmoxCommand, runOnProxmox, type ProxmoxOrder } from './guests.ts';
+import { isMigrating, serviceOfGuest } from './ha-status.ts';
+import { proxmoxState } from './ha.ts';
 
-export interface ProxmoxChange {
+interface ProxmoxChange {
   readonly clusterId: string;
   /** The host of the guest's node. */
   readonly hostId: string;
@@ -21,7 +24,29 @@ export interface ProxmoxChange {
 
 const LIST_TASKS = 'limited 20 pvesh get /cluster/tasks --output-format json';
 
-export async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxChange): Promise<void> {
+const isProxmoxOrder = (order: GuestsOrder): order is Extract<GuestsOrder, ProxmoxOrder> =>
+  ['start', 'shut-down', 'stop', 'move'].includes(order.kind);
+
+export async function changeGuests(context: DriverContext, clusterId: string, order: GuestsOrder): Promise<string> {
+  const { fleet } = context;
+  const refusal = words.proxmoxDoesThat(fleet.cluster(clusterId).name);
+  if ('node' in order) throw new Error(refusal);
+  const state = await proxmoxState(fleet, clusterId, order.kind === 'move');
+  return startGuestOperation(context, clusterId, order, {
+    guests: state.guests,
+    cancellable: false,
+    prepare: (guest, own) => {
+      if (!isProxmoxOrder(own)) throw new Error(refusal);
+      // A spread migrates the guests that it can, and names the others at its end.
+      const why = order.kind === 'spread' ? null : whyRefused(state, guest.vmid, own);
+      if (why !== null) throw new Error(`${labelOf(guest)}: ${why}`);
+      const hostId = hostOfNode(fleet, clusterId, guest.node, labelOf(guest)).id;
+      return { hostId, run: (running) => throughProxmox(fleet, running, { clusterId, hostId, guest, order: own }) };
+    },
+  });
+}
+
+async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxChange): Promise<void> {
   const { clusterId, guest, hostId, order } = change;
   const { vmid } = guest;
   const before = await proxmoxState(fleet, clusterId, order.kind === 'move');

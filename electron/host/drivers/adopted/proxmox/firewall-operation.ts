@@ -1,24 +1,24 @@
 /** A trial of the firewall on Proxmox VE as an operation, which also shows how the trial has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { words } from '../../../../words/index.ts';
 import type { FirewallChange } from '../../../api.ts';
 import { author } from '../../../author.ts';
-import type { ProcedureContext } from '../../agent/cluster-operations.ts';
-import { words } from '../../../../words/index.ts';
-import { hasFilesOf, proxmoxCluster } from './firewall.ts';
-import { tryFirewall } from './firewall-trial.ts';
-import { endOfTrial } from './firewall-trial-end.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
+import type { DriverContext } from '../../driver.ts';
+import { endOfTrial } from './firewall-trial-end.ts';
+import { tryFirewall } from './firewall-trial.ts';
+import { hasFilesOf } from './firewall.ts';
 
 const POLL_MS = 1_000;
 /** A rollback may wait for the ring and for pve-firewall, in milliseconds. */
 const BACK_MS = 300_000;
 
-export function applyProxmoxFirewall(context: ProcedureContext, clusterId: string, change: FirewallChange): string {
+export function applyProxmoxFirewall(context: DriverContext, clusterId: string, change: FirewallChange): string {
   const { fleet, operations } = context;
   return operations.start(
     {
       kind: 'apply-firewall',
-      title: words.applyFirewall(proxmoxCluster(fleet, clusterId).name),
+      title: words.applyFirewall(fleet.cluster(clusterId).name),
       result: words.firewallOnTrial,
       cancellable: true,
       locks: [clusterId],
@@ -32,7 +32,7 @@ export function applyProxmoxFirewall(context: ProcedureContext, clusterId: strin
 }
 
 async function follow(
-  { fleet, operations }: ProcedureContext,
+  { fleet, operations }: DriverContext,
   clusterId: string,
   operation: string,
   meta: TrialMeta,

@@ -1,13 +1,13 @@
 /** Reads the firewall of a cluster of Proxmox VE. Its own service pve-firewall carries out the files. */
 import { networkOf } from '../../../../../agent/conf/index.ts';
 import { reached } from '../../../../../agent/firewall/rules/reaches.ts';
+import { words } from '../../../../words/index.ts';
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { filesOn } from '../../agent/files.ts';
-import { words } from '../../../../words/index.ts';
-import { localNetworkOf, proxmoxPlan, readStatus } from './firewall-rules.ts';
-import { digestOf } from '../survey.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
+import { digestOf } from '../survey.ts';
+import { localNetworkOf, proxmoxPlan, readStatus } from './firewall-rules.ts';
+import { proxmoxFiles } from './host-files.ts';
 
 /** The time limit is long, because pve-firewall compiles all rules for its answer. */
 const STATUS = 'LC_ALL=C timeout 20 pve-firewall status';
@@ -15,7 +15,7 @@ const STATUS = 'LC_ALL=C timeout 20 pve-firewall status';
 const CLUSTER_FILE = 'firewall/cluster.fw';
 
 export async function firewallState(fleet: Fleet, clusterId: string): Promise<FirewallState> {
-  const { members } = proxmoxCluster(fleet, clusterId);
+  const { members } = fleet.cluster(clusterId);
   const nodes = await Promise.all(
     members.map(async ({ hostId, name }): Promise<NodeFirewall> => {
       const ssh = hostId === null ? null : fleet.host(hostId).ssh;
@@ -35,7 +35,7 @@ export async function reaches(
   clusterId: string,
   { files = [], node, port, source }: ReachQuestion,
 ): Promise<ReachAnswer> {
-  const { members, name, reportedBy } = proxmoxCluster(fleet, clusterId);
+  const { members, name, reportedBy } = fleet.cluster(clusterId);
   const member = members.find((one) => one.name === node);
   if (member === undefined) throw new Error(words.hasNoNodeNamed(node, name));
   if (reportedBy === null) throw new Error(words.noMemberReachable(name));
@@ -81,23 +81,17 @@ export async function reaches(
 
 /** Whether /etc/pve has the files of this trial. */
 export async function hasFilesOf(fleet: Fleet, clusterId: string, { firewall = [] }: TrialMeta): Promise<boolean> {
-  const { name, reportedBy } = proxmoxCluster(fleet, clusterId);
+  const { name, reportedBy } = fleet.cluster(clusterId);
   if (reportedBy === null) throw new Error(words.noMemberReachable(name));
   for (const { path, after } of firewall)
     if (digestOf(await readText(fleet, reportedBy, path)) !== (after ?? digestOf(''))) return false;
   return true;
 }
 
-export function proxmoxCluster(fleet: Fleet, clusterId: string): ReturnType<Fleet['cluster']> {
-  const cluster = fleet.cluster(clusterId);
-  if (cluster.adopted?.manager !== 'proxmox') throw new Error(words.firewallIsNotOurs(cluster.name));
-  return cluster;
-}
-
 /** '' where there is no such file. */
 async function readText(fleet: Fleet, hostId: string, path: string): Promise<string> {
   try {
-    return Buffer.from(await filesOn(fleet, hostId).read(path), 'base64').toString();
+    return Buffer.from(await proxmoxFiles(fleet, hostId).read(path), 'base64').toString();
   } catch (error) {
     if (error instanceof Error && error.message.startsWith('ENOENT')) return '';
     throw error;

@@ -1,12 +1,13 @@
 /** Reads and changes the guests of a cluster of Proxmox VE, through its own tools. */
 import { z } from 'zod';
 import { quote } from '../../../../../agent/shell-word.ts';
-import type { GuestView } from '../../../api.ts';
-import { sanitized } from '../../../agent/received.ts';
-import type { Fleet } from '../../../fleet/fleet.ts';
-import type { SshConnection } from '../../../ssh/connection.ts';
 import { words } from '../../../../words/index.ts';
-import { askMembers, membersOf, silentNodes } from '../ask-members.ts';
+import { sanitized } from '../../../agent/received.ts';
+import type { GuestView } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { askMembers } from '../../../inspect/ask-members.ts';
+import type { SshConnection } from '../../../ssh/connection.ts';
+import { membersOf, silentNodes } from '../members.ts';
 
 /** GET /cluster/resources: extract_vm_stats in PVE/API2Tools.pm of pve-manager. */
 const resource = z.looseObject({

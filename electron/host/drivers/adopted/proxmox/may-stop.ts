@@ -1,38 +1,15 @@
-/** Asks a cluster for the facts about a node that is to stop which only its nodes know. Changes nothing. */
+/** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
 import { ownStoragesIn } from '../../../../../agent/guests/own-storages.ts';
-import { forecastScript, readForecast } from '../../../../../agent/may-stop/forecast.ts';
 import { freeMemory } from '../../../../../agent/may-stop/measured.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
-import { askMembers, membersOf } from '../ask-members.ts';
-import { sanitized } from '../../../agent/received.ts';
 import type { StopDetails } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { proxmoxState } from '../ha.ts';
+import { askMembers } from '../../../inspect/ask-members.ts';
+import { membersOf } from '../members.ts';
+import { proxmoxState } from './ha.ts';
 import { limitsOf } from './migration-limits.ts';
 
-export async function askBeforeStop(fleet: Fleet, clusterId: string, nodeId: number): Promise<StopDetails> {
-  const { adopted, members, name: cluster } = fleet.cluster(clusterId);
-  const node = members.find((one) => one.nodeId === nodeId);
-  if (node === undefined) throw new Error(words.noMemberReachable(cluster));
-  if (adopted?.manager === 'proxmox') return sanitized(await askProxmox(fleet, clusterId, node.name));
-  const asked =
-    adopted === null
-      ? fleet.reachableMembers(clusterId).flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]))
-      : membersOf(fleet, clusterId);
-  if (asked.length === 0) throw new Error(words.noMemberReachable(cluster));
-  let doubt: string | null = null;
-  // Our own clusters have Pacemaker on all nodes or on none, so one answer is enough there.
-  const forecast = await askMembers(asked, forecastScript(node), (printed) => {
-    const pacemaker = readForecast(printed);
-    if (typeof pacemaker === 'string') doubt = pacemaker;
-    const isFinal = typeof pacemaker !== 'string' && (pacemaker !== null || adopted?.manager !== 'pacemaker');
-    return isFinal ? { pacemaker } : null;
-  });
-  return sanitized({ pacemaker: forecast?.pacemaker ?? doubt, free: {}, ownStorages: {} });
-}
-
-async function askProxmox(fleet: Fleet, clusterId: string, node: string): Promise<StopDetails> {
+export async function askProxmox(fleet: Fleet, clusterId: string, node: string): Promise<StopDetails> {
   const [printed, state] = await Promise.all([
     askMembers(membersOf(fleet, clusterId), proxmoxScript(node), (text) => text),
     proxmoxState(fleet, clusterId, true),

@@ -3,14 +3,15 @@
  * configuration of its guests stays in /etc/pve: the plan and the result name these guests, with the commands that move or
  * remove them (pmxcfs(8), "Recovery").
  */
-import { Procedure } from '../../../../../agent/procedure.ts';
 import { model, parse } from '../../../../../agent/conf/index.ts';
+import { Procedure } from '../../../../../agent/procedure.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { words } from '../../../../words/index.ts';
 import type { RemovalPlan } from '../../../api.ts';
-import type { Watch } from '../watch.ts';
-import { absentOf, type Ground, type GroundNode } from '../survey.ts';
+import type { DriverContext } from '../../driver.ts';
+import { absentOf, survey, whyNotChanged, type Ground, type GroundNode } from '../survey.ts';
 import { until } from '../wait.ts';
+import type { Watch } from '../watch.ts';
 
 const PVECM_MS = 60_000;
 const GONE_MS = 30_000;
@@ -123,4 +124,19 @@ export async function removeProxmox(ground: Ground, nodeId: number, name: string
     procedure.end();
     throw error;
   }
+}
+
+/** Rejects with the reason when the node cannot be removed. */
+export async function planRemoval(
+  { fleet }: DriverContext,
+  clusterId: string,
+  nodeIds: readonly number[],
+): Promise<RemovalPlan> {
+  const [nodeId = 0] = nodeIds;
+  const ground = await survey(fleet, clusterId);
+  const why = whyNotChanged(ground);
+  if (why !== null) throw new Error(why);
+  const member = ground.view.members.find((one) => one.nodeId === nodeId);
+  if (member === undefined) throw new Error(words.noSuchNode(ground.view.name, nodeId));
+  return planProxmoxRemoval(ground, nodeId, member.name);
 }

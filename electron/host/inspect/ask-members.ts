@@ -1,34 +1,14 @@
-/** Asks a cluster without our agent: one member after the other, until one answers. */
-import { within } from '../../../../agent/node/wait.ts';
-import { messageOf } from '../../../../agent/result.ts';
-import type { ClusterView } from '../../api.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
-import type { SshConnection } from '../../ssh/connection.ts';
-import { words } from '../../../words/index.ts';
-import { lacksTree } from '../../inspect/as-report.ts';
-import type { AdoptedFacts } from '../../inspect/facts.ts';
-import { NODE_SHELL } from '../../inspect/node-shell.ts';
+/** Asks a cluster over SSH: one member after the other, until one answers. */
+import { within } from '../../../agent/node/wait.ts';
+import { messageOf } from '../../../agent/result.ts';
+import { words } from '../../words/index.ts';
+import type { SshConnection } from '../ssh/connection.ts';
+import { NODE_SHELL } from './node-shell.ts';
 
 export interface Member {
   readonly name: string;
   readonly ssh: Pick<SshConnection, 'exec'>;
 }
-
-/** The members that can be asked. Those with quorum and a working /etc/pve come first: the others tell old news. */
-export function membersOf(fleet: Fleet, clusterId: string): Member[] {
-  const isInformed = (facts: AdoptedFacts | null): number =>
-    Number(facts?.quorum?.quorate === true && !lacksTree(facts));
-  const members = fleet
-    .adoptedMembers(clusterId)
-    .toSorted((a, b) => isInformed(b.adopted) - isInformed(a.adopted))
-    .flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
-  if (members.length === 0) throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
-  return members;
-}
-
-/** Names the nodes whose state the cluster cannot know now: they are out of the ring, or their /etc/pve does not work. */
-export const silentNodes = ({ members }: Pick<ClusterView, 'members'>): ReadonlySet<string> =>
-  new Set(members.filter(({ state, trouble }) => state === 'absent' || trouble !== null).map(({ name }) => name));
 
 /** A node that has lost its power keeps its connection for a while, and ends no command. */
 const ANSWER_MS = 45_000;

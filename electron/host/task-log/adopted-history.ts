@@ -5,9 +5,9 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { messageOf } from '../../../../agent/result.ts';
-import type { EndedApply } from '../../api.ts';
-import { saveLine } from '../../saving.ts';
+import { messageOf } from '../../../agent/result.ts';
+import type { EndedApply } from '../api.ts';
+import { saveLine } from '../saving.ts';
 
 const trial = z.object({
   id: z.string(),

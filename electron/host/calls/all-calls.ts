@@ -1,0 +1,31 @@
+/** Every call of the page. The compiler refuses a call of api.ts that no feature has. */
+import type { Calls } from './call.ts';
+import { confCalls } from './conf.ts';
+import { consoleCalls } from './consoles.ts';
+import { fileCalls } from './files.ts';
+import { firewallCalls } from './firewall.ts';
+import { guestCalls } from './guests.ts';
+import { haCalls } from './ha.ts';
+import { hostCalls } from './hosts.ts';
+import { labCalls } from './lab.ts';
+import { maintenanceCalls } from './maintenance.ts';
+import { membershipCalls } from './membership.ts';
+import { networkCalls } from './network.ts';
+import { operationCalls } from './operations.ts';
+import { stateCalls } from './state.ts';
+
+export const calls: Calls = {
+  ...stateCalls,
+  ...hostCalls,
+  ...membershipCalls,
+  ...confCalls,
+  ...maintenanceCalls,
+  ...fileCalls,
+  ...firewallCalls,
+  ...guestCalls,
+  ...haCalls,
+  ...networkCalls,
+  ...consoleCalls,
+  ...operationCalls,
+  ...labCalls,
+};

@@ -1,0 +1,55 @@
+/** What a call of the page consists of. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
+import type { z } from 'zod';
+import type { BackendApi, HostEvent, Snapshot } from '../api.ts';
+import type { Consoles } from '../consoles.ts';
+import type { ClusterDriver, DriverContext, Method } from '../drivers/driver.ts';
+import { driverOf } from '../drivers/pick-driver.ts';
+import type { Screens } from '../guests/screens.ts';
+import type { Uploads } from '../guests/uploads.ts';
+import type { NetworkTests } from '../network/network-tests.ts';
+import type { OwnTasks } from '../task-log/own-tasks.ts';
+
+/** The state of the back end. */
+export interface CallContext extends DriverContext {
+  readonly consoles: Consoles;
+  readonly screens: Screens;
+  readonly uploads: Uploads;
+  readonly networkTests: NetworkTests;
+  readonly ownTasks: OwnTasks;
+  events(): HostEvent[];
+  snapshot(): Snapshot;
+  /** Pushes the present state to every page soon. */
+  changed(): void;
+}
+
+/**
+ * `always`: also in read-only mode. `changes`: only while the subject of its first argument may be changed, which is a cluster, a
+ * host or an operation. `changes-both`: the same for its first two arguments, of which the second may be a list of hosts.
+ */
+export type Permission = 'always' | 'changes' | 'changes-both';
+
+interface Call<Args extends readonly unknown[], Value> {
+  readonly input: z.ZodType<Args>;
+  readonly permission: Permission;
+  readonly run: (context: CallContext, ...args: Args) => Value | Promise<Value>;
+}
+
+/** The compiler holds each schema and each handler against the call of that name in api.ts. */
+export type Calls = {
+  readonly [Name in keyof BackendApi]: Call<Parameters<BackendApi[Name]>, Awaited<ReturnType<BackendApi[Name]>>>;
+};
+
+/** A handler that leaves the call to the driver of the cluster in its first argument. */
+export const byDriver =
+  <Args extends readonly unknown[], Value>(
+    method: (driver: ClusterDriver) => Method<Args, Value>,
+  ): Method<Args, Value> =>
+  (context, clusterId, ...args) =>
+    method(driverOf(context.fleet.cluster(clusterId)))(context, clusterId, ...args);
+
+/** A handler that answers with the operation that `start` has started. */
+export const starts =
+  <Args extends readonly unknown[]>(start: (context: CallContext, ...args: Args) => string | Promise<string>) =>
+  async (context: CallContext, ...args: Args): Promise<{ operation: string }> => ({
+    operation: await start(context, ...args),
+  });

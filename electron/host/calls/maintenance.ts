@@ -1,0 +1,31 @@
+/** The calls before and after work on a node. */
+import { z } from 'zod';
+import { words } from '../../words/index.ts';
+import { driverOf } from '../drivers/pick-driver.ts';
+import type { Calls } from './call.ts';
+import { id, nodeId } from './schemas.ts';
+
+export const maintenanceCalls = {
+  askBeforeStop: {
+    input: z.tuple([id, nodeId]),
+    permission: 'always',
+    run: (context, clusterId, stopping) => {
+      const cluster = context.fleet.cluster(clusterId);
+      const node = cluster.members.find((one) => one.nodeId === stopping);
+      if (node === undefined) throw new Error(words.noMemberReachable(cluster.name));
+      return driverOf(cluster).askBeforeStop(context, clusterId, node);
+    },
+  },
+  maintain: {
+    input: z.tuple([id, nodeId, z.boolean()]),
+    permission: 'changes',
+    run: async (context, clusterId, maintained, begins) => {
+      const cluster = context.fleet.cluster(clusterId);
+      const member = cluster.members.find((one) => one.nodeId === maintained);
+      if (member === undefined || member.hostId === null) throw new Error(words.addNodeFirst);
+      const node = { name: member.name, nodeId: maintained, hostId: member.hostId };
+      await driverOf(cluster).standby(context, clusterId, node, begins);
+      context.fleet.maintain(node.hostId, begins);
+    },
+  },
+} satisfies Partial<Calls>;

@@ -1,0 +1,30 @@
+/** The calls that read the state of the app, its events and the log of tasks. */
+import { z } from 'zod';
+import { words } from '../../words/index.ts';
+import { findTasks } from '../task-log/find-tasks.ts';
+import type { Calls } from './call.ts';
+
+export const stateCalls = {
+  watch: {
+    input: z.tuple([]),
+    permission: 'always',
+    run: (context) => context.snapshot(),
+  },
+  eventLog: {
+    input: z.tuple([]),
+    permission: 'always',
+    run: (context) => context.events(),
+  },
+  tasks: {
+    input: z.tuple([
+      z.object({
+        text: z.string().max(1000, words.tooLong).optional(),
+        beforeMs: z.number().optional(),
+        sinceMs: z.number().optional(),
+        most: z.number().int().min(1).max(200),
+      }),
+    ]),
+    permission: 'always',
+    run: ({ fleet, ownTasks }, query) => findTasks(fleet, ownTasks.all(), query),
+  },
+} satisfies Partial<Calls>;

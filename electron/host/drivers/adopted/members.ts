@@ -1,0 +1,23 @@
+/** The members of a cluster without our agent that can be asked, and those that cannot. */
+import { words } from '../../../words/index.ts';
+import type { ClusterView } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import { lacksTree } from '../../inspect/as-report.ts';
+import type { Member } from '../../inspect/ask-members.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+
+/** The members that can be asked. Those with quorum and a working /etc/pve come first: the others tell old news. */
+export function membersOf(fleet: Fleet, clusterId: string): Member[] {
+  const isInformed = (facts: AdoptedFacts | null): number =>
+    Number(facts?.quorum?.quorate === true && !lacksTree(facts));
+  const members = fleet
+    .adoptedMembers(clusterId)
+    .toSorted((a, b) => isInformed(b.adopted) - isInformed(a.adopted))
+    .flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
+  if (members.length === 0) throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+  return members;
+}
+
+/** Names the nodes whose state the cluster cannot know now: they are out of the ring, or their /etc/pve does not work. */
+export const silentNodes = ({ members }: Pick<ClusterView, 'members'>): ReadonlySet<string> =>
+  new Set(members.filter(({ state, trouble }) => state === 'absent' || trouble !== null).map(({ name }) => name));

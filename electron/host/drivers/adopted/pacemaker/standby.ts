@@ -1,0 +1,63 @@
+/** Puts a node of Pacemaker into standby. */
+import { quote } from '../../../../../agent/shell-word.ts';
+import { words } from '../../../../words/index.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import type { StandbyNode } from '../../driver.ts';
+import { ABSENT, ALONE, NOT_OURS, requestOnAnyNode, SILENT, type Look } from '../standby.ts';
+import type { Ground } from '../survey.ts';
+import { pacemakerHa } from './ha.ts';
+import { pacemakerBegins, pacemakerEnds } from './standby-progress.ts';
+
+export async function requestPacemakerStandby(
+  fleet: Fleet,
+  ground: Ground,
+  node: StandbyNode,
+  begins: boolean,
+): Promise<Look> {
+  if (ground.manager === 'plain') return null;
+  const state = () => pacemakerHa(fleet, ground.view.id);
+  const before = await state();
+  if (begins && before.isPaused && before.resources.length > 0) throw new Error(words.haIsPaused);
+  const said = await requestOnAnyNode(
+    ground,
+    node,
+    `${pacemakerShell(node)}\n${begins ? PACEMAKER_BEGINS : PACEMAKER_ENDS}`,
+  );
+  const [name] = said ?? [];
+  if (name === undefined || said?.at(-1) === NOT_OURS) return null;
+  return async () => {
+    const now = await state();
+    if (now.pacemaker !== 'running') throw new Error(words.noHaRuns);
+    return begins ? pacemakerBegins(before, now, name) : pacemakerEnds(now, name);
+  };
+}
+
+/**
+ * The attribute "standby" moves resources away: crm_attribute(8). A second one, which means nothing to Pacemaker, says that
+ * "standby" is ours: an administrator's own stays when the maintenance ends.
+ */
+const pacemakerShell = ({ name, nodeId }: StandbyNode): string => `
+pidof pacemakerd >/dev/null || { echo ${ABSENT}; exit 0; }
+limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || { echo ${SILENT}; exit 0; }
+# Without a name in corosync.conf Pacemaker uses the host's.
+node=$(limited 8 crm_node --name-for-id ${nodeId} 2>/dev/null) || node=${quote(name)}
+echo "$node"
+attribute() { on=$1 name=$2; shift 2; limited 10 crm_attribute --node "$on" --name "$name" "$@"; }
+is_on() {
+  case $(attribute "$1" "$2" --query --quiet 2>/dev/null) in [Oo][Nn] | [Tt][Rr][Uu][Ee] | [Yy]* | 1) ;; *) return 1 ;; esac
+}`;
+
+const PACEMAKER_BEGINS = `
+! is_on "$node" standby || exit 0
+other=
+for one in $(limited 8 crm_node --partition); do [ "$one" = "$node" ] || is_on "$one" standby || other=$one; done
+# --list-raw fails where there are no resources.
+if [ -z "$other" ] && limited 8 crm_resource --list-raw >/dev/null 2>&1; then
+  echo ${ALONE}
+  exit 0
+fi
+attribute "$node" ringmaster-standby --update on 2>&1 && attribute "$node" standby --update on 2>&1`;
+
+const PACEMAKER_ENDS = `
+is_on "$node" ringmaster-standby || { echo ${NOT_OURS}; exit 0; }
+attribute "$node" standby --delete 2>&1 && attribute "$node" ringmaster-standby --delete 2>&1`;

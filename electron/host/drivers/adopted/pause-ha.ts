@@ -1,0 +1,36 @@
+/** Pauses high availability (HA) in the same way as a trial of corosync.conf does (fencing-shell.ts), and resumes it. */
+import { messageOf } from '../../../../agent/result.ts';
+import { words } from '../../../words/index.ts';
+import type { HaView } from '../../api.ts';
+import { runOn, type Member } from '../../inspect/ask-members.ts';
+import { FENCING_SHELL } from './fencing-shell.ts';
+import { queued, SEEN, untilSeen, type Progress } from './until-seen.ts';
+
+export interface HaAnswer {
+  readonly view: HaView;
+  /** The member that has answered. */
+  readonly member: Member;
+}
+
+const PAUSE_MS = 150_000;
+
+/** `ask` resolves to null where no HA runs. */
+export async function pauseHa(by: HaView['by'], ask: () => Promise<HaAnswer | null>, isPaused: boolean): Promise<void> {
+  const { member } = (await ask()) ?? {};
+  if (member === undefined) throw new Error(words.noHaRuns);
+  const script = `ha=${by} ha_before=\n${FENCING_SHELL}\n${isPaused ? 'disarm_ha' : 'arm_ha'}`;
+  await runOn(member, script, PAUSE_MS).catch((error: unknown) => {
+    throw new Error(`${member.name}: ${messageOf(error)}`, { cause: error });
+  });
+  await untilSeen(async () => pauseProgress((await ask())?.view ?? { by, isPaused: false, nodes: [] }, isPaused));
+}
+
+/** Proxmox VE is armed again when each node has left the mode "disarm", a round after the manager. */
+export function pauseProgress(
+  { by, isPaused, nodes }: Pick<HaView, 'by' | 'isPaused' | 'nodes'>,
+  isWanted: boolean,
+): Progress {
+  const isNodeDisarmed = by === 'proxmox' && nodes.some(({ state }) => state === 'maintenance');
+  if (isWanted) return isPaused ? SEEN : queued(words.haNotPausedYet);
+  return isPaused || isNodeDisarmed ? queued(words.haNotResumedYet) : SEEN;
+}

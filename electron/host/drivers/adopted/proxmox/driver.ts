@@ -1,0 +1,53 @@
+/** The driver of clusters of Proxmox VE, which are changed through /etc/pve and its own tools. */
+import { words } from '../../../../words/index.ts';
+import { sanitized } from '../../../agent/received.ts';
+import { author } from '../../../author.ts';
+import { refused, type ClusterDriver } from '../../driver.ts';
+import { adoptedDriver } from '../driver.ts';
+import { pauseHa } from '../pause-ha.ts';
+import { standbyThrough } from '../standby.ts';
+import { bringBack } from './bring-back.ts';
+import { changeGuests } from './change-guest.ts';
+import { applyProxmoxFirewall } from './firewall-operation.ts';
+import { keepFirewall, undoFirewall } from './firewall-trial-end.ts';
+import { firewallState, reaches } from './firewall.ts';
+import { guestsOnProxmox } from './guests.ts';
+import { askProxmoxHa } from './ha.ts';
+import { askProxmox } from './may-stop.ts';
+import { openGuestConsole, openGuestScreen } from './open-guest.ts';
+import { planRemoval } from './remove-node.ts';
+import { requestProxmoxStandby } from './standby.ts';
+
+export const proxmoxDriver: ClusterDriver = {
+  ...adoptedDriver,
+  capabilities: {
+    ...adoptedDriver.capabilities,
+    joinProxmoxHosts: true,
+    removal: 'must-be-off',
+    shareFiles: true,
+    proxmoxConfRules: true,
+    firewall: 'pve-firewall',
+    listGuests: true,
+    standbyBy: 'Proxmox VE',
+  },
+
+  bringBack,
+  planRemoval,
+  askBeforeStop: async ({ fleet }, clusterId, { name }) => sanitized(await askProxmox(fleet, clusterId, name)),
+
+  firewall: ({ fleet }, clusterId) => firewallState(fleet, clusterId),
+  applyFirewall: applyProxmoxFirewall,
+  confirmFirewall: ({ fleet }, clusterId) => keepFirewall(fleet, clusterId),
+  rollBackFirewall: ({ fleet }, clusterId) => undoFirewall(fleet, clusterId, author()),
+  reaches: ({ fleet }, clusterId, question) => reaches(fleet, clusterId, question),
+
+  guests: async ({ fleet }, clusterId) => ({ guests: await guestsOnProxmox(fleet, clusterId), missing: [] }),
+  guestMaterial: refused(words.proxmoxDoesThat),
+  changeGuests,
+  openGuestConsole,
+  openGuestScreen,
+
+  haState: async ({ fleet }, clusterId) => (await askProxmoxHa(fleet, clusterId)).view,
+  pauseHa: ({ fleet }, clusterId, isPaused) => pauseHa('proxmox', () => askProxmoxHa(fleet, clusterId), isPaused),
+  standby: standbyThrough(requestProxmoxStandby),
+};

@@ -1,0 +1,38 @@
+/** The files of /etc/pve on a host of Proxmox VE, over SSH. */
+import { inOrder, pageOf } from '../../../../../agent/tree/folder-order.ts';
+import { words } from '../../../../words/index.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import type { RemoteHost } from '../../../fleet/remote-host.ts';
+import type { HostFiles } from '../../driver.ts';
+import { lockOf } from './file-locks.ts';
+import * as proxmox from './files.ts';
+
+/** Throws an Error for the user when the host is not connected. */
+export function proxmoxFiles(fleet: Fleet, hostId: string): HostFiles {
+  const host = fleet.host(hostId);
+  const node = proxmoxNode(host);
+  if (node === null) throw new Error(words.notConnected(host.entry.name));
+  const locking = (path: string): proxmox.ProxmoxNode => nodeOfGuest(fleet, hostId, path) ?? node;
+  return {
+    listPage: async (path, query) => pageOf((await proxmox.listFiles(node, path)).sort(inOrder), query),
+    read: (path) => proxmox.readFile(node, path),
+    writeFile: (path, contents, seen) => proxmox.writeFile(locking(path), path, contents, seen),
+    removeFile: (path, seen) => proxmox.removeFile(locking(path), path, seen),
+    renameFile: (from, to) => proxmox.renameFile(locking(from), from, to),
+    makeFolder: (path) => proxmox.makeFolder(node, path),
+    fileHistory: async () => ({ rule: 'proxmox', versions: [] }),
+  };
+}
+
+/** The lock of a guest's file holds only on the guest's node. Null for other files, and where that node cannot write. */
+function nodeOfGuest(fleet: Fleet, hostId: string, path: string): proxmox.ProxmoxNode | null {
+  const lock = lockOf(path);
+  const clusterId = fleet.hosts().find(({ id }) => id === hostId)?.clusterId ?? null;
+  if (lock.kind !== 'node' || clusterId === null) return null;
+  const owner = fleet.cluster(clusterId).members.find(({ name, state }) => name === lock.node && state === 'member');
+  const host = fleet.adoptedMembers(clusterId).find(({ id }) => id === owner?.hostId);
+  return host === undefined || host.adopted?.treeConf === null ? null : proxmoxNode(host);
+}
+
+const proxmoxNode = ({ entry, filesOverSsh, ssh }: RemoteHost): proxmox.ProxmoxNode | null =>
+  filesOverSsh && ssh !== null ? { name: entry.name, ssh } : null;

@@ -1,0 +1,132 @@
+/** The checks before a join, and the join as an operation with live steps. */
+import { offer, type NewPlace } from '../../../../agent/changes/join/new-node.ts';
+import { listed } from '../../../../agent/conf/named-node.ts';
+import { messageOf } from '../../../../agent/result.ts';
+import { words } from '../../../words/index.ts';
+import { detectAgent, readManifest, whyUnsupported } from '../../agent/bootstrap.ts';
+import type { Check, JoinPreflight } from '../../api.ts';
+import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
+import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { checkNetworkBeforeJoin } from '../../network/before-changes.ts';
+import type { DriverContext } from '../driver.ts';
+import { agentOf } from './install-agent.ts';
+import { joinHosts, membersChecks, newcomersChecks, requestOf } from './join.ts';
+import { memberOf } from './members.ts';
+
+/** The title of an operation names at most this many hosts, and only counts more. */
+const MOST_NAMES = 4;
+
+/** Failed checks come first, because the list is longer than its dialog. */
+const URGENCY = { fail: 0, warn: 1, pass: 2 } as const satisfies Record<Check['state'], number>;
+
+export async function preflightJoin(
+  { fleet, bundleDirectory }: DriverContext,
+  clusterId: string,
+  hostIds: readonly string[],
+): Promise<JoinPreflight> {
+  const member = memberOf(fleet, clusterId);
+  const hosts = await Promise.all(
+    hostIds.map(async (id) => {
+      const host = fleet.host(id);
+      const facts = await newcomerFacts(host);
+      return { host, request: requestOf(facts.name, offer(host.entry.address, facts.addresses)) };
+    }),
+  );
+  const ready = hosts.flatMap(({ host, request }) => (host.client === null ? [] : [{ agent: host.client, request }]));
+  const [agents, ofMember, ofHosts] = await Promise.all([
+    Promise.all(hosts.flatMap(({ host }) => (host.client === null ? [agentCheck(host, bundleDirectory)] : []))),
+    membersChecks(
+      member,
+      hosts.map(({ request }) => request),
+    ),
+    newcomersChecks(member, ready, hosts.length > 1),
+  ]);
+  // Test the network last: the test needs the port that the engine uses too. A host without an agent cannot take part.
+  const network =
+    ready.length < hosts.length || ofMember.places.length === 0
+      ? []
+      : await checkNetworkBeforeJoin(fleet, clusterId, newcomersAt(hostIds, ofMember.places));
+  return {
+    ...ofMember,
+    checks: withUniqueIds([...agents, ...ofHosts, ...network, ...ofMember.checks]).sort(
+      (a, b) => URGENCY[a.state] - URGENCY[b.state],
+    ),
+  };
+}
+
+const newcomersAt = (
+  hostIds: readonly string[],
+  places: readonly NewPlace[],
+): { readonly hostId: string; readonly addresses: NewPlace['addresses'] }[] =>
+  places.flatMap(({ addresses }, index) => {
+    const hostId = hostIds[index];
+    return hostId === undefined ? [] : [{ hostId, addresses }];
+  });
+
+export function join(context: DriverContext, clusterId: string, hostIds: readonly string[]): string {
+  const { fleet, operations } = context;
+  const cluster = fleet.cluster(clusterId);
+  const hosts = hostIds.map((id) => fleet.host(id));
+  const member = memberOf(fleet, clusterId);
+  const names = hosts.length > MOST_NAMES ? words.hosts(hosts.length) : listed(hosts.map(({ entry }) => entry.name));
+  return operations.start(
+    {
+      kind: 'join',
+      title: words.join(names, cluster.name),
+      result: (hosts.length === 1 ? words.joined : words.haveJoined)(names, cluster.name),
+      cancellable: true,
+      locks: [clusterId, ...hostIds],
+      clusterId,
+      hostIds,
+      again: () => join(context, clusterId, hostIds),
+    },
+    async (running) => {
+      const newcomers = await Promise.all(
+        hosts.map(async (host) => {
+          const agent = await agentOf(running, host);
+          const { addresses, name } = await newcomerFacts(host);
+          return { agent, hostId: host.id, request: requestOf(name, offer(host.entry.address, addresses)) };
+        }),
+      );
+      const joining = new Set(newcomers.map(({ agent }) => agent));
+      const others = fleet.reachableMembers(clusterId).flatMap(({ client }) => client ?? []);
+      await joinHosts({
+        member,
+        newcomers,
+        operation: running.id,
+        signal: running.signal,
+        others: others.filter((agent) => agent !== member && !joining.has(agent)),
+        checkNetwork: (places) =>
+          checkNetworkBeforeJoin(fleet, clusterId, newcomersAt(hostIds, places), running.signal),
+        onStep: (step) => {
+          const about = newcomers.find(({ request }) => request.name === step.where);
+          running.step(about === undefined ? step : { hostId: about.hostId, ...step });
+        },
+      });
+    },
+  );
+}
+
+async function agentCheck(host: RemoteHost, bundleDirectory: string): Promise<Check> {
+  const check = { id: 'agent', title: words.agentCanRun };
+  if (host.ssh === null) return { ...check, state: 'fail', detail: words.notConnected(host.entry.name) };
+  try {
+    const [found, manifest] = await Promise.all([detectAgent(host.ssh), readManifest(bundleDirectory)]);
+    const problem = whyUnsupported(found, Object.keys(manifest.runtimes));
+    if (problem !== null) return { ...check, state: 'fail', detail: problem };
+    const detail = words.joinInstallsAgent(found.system, found.machine);
+    return { ...check, state: 'pass', detail };
+  } catch (error) {
+    return { ...check, state: 'fail', detail: messageOf(error) };
+  }
+}
+
+/** Both sides use the same ids for their checks, but the page needs unique ones. */
+function withUniqueIds(checks: readonly Check[]): Check[] {
+  const seen = new Map<string, number>();
+  return checks.map((check) => {
+    const count = (seen.get(check.id) ?? 0) + 1;
+    seen.set(check.id, count);
+    return count === 1 ? check : { ...check, id: `${check.id}-${count}` };
+  });
+}

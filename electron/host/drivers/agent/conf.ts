@@ -1,0 +1,64 @@
+/** Opens and applies the corosync.conf of a cluster with our agent. */
+import { words } from '../../../words/index.ts';
+import type { ApplyOrder, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
+import { author } from '../../author.ts';
+import type { DriverContext } from '../driver.ts';
+import { followTrial } from '../follow-trial.ts';
+import { emergencyConf } from './emergency-conf.ts';
+import { agentsOf, cancellable, memberOf } from './members.ts';
+
+export async function openConf({ fleet }: DriverContext, clusterId: string): Promise<OpenedConf> {
+  const { members, name } = fleet.cluster(clusterId);
+  const { tree } = await memberOf(fleet, clusterId).readConf();
+  if (tree === null) throw new Error(words.clusterHasNoConf(name));
+  const nodes = await Promise.all(
+    members.map(async ({ hostId, name: nodeName, runningVersion }): Promise<NodeConf> => {
+      const client = hostId === null ? null : fleet.host(hostId).client;
+      const files = await client?.readConf().catch(() => undefined);
+      return { nodeName, hostId, tree: copyOf(files?.tree), local: files?.local ?? null, runningVersion };
+    }),
+  );
+  return { clusterId, file: tree, nodes };
+}
+
+const copyOf = (file: { digest: string; configVersion: number | null } | null | undefined): NodeConf['tree'] =>
+  file === null || file === undefined ? null : { digest: file.digest, configVersion: file.configVersion };
+
+export function applyConf({ fleet, operations }: DriverContext, clusterId: string, order: ApplyOrder): string {
+  const { name } = fleet.cluster(clusterId);
+  const member = memberOf(fleet, clusterId);
+  const history = (): Promise<EndedApply[]> => memberOf(fleet, clusterId).confHistory();
+  // Read the history only when no trial is open: it has whole files, and the nodes report an open trial by themselves.
+  const ended = async (): Promise<EndedApply[]> => (fleet.cluster(clusterId).apply === null ? history() : []);
+  return operations.start(
+    {
+      kind: 'apply-conf',
+      title: words.applyConf(name),
+      result: words.onTrial,
+      cancellable: true,
+      locks: [clusterId],
+      clusterId,
+    },
+    async (running) => {
+      const [earlier] = await history();
+      await cancellable(running, [member], () => member.applyConf(running.id, { ...order, author: author() }));
+      void followTrial(operations, running.id, ended, earlier?.id ?? null);
+    },
+  );
+}
+
+export function startEmergencyConf({ fleet, operations }: DriverContext, clusterId: string, text: string): string {
+  const cluster = fleet.cluster(clusterId);
+  return operations.start(
+    {
+      kind: 'emergency-conf',
+      title: words.installOneConf(cluster.name),
+      result: words.sameFileEverywhere,
+      cancellable: false,
+      locks: [clusterId],
+      clusterId,
+    },
+    ({ id, step }) =>
+      emergencyConf({ nodes: agentsOf(fleet, cluster), text, author: author(), operation: id, onStep: step }),
+  );
+}

@@ -1,0 +1,104 @@
+/** The driver of clusters with our agent. */
+import { words } from '../../../words/index.ts';
+import { sanitized } from '../../agent/received.ts';
+import { author } from '../../author.ts';
+import { askForecast } from '../../inspect/ask-forecast.ts';
+import { refused, type ClusterDriver } from '../driver.ts';
+import { hostOfNode } from '../guest-operation.ts';
+import { join, preflightJoin } from './add-nodes.ts';
+import { changeGuests } from './change-guests.ts';
+import { applyConf, openConf, startEmergencyConf } from './conf.ts';
+import { moveEngine, planMove, restartEngine } from './engine.ts';
+import { applyFirewall, confirmFirewall, firewallOf, reaches, rollBackFirewall } from './firewall.ts';
+import { addToHa, haState, removeFromHa, standby } from './ha.ts';
+import { listGuests } from './list-guests.ts';
+import { changeLive, planLiveChange } from './live-change.ts';
+import { agentOn, memberOf } from './members.ts';
+import { openGuestConsole, openGuestScreen } from './open-guest.ts';
+import { dissolve, planRemoval, removeNodes } from './removal.ts';
+import { expectVotesOn } from './single-host.ts';
+import { upgradeAgents } from './upgrade-agents.ts';
+import { addWitness, planWitness, removeWitness } from './witness.ts';
+
+export const agentDriver: ClusterDriver = {
+  capabilities: {
+    changeLive: true,
+    changeEngine: true,
+    changeWitness: true,
+    dissolve: true,
+    upgradeAgents: true,
+    joinSeveral: true,
+    joinProxmoxHosts: false,
+    removeWithoutQuorum: true,
+    removal: 'leaves',
+    testNetwork: true,
+    keepTaskLog: true,
+    shareFiles: true,
+    ackByMajority: true,
+    proxmoxConfRules: false,
+    firewall: 'agent',
+    listGuests: true,
+    listGuestsByNode: true,
+    editGuests: true,
+    standbyBy: null,
+  },
+
+  openConf,
+  planConf: async ({ fleet }, clusterId, text, baseDigest) => ({
+    ...(await memberOf(fleet, clusterId).planConf({ text, baseDigest, editedMs: null })),
+    ha: null,
+  }),
+  applyConf,
+  confirmConf: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confirmConf(author()),
+  rollBackConf: ({ fleet }, clusterId) => memberOf(fleet, clusterId).revertConf(author()),
+  confHistory: ({ fleet }, clusterId) => memberOf(fleet, clusterId).confHistory(),
+  emergencyConf: startEmergencyConf,
+  planLiveChange,
+  changeLive,
+
+  planMove,
+  moveEngine,
+  restartEngine,
+  // Our nodes fetch a file that they have missed by themselves.
+  bringBack: refused(() => words.isNotStranded),
+  expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
+
+  preflightJoin,
+  join,
+  planRemoval,
+  removeNodes,
+  dissolve,
+  upgradeAgents,
+  planWitness,
+  addWitness,
+  removeWitness,
+  askBeforeStop: ({ fleet }, clusterId, node) => {
+    const hosts = fleet.reachableMembers(clusterId);
+    const members = hosts.flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
+    if (members.length === 0) throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+    return askForecast(members, node, false);
+  },
+
+  firewall: firewallOf,
+  applyFirewall,
+  confirmFirewall,
+  rollBackFirewall,
+  reaches,
+
+  guests: listGuests,
+  guestMaterial: ({ fleet }, clusterId, node) =>
+    agentOn(fleet, hostOfNode(fleet, clusterId, node, node).id).guestMaterial(),
+  changeGuests,
+  openGuestConsole,
+  openGuestScreen,
+
+  haState,
+  planHa: async ({ fleet }, clusterId, order) => sanitized(await memberOf(fleet, clusterId).planHa(order)),
+  addToHa,
+  removeFromHa,
+  setHaRule: ({ fleet }, clusterId, rule, isWanted) =>
+    memberOf(fleet, clusterId).setHaRule({ rule, isWanted, author: author() }),
+  pauseHa: async ({ fleet }, clusterId, isPaused) =>
+    void (await memberOf(fleet, clusterId).pauseHa({ isPaused, author: author() })),
+  standby,
+};

@@ -1,0 +1,63 @@
+/** Changes the engine of a cluster, and restarts that of one node. */
+import type { EngineKind } from '../../../../agent/node/engine-preference.ts';
+import type { MovePlan } from '../../../../agent/rpc/api.ts';
+import { words } from '../../../words/index.ts';
+import { author } from '../../author.ts';
+import type { DriverContext } from '../driver.ts';
+import { agentOn, agentsOf, cancellable, memberOf, stopWhenCancelled } from './members.ts';
+
+const ENGINE_NAMES: Readonly<Record<EngineKind, string>> = { totem: words.bundledEngine, corosync: 'Corosync' };
+
+/** Plans the change of the engine. Changes nothing; rejects with the reason when it is impossible. */
+export async function planMove({ fleet }: DriverContext, clusterId: string, to: EngineKind): Promise<MovePlan> {
+  return memberOf(fleet, clusterId).planMove(to);
+}
+
+/** Changes the engine of the whole cluster. Corosync is first installed on every reachable node. */
+export function moveEngine(context: DriverContext, clusterId: string, to: EngineKind): string {
+  const { fleet, operations } = context;
+  const cluster = fleet.cluster(clusterId);
+  const leader = memberOf(fleet, clusterId);
+  const agents = agentsOf(fleet, cluster).flatMap(({ client }) => client ?? []);
+  return operations.start(
+    {
+      kind: 'move-engine',
+      title: words.moveEngine(cluster.name, ENGINE_NAMES[to]),
+      result: words.engineMoved(cluster.name, ENGINE_NAMES[to]),
+      cancellable: true,
+      locks: [clusterId],
+      clusterId,
+      again: () => moveEngine(context, clusterId, to),
+    },
+    (running) =>
+      cancellable(running, [leader, ...agents], async () => {
+        // Unreachable nodes may have Corosync already: every node confirms that before anything is changed.
+        for (const agent of to === 'corosync' ? agents : []) {
+          stopWhenCancelled(running.signal);
+          await agent.installCorosync(running.id, author());
+        }
+        stopWhenCancelled(running.signal);
+        await leader.moveEngine(running.id, { to, author: author() });
+      }),
+  );
+}
+
+/** Restarts the engine of one node. */
+export function restartEngine({ fleet, operations }: DriverContext, clusterId: string, nodeId: number): string {
+  const cluster = fleet.cluster(clusterId);
+  const member = cluster.members.find((one) => one.nodeId === nodeId);
+  if (member === undefined) throw new Error(words.noSuchNode(cluster.name, nodeId));
+  if (member.hostId === null) throw new Error(words.notInHostList(member.name));
+  const agent = agentOn(fleet, member.hostId);
+  const title = words.restartEngine(member.name);
+  return operations.start(
+    {
+      kind: 'restart-engine',
+      title,
+      result: words.inRingAgain(member.name),
+      cancellable: false,
+      locks: [clusterId],
+    },
+    ({ id }) => agent.restartEngine(id, author()),
+  );
+}

@@ -1,0 +1,46 @@
+/** High availability (HA) of a cluster with our agent, which drives Pacemaker. */
+import { words } from '../../../words/index.ts';
+import type { AgentClient } from '../../agent/client.ts';
+import { sanitized } from '../../agent/received.ts';
+import type { HaView } from '../../api.ts';
+import { author } from '../../author.ts';
+import type { ClusterDriver, DriverContext } from '../driver.ts';
+import { cancellable, memberOf } from './members.ts';
+
+export async function haState({ fleet }: DriverContext, clusterId: string): Promise<HaView> {
+  const member = memberOf(fleet, clusterId);
+  if (!member.can('haState')) throw new Error(words.olderAgentKnowsNoHa(fleet.cluster(clusterId).name));
+  return { ...sanitized(await member.haState()), by: 'pacemaker', canChange: true };
+}
+
+export const addToHa: ClusterDriver['addToHa'] = (context, clusterId, order) => {
+  const about = { title: words.keepRunning(order.names.join(', ')), result: words.keptRunning };
+  return start(context, clusterId, about, (agent, id) => agent.addToHa(id, { order, author: author() }));
+};
+
+export const removeFromHa: ClusterDriver['removeFromHa'] = (context, clusterId, names) => {
+  const about = { title: words.letGo(names.join(', ')), result: words.runsAlone };
+  return start(context, clusterId, about, (agent, id) => agent.removeFromHa(id, { names, author: author() }));
+};
+
+function start(
+  { fleet, operations }: DriverContext,
+  clusterId: string,
+  { result, title }: { readonly title: string; readonly result: string },
+  work: (agent: AgentClient, operation: string) => Promise<void>,
+): string {
+  const member = memberOf(fleet, clusterId);
+  const about = { kind: 'keep-running', title, result, cancellable: true, locks: [clusterId], clusterId } as const;
+  return operations.start(about, (running) => cancellable(running, [member], () => work(member, running.id)));
+}
+
+export const standby: ClusterDriver['standby'] = async ({ fleet }, clusterId, { name: node }, begins) => {
+  const agent = fleet.reachableMembers(clusterId)[0]?.client ?? null;
+  // Where no member answers, the cluster is off already. An older agent has no HA.
+  if (agent === null || !agent.can('haState')) return;
+  const { nodes, resources } = await agent.haState();
+  const present = nodes.find(({ name }) => name === node)?.state;
+  // Somebody may have put the node into standby already.
+  const isNeeded = begins ? present === 'online' && resources.length !== 0 : present === 'standby';
+  if (isNeeded) await agent.standbyHa({ node, isStandby: begins, author: author() });
+};

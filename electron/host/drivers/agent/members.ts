@@ -1,0 +1,46 @@
+/** The agents of a cluster's members, through which the app changes it. */
+import { words } from '../../../words/index.ts';
+import type { AgentClient } from '../../agent/client.ts';
+import type { ClusterView } from '../../api.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
+import type { Running } from '../../operations.ts';
+import type { EmergencyNode } from './emergency-conf.ts';
+
+/** The member that executes changes of the cluster: the most credible reachable one. */
+export function memberOf(fleet: Fleet, clusterId: string): AgentClient {
+  const client = fleet.reachableMembers(clusterId)[0]?.client ?? null;
+  if (client === null) throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+  return client;
+}
+
+/** The connected agent of a host. */
+export function agentOn(fleet: Fleet, hostId: string): AgentClient {
+  const host = fleet.host(hostId);
+  if (host.client === null) throw new Error(words.agentUnreachable(host.entry.name));
+  return host.client;
+}
+
+export const agentsOf = (fleet: Fleet, { members }: ClusterView): EmergencyNode[] =>
+  members.map(({ name, hostId }) => ({ name, client: hostId === null ? null : fleet.host(hostId).client }));
+
+/** Runs the work, and forwards a cancellation to these agents. */
+export async function cancellable<T>(
+  { id, signal }: Pick<Running, 'id' | 'signal'>,
+  agents: readonly AgentClient[],
+  work: () => Promise<T>,
+): Promise<T> {
+  const cancel = (): void => {
+    for (const agent of new Set(agents)) void agent.cancel(id).catch(() => undefined);
+  };
+  stopWhenCancelled(signal);
+  signal.addEventListener('abort', cancel);
+  try {
+    return await work();
+  } finally {
+    signal.removeEventListener('abort', cancel);
+  }
+}
+
+export function stopWhenCancelled(signal: AbortSignal): void {
+  if (signal.aborted) throw new Error(words.cancelled);
+}

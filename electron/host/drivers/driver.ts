@@ -1,0 +1,118 @@
+/** The interface between the calls of the page and the kinds of cluster. `pick-driver.ts` chooses the driver. */
+import type { AgentClient } from '../agent/client.ts';
+import type {
+  BackendApi,
+  Capabilities,
+  ClusterMember,
+  FileHistory,
+  GuestView,
+  StopDetails,
+  TerminalSize,
+} from '../api.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { Operations } from '../operations.ts';
+import type { OpenedCommand } from '../ssh/command.ts';
+import type { Terminal } from '../ssh/terminal.ts';
+import type { AdoptedHistory } from '../task-log/adopted-history.ts';
+
+export interface DriverContext {
+  readonly fleet: Fleet;
+  readonly operations: Operations;
+  /** The applies on clusters whose nodes keep no record of them. */
+  readonly history: AdoptedHistory;
+  readonly bundleDirectory: string;
+}
+
+/** Drivers have no state: each method gets the context and the id of the cluster. */
+export type Method<Args extends readonly unknown[], Value> = (
+  context: DriverContext,
+  clusterId: string,
+  ...args: Args
+) => Value;
+
+type ArgsOf<Name extends keyof BackendApi> =
+  Parameters<BackendApi[Name]> extends [string, ...infer Rest] ? Rest : never;
+/** Answers the call of that name, which api.ts describes. */
+type Answers<Name extends keyof BackendApi> = Method<ArgsOf<Name>, ReturnType<BackendApi[Name]>>;
+/** Starts the operation of that call, and returns its id. */
+type Starts<Name extends keyof BackendApi> = Method<ArgsOf<Name>, string | Promise<string>>;
+
+export interface StandbyNode {
+  readonly name: string;
+  readonly nodeId: number;
+  readonly hostId: string;
+}
+
+/** A command that passes on the bytes of VNC through its standard input and output. */
+export interface OpenedScreen {
+  readonly command: OpenedCommand;
+  readonly password: string | null;
+}
+
+/** A method that the capabilities rule out throws a sentence for the user, before it touches a host. */
+export interface ClusterDriver {
+  readonly capabilities: Capabilities;
+
+  readonly openConf: Answers<'openConf'>;
+  readonly planConf: Answers<'planConf'>;
+  readonly applyConf: Starts<'applyConf'>;
+  readonly confirmConf: Answers<'confirmConf'>;
+  readonly rollBackConf: Answers<'revertConf'>;
+  readonly confHistory: Answers<'confHistory'>;
+  readonly emergencyConf: Starts<'emergencyConf'>;
+  readonly planLiveChange: Answers<'planLiveChange'>;
+  readonly changeLive: Starts<'changeLive'>;
+
+  readonly planMove: Answers<'planMove'>;
+  readonly moveEngine: Starts<'moveEngine'>;
+  readonly restartEngine: Starts<'restartEngine'>;
+  readonly bringBack: Starts<'bringBack'>;
+  readonly expectVotes: Method<[hostId: string, votes: number], Promise<void>>;
+
+  readonly preflightJoin: Answers<'preflightJoin'>;
+  readonly join: Starts<'join'>;
+  readonly planRemoval: Answers<'planRemoval'>;
+  readonly removeNodes: Starts<'removeNodes'>;
+  readonly dissolve: Starts<'dissolve'>;
+  readonly upgradeAgents: Starts<'upgradeAgents'>;
+  readonly planWitness: Answers<'planWitness'>;
+  readonly addWitness: Starts<'addWitness'>;
+  readonly removeWitness: Starts<'removeWitness'>;
+  readonly askBeforeStop: Method<[node: ClusterMember], Promise<StopDetails>>;
+
+  readonly firewall: Answers<'firewall'>;
+  readonly applyFirewall: Starts<'applyFirewall'>;
+  readonly confirmFirewall: Answers<'confirmFirewall'>;
+  readonly rollBackFirewall: Answers<'undoFirewall'>;
+  readonly reaches: Answers<'reaches'>;
+
+  readonly guests: Answers<'guests'>;
+  readonly guestMaterial: Answers<'guestMaterial'>;
+  readonly changeGuests: Starts<'changeGuests'>;
+  readonly openGuestConsole: Method<[guest: GuestView, size: TerminalSize], Promise<Terminal>>;
+  readonly openGuestScreen: Method<[guest: GuestView], Promise<OpenedScreen>>;
+
+  readonly haState: Answers<'haState'>;
+  readonly planHa: Answers<'planHa'>;
+  readonly addToHa: Starts<'addToHa'>;
+  readonly removeFromHa: Starts<'removeFromHa'>;
+  readonly setHaRule: Answers<'setHaRule'>;
+  readonly pauseHa: Answers<'pauseHa'>;
+  /** HA migrates what it runs on the node to others, or uses the node again. Resolves when HA shows the result. */
+  readonly standby: Method<[node: StandbyNode, begins: boolean], Promise<void>>;
+}
+
+/** The files of /etc/pve on one host, which need not be in a cluster. */
+export type HostFiles = Pick<
+  AgentClient,
+  'listPage' | 'read' | 'writeFile' | 'removeFile' | 'renameFile' | 'makeFolder'
+> & {
+  fileHistory(path: string): Promise<FileHistory>;
+};
+
+/** A method that the driver does not have. `why` gets the name of the cluster. */
+export const refused =
+  (why: (cluster: string) => string): Method<[], never> =>
+  ({ fleet }, clusterId) => {
+    throw new Error(why(fleet.cluster(clusterId).name));
+  };

@@ -1,0 +1,42 @@
+/** Shows in the operation of an apply how its trial has ended. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { words } from '../../words/index.ts';
+import type { EndedApply } from '../api.ts';
+import type { Operations } from '../operations.ts';
+
+const TRIAL_POLL_MS = 1000;
+
+/** Longer than any trial. */
+const TRIAL_MS = 15 * 60_000;
+
+/** Waits for the end of a trial, and then says in the operation whether the nodes kept the file or rolled it back. */
+export async function followTrial(
+  operations: Pick<Operations, 'endTrial'>,
+  operation: string,
+  /** The newest first. */
+  history: () => Promise<readonly Pick<EndedApply, 'id' | 'version' | 'outcome' | 'reason' | 'by'>[]>,
+  /** The newest entry before this apply: a version that was rolled back can be applied again. */
+  earlier: string | null,
+  everyMs = TRIAL_POLL_MS,
+): Promise<void> {
+  for (const end = Date.now() + TRIAL_MS; Date.now() < end;) {
+    await sleep(everyMs, undefined, { ref: false });
+    try {
+      const [last] = await history();
+      if (last === undefined || last.id === earlier) continue;
+      const kept = last.outcome === 'confirmed';
+      operations.endTrial(
+        operation,
+        kept
+          ? { state: 'done', result: words.versionKept(last.version, last.by) }
+          : {
+              state: 'cancelled',
+              error: words.versionRolledBack(last.version, last.reason.replace(/\.$/, '')),
+            },
+      );
+      return;
+    } catch {
+      // No node can be asked now.
+    }
+  }
+}

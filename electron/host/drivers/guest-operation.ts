@@ -1,0 +1,117 @@
+/** Changes several guests as one operation, each on its own node. The driver says how one guest is changed. */
+import { messageOf } from '../../../agent/result.ts';
+import { words } from '../../words/index.ts';
+import type { ClusterGuests, GuestsOrder, GuestView } from '../api.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { RemoteHost } from '../fleet/remote-host.ts';
+import type { Running } from '../operations.ts';
+import type { SshConnection } from '../ssh/connection.ts';
+import type { DriverContext } from './driver.ts';
+
+export type Making = Extract<GuestsOrder, { readonly node: string }>;
+export type Changing = Exclude<GuestsOrder, Making>;
+export type OwnOrder = Exclude<Changing, { readonly kind: 'spread' }>;
+
+interface GuestWork {
+  /** The guests of the cluster as they are now. */
+  readonly guests: readonly GuestView[];
+  readonly cancellable: boolean;
+  /** Throws with a sentence when the guest cannot be changed. Nothing has begun then. */
+  prepare(guest: GuestView, order: OwnOrder): { readonly hostId: string; run(running: Running): Promise<void> };
+}
+
+/** Returns the id of the operation. Throws when a guest of the order is gone, or its node cannot be reached. */
+export function startGuestOperation(
+  { operations }: DriverContext,
+  clusterId: string,
+  order: Changing,
+  { cancellable, guests, prepare }: GuestWork,
+): string {
+  const wanted = 'vmid' in order ? [order.vmid] : 'moves' in order ? order.moves.map(({ vmid }) => vmid) : order.vmids;
+  const chosen = wanted.map((vmid) => {
+    const guest = guestIn({ guests }, vmid);
+    const own = orderFor(vmid, order);
+    if (own.kind === 'move' && guest.node === own.target)
+      throw new Error(words.guestIsThere(labelOf(guest), guest.node));
+    return { guest, ...prepare(guest, own) };
+  });
+  const labels = chosen.length <= 3 ? chosen.map(({ guest }) => labelOf(guest)).join(', ') : null;
+  return operations.start(
+    {
+      kind: 'change-guests',
+      ...titlesOf(order, labels ?? words.severalGuests(chosen.length)),
+      cancellable,
+      locks: wanted.map((vmid) => `${clusterId}/guest/${vmid}`),
+      clusterId,
+      guests: { doing: order.kind, vmids: wanted },
+    },
+    async (running) => {
+      const nodes = Map.groupBy(chosen, ({ hostId }) => hostId);
+      const failures: string[] = [];
+      await Promise.all(
+        [...nodes.values()].map(async (ofNode) => {
+          for (const one of ofNode) {
+            if (running.signal.aborted) return;
+            await one.run(running).catch((error: unknown) => {
+              failures.push(`${labelOf(one.guest)}: ${messageOf(error)}`);
+            });
+          }
+        }),
+      );
+      if (running.signal.aborted) throw new Error(words.cancelled);
+      if (failures.length === 0) return;
+      const why = failures.join(' ');
+      throw new Error(chosen.length === 1 ? why : words.someFailed(failures.length, chosen.length, why));
+    },
+  );
+}
+
+export function guestIn({ guests }: Pick<ClusterGuests, 'guests'>, vmid: number): GuestView {
+  const guest = guests.find((one) => one.vmid === vmid);
+  if (guest === undefined) throw new Error(words.guestGone(vmid));
+  return guest;
+}
+
+/** Returns the part of the order that concerns this guest. */
+const orderFor = (vmid: number, order: Changing): OwnOrder =>
+  order.kind === 'spread'
+    ? { kind: 'move', vmids: [vmid], target: order.moves.find((one) => one.vmid === vmid)?.target ?? '' }
+    : order;
+
+export const labelOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string => words.guest(name, vmid);
+
+/** The host of a node that answers. Throws with a sentence about `what`. */
+export function hostOfNode(fleet: Fleet, clusterId: string, node: string, what: string): RemoteHost {
+  const hostId = fleet.cluster(clusterId).members.find((member) => member.name === node)?.hostId ?? null;
+  const host = hostId === null ? null : fleet.host(hostId);
+  if (host?.answers !== true) throw new Error(words.guestNodeUnreachable(what, node));
+  return host;
+}
+
+/** The SSH connection to a node that answers. Throws with a sentence about `what`. */
+export function sshOfNode(fleet: Fleet, clusterId: string, node: string, what: string): SshConnection {
+  const { entry, ssh } = hostOfNode(fleet, clusterId, node, what);
+  if (ssh === null) throw new Error(words.notConnected(entry.name));
+  return ssh;
+}
+
+function titlesOf(order: Changing, guests: string): { readonly title: string; readonly result: string } {
+  switch (order.kind) {
+    case 'start':
+      return { title: words.startGuests(guests), result: words.guestsStarted(guests) };
+    case 'shut-down':
+      return { title: words.shutDownGuests(guests), result: words.guestsShutDown(guests) };
+    case 'stop':
+      return { title: words.stopGuests(guests), result: words.guestsStopped(guests) };
+    case 'destroy':
+      return { title: words.destroyGuests(guests), result: words.guestsDestroyed(guests) };
+    case 'move':
+      return { title: words.moveGuests(guests, order.target), result: words.guestsMoved(guests, order.target) };
+    case 'spread':
+      return { title: words.spreadGuests(guests), result: words.guestsSpread(guests) };
+    case 'back-up':
+      return { title: words.backUpGuests(guests), result: words.guestsBackedUp(guests) };
+    case 'change':
+      return { title: words.changeGuest(guests), result: words.guestChanged(guests) };
+  }
+}

@@ -1,0 +1,28 @@
+/** The one place that asks what kind a cluster is. */
+import type { ClusterState } from '../api.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { corosyncAloneDriver, pacemakerDriver } from './adopted/pacemaker/driver.ts';
+import { proxmoxDriver } from './adopted/proxmox/driver.ts';
+import { proxmoxFiles } from './adopted/proxmox/host-files.ts';
+import { agentDriver } from './agent/driver.ts';
+import { agentFiles } from './agent/files.ts';
+import type { ClusterDriver, HostFiles } from './driver.ts';
+
+export function driverOf({ adopted }: Pick<ClusterState, 'adopted'>): ClusterDriver {
+  switch (adopted?.manager) {
+    case undefined:
+      return agentDriver;
+    case 'proxmox':
+      return proxmoxDriver;
+    case 'pacemaker':
+      return pacemakerDriver;
+    case 'plain':
+      return corosyncAloneDriver;
+  }
+}
+
+/** Throws an Error for the user when the host cannot be reached. */
+export function filesOn(fleet: Fleet, hostId: string): HostFiles {
+  const { filesOverSsh, ssh } = fleet.host(hostId);
+  return filesOverSsh && ssh !== null ? proxmoxFiles(fleet, hostId) : agentFiles(fleet, hostId);
+}

@@ -1,0 +1,21 @@
+/** Asks Pacemaker what it would do without a node. Changes nothing. */
+import { forecastScript, readForecast } from '../../../agent/may-stop/forecast.ts';
+import { sanitized } from '../agent/received.ts';
+import type { ClusterMember, StopDetails } from '../api.ts';
+import { askMembers, type Member } from './ask-members.ts';
+
+/** `isExpected`: Pacemaker is known to run, so a member without it is no answer. Elsewhere it runs on all nodes or on none. */
+export async function askForecast(
+  members: readonly Member[],
+  node: Pick<ClusterMember, 'name' | 'nodeId'>,
+  isExpected: boolean,
+): Promise<StopDetails> {
+  let doubt: string | null = null;
+  const forecast = await askMembers(members, forecastScript(node), (printed) => {
+    const pacemaker = readForecast(printed);
+    if (typeof pacemaker === 'string') doubt = pacemaker;
+    const isFinal = typeof pacemaker !== 'string' && (pacemaker !== null || !isExpected);
+    return isFinal ? { pacemaker } : null;
+  });
+  return sanitized({ pacemaker: forecast?.pacemaker ?? doubt, free: {}, ownStorages: {} });
+}
