@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { finding } from '../../agent/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../electron/host/api.ts';
 import { openPage, type OpenPage } from './app.ts';
-import { inventedSnapshot } from './invented-clusters.ts';
+import { inventedSnapshot, withCapabilities } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';
 
 const FILE = 'firewall/cluster.fw';
@@ -26,11 +26,12 @@ function withStrandedNode(): Snapshot {
   };
   return {
     ...snapshot,
-    clusters: snapshot.clusters.map((cluster) => ({ ...cluster, adopted, findings: [stranded] })),
+    clusters: snapshot.clusters.map((cluster) => withCapabilities({ ...cluster, adopted, findings: [stranded] })),
     hosts: snapshot.hosts.map((host) => ({
       ...host,
       agent: { kind: 'absent' },
       adopted: { ...node, statistics: null, gaps: [] },
+      filesOverSsh: true,
     })),
   };
 }

@@ -198,7 +198,9 @@ describe('a node of Proxmox VE', () => {
     'tree-conf': said(conf),
   };
   test('is known as one, with its versions, and its tree’s file is the cluster’s', () => {
-    const { cluster } = adopted([{ name: 'db1', facts: facts('db1', PVE) }]);
+    const { cluster, view } = adopted([{ name: 'db1', facts: facts('db1', PVE) }]);
+    assert.deepEqual([view.facts.hasFiles, view.facts.deciding], [true, 'corosync']);
+    assert.equal(adopted([{ name: 'db1', facts: facts('db1') }]).view.facts.hasFiles, false);
     assert.equal(cluster.manager, 'proxmox');
     assert.match(cluster.can.join(' '), /pmxcfs copies it to every node/);
     assert.match(cluster.cannot.join(' '), /belongs to pmxcfs/);
