@@ -344,9 +344,10 @@ class CorosyncEngine implements GroupEngine {
       if (this.#connections !== connections) return;
       connections.trackKeys(trackedLinkKeys(nodes, self).filter((key) => values.has(key)));
       this.#links = linkStatuses(nodes, self, values, this.#links, Date.now());
-      // Corosync does not notify when a witness is lost whose votes it does not need.
-      if (this.#witness === null) this.#show(this.#compose());
-      else this.#refresh();
+      // Corosync does not notify when a witness is lost whose votes it does not need, nor when last_man_standing lowers the
+      // expected votes (seen on 3.1.7).
+      if (this.#witness !== null || votesByConf(this.#text()).lowersItself) this.#refresh();
+      else this.#show(this.#compose());
     } finally {
       this.#lookingAtLinks = false;
     }
