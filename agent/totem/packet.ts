@@ -95,7 +95,7 @@ export type Packet = MessagePacket | TokenPacket | JoinPacket | CommitPacket | M
 
 const MAGIC = 0x524d;
 export const PACKET_FORMAT = 2;
-const KINDS = ['message', 'token', 'join', 'commit', 'merge', 'wake'] as const;
+export const PACKET_KINDS = ['message', 'token', 'join', 'commit', 'merge', 'wake'] as const;
 const HEADER_BYTES = 12;
 /** Bytes of a message packet around its body. */
 export const MESSAGE_OVERHEAD = HEADER_BYTES + 10 + 6 + 1;
@@ -154,7 +154,7 @@ export function headMessage(buffer: Uint8Array, packet: Omit<MessagePacket, 'kin
   const view = new DataView(buffer.buffer, buffer.byteOffset, MESSAGE_OVERHEAD);
   view.setUint16(0, MAGIC);
   view.setUint8(2, PACKET_FORMAT);
-  view.setUint8(3, KINDS.indexOf('message'));
+  view.setUint8(3, PACKET_KINDS.indexOf('message'));
   view.setUint32(4, tag);
   view.setUint32(8, packet.sender);
   view.setUint32(12, packet.ring.representative);
@@ -170,7 +170,7 @@ export function encode(packet: Packet, tag: number): Uint8Array {
   out.clear();
   out.u16(MAGIC);
   out.u8(PACKET_FORMAT);
-  out.u8(KINDS.indexOf(packet.kind));
+  out.u8(PACKET_KINDS.indexOf(packet.kind));
   out.u32(tag);
   out.u32(packet.sender);
   switch (packet.kind) {
@@ -239,7 +239,7 @@ export function decode(data: Uint8Array, tag: number): Packet | null {
 
 function read(input: ByteReader, tag: number): Packet | null {
   if (input.u16() !== MAGIC || input.u8() !== PACKET_FORMAT) return null;
-  const kind = KINDS[input.u8()];
+  const kind = PACKET_KINDS[input.u8()];
   if (kind === undefined || input.u32() !== tag) return null;
   const sender = readNode(input);
   switch (kind) {

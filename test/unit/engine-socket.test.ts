@@ -24,6 +24,7 @@ describe('the socket of the engine', () => {
   const layout = nodeLayout({ RINGMASTER_ROOT: folder });
   const engine: ServedEngine = {
     status: () => downStatus(layout, 'a test'),
+    packets: () => ({}),
     setExpectedVotes: () => undefined,
     reload: () => Promise.resolve({ configVersion: 1, live: [], needsRestart: [] }),
   };

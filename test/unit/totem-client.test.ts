@@ -17,6 +17,7 @@ test('reads the status and calls the engine again after each restart, and says m
   const [complaints, expected]: [string[], number[]] = [[], []];
   const engine: ServedEngine = {
     status: () => ({ ...client.status(), state: { kind: 'operational' } }),
+    packets: () => ({}),
     setExpectedVotes: (votes) => void expected.push(votes),
     reload: () => Promise.reject(new Error('not here')),
   };

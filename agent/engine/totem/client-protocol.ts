@@ -3,6 +3,7 @@
  * (1 byte) and JSON. While a node is upgraded, the two sides are of different releases.
  */
 import type { EngineStatus, ReloadReport } from '../engine.ts';
+import type { PacketCounts } from './traffic.ts';
 
 /** The only type. Engines of the first release have others too, for messages of groups, which only their tests used. */
 const JSON_FRAME = 1;
@@ -54,7 +55,7 @@ export const ALIVE_INTERVAL = 1000;
 
 export type EngineCall = { readonly call: 'expected'; readonly votes: number } | { readonly call: 'reload' };
 
-export type EngineRequest = EngineCall & { readonly id: number };
+export type EngineRequest = (EngineCall | { readonly call: 'packets' }) & { readonly id: number };
 
 /** Sent by the engine; `status` comes first on every connection. */
 export type EngineEvent =
@@ -65,5 +66,7 @@ export type EngineEvent =
       readonly report: ReloadReport | null;
     }
   | { readonly kind: 'status'; readonly status: EngineStatus }
+  /** The answer to the call `packets`. */
+  | { readonly kind: 'packets'; readonly counts: PacketCounts }
   /** Sent every ALIVE_INTERVAL, because the connections of an engine that hangs stay open. */
   | { readonly kind: 'alive' };

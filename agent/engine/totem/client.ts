@@ -130,6 +130,7 @@ export class TotemClient implements Engine {
         this.#status = event.status;
         return this.#statusListeners.call(event.status);
       case 'alive':
+      case 'packets':
         return;
       case 'answer': {
         const waiting = this.#waiting.get(event.id);

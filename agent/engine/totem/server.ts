@@ -7,6 +7,7 @@ import { regularly } from '../../node/regularly.ts';
 import { messageOf } from '../../result.ts';
 import type { EngineStatus, ReloadReport } from '../engine.ts';
 import { ALIVE_INTERVAL, type EngineEvent, FrameReader, frameOf } from './client-protocol.ts';
+import type { PacketCounts } from './traffic.ts';
 
 /** Unread bytes after which a client is disconnected: it does not read any more. */
 const MOST_UNREAD = 64 * 1024 * 1024;
@@ -16,6 +17,7 @@ export interface ServedEngine {
   status(): EngineStatus;
   setExpectedVotes(votes: number): void;
   reload(): Promise<ReloadReport>;
+  packets(): PacketCounts;
 }
 
 type Log = (severity: 'notice' | 'warning' | 'error', message: string) => void;
@@ -82,6 +84,8 @@ export class EngineServer {
   #take(client: Socket, value: unknown): void {
     const { data: request, success } = requestForm.safeParse(value);
     if (!success) throw new Error('it sent what is no call');
+    if (request.call === 'packets')
+      return this.#tell(client, frameOf({ kind: 'packets', counts: this.#engine.packets() }));
     const answer = (error: string | null, report: ReloadReport | null): void =>
       this.#tell(client, frameOf({ kind: 'answer', id: request.id, error, report }));
     this.#call(request).then(

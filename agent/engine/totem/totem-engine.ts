@@ -210,6 +210,7 @@ export class TotemEngine {
       waiting: () => this.#groups.waiting,
       setExpectedVotes: (votes) => this.#setExpectedVotes(votes),
       reload: () => this.#reload(),
+      packets: () => this.#wire.traffic.counts(),
       treeInSync: (ring) => {
         this.#witness.treeInSync(ring);
         this.#turn(() => this.#votes.treeKept(ring));
@@ -336,6 +337,8 @@ export class TotemEngine {
     switch (effect.kind) {
       case 'send':
         return this.#wire.send(effect.to, effect.packet, effect.again);
+      case 'doubt':
+        return this.#wire.doubt(effect.nodes);
       case 'persist':
         return this.#ringState.persist(effect.sequence);
       case 'deliver':

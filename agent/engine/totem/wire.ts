@@ -15,6 +15,7 @@ import { RefusalReports } from '../../totem/security/refusals.ts';
 import { type Opened, Security } from '../../totem/security/security.ts';
 import type { EngineSettings } from '../settings.ts';
 import { isTestPacket } from './test-packet.ts';
+import { Traffic } from './traffic.ts';
 import { Datagrams, type Departure, type Endpoint, type LinkPlan } from './udp/link-sockets.ts';
 
 /** The first byte of a payload: up to this for the links, the ring's magic for the ring, others for the engine. */
@@ -52,6 +53,7 @@ interface Waiting extends Departure {
 }
 
 export class Wire {
+  readonly traffic = new Traffic();
   readonly #events: WireEvents;
   readonly #security: Security;
   readonly #mesh: Mesh;
@@ -105,6 +107,9 @@ export class Wire {
   }
   timer(now: number): void {
     this.#carryOut(this.#mesh.timer(now));
+  }
+  doubt(nodes: readonly NodeId[]): void {
+    this.#mesh.doubt(nodes, performance.now());
   }
   status(): readonly PathStatus[] {
     return this.#mesh.status();
@@ -160,6 +165,7 @@ export class Wire {
     switch (opened.kind) {
       case 'payload': {
         const { sender, payload } = opened;
+        this.traffic.count(payload);
         this.#mesh.heard(link, sender, now);
         if ((payload[0] ?? 0) <= LAST_LINK_KIND) this.#carryOut(this.#mesh.receive(link, sender, payload, now));
         else this.#arrived(sender, payload);
