@@ -43,11 +43,18 @@ export class RingContext {
     this.effects = [];
   }
 
+  /** This node has woken up within so many milliseconds after it stood still. */
+  hasJustWoken(withinMs: number): boolean {
+    return this.stoodStill !== null && this.now - this.stoodStill.at < withinMs;
+  }
+
   /** Takes note of why the ring ended. The first cause counts until a new ring is installed. */
   ringEnded(cause: RingCause): void {
     const { stoodStill } = this;
-    const isRecent = stoodStill !== null && this.now - stoodStill.at < this.timeouts.token;
-    const own = isRecent && (cause.kind === 'token-lost' || cause.kind === 'left-behind');
+    const own =
+      stoodStill !== null &&
+      this.hasJustWoken(this.timeouts.token) &&
+      (cause.kind === 'token-lost' || cause.kind === 'left-behind');
     this.cause ??= own ? { kind: 'stood-still', ms: stoodStill.ms } : cause;
   }
   takeCause(): RingCause | null {

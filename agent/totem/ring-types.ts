@@ -79,6 +79,8 @@ export interface RingView {
 }
 
 export type RingEffect =
+  /** These nodes do not answer: the links to them are to be probed now. */
+  | { readonly kind: 'doubt'; readonly nodes: readonly NodeId[] }
   /** `again`: it was sent before and may be lost, so other links are worth a try. */
   | { readonly kind: 'send'; readonly to: readonly NodeId[]; readonly packet: Uint8Array; readonly again: boolean }
   /** Must be on stable storage before the next effects are carried out. */

@@ -3,6 +3,7 @@
  * `step(input, now)` returns the effects to carry out, in order. It has no clock, socket or randomness.
  * This file is the membership protocol (gather, commit, recovery, operational); token-holder.ts passes the token.
  */
+import { slowdownFor } from './crowd.ts';
 import { Delivery } from './delivery.ts';
 import { nextSequence, sameRing, type NodeId, type RingId } from './ids.ts';
 import { JoinSender } from './gathering.ts';
@@ -49,6 +50,9 @@ export class Ring {
   private readonly joins: JoinSender;
   /** The time at which the last look at the sockets ends. */
   private lastLookEnds = NaN;
+
+  /** Until then this node does not give up on these nodes, though the consensus timeout is over. */
+  private spared: { readonly nodes: readonly NodeId[]; readonly until: number } = { nodes: [], until: 0 };
 
   private ring: RingId;
   private members: readonly NodeId[] = [];
@@ -166,6 +170,12 @@ export class Ring {
         this.lastLookEnds = timers.at('token');
       }
     }
+    // The same holds for joins, and the nodes that waited for this one have not had their time to answer.
+    const late = now - timers.at('consensus');
+    if (late > LAST_LOOK && timers.at('consensus') !== this.lastLookEnds) {
+      this.context.after('consensus', Math.min(late, this.context.timeouts.consensus));
+      this.lastLookEnds = timers.at('consensus');
+    }
     for (let name = timers.take(now); name !== null; name = timers.take(now)) this.expire(name);
   }
 
@@ -178,7 +188,7 @@ export class Ring {
       case 'hold':
         return this.token.release(true);
       case 'join':
-        this.joins.send();
+        this.joins.repeat();
         return this.tryCommit();
       case 'consensus':
         return this.consensusExpired();
@@ -312,6 +322,7 @@ export class Ring {
   private gather(cause: RingCause, more: readonly NodeId[] = [], gone: readonly NodeId[] = []): void {
     const { context } = this;
     context.ringEnded(cause);
+    if (context.phase === 'operational' || this.members.length === 0) this.spare();
     this.forming = null;
     this.token.stop();
     context.timers.stop('merge');
@@ -321,24 +332,39 @@ export class Ring {
     this.joins.begin(known, gone, { kind: cause.kind === 'stopped' ? 'stopped' : 'removed' });
   }
 
+  /**
+   * A member loses its place after the token timeout and the consensus timeout, also when a join or a leave has ended the ring. In a
+   * large cluster a newcomer gets as long, because it first has to meet every member.
+   */
+  private spare(): void {
+    const { config, now, timeouts, timers } = this.context;
+    const isLarge = slowdownFor(config.peers.length - 1) > 1;
+    const withoutToken = isLarge && this.members.length < 2 ? now + timeouts.token : now;
+    const tokenEnds = timers.at('token') === Infinity ? withoutToken : timers.at('token');
+    this.spared = { nodes: isLarge ? config.peers : this.members, until: tokenEnds + timeouts.consensus };
+  }
+
   private onJoin(join: JoinPacket): void {
     const { context } = this;
     if (context.phase === 'outdated') return join.leaving ? undefined : this.versions.stillNewer(join);
     if (join.leaving) return this.onGoodbye(join);
+    // The join has waited in the socket, and its round may be long over. A verdict that still holds is repeated.
+    if (join.fail.length > 0 && context.hasJustWoken(LAST_LOOK)) return;
     if (context.phase !== 'gather') {
       if (!this.breaksRing(join)) return;
-      this.gather(causeOfJoin(join, this.members), [join.sender]);
+      this.gather(causeOfJoin(join, this.members), [join.sender, ...join.proc]);
     }
     if (!this.admits(join)) {
       if (context.phase === 'gather') this.exclude(join.sender, { kind: 'other-version' });
       return;
     }
-    const verdict = this.joins.gathering.hear(join, context.known);
+    const verdict = this.joins.gathering.hear(join, context.known, this.members);
     if (verdict === 'ignored') return;
     // Not persisted: the sequence of the ring that is formed next is higher, and is persisted.
     context.sequence = Math.max(context.sequence, join.sequence);
     if (verdict === 'learned') this.joins.changed();
-    else if (verdict === 'behind') this.joins.soon();
+    else if (verdict === 'behind') this.joins.teach(join.sender);
+    else if (verdict === 'repeats') this.joins.answer(join.sender);
     this.tryCommit();
   }
 
@@ -380,11 +406,17 @@ export class Ring {
     const { context } = this;
     const { gathering } = this.joins;
     if (context.phase !== 'gather') return;
-    // All agree, but no commit packet came: the representative may be dead, so ask everyone again.
-    if (gathering.consensus() && gathering.candidates()[0] !== context.self) gathering.disagree();
-    else if (!gathering.consensus()) gathering.giveUp();
+    const { consensus, token } = context.timeouts;
+    if (!gathering.consensus()) gathering.giveUp(context.now < this.spared.until ? this.spared.nodes : []);
+    else if (gathering.candidates()[0] !== context.self) {
+      // All agree, but no commit packet came: the representative may be dead, so ask everyone again. The packet may also be stuck at
+      // a slow node. The nodes before that one answer no join until their token timeout ends.
+      gathering.disagree();
+      this.spared = { nodes: gathering.candidates(), until: context.now + token + consensus };
+    }
     this.joins.send();
-    context.after('consensus', context.timeouts.consensus);
+    const left = this.spared.until - context.now;
+    context.after('consensus', left > 0 ? Math.min(left, consensus) : consensus);
     this.tryCommit(true);
   }
 
@@ -445,6 +477,7 @@ export class Ring {
     if (this.forming === null || !sameRing(commit.ring, this.forming.ring) || !complete) return;
     if (phase === 'commit') {
       this.recover(commit.entries);
+      this.context.after('token', this.context.timeouts.token);
       this.token.pass({ ...commit, sender: self });
     } else if (phase === 'recovery' && this.forming.members[0] === self) this.token.create();
   }
@@ -504,9 +537,11 @@ export class Ring {
     if (this.members.length === 0 || !sameRing(ring, this.ring)) return this.foreign(sender, ring);
     // In recovery it is settled which messages of the old ring are delivered: only the resent ones count.
     if (phase === 'recovery') return;
+    const isNewest = seq > this.delivery.log.high;
     if (!this.delivery.log.put({ seq, sender, encapsulated, safe, body, packet: bytes })) return;
     if (phase !== 'operational') return;
     this.token.heard(seq);
+    if (isNewest) this.token.isAlive();
     this.delivery.deliver();
     if (this.delivery.outbox.size > 0) this.token.hurry();
   }

@@ -213,6 +213,11 @@ export class TokenHolder {
     if (this.passed !== null && seq > this.passed.seq) this.arrived();
   }
 
+  /** Another node has just used the token. On busy nodes a rotation may take longer than the token timeout, and nothing is lost. */
+  isAlive(): void {
+    this.context.after('token', this.context.timeouts.token);
+  }
+
   private arrived(): void {
     if (this.passed === null) return;
     this.passed = null;

@@ -3,6 +3,7 @@
  * it is to every node, and whose help that takes (a distance vector, as in RIP, RFC 2453). In a network that is whole,
  * the nodes tell this only while they start.
  */
+import { slowdownFor } from '../crowd.ts';
 import type { NodeId } from '../ids.ts';
 import type { Distance, Distances } from './carried.ts';
 
@@ -12,6 +13,8 @@ export const MOST_HOPS = 8;
 const TOGETHER = 30;
 /** While the way to some node is missing, the neighbours are asked again: at first after this time, then less and less often. Milliseconds. */
 const [FIRST_PAUSE, LONGEST_PAUSE] = [250, 8_000];
+/** Most neighbours that are asked at a time. If all asked all for the way to a dead node, each round would take 2 N² packets. */
+const MOST_ASKED = 4;
 
 /** Two nodes that reach each other only through a third. */
 export interface Detour {
@@ -23,6 +26,8 @@ export interface Detour {
 interface Told {
   readonly payload: number;
   readonly distances: ReadonlyMap<NodeId, Distance>;
+  /** The distances that need a third node. */
+  readonly indirect: readonly Distance[];
 }
 
 export class Detours {
@@ -39,6 +44,8 @@ export class Detours {
   #tellAt = Infinity;
   #askAt = Infinity;
   #pause = FIRST_PAUSE;
+  /** Counts the neighbours that were asked, so that each gets its turn. */
+  #asked = 0;
   /** Neighbours that have asked. */
   readonly #asking = new Set<NodeId>();
 
@@ -53,13 +60,14 @@ export class Detours {
     this.#neighbours = neighbours;
     for (const node of this.#told.keys()) if (!neighbours.has(node)) this.#told.delete(node);
     this.#pause = FIRST_PAUSE;
-    this.#askAt = now;
+    this.#askAt = Math.min(this.#askAt, now + this.#togetherMs() - TOGETHER);
     this.#find(now);
   }
 
   hear(sender: NodeId, { asks, list, payload }: Distances, now: number): void {
     if (!this.#neighbours.has(sender)) return;
-    this.#told.set(sender, { payload, distances: new Map(list.map((one) => [one.node, one])) });
+    const indirect = list.filter(({ through }) => through !== null);
+    this.#told.set(sender, { payload, distances: new Map(list.map((one) => [one.node, one])), indirect });
     if (asks) this.correct(sender);
     this.#find(now);
   }
@@ -75,8 +83,8 @@ export class Detours {
 
   /** Returns the distances to send now, and their receivers. Call it when due. `payload`: bytes that fit on all own paths. */
   tell(payload: number, now: number): { readonly to: readonly NodeId[]; readonly distances: Distances } | null {
-    const isLate = this.#tellAt <= now || this.#askAt <= now;
-    const to = isLate ? [...this.#neighbours] : [...this.#asking].filter((node) => this.#neighbours.has(node));
+    const wanted = new Set(this.#askAt <= now ? [...this.#asking, ...this.#nextAsked()] : this.#asking);
+    const to = [...this.#neighbours].filter((node) => this.#tellAt <= now || wanted.has(node));
     const asks = this.#askAt <= now && this.#list.length < this.#peers.length;
     this.#asking.clear();
     if (this.#tellAt <= now) this.#tellAt = Infinity;
@@ -119,8 +127,8 @@ export class Detours {
       if (!found.has(key)) found.set(key, { from: low, to: high, through });
     };
     for (const [node, through] of this.#chosen) add(this.#self, node, through);
-    for (const [from, { distances }] of this.#told)
-      for (const { node, through } of distances.values())
+    for (const [from, { indirect }] of this.#told)
+      for (const { node, through } of indirect)
         if (through !== null && this.#peers.includes(node)) add(from, node, through);
     return [...found.values()].sort((a, b) => a.from - b.from || a.to - b.to);
   }
@@ -141,7 +149,20 @@ export class Detours {
     this.#chosen = chosen;
     if (sameDistances(list, this.#list)) return;
     this.#list = list;
-    this.#tellAt = Math.min(this.#tellAt, now + TOGETHER);
+    this.#tellAt = Math.min(this.#tellAt, now + this.#togetherMs());
+  }
+
+  /** The nodes of a large cluster appear one after the other, and each would make every node tell every other. */
+  #togetherMs(): number {
+    return TOGETHER * slowdownFor(this.#peers.length) ** 1.5;
+  }
+
+  /** The neighbours to ask now. Those that have told nothing yet are always among them. */
+  #nextAsked(): NodeId[] {
+    const first = this.#asked + this.#self;
+    this.#asked += MOST_ASKED;
+    const { size } = this.#neighbours;
+    return [...this.#neighbours].filter((node, index) => !this.#told.has(node) || (index + first) % size < MOST_ASKED);
   }
 
   /** The neighbours that are nearest to this node. */

@@ -4,7 +4,7 @@
  *
  * Names and defaults are knet's (corosync.conf(5): knet_ping_interval, knet_ping_timeout, knet_pong_count).
  */
-import type { LinkState, LinkTimes } from './link-types.ts';
+import type { HealthTimes, LinkState } from './link-types.ts';
 
 /** Weight of a new measurement in the smoothed round trip, as in TCP (RFC 6298, section 2). */
 const SMOOTHING = 1 / 8;
@@ -32,7 +32,7 @@ export class LinkHealth {
   failures = 0;
   /** When an answer came last; -Infinity before the first. */
   answeredAt = -Infinity;
-  #times: LinkTimes;
+  #times: HealthTimes;
   /** The times at which open probes were sent, by id. */
   readonly #open = new Map<number, number>();
   #lastId = 0;
@@ -52,14 +52,19 @@ export class LinkHealth {
   #wait = 0;
   #waitBefore = 0;
 
-  constructor(times: LinkTimes, now: number) {
+  constructor(times: HealthTimes, now: number) {
     this.#times = times;
     this.since = now;
     this.#silentFrom = now;
   }
 
-  retime(times: LinkTimes): void {
+  retime(times: HealthTimes): void {
     this.#times = times;
+  }
+
+  /** Milliseconds between two regular probes. */
+  get interval(): number {
+    return this.#times.pingInterval * (this.state === 'up' ? (this.#times.slowdown ?? 1) : 1);
   }
 
   /** The link answers, though it may not count as up yet. */
@@ -79,7 +84,7 @@ export class LinkHealth {
     if (now >= this.earlyFrom()) this.#regularAt = now;
     this.#askedAt = now;
     this.#unansweredFrom ??= now;
-    this.isSilent = now - this.#unansweredFrom >= DOUBT;
+    this.isSilent = now - this.#unansweredFrom >= DOUBT * this.#patience();
     this.#hurriedAt = Infinity;
     return this.#lastId;
   }
@@ -130,7 +135,12 @@ export class LinkHealth {
 
   /** The time at which the link goes down if no answer comes. */
   downAt(): number {
-    return this.state === 'down' ? Infinity : this.#silentFrom + this.#times.pingTimeout;
+    if (this.state === 'down') return Infinity;
+    const { pingInterval, pingTimeout } = this.#times;
+    const silent = this.#silentFrom + pingTimeout;
+    if (this.interval === pingInterval) return silent;
+    // A link that was not asked owes no answer.
+    return Math.max(silent, (this.#unansweredFrom ?? Infinity) + pingTimeout - pingInterval);
   }
 
   /** Takes the link down. Returns the reason. */
@@ -171,7 +181,7 @@ export class LinkHealth {
 
   /** A regular probe may be sent from this time on, a little early, so that it needs no wakeup of its own. */
   earlyFrom(): number {
-    return this.#regularDue() - this.#times.pingInterval / 5;
+    return this.#regularDue() - this.interval / 5;
   }
 
   isDue(now: number): boolean {
@@ -187,14 +197,18 @@ export class LinkHealth {
   }
 
   #regularDue(): number {
-    const { pingInterval } = this.#times;
     const resting = this.state === 'down' && this.#row === 0 && this.#askedAt - this.since > LONG_DOWN;
-    return this.#regularAt + (resting ? Math.max(pingInterval, SLOW_INTERVAL) : pingInterval);
+    return this.#regularAt + (resting ? Math.max(this.interval, SLOW_INTERVAL) : this.interval);
   }
 
   /** The pause before a probe is repeated, so that one lost packet does not take the link down. At least two round trips. */
   #pause(): number {
-    return Math.max(this.#times.pingInterval / 8, ((this.latencyUs ?? 0) * 2) / 1000);
+    return Math.max((this.#times.pingInterval / 8) * this.#patience(), ((this.latencyUs ?? 0) * 2) / 1000);
+  }
+
+  /** The nodes of a large cluster are busy for longer at a time. */
+  #patience(): number {
+    return (this.#times.slowdown ?? 1) ** 0.75;
   }
 }
 

@@ -17,6 +17,11 @@ export interface LinkTimes {
   readonly pongCount: number;
 }
 
+export interface HealthTimes extends LinkTimes {
+  /** The cluster is so large that a link which works is probed less often, by this factor (crowd.ts). */
+  readonly slowdown?: number;
+}
+
 export interface LinkConfig extends LinkTimes {
   readonly link: number;
   /** knet_link_priority: the highest of the working links is preferred. */

@@ -5,6 +5,7 @@
  * The ring above sends to nodes; the sockets below send over links. Totem's redundant rings (Koch, Moser, Melliar-Smith 2002)
  * and knet's links differ only in the rule which links carry a copy.
  */
+import { slowdownFor } from '../crowd.ts';
 import type { NodeId } from '../ids.ts';
 import { LinkHealth } from './health.ts';
 import type { LinkConfig, LinkEffect, LinksConfig, LinkTimes, PathStatus, Way } from './link-types.ts';
@@ -37,6 +38,8 @@ interface Path {
 interface Peer {
   readonly node: NodeId;
   readonly single: boolean;
+  /** See crowd.ts. With several links the times of corosync.conf hold, because they decide how soon another link takes over. */
+  readonly slowdown: number;
   readonly paths: Map<number, Path>;
   reachable: boolean;
   reachableFrom: number;
@@ -85,14 +88,16 @@ export class Links {
       const shared = links.flatMap(({ link: number, address }) =>
         config.links.filter(({ link }) => link === number).map((link) => ({ link, address })),
       );
-      const peer: Peer = { node, single: shared.length === 1, paths: new Map(), reachable: false, reachableFrom: now };
+      const single = shared.length === 1;
+      const slowdown = single ? slowdownFor(config.peers.length) : 1;
+      const peer: Peer = { node, single, slowdown, paths: new Map(), reachable: false, reachableFrom: now };
       for (const { link, address } of shared) {
         const known = [...(old?.paths.values() ?? [])].filter((path) => path.address === address);
         // A link that only changes its number is as healthy as before.
         const same =
           known.find((path) => path.link.link === link.link) ??
           known.find((path) => !config.links.some((other) => other.link === path.link.link));
-        const times = peer.single ? singleTimes(link) : link;
+        const times = single ? { ...singleTimes(link), slowdown } : link;
         const health = same?.health ?? new LinkHealth(times, now);
         health.retime(times);
         const measured = topChanged || same?.link.overhead !== link.overhead ? null : same.mtu;
@@ -299,7 +304,7 @@ export class Links {
     if (!answeredBefore || wasSilent) this.changes += 1;
     const effects: LinkEffect[] = [];
     if (!answeredBefore && health.answers) mtu.begin(now);
-    if (bytes > SMALLEST_ASK) mtu.answered(bytes + link.overhead, now);
+    if (bytes > SMALLEST_ASK) mtu.answered(bytes + link.overhead, now, peer.slowdown);
     else mtu.proof(sentAt);
     if (up || answeredBefore !== health.answers) this.#routes.forget();
     if (answeredBefore !== health.answers && this.#checks.size > 0) effects.push(...this.#cast(now));
@@ -347,10 +352,10 @@ export class Links {
     let small = regular;
     // A probe is due that only checks the link. It gets the size of the largest packet, so that it also checks that such packets still
     // arrive. Otherwise both nodes would have to wake up again a little later for that.
-    if (mtu.due() <= (both && !mtu.inDoubt ? now + SINGLE.pingInterval : now)) {
+    if (mtu.due() <= (both && !mtu.inDoubt ? now + SINGLE.pingInterval * peer.slowdown : now)) {
       mtu.settle(now);
       const again = mtu.inDoubt;
-      const size = mtu.next(now, (health.latencyUs ?? 0) / 1000);
+      const size = mtu.next(now, (health.latencyUs ?? 0) / 1000, peer.slowdown);
       if (size !== null) {
         const instead = both && !again;
         effects.push(this.#sendAsk(path, size - link.overhead, instead ? 'both' : 'padded', now));

@@ -96,6 +96,10 @@ export class Mesh {
   tooLarge(link: number, peer: NodeId, bytes: number, now: number): MeshEffect[] {
     return this.#after(this.#links.tooLarge(link, peer, bytes, now), now);
   }
+  /** Asks these nodes at once whether their links work. */
+  doubt(nodes: readonly NodeId[], now: number): void {
+    for (const node of nodes) this.#links.doubt(node, now);
+  }
   heard(link: number, sender: NodeId, now: number): void {
     this.#links.heard(link, sender, now);
   }

@@ -61,7 +61,7 @@ export class PathMtu {
   }
 
   /** The size of the next probe, or null. Call this when due. `roundTrip` in milliseconds. */
-  next(now: number, roundTrip: number): number | null {
+  next(now: number, roundTrip: number, slowdown = 1): number | null {
     if (this.#trying === null && now >= this.#raiseAt) {
       this.#bad = Infinity;
       this.#raiseAt = Infinity;
@@ -74,7 +74,7 @@ export class PathMtu {
     }
     this.#trying ??= { size, firstAt: now, tries: 0, proofs: 0 };
     this.#trying.tries += 1;
-    this.#dueAt = now + Math.max(PAUSE, 2 * roundTrip);
+    this.#dueAt = now + Math.max(PAUSE * slowdown, 2 * roundTrip);
     return size;
   }
 
@@ -91,13 +91,13 @@ export class PathMtu {
     return true;
   }
 
-  /** A probe of this size was answered. */
-  answered(size: number, now: number): void {
+  /** A probe of this size was answered. `slowdown`: see crowd.ts. */
+  answered(size: number, now: number, slowdown = 1): void {
     if (size > (this.good ?? 0)) this.good = size;
     if (size >= this.#bad) this.#bad = Infinity;
     if (this.#trying !== null && size >= this.#trying.size) this.#trying = null;
     if (this.#trying !== null) return;
-    this.#dueAt = this.#candidate() === null ? now + CONFIRM : now;
+    this.#dueAt = this.#candidate() === null ? now + CONFIRM * slowdown : now;
   }
 
   /** The kernel has refused this size. */
