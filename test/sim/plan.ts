@@ -3,6 +3,7 @@ import { quorumSettingsOf, type QuorumSettings } from '../../agent/quorum/quorum
 import { nodeId, type NodeId } from '../../agent/totem/ids.ts';
 import type { RingTimeouts } from '../../agent/totem/ring-types.ts';
 import { seeded, type Chance } from './chance.ts';
+import type { Machine } from './processors.ts';
 
 export interface Faults {
   /** Probability that a packet is lost, duplicated, damaged, or late by up to `latest`. */
@@ -35,6 +36,8 @@ export interface Plan {
   readonly nodes: readonly NodeId[];
   /** Number of links between the nodes, simulated with probes and detours. Without it every packet goes straight to its receivers. */
   readonly links?: number;
+  /** The nodes share these processors. Without it a node handles everything in no time. */
+  readonly machine?: Machine;
   readonly timeouts: RingTimeouts;
   readonly datagram: number;
   readonly window: number;
@@ -48,7 +51,7 @@ export interface Plan {
 
 /** The defaults of the bundled engine for a ring of so many nodes. */
 export function defaultTimeouts(nodes: number): RingTimeouts {
-  const token = 800 + 5 * Math.max(0, nodes - 2);
+  const token = 800 + 30 * Math.max(0, nodes - 2);
   const retransmit = Math.round(token / 12);
   const [hold, consensus] = [Math.round(token / 5), Math.round(token * 0.4)];
   return { token, retransmit, hold, join: 50, consensus, merge: 200 };

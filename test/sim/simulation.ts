@@ -12,6 +12,7 @@ import { EventQueue } from './event-queue.ts';
 import { readMessage, showMessage, SMALLEST_MESSAGE, writeMessage } from './messages.ts';
 import { Network } from './network.ts';
 import type { Plan } from './plan.ts';
+import { Processors } from './processors.ts';
 import { SimulatedNode, type Conf, type Waiting } from './simulated-node.ts';
 import { packetInWords } from './trace.ts';
 
@@ -61,6 +62,8 @@ export class Simulation {
   readonly plan: Plan;
   readonly chance: Chance;
   readonly network: Network;
+  /** Null when the plan has no machine. */
+  readonly processors: Processors | null;
   readonly nodes: readonly SimulatedNode[];
   now = 0;
   breach: Breach | null = null;
@@ -86,6 +89,8 @@ export class Simulation {
     this.trace = trace;
     this.chance = seeded(plan.seed);
     this.network = new Network(plan.faults, this.chance);
+    this.processors =
+      plan.machine === undefined ? null : new Processors(plan.machine, (ms, call) => this.later(ms, call));
     this.checkers = checkers((invariant, text) => this.report(invariant, text));
     const conf: Conf = { version: 1, peers: plan.nodes };
     this.nodes = plan.nodes.map((id) => {
@@ -110,7 +115,7 @@ export class Simulation {
       this.now = next.at;
       this.steps += 1;
       if (this.steps > MOST_STEPS) return this.report('liveness', `no rest after ${MOST_STEPS} steps`);
-      this.happen(next.what);
+      this.dispatch(next.what);
     }
     this.now = Math.max(this.now, until);
   }
@@ -234,6 +239,14 @@ export class Simulation {
 
   // --- the loop ---
 
+  /** Packets and timers wait for a processor, where the plan has a machine. */
+  private dispatch(what: Happening): void {
+    const { processors } = this;
+    if (processors === null || what.kind === 'call' || what.kind === 'resume') return this.happen(what);
+    if (what.kind === 'timer') processors.wake(what.node.id, () => this.happen(what));
+    else if (what.to.up) processors.receive(what.to.id, () => this.happen(what));
+  }
+
   private happen(what: Happening): void {
     switch (what.kind) {
       case 'packet':
@@ -355,6 +368,8 @@ export class Simulation {
     switch (effect.kind) {
       case 'send':
         return this.transmit(node, effect);
+      case 'doubt':
+        return node.mesh?.doubt(effect.nodes, node.clock(this.now));
       case 'persist':
         node.disk.sequence = effect.sequence;
         return;
@@ -395,6 +410,7 @@ export class Simulation {
   }
 
   private fly(node: SimulatedNode, link: number, receivers: readonly NodeId[], packet: Uint8Array): void {
+    this.processors?.sent(receivers.length);
     for (const to of receivers) {
       const target = this.byId.get(to);
       if (target === undefined) continue;
