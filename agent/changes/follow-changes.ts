@@ -49,6 +49,7 @@ import { keepingVotes } from '../rollout/kept-votes.ts';
 import { digestOfKey, keyDisk, newAuthkey } from '../this-node/key-files.ts';
 import { KeyPart } from './replace-key/key-part.ts';
 import { FOLDER } from '../this-node/tree/tree-files.ts';
+import { FACTS } from '../rollout/record.ts';
 import { allFacts } from '../rollout/store.ts';
 import { trialDisk, trialOn } from '../rollout/trial-disk.ts';
 import { FirstVotes } from './join/first-votes.ts';
@@ -228,9 +229,9 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   const off = engine.onStatus(({ configVersion, quorum, ringId, state }) => {
     // Most new statuses only have another latency of a link.
     const now = JSON.stringify([state, ringId, configVersion, quorum.quorate, quorum.expectedVotes, quorum.totalVotes]);
-    if (now !== standing) calm.stir();
+    if (now === standing) return follower.lookSoon();
     standing = now;
-    follower.look();
+    look();
   });
   const endLeaving = calm.regularly(ASK_MS, () => void departure.look());
   let isLooking = false;
@@ -317,7 +318,10 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       look();
     },
     treeChanged: (path) => {
-      if (path === '' || path.startsWith(FOLDER) || path.endsWith('.fw')) look();
+      if (path.startsWith(`${FACTS}/`)) {
+        calm.stir();
+        follower.lookSoon();
+      } else if (path === '' || path.startsWith(FOLDER) || path.endsWith('.fw')) look();
     },
     close: async () => {
       off();

@@ -8,7 +8,7 @@ export function remembered<T>(read: (text: string) => T, most = MOST): (text: st
     const found = known.get(text);
     if (found !== undefined) return found.result;
     const result = read(text);
-    if (known.size >= most) known.clear();
+    if (known.size >= most) known.delete(known.keys().next().value ?? '');
     known.set(text, { result });
     return result;
   };

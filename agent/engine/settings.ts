@@ -85,7 +85,7 @@ const NETMTU = 1500;
 const TOLERATED_AT_START = new Set(['address-unreachable', 'votes-none', 'quorum-out-of-reach', 'dotted-place']);
 
 /** Reads the settings, or returns the reasons why the engine refuses the file, one per line. */
-export function engineSettings(text: string): Result<EngineSettings, string> {
+export const engineSettings = remembered((text): Result<EngineSettings, string> => {
   const errors = diagnose(text, { dialect: 'ringmaster' }).filter(
     ({ severity, rule }) => severity === 'error' && !TOLERATED_AT_START.has(rule),
   );
@@ -124,7 +124,7 @@ export function engineSettings(text: string): Result<EngineSettings, string> {
     witness: conf.quorum.device,
     restingWitness: restingHost(text),
   });
-}
+});
 
 type ListedNodes = Pick<EngineSettings, 'clusterName' | 'configVersion' | 'nodes'> & {
   readonly transport: string;

@@ -73,10 +73,13 @@ export class PmxcfsProcess {
   readonly #v8 = new V8Options(setFlagsFromString);
   readonly #share = processorShare();
   readonly #endShares = regularly(1_000, () => this.#v8.used(this.#share()));
-  readonly #warmUp = new WarmUp((operation, done) => {
-    this.#v8.wrote(0);
-    this.#service.submit(operation, done);
-  });
+  readonly #warmUp = new WarmUp(
+    () => this.#options.engine?.status().members.length ?? 1,
+    (operation, done) => {
+      this.#v8.wrote(0);
+      this.#service.submit(operation, done);
+    },
+  );
   readonly #virtual: VirtualFiles;
   readonly #running = countUp();
   readonly #startTimeS = Math.floor(Date.now() / 1000);
@@ -203,8 +206,8 @@ export class PmxcfsProcess {
       hostname: layout.hostname,
       self,
       engine,
-      changed: ({ log: text, rrd, keyValues }) => {
-        this.#setVirtual({ kind: 'text', name: '.clusterlog', text });
+      changed: ({ log, rrd, keyValues }) => {
+        if (log !== null) this.#setVirtual({ kind: 'text', name: '.clusterlog', text: log });
         this.#setVirtual({ kind: 'text', name: '.rrd', text: rrd });
         this.#keyValues = keyValues;
         this.#setFacts();

@@ -12,6 +12,8 @@ const MEASURE_EVERY_MS = 10_000;
  * woken once, not once for each node.
  */
 const EARLY_MS = MEASURE_EVERY_MS / 2;
+/** The nodes send one after the other. The files show their messages together, after this time for each other node. */
+const REPORT_PER_NODE_MS = 10;
 /** The key of a node's measurements. */
 const RRD = 'node-status';
 /** The priorities of syslog(3). */
@@ -22,7 +24,12 @@ export interface StatusGroupOptions {
   readonly self: number;
   /** Null in local mode. */
   readonly engine: Pick<GroupEngine, 'group'> | null;
-  changed(texts: { readonly log: string; readonly rrd: string; readonly keyValues: VersionFacts['keyValues'] }): void;
+  /** `log` is null when the log is as before. */
+  changed(texts: {
+    readonly log: (() => string) | null;
+    readonly rrd: string;
+    readonly keyValues: VersionFacts['keyValues'];
+  }): void;
 }
 
 export class StatusGroup {
@@ -34,7 +41,9 @@ export class StatusGroup {
   #measuring: NodeJS.Timeout | null = null;
   /** Milliseconds of a monotonic clock. */
   #measuredAt = 0;
-  #reporting: NodeJS.Immediate | null = null;
+  #reporting: NodeJS.Timeout | null = null;
+  #reportedLog = -1;
+  #members = 1;
 
   constructor(options: StatusGroupOptions) {
     this.#options = options;
@@ -50,6 +59,7 @@ export class StatusGroup {
     const group = await engine.group(GROUP);
     this.#group = group;
     group.onView(({ members, joined }) => {
+      this.#members = members.length;
       this.#send(this.#shared.view(members, joined));
       this.#report();
     });
@@ -69,7 +79,7 @@ export class StatusGroup {
   async close(): Promise<void> {
     clearTimeout(this.#measuring ?? undefined);
     this.#measuring = null;
-    if (this.#reporting !== null) clearImmediate(this.#reporting);
+    clearTimeout(this.#reporting ?? undefined);
     await this.#group?.leave().catch(() => undefined);
   }
 
@@ -87,10 +97,15 @@ export class StatusGroup {
   }
 
   #report(): void {
-    this.#reporting ??= setImmediate(() => {
-      this.#reporting = null;
-      const rrd = this.#shared.values(RRD).map(({ value }) => `${value}\n`);
-      this.#options.changed({ log: this.#shared.logText, rrd: rrd.join(''), keyValues: this.#shared.versions() });
-    });
+    this.#reporting ??= setTimeout(
+      () => {
+        this.#reporting = null;
+        const rrd = this.#shared.values(RRD).map(({ value }) => `${value}\n`);
+        const log = this.#shared.logChanges === this.#reportedLog ? null : () => this.#shared.logText;
+        this.#reportedLog = this.#shared.logChanges;
+        this.#options.changed({ log, rrd: rrd.join(''), keyValues: this.#shared.versions() });
+      },
+      (this.#members - 1) * REPORT_PER_NODE_MS,
+    );
   }
 }

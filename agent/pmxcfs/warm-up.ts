@@ -6,6 +6,11 @@
 import type { AnyOperation, Errno } from '../tree/types.ts';
 
 const OPERATIONS = 800;
+/**
+ * Every node handles the operations of every node, so their cost grows with the square of the cluster's size. A larger cluster than this
+ * makes fewer, and spends as much as this one. With 800 on each of 18 nodes, healthy members dropped out of the ring (measured).
+ */
+const FULL_UP_TO_NODES = 3;
 /** A node that has just started has more urgent work: its guests start then. Milliseconds. */
 const AFTER_START_MS = 30_000;
 /** The warm-up waits until programs have changed nothing for this time. Milliseconds. */
@@ -17,13 +22,15 @@ type Submit = (operation: AnyOperation, done: (errno: Errno | null) => void) => 
 
 export class WarmUp {
   readonly #submit: Submit;
+  readonly #nodes: () => number;
   #isBegun = false;
   #submitted = 0;
   #changes = 0;
   /** Milliseconds of a monotonic clock. */
   #changedAt = -Infinity;
 
-  constructor(submit: Submit) {
+  constructor(nodes: () => number, submit: Submit) {
+    this.#nodes = nodes;
     this.#submit = submit;
   }
 
@@ -42,7 +49,8 @@ export class WarmUp {
 
   /** Submits one operation after the other. `sync` takes the same way through all nodes as a write. */
   #next(): void {
-    if (this.#submitted + this.#changes >= OPERATIONS) return;
+    const share = Math.min(1, FULL_UP_TO_NODES / this.#nodes()) ** 2;
+    if (this.#submitted + this.#changes >= OPERATIONS * share) return;
     if (performance.now() - this.#changedAt < IN_USE_MS) return void setTimeout(() => this.#next(), PAUSE_MS).unref();
     this.#submitted += 1;
     // Not from within the replica's present step.

@@ -23,6 +23,9 @@ const SUCCESSION_MS = 2_000;
 /** How often a node looks while something is under way, and while nothing is. Milliseconds. */
 const BUSY_MS = 200;
 const REST_MS = 2_000;
+/** `lookSoon` waits so long for each node beyond the first few. */
+const SOON_MS = { steering: 1, following: 25 };
+const FEW_NODES = 5;
 
 export type Said = Pick<Answer, 'state' | 'detail'>;
 
@@ -100,6 +103,8 @@ export class Follower {
   #waking = new AbortController();
   #again = true;
   #closed = false;
+  #soonMs = 0;
+  #isLookPlanned = false;
   readonly #ended: Promise<void>;
 
   constructor(ports: FollowerPorts) {
@@ -111,6 +116,20 @@ export class Follower {
   look(): void {
     this.#again = true;
     this.#waking.abort();
+  }
+
+  /**
+   * Looks after a time that grows with the cluster, for news of a single node. A look reads the facts of all N nodes, so a look of every
+   * node at each answer would cost N³. The node that takes the record on waits less, because all others wait for it.
+   */
+  lookSoon(): void {
+    if (this.#soonMs === 0) return this.look();
+    if (this.#isLookPlanned) return;
+    this.#isLookPlanned = true;
+    void this.#ports.clock.sleep(this.#soonMs).then(() => {
+      this.#isLookPlanned = false;
+      this.look();
+    });
   }
 
   async close(): Promise<void> {
@@ -133,7 +152,7 @@ export class Follower {
       if (isBusy) calm.stir();
       const restMs = calm.isCalm ? CALM_LOOK_MS : REST_MS;
       this.#waking = new AbortController();
-      if (!this.#again) await clock.sleep(isBusy ? BUSY_MS : restMs, this.#waking.signal);
+      if (!this.#again) await clock.sleep(isBusy ? Math.max(BUSY_MS, this.#soonMs) : restMs, this.#waking.signal);
     }
   }
 
@@ -209,6 +228,7 @@ export class Follower {
     if (!isOpen(rollout) || steer(rollout, progress) === null) this.#dueSince = null;
     else this.#dueSince ??= now;
     const rank = [...progress.ring].filter((node) => node < self.nodeId).length;
+    this.#soonMs = Math.max(0, ring.size - FEW_NODES) * (rank === 0 ? SOON_MS.steering : SOON_MS.following);
     const isLate = this.#dueSince !== null && now - this.#dueSince >= rank * SUCCESSION_MS;
     return { ...progress, steers: progress.treeWritable && (rank === 0 || isLate) };
   }

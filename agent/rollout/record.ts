@@ -188,7 +188,7 @@ export const TASKS = `${FOLDER}/tasks`;
 export const ROLLOUT_FORMAT = 1;
 
 /** Facts of so many nodes are remembered. */
-const MOST_NODES = 64;
+const MOST_NODES = 256;
 const formatOnly = z.object({ format: z.number() });
 /** The number of a format that this agent does not know yet; null for any other text. */
 export function newerFormat(text: string): number | null {

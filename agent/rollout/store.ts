@@ -29,7 +29,7 @@ import {
   type NodeFacts,
   type Rollout,
 } from './record.ts';
-import { nameAtEnd, oldestFirst } from './record-names.ts';
+import { idIn, nameAtEnd, oldestFirst } from './record-names.ts';
 
 /** Ended rollouts that are kept. */
 const KEPT = 50;
@@ -140,12 +140,13 @@ export async function fileEnded(tree: TreeAccess, ended: Rollout): Promise<void>
     await tree.remove(`${HISTORY}/${name}`).catch(() => undefined);
 }
 
-/** Ended rollouts, the newest first. */
-export async function endedRollouts(tree: TreeAccess): Promise<Rollout[]> {
+/** Ended rollouts, the newest first. `isKnown` spares the reading of filed ones: each has two texts of corosync.conf. */
+export async function endedRollouts(tree: TreeAccess, isKnown = (_id: string): boolean => false): Promise<Rollout[]> {
   const last = await lastRollout(tree);
   const found = last === null || isOpen(last) ? [] : [last];
   // By their names: the clocks of the nodes that began them may differ, or have jumped.
   for (const name of oldestFirst(await namesIn(tree, HISTORY)).reverse()) {
+    if (isKnown(idIn(name))) continue;
     const text = await readOrNull(tree, `${HISTORY}/${name}`);
     const rollout = text === null ? null : readRollout(text);
     // The last rollout is in both places when a new one failed to begin right after it was filed.

@@ -46,6 +46,7 @@ import { readEvents } from '../node/event-log.ts';
 import { LoadMeter } from '../node/load.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import type { NodeLayout } from '../node/layout.ts';
+import { slowdownFor } from '../totem/crowd.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
 import { tailEvents } from './event-tail.ts';
 import { composeReport, confFile } from './report.ts';
@@ -53,6 +54,8 @@ import { monotonicMs } from '../node/monotonic.ts';
 
 /** Changes within this time make one report: a membership change alone causes several. */
 const COALESCE_MS = 50;
+/** Each of N nodes reports on N nodes, so that those of a large cluster collect changes for longer. */
+const LONGEST_COALESCE_MS = 1_000;
 /** The state of services and files is polled, so it is at most this old. */
 const REPORT_EVERY_MS = 2_000;
 
@@ -103,8 +106,10 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       reporting = false;
     }
   };
+  const coalesceMs = (): number =>
+    Math.min(LONGEST_COALESCE_MS, COALESCE_MS * slowdownFor((engine.status()?.members.length ?? 1) - 1) ** 2);
   const soon = (): void => {
-    if (watching) due ??= setTimeout(() => void push(), COALESCE_MS);
+    if (watching) due ??= setTimeout(() => void push(), coalesceMs());
   };
   const heartbeat = setInterval(soon, REPORT_EVERY_MS - COALESCE_MS);
 

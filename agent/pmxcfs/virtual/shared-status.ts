@@ -46,9 +46,11 @@ export class SharedStatus {
   /** By node id. */
   readonly #nodes = new Map<number, NodeValues>();
   readonly #own = new Map<string, readonly [number, string]>();
-  #log: LogEntry[] = [];
+  readonly #log: LogEntry[] = [];
   readonly #known = new Set<string>();
   #lastUid = 0;
+  /** Grows with each new entry of the log. */
+  logChanges = 0;
 
   constructor(node: string, self: number) {
     this.#node = node;
@@ -67,7 +69,7 @@ export class SharedStatus {
   note(entry: Omit<LogEntry, 'uid' | 'node'>): string {
     this.#lastUid += 1;
     const whole = { ...entry, msg: entry.msg.slice(0, LONGEST_MESSAGE), uid: this.#lastUid, node: this.#node };
-    this.#add(whole);
+    this.#add([whole]);
     return this.#message([whole]);
   }
 
@@ -75,9 +77,10 @@ export class SharedStatus {
   view(members: readonly number[], joined: readonly number[]): string | null {
     for (const node of this.#nodes.keys()) if (node !== this.#self && !members.includes(node)) this.#nodes.delete(node);
     if (!joined.some((node) => node !== this.#self) && !joined.includes(this.#self)) return null;
-    // Each node sends its own entries. One node that was a member before also sends those of nodes that have left.
-    const tellsAll = Math.min(...members.filter((node) => !joined.includes(node))) === this.#self;
-    return this.#message(this.#log.filter(({ node }) => tellsAll || node === this.#node));
+    // Those who were members before have the same log, so that one of them sends it for all.
+    const tellsLog =
+      joined.includes(this.#self) || Math.min(...members.filter((node) => !joined.includes(node))) === this.#self;
+    return this.#message(tellsLog ? this.#log : []);
   }
 
   /** A message of another node. False when it is this node's own or cannot be read. */
@@ -87,7 +90,7 @@ export class SharedStatus {
     if (parsed === null) return false;
     const { node, values, log } = parsed;
     this.#nodes.set(sender, { node, values: new Map(Object.entries(values)) });
-    for (const entry of log) this.#add(entry);
+    this.#add(log);
     return true;
   }
 
@@ -118,15 +121,20 @@ export class SharedStatus {
     return JSON.stringify({ node: this.#node, values, log });
   }
 
-  #add(entry: LogEntry): void {
-    const key = `${entry.node}\0${entry.pid}\0${entry.uid}\0${entry.time}`;
-    if (this.#known.has(key)) return;
-    this.#known.add(key);
-    this.#log = [...this.#log, entry].sort(newestFirst);
-    for (const old of this.#log.splice(LOG_ENTRIES))
-      this.#known.delete(`${old.node}\0${old.pid}\0${old.uid}\0${old.time}`);
+  #add(entries: readonly LogEntry[]): void {
+    const before = this.#log.length;
+    for (const entry of entries) {
+      if (this.#known.has(keyOf(entry))) continue;
+      this.#known.add(keyOf(entry));
+      this.#log.push(entry);
+    }
+    if (this.#log.length === before) return;
+    this.logChanges += 1;
+    for (const old of this.#log.sort(newestFirst).splice(LOG_ENTRIES)) this.#known.delete(keyOf(old));
   }
 }
+
+const keyOf = ({ node, pid, uid, time }: LogEntry): string => `${node}\0${pid}\0${uid}\0${time}`;
 
 function decode(payload: string): Message | null {
   try {

@@ -5,9 +5,13 @@ import { Counters } from './counters.ts';
 import { GuestLines } from './guest-lines.ts';
 import { versionFile, vmlistFile, vmlistLine, type VersionFacts } from './formats.ts';
 
-/** A change that one thread sends to the other. */
+/** A change of a virtual file. A function makes its text only when somebody reads it. */
 export type VirtualPart =
-  | { readonly kind: 'text'; readonly name: '.members' | '.clusterlog' | '.rrd'; readonly text: string }
+  | {
+      readonly kind: 'text';
+      readonly name: '.members' | '.clusterlog' | '.rrd';
+      readonly text: string | (() => string);
+    }
   | { readonly kind: 'facts'; readonly facts: Pick<VersionFacts, 'clusterInfo' | 'keyValues'> }
   | { readonly kind: 'debug'; readonly on: boolean };
 
@@ -15,7 +19,7 @@ const bytes = (text: string): Uint8Array => Buffer.from(text, 'utf8');
 
 export class VirtualFiles {
   readonly #counters = new Counters();
-  readonly #texts = new Map<VirtualFile, Uint8Array>([
+  readonly #texts = new Map<VirtualFile, Uint8Array | (() => string)>([
     ['.clusterlog', bytes('{\n"data": [\n\n]\n}\n')],
     ['.rrd', bytes('')],
   ]);
@@ -31,7 +35,7 @@ export class VirtualFiles {
   }
 
   take(part: VirtualPart): void {
-    if (part.kind === 'text') this.#texts.set(part.name, bytes(part.text));
+    if (part.kind === 'text') this.#texts.set(part.name, typeof part.text === 'string' ? bytes(part.text) : part.text);
     else if (part.kind === 'facts') this.#facts = { ...this.#facts, ...part.facts };
     else this.#debug = part.on;
   }
@@ -57,8 +61,13 @@ export class VirtualFiles {
         return bytes(versionFile(this.#facts, this.#counters));
       case '.debug':
         return bytes(this.#debug ? '1\n' : '0\n');
-      default:
-        return this.#texts.get(name) ?? null;
+      default: {
+        const known = this.#texts.get(name) ?? null;
+        if (typeof known !== 'function') return known;
+        const made = bytes(known());
+        this.#texts.set(name, made);
+        return made;
+      }
     }
   }
 }

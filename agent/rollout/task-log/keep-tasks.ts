@@ -109,8 +109,8 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
 
   async function take(): Promise<void> {
     const last = await lastRollout(tree);
-    for (const rollout of [...(await endedRollouts(tree)).reverse(), ...(last === null ? [] : [last])])
-      keep(taskOfRollout(rollout));
+    const ended = await endedRollouts(tree, (id) => kept.get(id) === true);
+    for (const rollout of [...ended.reverse(), ...(last === null ? [] : [last])]) keep(taskOfRollout(rollout));
     for (const name of await namesIn(tree, TASKS)) {
       if (kept.get(idIn(name)) === true) continue;
       const task = readTask((await readOrNull(tree, `${TASKS}/${name}`)) ?? '');
