@@ -1,5 +1,6 @@
 /** Begins a rollout, shows how it goes, and says how it ended. The nodes carry it out by themselves: this only watches. */
 import { randomUUID } from 'node:crypto';
+import { allowanceOf } from '../engine/allowance.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { Login } from '../node/login.ts';
 import type { Node } from '../this-node/node.ts';
@@ -36,8 +37,14 @@ export const newRollout = ({ node, status, author, change, stages }: Begun): Rol
   nodes: status.members
     .filter((one) => one.state === 'member' && !isRemoved(change, one.nodeId))
     .map(({ nodeId }) => nodeId),
-  ...{ stages: [...stages], stage: 0, turn: null, undo: null, outcome: null },
+  ...{ stages: stages.map((stage) => withAllowance(stage, status)), stage: 0, turn: null, undo: null, outcome: null },
 });
+
+/** A large cluster gets more time for each stage. A person's time to confirm stays; the arrival of new nodes has `steadyMs`. */
+const withAllowance = (stage: Stage, status: EngineStatus): Stage =>
+  stage.name === 'confirm' && stage.steadyMs === undefined
+    ? stage
+    : { ...stage, withinMs: stage.withinMs + allowanceOf(status) };
 
 /** The nodes that stay carry the removal out. */
 const isRemoved = (change: Rollout['change'], node: number): boolean =>

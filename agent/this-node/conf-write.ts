@@ -2,6 +2,7 @@
  * Reads and replaces corosync.conf in the tree, and waits until this node runs a version. pmxcfs installs the file in
  * /etc/corosync on every node and reloads the engine.
  */
+import { allowanceOf } from '../engine/allowance.ts';
 import { type CorosyncConf, model, parse, remembered } from '../conf/index.ts';
 import { engineSettings } from '../engine/settings.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
@@ -16,7 +17,7 @@ export const TREE_CONF = 'corosync.conf';
 /** Real pmxcfs reloads within 2 s of a change (measured); a busy node needs longer. */
 const RELOAD_DEADLINE_MS = 15_000;
 
-export const modelOf = (text: string): CorosyncConf => model(parse(text));
+export const modelOf = remembered((text): CorosyncConf => model(parse(text)));
 
 /** Does the engine need the cluster's key for this file? */
 export function isEncrypted(text: string, engine: EngineKind): boolean {
@@ -64,22 +65,28 @@ export async function replaceTreeConf(
 
 /** Waits until this node's engine runs `version` (or a later one). Rejects with what it runs instead. */
 export async function waitForRunningVersion(node: Node, signal: AbortSignal, version: number, say: Say): Promise<void> {
-  await waitFor(node, signal, RELOAD_DEADLINE_MS, `this node did not take version ${version}`, () => {
-    const refused = node.rejectedConf();
-    if (refused?.version === version) {
-      const message = `version ${version} is installed on no node. ${refused.reason}`;
-      throw new Failure(message, refused.line === null ? undefined : { code: 'conf', line: refused.line });
-    }
-    const status = node.engine.status();
-    if (status !== null && status.state.kind !== 'down' && status.configVersion >= version) return { found: null };
-    const onDisk = versionOf(node.files.readConf());
-    const running =
-      status === null || status.state.kind === 'down'
-        ? 'the engine does not answer'
-        : `the engine runs version ${status.configVersion}`;
-    const file = onDisk === null ? 'has no readable version' : `has version ${onDisk}`;
-    return { missing: `${running}, ${node.paths.conf} ${file}. The node's events say why it was refused.` };
-  });
+  await waitFor(
+    node,
+    signal,
+    RELOAD_DEADLINE_MS + allowanceOf(node.engine.status()),
+    `this node did not take version ${version}`,
+    () => {
+      const refused = node.rejectedConf();
+      if (refused?.version === version) {
+        const message = `version ${version} is installed on no node. ${refused.reason}`;
+        throw new Failure(message, refused.line === null ? undefined : { code: 'conf', line: refused.line });
+      }
+      const status = node.engine.status();
+      if (status !== null && status.state.kind !== 'down' && status.configVersion >= version) return { found: null };
+      const onDisk = versionOf(node.files.readConf());
+      const running =
+        status === null || status.state.kind === 'down'
+          ? 'the engine does not answer'
+          : `the engine runs version ${status.configVersion}`;
+      const file = onDisk === null ? 'has no readable version' : `has version ${onDisk}`;
+      return { missing: `${running}, ${node.paths.conf} ${file}. The node's events say why it was refused.` };
+    },
+  );
   say(`this node runs version ${version}`);
 }
 

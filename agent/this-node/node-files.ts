@@ -63,8 +63,12 @@ export function nodeFiles(layout: NodeLayout): NodeFiles {
   };
   return {
     ...files,
-    noteJoin: (nodeId) => {
-      const join = { nodeId, ...deadlineIn(COME_MS, instantOn(layout)), process: processMark(process.pid) ?? '' };
+    noteJoin: (nodeId, allowanceMs = 0) => {
+      const join = {
+        nodeId,
+        ...deadlineIn(COME_MS + allowanceMs, instantOn(layout)),
+        process: processMark(process.pid) ?? '',
+      };
       noteJoin(joining, files, preferredEngine(layout), join);
     },
     endJoin: joining.forget,

@@ -57,7 +57,7 @@ export interface NodeFiles {
   removeAuthkey(): void;
   hasTree(): boolean;
   /** Notes how this host becomes again what it is now, before it joins a cluster as this node. */
-  noteJoin(nodeId: number): void;
+  noteJoin(nodeId: number, allowanceMs?: number): void;
   /** It is a member, and does not go back any more. */
   endJoin(): void;
   /** Makes the host what it was before `noteJoin`. The engine and pmxcfs must be stopped. */

@@ -1,6 +1,8 @@
 /** The procedures that create a cluster, add a node and join, with their checks and their way back. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { requestUndo } from '../../agent/rollout/run-rollout.ts';
+import { lastRollout } from '../../agent/rollout/store.ts';
 import { setConfigVersion } from '../../agent/conf/index.ts';
 import { addNodeToCluster, undoAddNode } from '../../agent/changes/join/add-node.ts';
 import { modelOf } from '../../agent/this-node/conf-write.ts';
@@ -208,6 +210,16 @@ describe('adding a node, on a member', () => {
     );
     assert.equal(node.ports.engine.status()?.quorum.quorate, true);
     assert.equal(await undoAddNode(node.ports, ticket.nodeId, stepWatcher()), false);
+  });
+
+  test('that the cluster rolls back is not called a member, though the ring still has it', async () => {
+    const node = await member();
+    await addNodeToCluster(node.ports, addPve2, stepWatcher());
+    node.others = [2];
+    const join = await lastRollout(node.ports.tree);
+    await requestUndo(node.ports, join?.id ?? '', { by: 'pve1', reason: 'pve2 did not join in time' });
+    await undoAddNode(node.ports, 2, stepWatcher());
+    assert.equal(modelOf(node.tree?.get('corosync.conf') ?? '').nodelist.length, 1);
   });
 
   test('cannot be undone once the node has joined', async () => {

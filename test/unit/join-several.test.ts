@@ -115,6 +115,19 @@ describe('the votes of nodes that joined together', async () => {
     assert.equal(withNextVote(first.after, [2], new Set([1, 3, 4])), null);
   });
 
+  test('go to two at a time in a large cluster, but only from an even number of votes', () => {
+    const ids = Array.from({ length: 12 }, (_, index) => index + 1);
+    const node = (id: number, votes: number): string =>
+      `node {\nname: pve${id}\nnodeid: ${id}\nquorum_votes: ${votes}\nring0_addr: 10.0.0.${id}\n}\n`;
+    const votelessAfter = (voters: number): readonly number[] | undefined => {
+      const text = `nodelist {\n${ids.map((id) => node(id, id <= voters ? 1 : 0)).join('')}}\ntotem {\nconfig_version: 1\n}\n`;
+      return withNextVote(text, ids.slice(voters), new Set(ids))?.voteless;
+    };
+    assert.deepEqual(votelessAfter(8), [11, 12]);
+    // With 9 and 11 votes, five old nodes could have quorum, and the other six too.
+    assert.deepEqual(votelessAfter(9), [11, 12]);
+  });
+
   test('stay owed after other changes, and after one that was undone', () => {
     const other = ended({}, 'confirmed');
     const undone = ended({ voteless: [3, 4] }, 'reverted');

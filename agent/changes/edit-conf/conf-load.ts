@@ -1,5 +1,6 @@
 /** Has the engine of this node run a new corosync.conf, and the old one again on the way back. */
 import { plannedChanges } from '../../conf/index.ts';
+import { allowanceOf } from '../../engine/allowance.ts';
 import { versionOf } from '../../this-node/conf-write.ts';
 import { sentence } from '../../procedure.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
@@ -23,6 +24,7 @@ const MEET_MS = 15_000;
  * order first, and only the old ring can bring it to them.
  */
 const READ_BY_ALL_MS = 800;
+const READ_PER_NODE_MS = 100;
 /** On the way back a reload gets this long before the engine is restarted. */
 const RELOAD_BACK_MS = 5_000;
 const POLL_MS = 200;
@@ -48,6 +50,7 @@ export class ConfLoading {
   async load(rollout: ConfRollout, stage: Stage, forMs: number): Promise<Said | null> {
     const { engine, monotonic, witness } = this.#ports;
     const text = textOf(rollout.change, stage);
+    const lateMs = forMs - allowanceOf(engine.status());
     const key = `${rollout.id} ${rollout.stage}`;
     if (isByHand(rollout) && engine.kind() === 'corosync' && isRefusedLive(rollout.change))
       return { state: 'done', detail: `version ${versionOf(text) ?? '?'} waits until a person restarts Corosync` };
@@ -59,7 +62,7 @@ export class ConfLoading {
         await this.#tellEngine(rollout, stage);
       } catch (error) {
         // The person may restart the engines already, as the manual says. They start with the new file.
-        if (isByHand(rollout) && engine.status().state.kind === 'down' && forMs < LOAD_MS[rollout.change.method]) {
+        if (isByHand(rollout) && engine.status().state.kind === 'down' && lateMs < LOAD_MS[rollout.change.method]) {
           this.#loaded = '';
           return null;
         }
@@ -71,16 +74,20 @@ export class ConfLoading {
     let missing = isByHand(rollout) && this.#hasTaken(text) ? [] : await engine.readBack(text);
     if (missing.length === 0) missing = await witness.take(rollout.change);
     if (missing.length > 0) {
-      const isLate = forMs >= LOAD_MS[rollout.change.method];
+      const isLate = lateMs >= LOAD_MS[rollout.change.method];
       return isLate ? { state: 'failed', detail: `not in effect: ${missing.join('; ')}` } : null;
     }
     const runs = `version ${versionOf(text) ?? '?'} runs`;
     if (steadyMs === undefined) return { state: 'done', detail: runs };
     const silent = silentLinks(text, engine.status(), rollout.nodes);
     this.#steadySince = silent.length > 0 ? null : (this.#steadySince ?? monotonic());
-    if (this.#steadySince === null) return forMs < MEET_MS ? null : { state: 'failed', detail: silent.join('; ') };
+    if (this.#steadySince === null) return lateMs < MEET_MS ? null : { state: 'failed', detail: silent.join('; ') };
     if (monotonic() - this.#steadySince < steadyMs) return null;
     return { state: 'done', detail: `${runs}, and every other node answers on every link` };
+  }
+
+  #readByAllMs(): number {
+    return Math.max(READ_BY_ALL_MS, READ_PER_NODE_MS * this.#ports.engine.status().members.length);
   }
 
   #hasTaken(text: string): boolean {
@@ -92,19 +99,19 @@ export class ConfLoading {
     const { clock, disk, engine, holdWrites, log, self } = this.#ports;
     if (change.engine !== undefined) {
       holdWrites();
-      await clock.sleep(READ_BY_ALL_MS);
+      await clock.sleep(this.#readByAllMs());
       log('notice', `this node changes its engine from ${change.engine.from} to ${change.engine.to}`);
       return engine.changeTo(change.engine.to, () => disk.install(change.after));
     }
     if (change.method === 'whole-restart') {
       holdWrites();
-      await clock.sleep(READ_BY_ALL_MS);
+      await clock.sleep(this.#readByAllMs());
     }
     if (change.method !== 'reload') return engine.restart();
     const steps = [change.before, ...(change.between ?? []), change.after];
     const next = steps.indexOf(textOf(change, stage));
     if (!keepsAddresses(steps[next - 1] ?? change.before, steps[next] ?? change.after))
-      await clock.sleep(READ_BY_ALL_MS);
+      await clock.sleep(this.#readByAllMs());
     // One reload of Corosync reaches the whole cluster (corosync-cfgtool(8)); a reload of the bundled engine reaches its own
     // node only.
     if (engine.kind() === 'corosync' && Math.min(...nodes) !== self.nodeId) return;
@@ -120,7 +127,7 @@ export class ConfLoading {
     const { after, before, between, engine: change } = trial.change;
     // The other nodes must read the reason before this node leaves the ring.
     const isLeaving = change !== undefined || !keepsAddresses(disk.readConf() ?? after, before);
-    if (isLeaving && trial.loaded && treeWritable) await clock.sleep(READ_BY_ALL_MS);
+    if (isLeaving && trial.loaded && treeWritable) await clock.sleep(this.#readByAllMs());
     // When the engine changes too, `changeTo` puts the old file back after it has stopped the one engine and before it starts
     // the other.
     if (change === undefined) disk.putBack(before);
@@ -137,7 +144,11 @@ export class ConfLoading {
     if (method === 'reload' && engine.status().state.kind !== 'down') {
       try {
         await engine.reload();
-        for (const end = monotonic() + RELOAD_BACK_MS; monotonic() < end; await clock.sleep(POLL_MS)) {
+        for (
+          const end = monotonic() + RELOAD_BACK_MS + allowanceOf(engine.status());
+          monotonic() < end;
+          await clock.sleep(POLL_MS)
+        ) {
           if ((await engine.readBack(before)).length === 0) return await regainVotes(engine, before);
         }
         log('warning', 'the engine still runs something else after a reload of the old file; it is restarted');

@@ -2,6 +2,7 @@
  * Changes corosync.conf without quorum (pvecm manual, "Write Configuration When Not Quorate"): replaces the node's own
  * copy and restarts its engine. Once there is quorum, the tree gets the same file.
  */
+import { allowanceOf } from '../../engine/allowance.ts';
 import { ConfChanged, readTreeConf, replaceTreeConf, versionOf } from '../../this-node/conf-write.ts';
 import { refuseErrors } from '../join/add-node.ts';
 import { authorOf, type Node } from '../../this-node/node.ts';
@@ -92,10 +93,16 @@ export async function publishLocalConf(node: Node, watcher: Watcher): Promise<vo
   );
   try {
     await procedure.step('quorum', () =>
-      waitFor(node, watcher.signal, RING_MS, 'the tree did not become writable', async () => {
-        const reason = await whyNotWritable(node);
-        return reason === null ? { found: null } : { missing: reason };
-      }),
+      waitFor(
+        node,
+        watcher.signal,
+        RING_MS + allowanceOf(node.engine.status()),
+        'the tree did not become writable',
+        async () => {
+          const reason = await whyNotWritable(node);
+          return reason === null ? { found: null } : { missing: reason };
+        },
+      ),
     );
     await procedure.step('tree', (say) => publish(node, say));
   } catch (error) {

@@ -1,4 +1,5 @@
 /** Waits until corosync.conf can be changed. */
+import { allowanceOf } from '../../engine/allowance.ts';
 import { readTreeConf } from '../../this-node/conf-write.ts';
 import type { Node } from '../../this-node/node.ts';
 import { Failure, throwIfCancelled, type Say } from '../../procedure.ts';
@@ -22,13 +23,14 @@ interface Ground {
 
 /** Waits until the tree is writable and no rollout is open. Rejects with the reason when that takes too long. */
 export async function writableConf(node: Node, signal: AbortSignal, say: Say): Promise<Ground> {
-  let [end, joining] = [node.clock.monotonic() + TURN_MS, ''];
+  const allowance = allowanceOf(node.engine.status());
+  let [end, joining] = [node.clock.monotonic() + TURN_MS + allowance, ''];
   for (let told = ''; ; await node.clock.sleep(POLL_MS, signal)) {
     const found = await ground(node);
     if (typeof found !== 'string') return found;
     const open = await lastRollout(node.tree).catch(() => null);
     if (isOpen(open) && open.id !== joining && joiningOf(open).length > 0)
-      [end, joining] = [node.clock.monotonic() + JOIN_TURN_MS, open.id];
+      [end, joining] = [node.clock.monotonic() + JOIN_TURN_MS + 2 * allowance, open.id];
     throwIfCancelled(signal);
     if (node.clock.monotonic() >= end) {
       const message = `the cluster cannot be changed now: ${found}`;

@@ -1,4 +1,5 @@
 /** Restarts the engine of this node alone, and waits until it takes part again. */
+import { allowanceOf } from '../../engine/allowance.ts';
 import type { Node } from '../../this-node/node.ts';
 import { refuseRestartUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
@@ -30,14 +31,20 @@ async function restart(node: Node, author: string, watcher: Watcher): Promise<vo
     node.log('notice', `${author} restarts the cluster engine`);
     await procedure.step('engine', () => node.services.restart('engine'));
     await procedure.step('ring', () =>
-      waitFor(node, watcher.signal, RING_MS, 'the node did not come back into the ring', async () => {
-        const status = await engineStatus(node);
-        // Every start forms a new ring, but the engine may still show the old one for a moment.
-        const isNew = status !== null && status.ringId?.sequence !== before?.ringId?.sequence;
-        if (!isNew || status.state.kind !== 'operational') return { missing: 'the engine is not in a ring' };
-        const lacksQuorum = before?.quorum.quorate === true && !status.quorum.quorate;
-        return lacksQuorum ? { missing: 'it has no quorum yet' } : { found: null };
-      }),
+      waitFor(
+        node,
+        watcher.signal,
+        RING_MS + allowanceOf(node.engine.status()),
+        'the node did not come back into the ring',
+        async () => {
+          const status = await engineStatus(node);
+          // Every start forms a new ring, but the engine may still show the old one for a moment.
+          const isNew = status !== null && status.ringId?.sequence !== before?.ringId?.sequence;
+          if (!isNew || status.state.kind !== 'operational') return { missing: 'the engine is not in a ring' };
+          const lacksQuorum = before?.quorum.quorate === true && !status.quorum.quorate;
+          return lacksQuorum ? { missing: 'it has no quorum yet' } : { found: null };
+        },
+      ),
     );
   } catch (error) {
     procedure.end();

@@ -2,6 +2,7 @@
  * Has the members add nodes: they run a corosync.conf with the new nodes on trial, until those nodes are in the ring.
  */
 import { diagnose, restingHost } from '../../conf/index.ts';
+import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
 import { quoteAll } from '../../shell-word.ts';
@@ -17,7 +18,15 @@ import { listed } from '../../conf/named-node.ts';
 import type { AddNodeRequest, KnownNodes } from './new-node.ts';
 import { authorOf, type Node } from '../../this-node/node.ts';
 import { knownNodes, refuseApart, withNodes } from './places.ts';
-import { Failure, fullSentence, Procedure, type Say, sentence, type Watcher } from '../../procedure.ts';
+import {
+  Failure,
+  fullSentence,
+  Procedure,
+  type Say,
+  sentence,
+  throwIfCancelled,
+  type Watcher,
+} from '../../procedure.ts';
 import { owedVotes } from './first-votes.ts';
 import { joinStages, newcomersConf } from '../../rollout/joining.ts';
 import { FACTS, isOpen, joiningOf, type ConfRollout, type Rollout } from '../../rollout/record.ts';
@@ -45,6 +54,9 @@ export interface JoinTicket {
 const WRITABLE_DEADLINE_MS = 15_000;
 /** The members check the file, have it on their disks and load it. A rollout that fails says so sooner. */
 const RUNNING_MS = 45_000;
+/** Corosync needs up to 8 s to notice that a node is gone (measured). */
+const NEXT_RING_MS = 10_000;
+const POLL_MS = 200;
 
 /**
  * Begins the join of the node, and of `more` nodes with it: a rollout that ends with the arrival of all, or undone on every member
@@ -177,7 +189,9 @@ async function beginJoin(
  */
 async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, say: Say): Promise<boolean> {
   const { after, before, version } = rollout.change;
-  const isRunning = await waitFor(node, signal, RUNNING_MS, `this node did not take version ${version}`, async () => {
+  // The allowance holds for each of the three stages.
+  const withinMs = RUNNING_MS + 3 * allowanceOf(node.engine.status());
+  const isRunning = await waitFor(node, signal, withinMs, `this node did not take version ${version}`, async () => {
     const undo = (await findRollout(node.tree, rollout.id).catch(() => null))?.undo ?? null;
     if (undo !== null) {
       const present = await readTreeConf(node);
@@ -233,8 +247,8 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
     await procedure.step('check', async () => {
       const member = (await runningStatus(self)).members.find((node) => node.nodeId === nodeId);
       if (member?.local === true) throw new Error('a node cannot take itself out of the cluster');
-      if (member?.state === 'member') {
-        throw new Error(`${member.name ?? `node ${nodeId}`} has joined the ring: it is a member, not a leftover`);
+      if (await staysInRing(self, nodeId, watcher.signal)) {
+        throw new Error(`${member?.name ?? `node ${nodeId}`} has joined the ring: it is a member, not a leftover`);
       }
     });
     await procedure.step('expected', (say) => regainQuorum(self, [{ nodeId }], watcher.signal, say));
@@ -258,6 +272,27 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
     procedure.end();
     self.log('error', `taking node ${nodeId} out failed: ${sentence(error)}`);
     throw error;
+  }
+}
+
+/**
+ * Whether the node is in the ring, and the cluster does not roll its join back. A host whose join has failed stops its engine, and
+ * this node sees that only with the next ring.
+ */
+async function staysInRing(self: Node, nodeId: number, signal: AbortSignal): Promise<boolean> {
+  const { clock } = self;
+  for (
+    const end = clock.monotonic() + NEXT_RING_MS + allowanceOf(self.engine.status());
+    ;
+    await clock.sleep(POLL_MS, signal)
+  ) {
+    throwIfCancelled(signal);
+    const { members } = await runningStatus(self);
+    if (!members.some((one) => one.nodeId === nodeId && one.state === 'member')) return false;
+    const last = await lastRollout(self.tree);
+    const join = last !== null && joiningOf(last).some((one) => one.nodeId === nodeId) ? last : null;
+    if (join !== null && join.undo !== null) return false;
+    if (!isOpen(join) || clock.monotonic() >= end) return true;
   }
 }
 

@@ -1,13 +1,15 @@
 /**
  * Gives hosts that have joined together their votes, one after the other. Nodes that do not hear each other may run two
- * versions of corosync.conf for a while, and only one of the two parts may have quorum. That is certain only when the versions
- * differ by the vote of one node. So the file that adds several hosts gives them no vote, and each gets its vote by a change of
+ * versions of corosync.conf for a while, and only one of the two parts may have quorum. That is certain when the versions
+ * differ by the vote of one node, or by two added to an even number. So the file that adds several hosts gives them no vote, and each gets its vote by a change of
  * its own once all have joined.
  */
 import { raiseConfigVersion, setNodeKey } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes } from '../../engine/settings.ts';
-import { ConfChanged } from '../../this-node/conf-write.ts';
+import { couldBothHaveQuorum } from '../../quorum/two-quorums.ts';
+import { ConfChanged, modelOf } from '../../this-node/conf-write.ts';
 import type { Clock, TreeAccess } from '../../this-node/node.ts';
 import type { Look } from '../../rollout/follower.ts';
 import { voteStages } from '../../rollout/joining.ts';
@@ -20,6 +22,7 @@ import { beginRollout, endedRollouts, RolloutOpen } from '../../rollout/store.ts
 const SUCCESSION_MS = 2_000;
 /** The nodes wait this long after a failure before they try again. Milliseconds. */
 const PAUSE_MS = 30_000;
+const PAIRS_FROM_NODES = 8;
 
 interface Owed {
   readonly nodeIds: readonly number[];
@@ -41,18 +44,38 @@ export function owedVotes(ended: readonly Rollout[], conf: string): Owed | null 
   return last === undefined || nodeIds.length === 0 ? null : { nodeIds, author: last.author };
 }
 
-/** Returns the file with a vote for the first of these nodes that is in the ring; null while none of them is. Pure. */
+/**
+ * Returns the file with a vote for the first of these nodes that is in the ring; null while none of them is. In a large cluster, where
+ * a change takes seconds, the second node gets its vote too if the two files cannot give quorum to two parts. Pure.
+ */
 export function withNextVote(conf: string, voteless: readonly number[], ring: ReadonlySet<number>): ConfChange | null {
-  const next = voteless.find((nodeId) => ring.has(nodeId));
-  const edited = next === undefined ? null : setNodeKey(conf, next, 'quorum_votes', '1');
-  if (edited?.ok !== true) return null;
+  const present = voteless.filter((nodeId) => ring.has(nodeId));
+  const pair = ring.size >= PAIRS_FROM_NODES ? withVotes(conf, voteless, present.slice(0, 2)) : null;
+  if (pair !== null && !couldBothHaveQuorum(modelOf(conf), modelOf(pair.after))) return pair;
+  return withVotes(conf, voteless, present.slice(0, 1));
+}
+
+function withVotes(conf: string, voteless: readonly number[], voters: readonly number[]): ConfChange | null {
+  let text = conf;
+  for (const nodeId of voters) {
+    const edited = setNodeKey(text, nodeId, 'quorum_votes', '1');
+    if (!edited.ok) return null;
+    text = edited.value;
+  }
+  if (voters.length === 0) return null;
   const { configVersion: fromVersion, nodes } = listedNodes(conf);
-  const name = nodes.find(({ nodeId }) => nodeId === next)?.name ?? `node ${next}`;
-  const { text: after, version } = raiseConfigVersion(edited.value, fromVersion);
+  const names = voters.map((voter) => nodes.find(({ nodeId }) => nodeId === voter)?.name ?? `node ${voter}`);
+  const { text: after, version } = raiseConfigVersion(text, fromVersion);
   return {
-    ...{ kind: 'conf', fromVersion, version, before: conf, after, method: 'reload' },
-    ...{ sentences: [`${name} votes from now on.`], asked: `Give ${name} its vote` },
-    voteless: voteless.filter((nodeId) => nodeId !== next),
+    kind: 'conf',
+    fromVersion,
+    version,
+    before: conf,
+    after,
+    method: 'reload',
+    sentences: names.map((name) => `${name} votes from now on.`),
+    asked: `Give ${listed(names)} ${voters.length === 1 ? 'its vote' : 'their votes'}`,
+    voteless: voteless.filter((nodeId) => !voters.includes(nodeId)),
   };
 }
 

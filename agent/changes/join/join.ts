@@ -1,4 +1,5 @@
 /** The new node's part of a join: takes the cluster's configuration and, once quorate, the cluster's tree. */
+import { allowanceMs } from '../../engine/allowance.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import type { JoinTicket } from './add-node.ts';
 import { bringBelongings, readBelongings } from './belongings.ts';
@@ -52,6 +53,8 @@ export async function joinCluster(node: Node, ticket: JoinTicket, watcher: Watch
 async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<void> {
   const { paths, services } = node;
   const procedure = new Procedure(joinSteps(node, ticket.engine), watcher);
+  const allowance = allowanceMs(ticket.engine, modelOf(ticket.conf).nodelist.length);
+  const withinMs = JOIN_DEADLINE_MS + allowance;
   let isChanged = false;
   try {
     await procedure.step('check', (say) => {
@@ -69,7 +72,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
       return files;
     });
     await procedure.step('stop', async (say) => {
-      node.files.noteJoin(ticket.nodeId);
+      node.files.noteJoin(ticket.nodeId, allowance);
       isChanged = true;
       await services.stop('pmxcfs');
       say('stopped');
@@ -99,13 +102,13 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
     });
     const begun = node.clock.monotonic();
     await procedure.step('member', async (say) => {
-      const ring = await waitFor(node, watcher.signal, JOIN_DEADLINE_MS, 'this node did not become a member', () =>
+      const ring = await waitFor(node, watcher.signal, withinMs, 'this node did not become a member', () =>
         lookForMembership(node, ticket.nodeId),
       );
       say(`member of ring ${ring}`);
     });
     await procedure.step('sync', async (say) => {
-      const left = Math.max(JOIN_DEADLINE_MS - (node.clock.monotonic() - begun), 10_000);
+      const left = Math.max(withinMs - (node.clock.monotonic() - begun), 10_000);
       const entries = await waitFor(node, watcher.signal, left, 'the tree was not in sync', async () => {
         const tree = await node.tree.status();
         if (tree === null) return { missing: 'pmxcfs does not answer' };

@@ -4,6 +4,7 @@
  * members and the new nodes then finish the join by themselves (rollout/joining.ts, rollout/newcomer.ts). This module has no
  * sockets and files: it calls both sides through ports.
  */
+import { allowanceMs } from '../../engine/allowance.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
 import type { JoinTicket } from './add-node.ts';
 import { listed } from '../../conf/named-node.ts';
@@ -57,6 +58,8 @@ export interface JoinPorts {
 /** How long it may take until every member sees a new node, and until that has its vote. Milliseconds. */
 const VISIBLE_MS = 20_000;
 const POLL_MS = 250;
+/** Each look makes every member write a report on all nodes. */
+const POLL_PER_NODE_MS = 30;
 
 /**
  * Resolves when all hosts are members. Rejects with a sentence that names the host which could not join, and says what has become of
@@ -74,7 +77,7 @@ export async function leadJoin(ports: JoinPorts): Promise<void> {
     joined.push(...ended.joined);
     if (ended.failure !== null) throw failed(ended.failure, joined, hosts.length);
   }
-  await untilSeen(ports, joined);
+  await untilSeen(ports, joined, engine);
 }
 
 /** Puts the first failure and its effects on all hosts into one error. */
@@ -148,7 +151,7 @@ async function joinTogether(
       member.undoAddNode(nodeId).then(
         () => earlier,
         (reason: unknown) =>
-          `${name} may still be in corosync.conf (${sentence(reason)}). To take it out, run on a member: pvecm undoadd ${nodeId}`,
+          `${member.name} did not confirm the rollback (${sentence(reason)}). If "pvecm nodes" still lists ${name} in a minute, run on a member: pvecm undoadd ${nodeId}`,
       ),
     );
   };
@@ -173,7 +176,11 @@ async function joinTogether(
 }
 
 /** Several hosts get their votes one after the other once they are members (changes/join/first-votes.ts). */
-async function untilSeen({ clock, member, onlookers, onStep }: JoinPorts, nodes: readonly Joined[]): Promise<void> {
+async function untilSeen(
+  { clock, member, onlookers, onStep }: JoinPorts,
+  nodes: readonly Joined[],
+  engine: EngineKind | null,
+): Promise<void> {
   if (onlookers.length === 0) return;
   const names = namesOf(nodes);
   const step = {
@@ -183,12 +190,13 @@ async function untilSeen({ clock, member, onlookers, onStep }: JoinPorts, nodes:
   const output: string[] = [];
   const say = (state: Step['state']): void => onStep(member.name, { ...step, state, output: [...output] });
   say('running');
-  const end = clock.monotonic() + VISIBLE_MS * nodes.length;
+  const end = clock.monotonic() + (VISIBLE_MS + allowanceMs(engine ?? 'corosync', onlookers.length)) * nodes.length;
+  const pollMs = Math.max(POLL_MS, POLL_PER_NODE_MS * onlookers.length);
   const blind: string[] = [];
   await Promise.all(
     onlookers.map(async ({ name, voters }) => {
       let missing = nodes;
-      for (; missing.length > 0 && clock.monotonic() < end; await clock.sleep(POLL_MS)) {
+      for (; missing.length > 0 && clock.monotonic() < end; await clock.sleep(pollMs)) {
         const seen = await voters();
         if (seen === null) break;
         missing = nodes.filter(({ nodeId }) => !seen.includes(nodeId));

@@ -2,6 +2,7 @@
  * Finishes a join whose leading process has died, for instance by a power cut: the host stays a member, or becomes what it was.
  * Runs inside pmxcfs of that host.
  */
+import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { isLiving } from '../../node/process-state.ts';
 import { TREE_CONF } from '../../this-node/conf-write.ts';
@@ -42,7 +43,7 @@ export async function lookAfterJoin({
   if (join === null || isLiving(join.process)) return;
   const state = await tree.status();
   const isCurrent = state?.mode === 'cluster' && state.synced && state.writability.kind === 'writable';
-  const lateMs = lateBy(join, instant(), waitedMs());
+  const lateMs = lateBy(join, instant(), waitedMs() - allowanceOf(status()));
   const step = newcomersStep(join, {
     ...{ isCurrent, lateMs },
     isMet: status().members.some(({ local, state: ring }) => !local && ring === 'member'),
