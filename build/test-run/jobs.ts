@@ -49,6 +49,7 @@ export function fileJob(file: string, { env, runEnds }: JobOptions): Job {
   return {
     name: file,
     inBackground,
+    isAlone: file === 'test/node/sixteen-nodes.long.test.ts',
     ...(needsPreparation(file) && { after: lastNeedOf(file) }),
     run: () =>
       runFile(file, {

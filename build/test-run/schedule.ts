@@ -13,6 +13,8 @@ export interface Job {
   readonly inBackground: boolean;
   /** The name of a job that must have ended before this one begins. */
   readonly after?: string;
+  /** The job fills the machine. It runs in the foreground after all others. */
+  readonly isAlone?: boolean;
   run(): Promise<{ readonly tests: readonly TestResult[]; readonly output: string }>;
 }
 
@@ -56,6 +58,11 @@ export async function runJobs(jobs: readonly Job[], limits: Limits): Promise<Job
   const beginMore = (): void => {
     for (const job of waiting) {
       if (countOf(job.inBackground) >= (job.inBackground ? availableParallelism() : places) || isOpen(job.after))
+        continue;
+      if (
+        job.isAlone === true &&
+        [...waiting, ...running].some((other) => !other.inBackground && other.isAlone !== true)
+      )
         continue;
       waiting.delete(job);
       if (Date.now() > limits.lastBeginning) {

@@ -19,8 +19,8 @@ const USAGE = `usage: npm run lab -- COMMAND [--dir DIRECTORY]
   status [--json]    show the nodes
   exec NODE -- COMMAND [ARGUMENTS]
                      run a command on a node
-  kill NODE          end a node's processes at once
-  start NODE         boot it again
+  kill NODE...       end a node's processes at once
+  start NODE...      boot it again
   cut NODE...        cut nodes off from the others, not from each other (as root)
   heal               undo every cut
 
@@ -120,7 +120,7 @@ function checkNames(command: CommandName, names: readonly string[], rest: readon
   }
   if (rest !== null) throw new UsageError(`${command} takes nothing after "--".`);
   if (command === 'kill' || command === 'start') {
-    if (names.length !== 1) throw new UsageError(`${command} takes one node.`);
+    if (names.length === 0) throw new UsageError(`${command} takes one node or more.`);
   } else if (command === 'cut') {
     if (names.length === 0) throw new UsageError('cut takes the nodes to cut off.');
   } else if (names.length > 0) throw new UsageError(`${command} does not take ${names.join(' ')}.`);
@@ -152,10 +152,10 @@ async function main(): Promise<number> {
     case 'exec':
       return exec(line);
     case 'kill':
-      await (await needLab(line)).kill(line.names[0] ?? '');
+      await (await needLab(line)).kill(...line.names);
       return 0;
     case 'start':
-      await (await needLab(line)).start(line.names[0] ?? '');
+      await (await needLab(line)).start(...line.names);
       return 0;
     case 'cut':
       await (await needLab(line)).cut(line.names);

@@ -1,4 +1,5 @@
 /** Forms the cluster of a lab: installs the agent on all nodes over SSH, creates the cluster, and joins the others. */
+import { allowanceMs } from '../../agent/engine/allowance.ts';
 import type { AgentEvents, NodeReport } from '../../agent/rpc/api.ts';
 import { bootstrapAgent } from '../host/agent/bootstrap.ts';
 import { openAgent } from '../host/agent/client.ts';
@@ -14,6 +15,10 @@ const CLUSTER_NAME = 'lab';
 
 /** Parallel uploads: unpacking a runtime keeps a core busy. */
 const UPLOADS_AT_ONCE = 2;
+/** A small lab grows as most clusters do. In a larger one, hosts that join together share one new ring. */
+const ONE_BY_ONE = 5;
+/** Each group fills the cluster up to a multiple of this. From an even number of votes, two hosts get their votes at a time. */
+const GROUP_STEP = 8;
 const CONNECT_MS = 10_000;
 /** Corosync needs 2.7 s for three nodes from a cold start, 7.5 s for nine (measured), and joins are done by then. */
 const READY_MS = 60_000;
@@ -52,11 +57,13 @@ export async function form(options: FormOptions): Promise<void> {
       await createOn(need(wanted[0]), options);
       members.add(wanted[0]);
     }
-    for (const name of wanted) {
-      if (members.has(name)) continue;
-      await settle(options, reached, members);
-      await join(options, need(name), [...members].map(need));
-      members.add(name);
+    const waiting = wanted.filter((name) => !members.has(name));
+    const isSmall = wanted.length <= ONE_BY_ONE;
+    while (waiting.length > 0) {
+      const group = waiting.splice(0, isSmall ? 1 : GROUP_STEP - (members.size % GROUP_STEP));
+      await settle(options, [...members, ...group].map(need), members);
+      await join(options, group.map(need), [...members].map(need));
+      for (const name of group) members.add(name);
     }
     await settle(options, reached, members);
     for (const { agent } of reached) agent.close();
@@ -116,16 +123,24 @@ async function createOn({ node, agent }: ConnectedNode, options: FormOptions): P
   await withLogs(options, node.name, () => agent.createCluster(`lab-create-${process.pid}`, request));
 }
 
-async function join(options: FormOptions, newcomer: ConnectedNode, members: readonly ConnectedNode[]): Promise<void> {
-  const [member, ...others] = members;
-  if (member === undefined) throw new Error('There is no member to join.');
-  const { name, address } = newcomer.node;
-  options.onProgress(`${name}: joining the cluster`);
+async function join(
+  options: FormOptions,
+  newcomers: readonly ConnectedNode[],
+  members: readonly ConnectedNode[],
+): Promise<void> {
+  const [member] = members;
+  const name = newcomers[0]?.node.name;
+  if (member === undefined || name === undefined) throw new Error('A join needs a member and a new node.');
+  for (const { node } of newcomers) options.onProgress(`${node.name}: joining the cluster`);
   await withLogs(options, name, () =>
     joinHosts({
       member: member.agent,
-      newcomers: [{ agent: newcomer.agent, request: { ...requestOf(name, []), addresses: [{ link: 0, address }] } }],
-      others: others.map(({ agent }) => agent),
+      newcomers: newcomers.map(({ agent, node }) => ({
+        agent,
+        request: { ...requestOf(node.name, []), addresses: [{ link: 0, address: node.address }] },
+      })),
+      // `settle` asks the other members afterwards.
+      others: [],
       operation: `lab-join-${name}-${process.pid}`,
       onStep: () => undefined,
       signal: new AbortController().signal,
@@ -147,7 +162,7 @@ async function settle(
   reached: readonly ConnectedNode[],
   members: ReadonlySet<string>,
 ): Promise<void> {
-  const { kind, nodes } = options.status();
+  const { engine, kind, nodes } = options.status();
   const away = nodes.filter((node) => node.cut || node.state === 'stopped').map((node) => node.name);
   const look = async ({ node, agent }: ConnectedNode): Promise<string | null> => {
     let report: NodeReport;
@@ -160,15 +175,16 @@ async function settle(
     if (missing === null || !away.includes(node.name)) return missing;
     return `${missing} (it is cut off: "npm run lab -- heal" reconnects it)`;
   };
-  for (const deadline = performance.now() + READY_MS; ;) {
+  const withinMs = READY_MS + allowanceMs(engine, nodes.length);
+  for (const deadline = performance.now() + withinMs; ;) {
     const found = await Promise.all(reached.map(async (one) => ({ name: one.node.name, missing: await look(one) })));
     const missing = found.filter((one) => one.missing !== null);
     if (missing.length === 0) return;
     if (performance.now() > deadline) {
       const lines = missing.map((one) => `  ${one.name}: ${one.missing}. Its logs are in ${options.logsOf(one.name)}.`);
-      throw new Error(`The lab is up, but not ready after ${READY_MS / 1000} s:\n${lines.join('\n')}`);
+      throw new Error(`The lab is up, but not ready after ${withinMs / 1000} s:\n${lines.join('\n')}`);
     }
-    await pause(150);
+    await pause(Math.max(150, 30 * reached.length));
   }
 }
 

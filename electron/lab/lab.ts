@@ -38,8 +38,9 @@ export interface LabStatus {
 
 export interface Lab {
   status(): Promise<LabStatus>;
-  kill(name: string): Promise<void>;
-  start(name: string): Promise<void>;
+  /** Several nodes lose their power, or boot, at the same time. */
+  kill(...names: readonly string[]): Promise<void>;
+  start(...names: readonly string[]): Promise<void>;
   cut(names: readonly string[]): Promise<void>;
   heal(): Promise<void>;
 }

@@ -26,7 +26,7 @@ import {
   readState,
   writeState,
 } from './state.ts';
-import type { LabPaths, LabState } from './state.ts';
+import type { LabPaths, LabState, NodeState } from './state.ts';
 
 /** An installed package has a built program (build/npm-package.ts). */
 const DAEMON = `node-daemon${extname(import.meta.url)}`;
@@ -61,6 +61,15 @@ function openedLab(paths: LabPaths): Lab {
       () => undefined,
       () => work(needState(paths)),
     );
+  const onEach = (
+    verb: string,
+    names: readonly string[],
+    work: (state: LabState, node: NodeState) => Promise<void>,
+  ): Promise<void> =>
+    locked(`${verb} ${names.join(' ')}`, async (state) => {
+      const nodes = names.map((name) => needNode(state, name));
+      await allEnded(nodes.map((node) => work(state, node)));
+    });
   const regroup = async (state: LabState, nodes: LabState['nodes']): Promise<void> => {
     const next = { ...state, nodes };
     await backendOf(state).partition(next);
@@ -68,8 +77,8 @@ function openedLab(paths: LabPaths): Lab {
   };
   return {
     status: async () => statusOf(paths, needState(paths), (await lockPurpose(paths.id)) === 'up'),
-    kill: (name) => locked(`kill ${name}`, (state) => backendOf(state).end(paths, needNode(state, name))),
-    start: (name) => locked(`start ${name}`, (state) => backendOf(state).boot(paths, state, needNode(state, name))),
+    kill: (...names) => onEach('kill', names, (state, node) => backendOf(state).end(paths, node)),
+    start: (...names) => onEach('start', names, (state, node) => backendOf(state).boot(paths, state, node)),
     cut: (names) =>
       locked('cut', async (state) => {
         const { whyNoCut } = backendOf(state);
@@ -161,15 +170,18 @@ export async function bringUp(options: BringUpOptions, onProgress: Progress): Pr
 async function bootAll(paths: LabPaths, state: LabState, onProgress: Progress): Promise<void> {
   const backend = backendOf(state);
   await backend.prepare(paths, state);
-  const boots = await Promise.allSettled(
+  await allEnded(
     state.nodes.map(async (node) => {
       if (backend.isRunning(paths, node)) return;
       await backend.boot(paths, state, node);
       onProgress(`${node.name} has booted, SSH at ${node.address} port ${state.port}`);
     }),
   );
-  // Only when all are done: a lab that is taken down because one failed would leave those that still boot.
-  for (const boot of boots) if (boot.status === 'rejected') throw boot.reason;
+}
+
+/** Rejects only when all are done: a lab that is taken down because one node failed would leave those that still boot. */
+async function allEnded(jobs: readonly Promise<void>[]): Promise<void> {
+  for (const job of await Promise.allSettled(jobs)) if (job.status === 'rejected') throw job.reason;
 }
 
 async function chooseKind(options: BringUpOptions, onProgress: Progress): Promise<LabState['kind']> {

@@ -6,8 +6,11 @@ import { join } from 'node:path';
 import { buildSync } from 'esbuild';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
-import { bringUp, enterNode, takeDown } from '../../electron/lab/open.ts';
+import { bringUp, enterNode, takeDown, type Progress } from '../../electron/lab/open.ts';
+import type { Lab } from '../../electron/lab/lab.ts';
 import { labPaths } from '../../electron/lab/state.ts';
+import { otherAgent } from '../node/broken-agent.ts';
+import { installAgent } from '../node/install-agent.ts';
 import type { Work } from './fs-work.ts';
 
 const PROGRAMS = ['fs-work', 'etcd-work'] as const;
@@ -17,17 +20,29 @@ const RUNTIME = '$(ls -d /var/lib/ringmaster/runtimes/*/node | head -n 1)';
 /** The name ends with the bench's process and a random part. */
 const NAME = 'ringmaster-bench-';
 
+const agentBundle = (): Promise<string> => buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']);
+
 export class BenchLab {
   readonly directory = mkdtempSync(join(tmpdir(), `${NAME}${process.pid}-`));
   names: readonly string[] = [];
+  /** When `lab up` ended last. Milliseconds since 1970. */
+  readyAt = 0;
 
-  async up(engine: EngineKind, nodes: number): Promise<void> {
+  /** Makes a lab of so many nodes, or adds nodes to the present one. `onProgress` gets the lines of `lab up`. */
+  async up(engine: EngineKind, nodes: number, onProgress: Progress = () => undefined): Promise<Lab> {
     await removeLeftOver();
-    const bundleDirectory = buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']);
+    const bundleDirectory = agentBundle();
     const options = { directory: this.directory, nodes, free: 0, engine, bundleDirectory, rootless: false };
-    const lab = await bringUp(options, () => undefined);
+    const lab = await bringUp(options, onProgress);
+    this.readyAt = Date.now();
     this.names = (await lab.status()).nodes.map(({ name }) => name);
     for (const name of this.names) installPrograms(join(labPaths(this.directory).node(name), 'root/bench'));
+    return lab;
+  }
+
+  /** Installs a copy of the agent with another version on a node, as the app does. */
+  async installOtherAgent(lab: Lab, name: string): Promise<void> {
+    await installAgent(await lab.status(), name, otherAgent(await agentBundle(), this.directory));
   }
 
   async down(): Promise<void> {

@@ -9,7 +9,7 @@
  * Every measurement has a warm-up, because daemons run for months and V8 compiles for the first seconds. The first row
  * has none: it shows daemons that have just started.
  */
-import { readdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
@@ -18,6 +18,7 @@ import { BenchLab } from './bench-lab.ts';
 import { EtcdPeer, findEtcd } from './etcd.ts';
 import type { EtcdWork } from './etcd-work.ts';
 import type { Steady } from './fs-work.ts';
+import { processorUs } from './node-load.ts';
 import type { Rates } from './rates.ts';
 import { median } from './ring-measures.ts';
 import type { EngineKind } from '../../agent/node/engine-preference.ts';
@@ -328,13 +329,6 @@ class FileBench {
     console.log(line(what, ...cells));
   }
 }
-
-/** Processor time of all threads of a process in microseconds. /proc/PID/stat counts in steps of 10 ms. */
-const processorUs = (pid: number): number =>
-  readdirSync(`/proc/${pid}/task`).reduce(
-    (sum, thread) => sum + Number(readFileSync(`/proc/${pid}/task/${thread}/schedstat`, 'latin1').split(' ')[0]) / 1000,
-    0,
-  );
 
 const now = (): number => Number(process.hrtime.bigint()) / 1e6;
 

@@ -4,6 +4,7 @@ import { benchEngines } from './engines.ts';
 import { benchFirstPicture } from './first-picture.ts';
 import { benchFrames } from './frames.ts';
 import { benchFs } from './fs.ts';
+import { benchNodes } from './nodes.ts';
 import { benchRing } from './ring.ts';
 import { benchSizes } from './sizes.ts';
 
@@ -13,6 +14,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   'first-picture': benchFirstPicture,
   frames: benchFrames,
   fs: benchFs,
+  nodes: benchNodes,
   ring: benchRing,
   sizes: benchSizes,
 };

@@ -33,7 +33,7 @@ export function askMembership(directory: string, node: string): Membership {
 }
 
 /** The root directory of the node, as this machine sees it. Null while the node is off. */
-function rootOf(directory: string, node: string): string | null {
+export function rootOf(directory: string, node: string): string | null {
   const paths = labPaths(directory);
   if (readState(paths)?.kind === 'processes') return paths.node(node);
   const init = runningInit(paths, node);

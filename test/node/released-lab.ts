@@ -1,9 +1,8 @@
 /** A lab of three nodes with the agent of the first release, which tests upgrade to the present agent. */
 import assert from 'node:assert/strict';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
-import { bootstrapAgent } from '../../electron/host/agent/bootstrap.ts';
-import { openConnection } from '../../electron/host/ssh/connection.ts';
 import type { LabStatus } from '../../electron/lab/lab.ts';
+import { installAgent } from './install-agent.ts';
 import { LabNodes } from './lab-nodes.ts';
 import { releasedAgent } from './released-agent.ts';
 
@@ -27,17 +26,7 @@ export class ReleasedLab extends LabNodes {
 
   /** Installs the present agent, or another one, over SSH, as the app does it. */
   async upgrade(name: string, bundle = this.bundle): Promise<void> {
-    const { user, identityFile, knownHostsFile, nodes } = this.nodes;
-    const node = nodes.find((one) => one.name === name);
-    assert.ok(node);
-    const opened = await openConnection(
-      { address: node.address, port: node.port, user, identityFile },
-      { knownHostsFiles: [knownHostsFile], timeoutMs: 10_000, userConfig: '', agent: null },
-    );
-    assert.ok(opened.ok, JSON.stringify(opened));
-    const outcome = await bootstrapAgent(opened.value, bundle, () => undefined);
-    opened.value.close();
-    assert.ok(outcome.ok, JSON.stringify(outcome));
-    assert.equal(this.versionOn(name), outcome.value.version);
+    const version = await installAgent(this.nodes, name, bundle);
+    assert.equal(this.versionOn(name), version);
   }
 }
