@@ -82,8 +82,6 @@ const TAKEN_ON_BOTH = [
   'a key file that is missing',
   'a folder as key file',
   'secauth: yes',
-  // mv(1) removes the file and creates a new one. It writes no text that could be refused.
-  'an empty file',
 ];
 const TAKEN: Readonly<Record<EngineKind, readonly string[]>> = {
   totem: TAKEN_ON_BOTH,

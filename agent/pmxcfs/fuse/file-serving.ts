@@ -3,7 +3,8 @@
  * through.
  */
 import { BriefMap } from '../../totem/brief-map.ts';
-import { LIMITS, type Operation } from '../../tree/types.ts';
+import { LIMITS, ROOT_INODE, type Operation } from '../../tree/types.ts';
+import { CONF } from '../checked-tree.ts';
 import { hasOpen, hasOpenInode, isCrashing, isSameProcess } from './callers.ts';
 import { mayBeDraft, type Draft, type Drafts } from './drafts.ts';
 import { contentsOf, resizeBuffer, resized, writeToBuffer, type Handle, type Handles } from './handles.ts';
@@ -195,6 +196,8 @@ export class FileServing {
     // The file existed already: it is truncated if the caller asked for that, and otherwise written to as it is.
     if (hasContents && handle.truncates) handle.dirty = true;
     else if (hasContents) handle.buffer = null;
+    // mv(1) of an empty file writes nothing. Its close must still have the text checked, so that the former file returns.
+    else if (handle.buffer !== null && this.#inodes.tree.child(ROOT_INODE, CONF)?.inode === inode) handle.dirty = true;
     return waiting ?? [];
   }
 
