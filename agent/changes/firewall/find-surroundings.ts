@@ -4,7 +4,7 @@
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { bundledLinks, model, networkOf, parse, remembered, restingHost } from '../../conf/index.ts';
+import { bundledLinks, cmapOf, model, networkOf, parse, remembered, restingHost } from '../../conf/index.ts';
 import { readRange, type PortRange } from '../../firewall/conf/index.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 import type { OwnAddress } from '../../node/network-addresses.ts';
@@ -37,11 +37,14 @@ const KNOWN_MS = 60_000;
 
 const partsOf = remembered((text) => {
   const conf = model(parse(text));
+  const witnessPort = conf.quorum.device?.port ?? USUAL.first;
   return {
     nodes: conf.nodelist.flatMap(({ addresses }) => addresses.map(({ address }) => address)),
     witnesses: [conf.quorum.device?.host ?? null, restingHost(text)].filter((host) => host !== null),
     // With multicast the port below is used too (corosync.conf(5), mcastport).
     ports: bundledLinks(conf, 'knet').map(({ port }): PortRange => ({ first: port - 1, last: port })),
+    witnessPorts: witnessPort === USUAL.first ? [] : [{ first: witnessPort, last: witnessPort }],
+    usesSctp: [...cmapOf(parse(text))].some(([key, value]) => key.endsWith('.knet_transport') && value === 'sctp'),
   };
 });
 
@@ -67,7 +70,8 @@ export class SurroundingsFinder {
     return ok({
       nodes: known.toSorted(),
       witnesses: witnesses.flat().toSorted(),
-      clusterPorts: [USUAL, ...parts.flatMap(({ ports }) => ports)],
+      clusterPorts: [USUAL, ...parts.flatMap(({ ports, witnessPorts }) => [...ports, ...witnessPorts])],
+      ...(parts.some(({ usesSctp }) => usesSctp) && { usesSctp: true }),
       isWitness: this.#ports.isWitness(),
       sshPorts: await this.#sshPorts(),
       localNetwork: this.#ports

@@ -27,6 +27,7 @@ const VOTES = 'The nodes of a cluster are always let through to their witness.';
 /** The port of the witness, for both engines. */
 const WITNESS_PORT = 5403;
 
+const SCTP = 132;
 const [IGMP, ICMP_TYPES] = [2, { [ICMP]: [3, 4, 11, 12], [ICMPV6]: [1, 2, 3, 4, 130, 131, 132, 143] }];
 const NEIGHBOUR_TYPES = [133, 134, 135, 136, 137];
 
@@ -68,6 +69,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
     { traffic: traffic(UDP, { toPorts: around.clusterPorts }) },
     { traffic: traffic(TCP, { toPorts: [...around.clusterPorts, ...ssh] }) },
   ];
+  const sctp = { traffic: traffic(SCTP, { toPorts: around.clusterPorts }) };
   const everyWay = (['in', 'out'] as const).flatMap((direction) => [
     ...[ICMP, ICMPV6].flatMap((protocol) =>
       (ICMP_TYPES[protocol] ?? []).map((icmpType) =>
@@ -79,6 +81,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
       ? NEIGHBOUR_TYPES.map((icmpType) => given(direction, NEIGHBOURS, { traffic: traffic(ICMPV6, { icmpType }) }))
       : []),
     given(direction, CLUSTER, { ...ring, ...(direction === 'in' ? fromNear : toNear) }),
+    ...(around.usesSctp ? [given(direction, CLUSTER, { ...sctp, ...(direction === 'in' ? fromNear : toNear) })] : []),
     given(direction, CLUSTER, { ...others, ...(direction === 'in' ? fromNodes : toNodes) }),
   ]);
   const dhcp = (direction: Direction, [v4, v6]: readonly [number, number], [to4, to6]: readonly [number, number]) => [

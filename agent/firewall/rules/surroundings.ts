@@ -20,6 +20,8 @@ export interface Surroundings {
   readonly isWitness: boolean;
   /** Ports of the ring, of Corosync, of network tests and of witnesses, with TCP and UDP. */
   readonly clusterPorts: readonly PortRange[];
+  /** A link of the ring uses SCTP on these ports (knet_transport). */
+  readonly usesSctp?: true;
   /** Ports on which sshd listens. */
   readonly sshPorts: readonly number[];
   readonly loggedIn: readonly Login[];
