@@ -8,7 +8,6 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { ReachedNode } from '../../agent/changes/keep-running/reach-nodes.ts';
 import { storeDevices, tryDevices } from '../../agent/changes/keep-running/set-up-fencing.ts';
 import { readFencing } from '../../agent/changes/keep-running/typed-fencing.ts';
 import { lengthenWait, setWait } from '../../agent/changes/keep-running/watchdog-wait.ts';
@@ -46,7 +45,7 @@ function suite(): void {
   const addresses = ['127.0.0.11', '127.0.0.12'];
   const login = { lanplus: '1', cipher: '3', username: 'admin', password: PASSWORD };
   const part = { askDevice, installFenceAgent: () => Promise.resolve(), ownController: () => Promise.resolve(null) };
-  const reached = ['pve1', 'pve2'].map((name) => ({ name, part })) as unknown as ReachedNode[];
+  const reached = ['pve1', 'pve2'].map((name) => ({ name, part }));
   const tried = (typed: string) => {
     const read = readFencing(['fence_ipmilan', ...typed.split(' ')]);
     assert.ok(read.ok && read.value.kind === 'agent');

@@ -15,7 +15,6 @@ import { stopKept, type KeptPorts } from '../../agent/guests/kept/resource-actio
 import { formerNodes, type TakeOverView } from '../../agent/guests/kept/take-over.ts';
 import { readConfiguration } from '../../agent/pacemaker/configuration.ts';
 import { prepareWatchdogs } from '../../agent/changes/keep-running/set-up-watchdogs.ts';
-import type { ReachedNode } from '../../agent/changes/keep-running/reach-nodes.ts';
 import { withDevice } from '../../agent/conf/index.ts';
 import { layered, storedOptions } from '../../agent/pacemaker/fencing/device-options.ts';
 import { watchdogSettings, type Sbd } from '../../agent/pacemaker/fencing/sbd.ts';
@@ -323,7 +322,7 @@ void test('Pacemaker waits longer before any node has the longer timeout', async
   }));
   const { watchdogs } = plan({ nodes: withSbd(null, sbd(), sbd()) }, ['100'], { ...WATCHDOG, timeoutS: 35 });
   assert.ok(watchdogs);
-  assert.deepEqual(await prepareWatchdogs(reached as unknown as ReachedNode[], watchdogs), ['pve2', 'pve3']);
+  assert.deepEqual(await prepareWatchdogs(reached, watchdogs), ['pve2', 'pve3']);
   assert.deepEqual(calls, ['wait 70', 'wait 70', 'wait 70', 'sbd 35', 'sbd 35', 'sbd 35']);
 });
 

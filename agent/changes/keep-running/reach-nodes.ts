@@ -21,6 +21,12 @@ export interface ReachedNode {
   close(): void;
 }
 
+/** A node of which only these functions are called. */
+export interface NodeWith<Call extends keyof HaNodePart> {
+  readonly name: string;
+  readonly part: Pick<HaNodePart, Call>;
+}
+
 export function reachNodes(self: Node, say: Say): readonly ReachedNode[] {
   const members = self.engine.status()?.members ?? [];
   return members.map(({ addresses, name, nodeId }): ReachedNode => {

@@ -13,7 +13,7 @@ import {
 import { deviceId, deviceOptionId, deviceXml, notOnItsOwnNode, type WrittenDevice } from '../../pacemaker/written.ts';
 import type { Say } from '../../procedure.ts';
 import type { FenceOrder } from './ha-orders.ts';
-import type { ReachedNode } from './reach-nodes.ts';
+import type { NodeWith } from './reach-nodes.ts';
 import { monotonicMs } from '../../node/monotonic.ts';
 
 /** Ask this many devices at a time, because a management controller takes few connections. */
@@ -21,13 +21,14 @@ const MOST_ASKING = 3;
 const WORKS_MS = 60_000;
 const LOOK_MS = 500;
 
+type AskingNode = NodeWith<'askDevice' | 'installFenceAgent' | 'ownController'>;
 type AgentOrder = Extract<FenceOrder, { kind: 'agent' }>;
 
 /**
  * Asks the device of each node whether it belongs to that node. Changes nothing. Rejects with a sentence when one does not.
  */
 export async function tryDevices(
-  reached: readonly ReachedNode[],
+  reached: readonly AskingNode[],
   order: AgentOrder,
   say: Say,
 ): Promise<readonly WrittenDevice[]> {
@@ -92,8 +93,8 @@ export function formerOptions(
 
 /** Tests the device from the other nodes too, because each of them may have to reset the node. */
 async function tryFromOthers(
-  reached: readonly ReachedNode[],
-  { name, part }: ReachedNode,
+  reached: readonly AskingNode[],
+  { name, part }: AskingNode,
   agent: string,
   own: Readonly<Record<string, string>>,
 ): Promise<TriedDevice[]> {

@@ -4,12 +4,15 @@ import { presentConfiguration, setProperty } from '../../pacemaker/pacemaker.ts'
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { WatchdogWork } from './plan-watchdogs.ts';
-import type { ReachedNode } from './reach-nodes.ts';
+import type { NodeWith, ReachedNode } from './reach-nodes.ts';
 import { allowFencing, until } from './set-up-fencing.ts';
 import { setWait } from './watchdog-wait.ts';
 
 /** Runs before Pacemaker is installed or started. Resolves to the nodes on which Pacemaker runs already. */
-export async function prepareWatchdogs(reached: readonly ReachedNode[], work: WatchdogWork): Promise<string[]> {
+export async function prepareWatchdogs(
+  reached: readonly NodeWith<'lengthenWait' | 'useWatchdog'>[],
+  work: WatchdogWork,
+): Promise<string[]> {
   const own = reached.filter(({ name }) => work.nodes.includes(name));
   const running: string[] = [];
   for (const { name, part } of own) if (await part.lengthenWait(work.times)) running.push(name);
