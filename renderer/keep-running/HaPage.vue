@@ -115,7 +115,7 @@ const keyOf = ({ id }: HaRule): string => id;
       <Banner v-if="error !== null" tone="warn">{{ texts.isOld(error) }}</Banner>
       <Banner v-if="!state.isQuorate" tone="bad">{{ texts.noQuorum }}</Banner>
       <Banner v-if="state.isPaused" tone="warn" data-testid="ha-paused">
-        {{ texts.paused }}
+        {{ state.by === 'pacemaker' && state.fencing.kind === 'watchdog' ? texts.pausedBesideSbd : texts.paused }}
         <template #action
           ><Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">{{
             texts.resume

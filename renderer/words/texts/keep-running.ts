@@ -21,6 +21,8 @@ export const texts = {
   by: { pacemaker: 'Pacemaker', proxmox: 'HA of Proxmox VE' },
   summary: (by: Shown, resources: Shown) => `${by} · ${resources}`,
   paused: 'High availability is paused: nothing is started, stopped or reset until you resume it.',
+  pausedBesideSbd:
+    'High availability is paused: nothing is started or stopped until you resume it. sbd cannot be paused, and still resets a node that loses quorum.',
   resume: 'Resume',
   pause: 'Pause',
   pauseTitle: 'Pause high availability?',
