@@ -68,7 +68,7 @@ module.exports = {
           // The app saves its settings as the agent saves its files.
           '^agent/node/durable-file\\.ts$',
           // The app reads Pacemaker on hosts without our agent too.
-          '^agent/pacemaker/(configuration|monitor|fencing/(quorum-risk|sbd|self-reset|times))\\.ts$',
+          '^agent/pacemaker/(configuration|monitor|fencing/(newcomer|quorum-risk|sbd|self-reset|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
           '^agent/guests/own-storages\\.ts$',
           // The groups of Proxmox VE's HA have the same format as its storages.

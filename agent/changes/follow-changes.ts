@@ -37,7 +37,7 @@ import { nodeClock } from '../this-node/clock.ts';
 import { localAddresses } from '../this-node/network.ts';
 import { nodeFiles } from '../this-node/node-files.ts';
 import { nodePackages } from '../this-node/packages/node-packages.ts';
-import { judgeOwnReset } from '../pacemaker/fencing/own-sbd.ts';
+import { judgeOwnReset, whyNoNewKey } from '../pacemaker/fencing/own-sbd.ts';
 import { openWitnessClient } from './witness/client.ts';
 import { openFirewall } from './firewall/open-firewall.ts';
 import { ConfPart } from './edit-conf/conf-part.ts';
@@ -160,6 +160,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   const key = new KeyPart({
     ...{ self, tree, log, disk: keyDisk(layout) },
     engine: { kind, reload },
+    whySelfReset: whyNoNewKey,
     rank: () =>
       engine.status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
   });

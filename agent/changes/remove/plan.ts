@@ -57,6 +57,8 @@ export interface PlannedRemoval {
 export interface RemovalKnown extends Known {
   /** Guests by the name of their node. */
   readonly guestsOf: (node: string) => readonly number[];
+  /** sbd is armed, so the cluster gets no new key. */
+  readonly keepsKey?: boolean;
 }
 
 /** `wanted`: names or ids of nodes. They leave with one change of corosync.conf. */
@@ -95,7 +97,7 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
       ...{ nodeId: first.nodeId, name: nameOf(first), state: first.state, nodes },
       ...{ isLocal: first.local, before, after, guests: [...guests.values()].flat() },
       ...{ regainsQuorum: !status.quorum.quorate, mayGoOnElsewhere: isContested },
-      sentences: sentencesOf(nodes, before, after),
+      sentences: sentencesOf(nodes, before, after, known.keepsKey === true),
       // The warning comes last, because the app asks its question right below it.
       warnings: [
         ...waitingWarning([...waiting.sentences], waiting.nodes),
@@ -156,7 +158,7 @@ function votesAfter(status: EngineStatus, leaving: readonly MemberStatus[]): Vot
   return { present, expected, quorum: Math.floor(expected / 2) + 1 };
 }
 
-function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes): string[] {
+function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes, keepsKey: boolean): string[] {
   const votes = ({ present, expected, quorum }: Votes): string => `${present} of ${expected} votes (${quorum} needed)`;
   const names = nodes.map(({ name }) => name);
   return [
@@ -165,7 +167,9 @@ function sentencesOf(nodes: readonly LeavingNode[], before: Votes, after: Votes)
       .filter(({ state }) => state === 'member')
       .map(({ name }) => `${name} stops its engine and becomes a host of its own, with its own files and guests.`),
     ...absentWords(nodes.filter(({ state }) => state === 'absent').map(({ name }) => name)),
-    `The cluster gets a new key, so that ${nodes.length === 1 ? 'it cannot' : 'none of them can'} return with the old one.`,
+    keepsKey
+      ? 'The cluster keeps its key, because sbd is armed and a new key may cost the quorum.'
+      : `The cluster gets a new key, so that ${nodes.length === 1 ? 'it cannot' : 'none of them can'} return with the old one.`,
     nodes.length === 1
       ? `Its folder nodes/${names.join()} goes to an archive that can be restored; its keys and its status are removed.`
       : `Their folders ${listed(names.map((name) => `nodes/${name}`))} go to an archive that can be restored; their keys and their status are removed.`,

@@ -17,7 +17,8 @@ import { planRemoval, type PlannedRemoval, type RemovalPlan } from './plan.ts';
 import { regainQuorum, withoutQuorum } from './regain-quorum.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { readRemoved } from '../../rollout/news/removed-nodes.ts';
-import { refuseSelfReset, refuseUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
+import { isKeyRefusedForSbd } from '../replace-key/replace-key.ts';
+import { refuseSelfReset, refuseUnderSbd, whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
 
 export interface RemovalOrder {
   /** Names or ids. They leave with one change of corosync.conf. */
@@ -31,6 +32,8 @@ export interface RemovalOrder {
  * The time for the node to stop its engine and for the others to notice: Corosync needs up to 17 s on nine nodes (measured).
  */
 export const DEPART: Stage = { name: 'depart', withinMs: 40_000 };
+const OLD_KEY_STAYS =
+  'the cluster keeps its key, because sbd is armed and a new key may cost the quorum: "pvecm rekey" says how to replace it';
 /** The follower of one node removes the traces, and then all nodes replace the key. */
 const TIDY_MS = 90_000;
 const OWN_END_MS = 60_000;
@@ -47,6 +50,7 @@ async function planned(node: Node, wanted: readonly string[]): Promise<PlannedRe
     ...{ status, present, digest: node.digest },
     facts: await allFacts(node.tree),
     history: await endedApplies(node),
+    keepsKey: status.engine === 'corosync' && (await whyNoNewKey()) !== null,
     guestsOf: (name: string) => guests.filter((one) => one.node === name).map(({ vmid }) => vmid),
   };
   const plan = planRemoval(known, wanted);
@@ -144,6 +148,7 @@ async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSign
       return {
         found: [...traces, `the cluster gets its new key as soon as ${listed(away.map(nameOrId))} is back or removed`],
       };
+    if (isKeyRefusedForSbd(rollout)) return { found: [...traces, OLD_KEY_STAYS] };
     const isReplaced = rollout?.change.kind === 'key' && rollout.outcome?.kind === 'confirmed';
     return isReplaced ? { found: [...traces, 'the cluster has a new key'] } : { missing: 'the key is being replaced' };
   });

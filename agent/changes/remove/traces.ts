@@ -4,7 +4,7 @@
  * command has to keep running for it.
  */
 import { isEncrypted, readTreeConf } from '../../this-node/conf-write.ts';
-import { newKeyRollout } from '../replace-key/replace-key.ts';
+import { isKeyRefusedForSbd, newKeyRollout } from '../replace-key/replace-key.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes } from '../../engine/settings.ts';
 import { offerOf } from '../../conf/named-node.ts';
@@ -41,7 +41,7 @@ export class Traces {
   }
 
   /** Called while no rollout is open. True to be called again soon. */
-  async tidy({ now, ring, self, treeWritable }: Look): Promise<boolean> {
+  async tidy({ now, ring, rollout, self, treeWritable }: Look): Promise<boolean> {
     const { key, tree } = this.#ports;
     if (!treeWritable) return false;
     const records = await removedNodes(tree);
@@ -55,7 +55,9 @@ export class Traces {
     const digest = key()?.digest;
     const untidy = nodes.find(({ traces }) => traces === null);
     const hasKey = nodes.find((one) => one.key !== null && one.key === digest);
-    if (undone === undefined && untidy === undefined && (hasKey === undefined || !this.#mayReplaceKey())) {
+    // A key that was refused beside sbd is tried again only after the next change.
+    const isKeyDue = hasKey !== undefined && !isKeyRefusedForSbd(rollout) && this.#mayReplaceKey();
+    if (undone === undefined && untidy === undefined && !isKeyDue) {
       this.#dueSince = null;
       return false;
     }

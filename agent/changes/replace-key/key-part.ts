@@ -22,6 +22,8 @@ export interface KeyPartPorts {
   readonly engine: { kind(): EngineKind; reload(): Promise<unknown> };
   /** How many nodes of the ring have a lower id. */
   rank(): number;
+  /** Why this node might reset itself if Corosync changed its key; null when it would not. */
+  whySelfReset?(): Promise<string | null>;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
 }
 
@@ -72,6 +74,8 @@ export class KeyPart implements Part {
     const { disk, engine, log, tree } = this.#ports;
     const keys = disk.read();
     if (name === 'accept') {
+      const reset = engine.kind() === 'corosync' ? ((await this.#ports.whySelfReset?.()) ?? null) : null;
+      if (reset !== null) return { state: 'failed', detail: reset };
       if (keys.accepted !== digest && keys.sealing !== digest) {
         const key = await tree.read(keyFile(digest));
         if (digestOfKey(key) !== digest) return { state: 'failed', detail: 'the new key in the tree is damaged' };

@@ -2,6 +2,8 @@
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
+import { whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
+import { isRefusedForSbd } from '../../pacemaker/fencing/self-reset.ts';
 import { isEncrypted } from '../../this-node/conf-write.ts';
 import { proofOf } from '../../rollout/news/exchange.ts';
 import { keepProof } from '../../rollout/news/former-keys.ts';
@@ -60,6 +62,8 @@ export async function replaceKey(self: Node, request: RekeyRequest, watcher: Wat
   );
   const { digest, rollout, without } = await procedure.step('begin', async (say) => {
     const status = await encryptedStatus(self);
+    const reset = status.engine === 'corosync' ? await whyNoNewKey() : null;
+    if (reset !== null) throw new Error(reset);
     const left = leftOut(status, request.without);
     // Forget the facts of the nodes that are left out: they name the old key, and the others would keep it for them.
     for (const { nodeId } of left) await forgetFacts(self, nodeId);
@@ -101,6 +105,10 @@ export async function newKeyRollout({ tree, key, present, ...begun }: NewKey): P
   await tree.write(keyFile(change.digest), key);
   return newRollout({ ...begun, change, stages: KEY_STAGES[begun.status.engine] });
 }
+
+/** Tells whether this rollout is a new key that a node has refused, because its sbd is armed. */
+export const isKeyRefusedForSbd = (rollout: Rollout | null): boolean =>
+  rollout?.change.kind === 'key' && isRefusedForSbd(rollout.outcome?.reason ?? '');
 
 async function encryptedStatus(node: Node): Promise<EngineStatus> {
   const { present, status } = await changeableConf(node);

@@ -5,7 +5,7 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import { runToolWell } from '../run-command.ts';
 import { restartRisk, type ConfStep, type Ring } from './quorum-risk.ts';
 import { readSbd, SBD_FILES, SBD_SHELL, type Sbd } from './sbd.ts';
-import { cannotBeDisarmed, isArmed, judgeSelfReset, SWITCH_SBD_OFF, type Verdict } from './self-reset.ts';
+import { judgeSelfReset, whyNotBeside, type Verdict } from './self-reset.ts';
 
 export const ownSbd = async (): Promise<Sbd | null> =>
   SBD_FILES.some((file) => existsSync(file)) ? readSbd(await runToolWell('sh', ['-c', SBD_SHELL])) : null;
@@ -23,9 +23,13 @@ export async function refuseSelfReset(ring: Ring, step: ConfStep): Promise<reado
 
 /** Rejects while sbd is armed. `harm`: a sentence that says how the quorum would be lost. */
 export async function refuseUnderSbd(harm: string): Promise<void> {
-  const sbd = await ownSbd();
-  if (sbd !== null && isArmed(sbd)) throw new Error(`${harm} ${cannotBeDisarmed(sbd.timeoutS)} ${SWITCH_SBD_OFF}`);
+  const refusal = whyNotBeside(await ownSbd(), harm);
+  if (refusal !== null) throw new Error(refusal);
 }
+
+/** Why Corosync may not get a new key on this node, or null. It knows one key only, and that stage has no rollback. */
+export const whyNoNewKey = async (): Promise<string | null> =>
+  whyNotBeside(await ownSbd(), 'A new key may cost the quorum: a node that misses the reload understands no other.');
 
 /** Rejects when the other nodes would reset themselves while Corosync restarts on this one. */
 export async function refuseRestartUnderSbd(status: EngineStatus, conf: string): Promise<void> {

@@ -1,5 +1,5 @@
 /** Decides whether a change of corosync.conf may make a healthy node reset itself by its watchdog. Pure. */
-import { model, parse } from '../../conf/index.ts';
+import { effectiveTimers, model, parse } from '../../conf/index.ts';
 import { quorumRisk, type ConfStep, type Ring } from './quorum-risk.ts';
 import type { Sbd } from './sbd.ts';
 import { fencingTimes } from './times.ts';
@@ -31,6 +31,13 @@ export const cannotBeDisarmed = (timeoutS: number): string =>
 
 export const SWITCH_SBD_OFF =
   'To do it all the same, switch sbd off first: set stonith-enabled=false and stonith-watchdog-timeout=0 in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node after the other.';
+
+/** Tells whether sbd is the reason why a change was refused. */
+export const isRefusedForSbd = (reason: string): boolean => /sbd resets a node \d+ s after it lost quorum/.test(reason);
+
+/** Why a change that may cost the quorum is refused beside this sbd, or null. `harm`: a sentence that says how it would be lost. */
+export const whyNotBeside = (sbd: Sbd | null, harm: string): string | null =>
+  sbd !== null && isArmed(sbd) ? `${harm} ${cannotBeDisarmed(sbd.timeoutS)} ${SWITCH_SBD_OFF}` : null;
 
 export function judgeSelfReset(ring: Ring, step: ConfStep, { keeper, nodes }: Watchdogs): Verdict {
   // An sbd that is only enabled starts with the next Corosync.
@@ -80,10 +87,32 @@ const isJoin = ({ after, before }: Pick<ConfStep, 'after' | 'before'>): boolean 
 /** Proxmox VE's watchdog fires after 60 s, and warns from 50 s on (watchdog-mux.c). A node cannot feed it while the ring stands still. */
 const PROXMOX_RING_S = 50;
 
+/** HA feeds the watchdog once in each round of 10 s (do_one_iteration in src/PVE/HA/LRM.pm). */
+const PROXMOX_ROUND_S = 10;
+const PAUSE_HA = 'Pause HA first, and resume it afterwards.';
+
 /** The same question where HA of Proxmox VE is active. It is armed again after a trial, so disarming does not help. */
-export function judgeProxmoxReset(step: Pick<ConfStep, 'after' | 'before'>): Verdict {
+export function judgeProxmoxReset(ring: Ring, step: ConfStep): Verdict {
+  // pvecm has no rollback timer: the quorum would stay lost if the new node did not come.
+  const risk = isJoin(step) && !step.restarts ? quorumRisk(ring, step) : null;
+  if (risk !== null) {
+    const refusal = `This change may cost the quorum: ${risk}. HA resets a node 60 s after it lost quorum. ${PAUSE_HA}`;
+    return { refusal, warnings: [] };
+  }
   const [old, next] = [fencingTimes({ conf: step.before }), fencingTimes({ conf: step.after })];
   if (next.ringS <= Math.max(old.ringS, PROXMOX_RING_S)) return SAFE;
   const slow = `After a failure the ring would stand still for ${next.ringS} s (token and consensus), and HA resets healthy nodes after 60 s. Keep it within ${PROXMOX_RING_S} s: lower token or token_coefficient.`;
   return isJoin(step) ? { refusal: null, warnings: [slow] } : { refusal: slow, warnings: [] };
+}
+
+/**
+ * Why a trial that may cut the ring is refused while HA of Proxmox VE stays armed; null when the rollback comes before the reset.
+ * The ring notices the cut, the rollback timer waits `patienceS`, and a new ring forms within one token timeout.
+ */
+export function whyRollbackTooLate(confs: readonly string[], patienceS: number): string | null {
+  const ringsS = confs.map((conf) => fencingTimes({ conf }).ringS + effectiveTimers(parse(conf)).token / 1000);
+  const [lostS, mostS] = [Math.ceil(Math.max(...ringsS)) + patienceS, 60 - PROXMOX_ROUND_S];
+  return lostS <= mostS
+    ? null
+    : `If this change cut the ring, its rollback would take ${lostS} s, and HA may reset a node after ${mostS} s without quorum. ${PAUSE_HA}`;
 }

@@ -1,0 +1,48 @@
+/** Decides whether a node may join a cluster that fences with watchdogs. Pure. */
+import type { Sbd } from './sbd.ts';
+import type { Watchdogs } from './self-reset.ts';
+import { fencingTimes } from './times.ts';
+
+export interface NewcomerSbd {
+  readonly name: string;
+  readonly sbd: Sbd | null;
+  /** Pacemaker starts there with the join, or at the next boot. */
+  readonly startsPacemaker: boolean;
+}
+
+export interface WatchdogCluster {
+  readonly keeper: Watchdogs['keeper'];
+  /** corosync.conf with the new node. */
+  readonly conf: string;
+  /** stonith-watchdog-timeout in seconds: 0 where the cluster does not rely on watchdogs, negative where no time is known. */
+  readonly waitS: number;
+}
+
+const AFTER_THE_JOIN =
+  'Run "systemctl disable --now pacemaker" there. After the join, "pvecm ha add --fence watchdog" gives it sbd, and then Pacemaker.';
+
+/**
+ * Pacemaker ends on a node without sbd, or with a longer timeout than it waits for (pcmk__valid_sbd_timeout in
+ * lib/common/watchdog.c). An enabled sbd starts with Corosync, also without Pacemaker.
+ */
+export function whyNoNewcomer(
+  { name, sbd, startsPacemaker }: NewcomerSbd,
+  { conf, keeper, waitS }: WatchdogCluster,
+): string | null {
+  if (sbd?.isEnabled !== true) {
+    const remedy =
+      keeper === 'agent'
+        ? AFTER_THE_JOIN
+        : 'Install sbd there with the settings of the other nodes, and run "systemctl enable sbd".';
+    return startsPacemaker && waitS !== 0
+      ? `The cluster relies on watchdogs, and Pacemaker would end on ${name} without sbd. ${remedy}`
+      : null;
+  }
+  const has = `SBD_WATCHDOG_TIMEOUT on ${name} is ${sbd.timeoutS} s`;
+  if (startsPacemaker && waitS > 0 && sbd.timeoutS >= waitS)
+    return `${has}, and Pacemaker waits only ${waitS} s for a reset. Give it the value of the other nodes.`;
+  const { leastS, witnessS } = fencingTimes({ conf });
+  return !sbd.hasDisk && (witnessS ?? 0) > sbd.timeoutS
+    ? `${has}, which sbd does not accept with this witness. Set it to ${leastS} or more.`
+    : null;
+}
