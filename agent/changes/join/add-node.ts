@@ -28,10 +28,11 @@ import { removeAll } from '../../this-node/tree/tree-files.ts';
 import { takeOut } from './take-out.ts';
 import { engineStatus, waitFor, whyNotWritable } from '../../this-node/wait-for.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
+import { watchdogTerms, type WatchdogTerms } from '../../pacemaker/fencing/joining-node.ts';
 import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
 
 /** A member makes this for a new node, which needs it to join. */
-export interface JoinTicket {
+export interface JoinTicket extends WatchdogTerms {
   readonly clusterName: string;
   readonly engine: EngineKind;
   readonly nodeId: number;
@@ -83,6 +84,7 @@ export async function addNodeToCluster(
       if (!verdict.ok) throw new Error(verdict.error);
       return found;
     });
+    const terms = await watchdogTerms(node.engine.choice());
     const begin = async (say: Say): Promise<ConfRollout> =>
       (begun = await beginJoin(node, requests, known, watcher.signal, say));
     const planned = await procedure.step('write', begin);
@@ -101,6 +103,7 @@ export async function addNodeToCluster(
       const others = more.map(({ name }) => ({ name, nodeId: idOf(name) }));
       return {
         ...{ clusterName, engine, nodeId: idOf(first.name), conf, authkey },
+        ...terms,
         ...(others.length > 0 && { more: others }),
       };
     });

@@ -7,6 +7,7 @@ import { refuseForeign, refuseMembers } from '../create/create.ts';
 import { installCorosync, installStep } from '../../this-node/packages/install.ts';
 import type { Node } from '../../this-node/node.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
+import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
 import { fullSentence, type PlannedStep, Procedure, sentence, type Watcher } from '../../procedure.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
@@ -54,8 +55,9 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
   const procedure = new Procedure(joinSteps(node, ticket.engine), watcher);
   let isChanged = false;
   try {
-    await procedure.step('check', (say) => {
+    await procedure.step('check', async (say) => {
       checkTicket(node, ticket);
+      await refuseUnfitNewcomer(node.hostname, ticket);
       say(`${node.hostname} is node ${ticket.nodeId} of the cluster ${ticket.clusterName}`);
     });
     if (ticket.engine === 'corosync') {
