@@ -74,12 +74,6 @@ export const adopted = {
     'This version cannot disarm it (pve-ha-manager 5.1.3 can). Before the change, stop pve-ha-lrm on every node, then pve-ha-crm on every node. Start both afterwards.',
   onlySafeChanges: 'This change keeps the quorum. Changes that may cost it are refused.',
   noNodeResetsItself: 'No node resets itself',
-  needsSbd: (name: string) =>
-    `The cluster relies on watchdogs, and Pacemaker would end on ${name} without sbd. Install sbd there with the settings of the other nodes, and run "systemctl enable sbd".`,
-  sbdTooSlow: (name: string, seconds: number, waitSeconds: number) =>
-    `SBD_WATCHDOG_TIMEOUT on ${name} is ${seconds} s, and Pacemaker waits only ${waitSeconds} s for a reset. Give it the value of the other nodes.`,
-  sbdTooQuick: (name: string, seconds: number, leastSeconds: number) =>
-    `SBD_WATCHDOG_TIMEOUT on ${name} is ${seconds} s, which sbd does not accept with this witness. Set it to ${leastSeconds} or more.`,
   pacemakerMovesFirst: 'Pacemaker moves the resources away first. That may take up to 30 minutes.',
   pacemakerResets: (resources: number) =>
     `Pacemaker runs ${resources === 1 ? 'a resource' : `${resources} resources`}, and resets nodes that leave the ring.`,
@@ -122,7 +116,10 @@ export const adopted = {
   notEveryNodeConfirmed: (why: string) =>
     `Not every node received the confirmation: ${why}. Such a node rolls back by itself. Apply the file again once every node is reachable.`,
   confStays: (names: readonly string[]) => `The new corosync.conf stays on ${listed(names)}.`,
-  haArmedAgain: 'The nodes now arm HA again.',
+  haArmedAgain: 'HA is armed again.',
+  haNotArmedYet: 'HA is not armed again yet. The nodes go on trying: look at High availability.',
+  haStaysArmed: 'HA stays armed. If the rules cut the ring, the nodes go back before it resets them.',
+  notRolledBack: (now: string) => `The rollback is not complete. ${now}`,
   rolledBackBy: (who: string) => `${who} rolled it back.`,
   endedWithoutApp: 'This app did not run when the trial ended.',
   endedUnknown: (name: string) =>
@@ -213,7 +210,12 @@ export const adopted = {
   trustHostKey: (name: string, member: string) => `Add the host key of ${member} to known_hosts on ${name}`,
   pvecmRefuses: (why: string) => `pvecm refuses: ${why}`,
   proxmoxAdds: (name: string) => `Add ${name} with pvecm`,
-  checkListed: (name: string) => `Check that the cluster lists ${name}`,
+  listedButAbsent: (name: string, why: string, command: string) =>
+    `pvecm has added ${name}, but it does not take part: ${why}. Look at "journalctl -u corosync -u pve-cluster" there. To take it out again, power it off and run on a member: ${command}`,
+  checkPacemakerOn: (name: string) => `Check that Pacemaker uses ${name}`,
+  notInPacemaker: (name: string) => `Pacemaker does not list ${name} as online`,
+  joinedWithoutPacemaker: (name: string, why: string) =>
+    `${name} has joined the ring, but ${why}. Look at "journalctl -u pacemaker" there.`,
   notListedInTree: (name: string) => `/etc/pve/corosync.conf does not list ${name}`,
 
   // The removal of a node.
@@ -249,5 +251,7 @@ export const adopted = {
   wasOffAlready: (name: string) => `${name} was off already`,
   proxmoxRemoves: (name: string) => `Remove ${name} with pvecm`,
   checkNotListed: (name: string) => `Check that the cluster no longer lists ${name}`,
+  treeUnread: (name: string) => `/etc/pve/corosync.conf cannot be read on ${name}`,
+  notLoadedOn: (name: string) => `Corosync on ${name} does not run the new corosync.conf`,
   stillLists: (name: string) => `the cluster still lists ${name}`,
 } as const;

@@ -161,6 +161,20 @@ describe('maintenance of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     }
   });
 
+  test('a plan knows of Pacemaker when it does not answer on one node', async () => {
+    const id = cluster()?.id ?? assert.fail('the app shows no cluster');
+    const { digest, text } = (await app.api.openConf(id)).file;
+    const tools = ['cibadmin', 'crm_resource']
+      .map((tool) => `/usr/local/sbin/${tool} /usr/local/bin/${tool}`)
+      .join(' ');
+    for (const host of [hp1, hp2]) {
+      await host.run(`for tool in ${tools}; do ln -s /bin/false $tool; done`);
+      const { ha } = await app.api.planConf(id, text.replace('version: 2', 'version: 2\n  token: 10000'), digest);
+      await host.run(`rm ${tools}`);
+      assert.equal(ha?.canDisarm, true);
+    }
+  });
+
   test('a removal stops Corosync only after Pacemaker has ended', async () => {
     const stop = `${NODE_SHELL}\n${STOP_SHELL}`;
     // This systemd does not stop Pacemaker, as when its time is over.

@@ -331,6 +331,16 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     await until('armed HA, and the old settings', 60_000, () => states() === 'armed armed' && token('pve1') === '3000');
   });
 
+  test('a confirmation ends when HA is armed again; a trial that HA would outrun is refused', async () => {
+    await on.succeeded(await on.apply(await withToken(3200), 60_000, true));
+    assert.match(await on.app.api.confirmConf(on.cluster.id), /HA is armed again/);
+    assert.equal(NAMES.map((name) => read(name, 'root/ha').trim()).join(), 'armed,armed');
+    const slow = await on.plan((text) => toDeafPort(setValue(text, 'totem', 'token', '15000')));
+    const { error } = await on.ended((await on.apply(slow, 30_000)).operation, 30_000);
+    assert.match(error ?? '', /HA may reset a node.*Pause HA first/);
+    assert.equal(token('pve1'), '3200');
+  });
+
   test('after a change that costs the quorum each node restarts with the old settings, and then writes them to /etc/pve', async () => {
     const version = versionOf(tree);
     // Without quorum /etc/pve is read-only, as on a real node.

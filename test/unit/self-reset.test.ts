@@ -12,14 +12,22 @@ import {
   setValue,
   withDevice,
 } from '../../agent/conf/index.ts';
+import { whyNoNewcomer } from '../../agent/pacemaker/fencing/newcomer.ts';
 import { restartRisk, type Ring } from '../../agent/pacemaker/fencing/quorum-risk.ts';
 import { readSbd, secondsOf, type Sbd } from '../../agent/pacemaker/fencing/sbd.ts';
-import { judgeProxmoxReset, judgeSelfReset } from '../../agent/pacemaker/fencing/self-reset.ts';
+import {
+  isRefusedForSbd,
+  judgeProxmoxReset,
+  judgeSelfReset,
+  whyNotBeside,
+  whyRollbackTooLate,
+} from '../../agent/pacemaker/fencing/self-reset.ts';
 import { fencingTimes } from '../../agent/pacemaker/fencing/times.ts';
 import type { Result } from '../../agent/result.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 import { fencingOfPacemaker, withSbd } from '../../electron/host/adopt/fencing.ts';
-import { whyNoNewcomer } from '../../electron/host/adopt/self-reset.ts';
+import { patienceS } from '../../electron/host/adopt/patience.ts';
+import { whyNotWhileArmed } from '../../electron/host/adopt/self-reset.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
 const [ONE, TWO, THREE] = [confOf(1), confOf(2), confOf(3)];
@@ -140,7 +148,7 @@ void test('a longer token must end before the watchdog', () => {
   assert.equal(said(totem(THREE, 'token', '20000'), totem(THREE, 'token', '19000'), LONG), 'safe');
   assert.match(said(THREE, confOf(4), sbd()), /^warning: After a failure/);
   const onProxmox = (token: string) =>
-    judgeProxmoxReset({ before: THREE, after: totem(THREE, 'token', token) }).refusal;
+    judgeProxmoxReset(ringOf(THREE), { before: THREE, after: totem(THREE, 'token', token), restarts: false }).refusal;
   assert.equal(onProxmox('10000'), null);
   assert.match(onProxmox('30000') ?? '', /68 s.*after 60 s/);
 });
@@ -164,10 +172,42 @@ void test('on an adopted cluster sbd is never offered for disarming, and a new n
     assert.equal(withSbd(fencing, [{ node: 'a', sbd: sbd({ hasDisk: true }) }]), fencing);
   }
   const idle = sbd({ runs: false });
-  assert.equal(whyNoNewcomer('n', null, THREE, 0), null);
-  assert.equal(whyNoNewcomer('n', idle, THREE, 10), null);
-  for (const waitS of [10, -1])
-    assert.match(whyNoNewcomer('n', null, THREE, waitS) ?? '', /would end on n without sbd/);
-  assert.match(whyNoNewcomer('n', { ...idle, timeoutS: 15 }, THREE, 10) ?? '', /waits only 10 s/);
-  assert.match(whyNoNewcomer('n', idle, WITNESSED, 70) ?? '', /Set it to 35/);
+  const unfit = (own: Sbd | null, conf: string, waitS: number) =>
+    whyNoNewcomer({ name: 'n', sbd: own, startsPacemaker: true }, { keeper: 'administrator', conf, waitS });
+  assert.equal(unfit(null, THREE, 0), null);
+  assert.equal(unfit(idle, THREE, 10), null);
+  for (const waitS of [10, -1]) assert.match(unfit(null, THREE, waitS) ?? '', /would end on n without sbd/);
+  assert.match(unfit({ ...idle, timeoutS: 15 }, THREE, 10) ?? '', /waits only 10 s/);
+  assert.match(unfit(idle, WITNESSED, 70) ?? '', /Set it to 35/);
+});
+
+void test('on our own cluster a new node needs sbd only if Pacemaker would start there', () => {
+  const unfit = (own: Sbd | null, startsPacemaker: boolean, conf = THREE) =>
+    whyNoNewcomer({ name: 'n', sbd: own, startsPacemaker }, { keeper: 'agent', conf, waitS: 28 });
+  assert.equal(unfit(null, false), null);
+  assert.equal(unfit(sbd({ runs: false, timeoutS: 14 }), true), null);
+  assert.match(unfit(sbd({ runs: false, isEnabled: false }), true) ?? '', /disable --now pacemaker.*--fence watchdog/);
+  assert.match(unfit(sbd({ runs: false }), false, WITNESSED) ?? '', /Set it to 35/);
+});
+
+void test('only an armed sbd refuses a change, and its refusal is recognised in a record', () => {
+  assert.ok(isRefusedForSbd(`pve2: ${whyNotBeside(sbd(), 'A new key may cost the quorum.')}`));
+  assert.ok(!isRefusedForSbd('pve2: the new key in the tree is damaged'));
+  for (const own of [null, sbd({ runs: false }), sbd({ hasDisk: true })]) assert.equal(whyNotBeside(own, ''), null);
+});
+
+void test('while HA of Proxmox VE is armed, a trial must be rolled back before the reset', () => {
+  const firewall = (conf: string) => whyRollbackTooLate([conf], patienceS(conf, conf));
+  for (const nodes of [2, 3, 9]) assert.equal(firewall(confOf(nodes)), null);
+  const slow = totem(THREE, 'token', '10000');
+  for (const conf of [confOf(16), slow]) assert.match(firewall(conf) ?? '', /would take \d+ s.*Pause HA first/);
+  const apply = (before: string, key: string) =>
+    whyNotWhileArmed({ status: ringOf(before) }, { before, after: totem(before, key, '50'), restarts: false });
+  assert.equal(apply(THREE, 'max_messages'), null);
+  assert.equal(apply(slow, 'token_warning'), null);
+  assert.match(apply(slow, 'max_messages') ?? '', /Pause HA first/);
+  const join = (before: string, after: string) =>
+    judgeProxmoxReset(ringOf(before), { before, after, restarts: false }).refusal;
+  assert.match(join(ONE, TWO) ?? '', /2 votes are needed.*Pause HA first/);
+  assert.equal(join(TWO, THREE), null);
 });

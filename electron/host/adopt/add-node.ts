@@ -7,11 +7,12 @@ import { Procedure } from '../../../agent/procedure.ts';
 import { checkPlainName } from '../../../agent/conf/valid-names.ts';
 import { addNode, model, parse, removeKey } from '../../../agent/conf/index.ts';
 import { chooseAddresses, offer, type LinkAddress } from '../../../agent/changes/join/new-node.ts';
-import type { Result } from '../../../agent/result.ts';
+import { messageOf, type Result } from '../../../agent/result.ts';
 import type { ApplyPlan, Check, JoinPreflight } from '../api.ts';
 import { newcomerFacts } from '../procedures/join.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';
+import { adoptedHa } from '../keep-running/adopted-ha.ts';
 import { askHost } from './ask.ts';
 import { type AdoptedFacts, isConfigured } from './facts.ts';
 import { absentOf, digestOf, type Ground, survey, whyNotChanged } from './ground.ts';
@@ -21,16 +22,18 @@ import { joinProxmox, loginCheck } from './join-proxmox.ts';
 import { checkNewcomer, lookAtNewcomer } from './proxmox-rules.ts';
 import { expectedAt, reachCheck } from './reach-members.ts';
 import { resetChecks, stepOf } from './self-reset.ts';
-import { confirmTrial, type RunningTrial, takeBack } from './trial-end.ts';
+import { confirmTrial, takeBack } from './trial-end.ts';
 import { PACEMAKER_STOP_S } from './stop-shell.ts';
 import { holdTrial, runTrial, trialSteps } from './trial.ts';
 import { TrialHost } from './trial-host.ts';
-import { firstMissing, until } from './wait.ts';
+import { notSeen, until } from './wait.ts';
 import type { Watch } from './watch.ts';
 import { words } from '../../words/index.ts';
 
 /** How long a new node may take to be seen by all: Corosync needs up to 8 s for a ring of nine (measured). */
 const SEEN_MS = 45_000;
+/** Pacemaker may first wait 20 s for a controller (dc-deadtime). */
+const PACEMAKER_MS = 90_000;
 
 interface Addition {
   readonly ground: Ground;
@@ -207,6 +210,9 @@ export async function joinAdopted(fleet: Fleet, clusterId: string, link: RemoteH
   if (plan === null) throw new Error(words.cannotBePlanned);
   const where = ground.nodes[0]?.name ?? '';
   const own = new Set(['start', 'undo']);
+  const pacemaker = addition.facts?.versions.packages.has('pacemaker') ?? false;
+  const joinsPacemaker =
+    pacemaker && addition.facts?.systemd === true && ground.nodes.some(({ facts }) => facts.running.pacemaker);
   const procedure = new Procedure(
     [
       ...trialSteps(ground, plan),
@@ -217,6 +223,7 @@ export async function joinAdopted(fleet: Fleet, clusterId: string, link: RemoteH
       },
       { id: 'verify', title: words.checkEveryMemberSees(name), command: 'corosync-quorumtool -l' },
       { id: 'keep', title: words.confirmEverywhere, command: null },
+      ...(joinsPacemaker ? [{ id: 'pacemaker', title: words.checkPacemakerOn(name), command: 'crm_mon -1' }] : []),
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: own.has(step.id) ? name : where }) },
   );
@@ -230,11 +237,10 @@ export async function joinAdopted(fleet: Fleet, clusterId: string, link: RemoteH
     await procedure.step('start', async (say) => {
       const key = await authkey(ground);
       started = true;
-      const pacemaker = addition.facts?.versions.packages.has('pacemaker') ?? false;
       await startNewcomer(host, { text: plan.text, key, pacemaker, mark });
       say(key === null ? words.confWithoutKey : words.confAndKey);
     });
-    await procedure.step('verify', () => until(SEEN_MS, () => notSeen(trial, addition.nodeId, name)));
+    await procedure.step('verify', () => until(SEEN_MS, () => notSeen(trial.nodes, addition.nodeId, name)));
     await procedure.step('keep', () => confirmTrial(trial.meta.id, trial.nodes));
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
@@ -245,6 +251,7 @@ export async function joinAdopted(fleet: Fleet, clusterId: string, link: RemoteH
   // When this fails the host's files keep their longer names. Nothing is lost.
   await host.shell(`cd /etc/corosync && ${nameOwnFiles(mark)}`, 10_000).catch(() => undefined);
   await Promise.all([...ground.nodes.map((node) => node.link), link].map((one) => one.inspect().catch(() => null)));
+  if (joinsPacemaker) await procedure.step('pacemaker', () => untilInPacemaker(fleet, clusterId, name));
 }
 
 /** The members' key in base64, or null where there is none. It goes through this app and is kept nowhere. */
@@ -298,8 +305,12 @@ echo 'Corosync does not stop'; exit 81`;
   }
 }
 
-const notSeen = ({ nodes }: RunningTrial, nodeId: number, name: string): Promise<string | null> =>
-  firstMissing(nodes, (node, { quorum }) => {
-    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return words.doesNotSee(node.name, name);
-    return quorum.quorate ? null : words.hasNoQuorum(node.name);
+/** Pacemaker may end at once on the new node, although its start has succeeded. */
+async function untilInPacemaker(fleet: Fleet, clusterId: string, name: string): Promise<void> {
+  await until(PACEMAKER_MS, async () => {
+    const state = (await adoptedHa(fleet, clusterId, 'pacemaker')).nodes.find((one) => one.name === name)?.state;
+    return state === 'online' || state === 'standby' || state === 'maintenance' ? null : words.notInPacemaker(name);
+  }).catch((error: unknown) => {
+    throw new Error(words.joinedWithoutPacemaker(name, messageOf(error)), { cause: error });
   });
+}

@@ -10,10 +10,11 @@ import { askFencing, withSbd, type Fencing } from './fencing.ts';
 import type { AdoptedHistory, BegunApply } from './history.ts';
 import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './ground.ts';
 import { planAdopted } from './plan.ts';
-import { askSbd, judgeReset, stepOf } from './self-reset.ts';
+import { askSbd, judgeReset, stepOf, whyNotWhileArmed } from './self-reset.ts';
 import { confirmTrial, revertTrial } from './trial-end.ts';
 import { awaitConfirmation, runTrial, trialSteps } from './trial.ts';
 import type { TrialMeta } from './trial-state.ts';
+import { until } from './wait.ts';
 import type { TrialTexts } from './whereabouts.ts';
 import { words } from '../../words/index.ts';
 
@@ -53,7 +54,7 @@ export async function planAdoptedConf(
   const records = history.of(ground.view.name);
   const plan = planAdopted(ground, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
-  const [sbd, fencing] = await Promise.all([askSbd(ground), askFencing(ground.manager, ground.nodes[0])]);
+  const [sbd, fencing] = await Promise.all([askSbd(ground), askFencing(ground)]);
   const { refusal, warnings } = await judgeReset(ground, stepOf(ground, plan.value), sbd);
   if (refusal !== null) throw new Error(refusal);
   return {
@@ -76,6 +77,9 @@ export async function applyAdopted(
   if (digestOf(ground.present) !== plan.baseDigest) throw new Error(words.confHasChanged);
   const where = ground.nodes[0]?.name ?? ground.view.name;
   const disarm = order.disarmHa === true ? (fencing?.disarm ?? null) : null;
+  const staysArmed = ground.manager === 'proxmox' && fencing !== null && disarm === null;
+  const reset = staysArmed ? whyNotWhileArmed(ground, stepOf(ground, plan)) : null;
+  if (reset !== null) throw new Error(reset);
   const procedure = new Procedure(trialSteps(ground, plan, disarm), {
     onStep: (step) => watch.onStep({ ...step, where }),
     signal: watch.signal,
@@ -184,18 +188,29 @@ export async function confirmAdopted(
   ended('confirmed', '', by);
   await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
   const stays = words.confStays(nodes.map(({ name }) => name));
-  return meta.disarmed ? `${stays} ${words.haArmedAgain}` : stays;
+  return meta.disarmed ? `${stays} ${await untilArmed(ground)}` : stays;
 }
 
-/** Takes back what is not confirmed. Resolves to what the nodes have afterwards. */
+/** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
+const ARMED_MS = 60_000;
+
+/** The watchdogs arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
+const untilArmed = (ground: Ground): Promise<string> =>
+  until(ARMED_MS, async () => ((await askFencing(ground)) === null ? words.haNotArmedYet : null)).then(
+    () => words.haArmedAgain,
+    () => words.haNotArmedYet,
+  );
+
+/** Takes back what is not confirmed. Resolves to what the nodes have afterwards, and rejects with that unless all are back. */
 export async function revertAdopted(
   fleet: Fleet,
   history: AdoptedHistory,
   clusterId: string,
   by: string,
 ): Promise<string> {
-  const { meta, texts, nodes, ended } = await openTrial(fleet, history, clusterId);
-  const { now } = await revertTrial(meta.id, words.rolledBackBy(by), nodes, texts);
+  const { meta, texts, ground, nodes, ended } = await openTrial(fleet, history, clusterId);
+  const { now, isBack } = await revertTrial(meta.id, words.rolledBackBy(by), nodes, texts);
   ended('reverted', `${words.rolledBackBy(by)} ${now}`, by);
-  return now;
+  if (!isBack) throw new Error(words.notRolledBack(now));
+  return meta.disarmed ? `${now} ${await untilArmed(ground)}` : now;
 }

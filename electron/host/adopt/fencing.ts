@@ -4,8 +4,9 @@
  */
 
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../agent/pacemaker/fencing/self-reset.ts';
-import type { ActiveHa, AdoptedManager } from '../api.ts';
-import type { GroundNode } from './ground.ts';
+import { messageOf } from '../../../agent/result.ts';
+import type { ActiveHa } from '../api.ts';
+import type { Ground, GroundNode } from './ground.ts';
 import type { Disarmed } from './watchdog.ts';
 import { words } from '../../words/index.ts';
 
@@ -14,11 +15,32 @@ export interface Fencing extends ActiveHa {
   readonly disarm: Disarmed | null;
 }
 
-const ASK_MS = 40_000;
+const ASK_MS = 50_000;
 
-/** Asks a node that is in the ring. Null where nothing is active. */
-export async function askFencing(manager: AdoptedManager, node: GroundNode | undefined): Promise<Fencing | null> {
-  if (node === undefined || manager === 'plain') return null;
+type Asked = Pick<Ground, 'manager' | 'nodes'>;
+
+/** Tries one node with HA after the other, until the work succeeds. Null without such a node. Rejects with every failure. */
+export async function onNodeWithHa<T>(
+  { manager, nodes }: Asked,
+  work: (node: GroundNode) => Promise<T>,
+): Promise<T | null> {
+  const reasons: string[] = [];
+  for (const node of nodes.filter(({ facts }) => manager === 'proxmox' || facts.running.pacemaker)) {
+    try {
+      return await work(node);
+    } catch (error) {
+      reasons.push(messageOf(error));
+    }
+  }
+  if (reasons.length > 0) throw new Error(reasons.join('; '));
+  return null;
+}
+
+/** Null where nothing is active. */
+export const askFencing = (asked: Asked): Promise<Fencing | null> =>
+  onNodeWithHa(asked, (node) => fencingOn(asked.manager, node));
+
+async function fencingOn(manager: Asked['manager'], node: GroundNode): Promise<Fencing | null> {
   if (manager === 'proxmox') {
     const said = await node.host.shell(
       `command -v ha-manager >/dev/null || exit 0
@@ -30,7 +52,7 @@ limited 25 ha-manager status 2>&1`,
     return fencingOfProxmox(version, status.join('\n'));
   }
   const said = await node.host.shell(
-    `pidof pacemakerd >/dev/null || exit 0
+    `limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || { echo 'Pacemaker does not answer'; exit 1; }
 property() { echo "$1=$(limited 8 crm_attribute --type crm_config --name "$1" --query --quiet 2>/dev/null)"; }
 echo "resources=$(limited 8 crm_resource --list-raw 2>/dev/null | grep -c .)"
 property maintenance-mode

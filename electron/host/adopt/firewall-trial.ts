@@ -5,10 +5,12 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { model, parse } from '../../../agent/conf/index.ts';
+import { whyRollbackTooLate } from '../../../agent/pacemaker/fencing/self-reset.ts';
 import { fullSentence, Procedure, type Say } from '../../../agent/procedure.ts';
 import type { FirewallChange } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { words } from '../../words/index.ts';
+import { askFencing } from './fencing.ts';
 import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
 import { hostOption, readLoading } from './firewall-rules.ts';
@@ -124,7 +126,7 @@ async function replace(node: GroundNode, path: string, old: Buffer | null, next:
 
 /** Refuses what cannot be tried. `skipped` has the lines that pve-firewall skips already. */
 async function check(
-  { status }: Ground,
+  { present, status }: Ground,
   nodes: readonly GroundNode[],
   first: GroundNode,
   { files }: FirewallChange,
@@ -157,6 +159,13 @@ async function check(
     if (loading.state === 'stopped' || loading.state === 'unknown') throw new Error(words.pveFirewallIsStopped(name));
     for (const { what } of loading.skipped) skipped.add(what);
   });
+  // Proxmox VE lets the ring in only after the rules of the files, so any of them may cut it. A guest's file cannot.
+  const ofNodes = edits.some(({ path }) => !/^firewall\/\d+\.fw$/.test(path));
+  if (ofNodes && (await askFencing({ manager: 'proxmox', nodes })) !== null) {
+    const reset = whyRollbackTooLate([present], patienceS(present, present));
+    if (reset !== null) throw new Error(reset);
+    say(words.haStaysArmed);
+  }
   if (untried.length > 0) say(words.getRulesUntried(untried));
   return { edits, skipped };
 }

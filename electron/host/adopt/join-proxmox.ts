@@ -1,17 +1,19 @@
 /** Joins a host to a cluster of Proxmox VE: runs its own pvecm on the host, which logs in at a member over SSH. */
 import { Procedure } from '../../../agent/procedure.ts';
 import { model, parse } from '../../../agent/conf/index.ts';
+import { messageOf } from '../../../agent/result.ts';
 import { quote } from '../../../agent/shell-word.ts';
 import type { LinkAddress } from '../../../agent/changes/join/new-node.ts';
 import { words } from '../../words/index.ts';
 import type { Check } from '../api.ts';
 import type { Watch } from './watch.ts';
-import type { Ground } from './ground.ts';
+import type { Ground, GroundNode } from './ground.ts';
+import { TREE_CONF } from './questions.ts';
 import type { TrialHost } from './trial-host.ts';
-import { until } from './wait.ts';
+import { firstMissing, notSeen, until } from './wait.ts';
 
 const PVECM_MS = 180_000;
-/** /etc/pve lists the new node at most this long after pvecm has ended. Milliseconds. */
+/** /etc/pve lists the new node, and the ring has it, at most this long after pvecm has ended. Milliseconds. */
 const LISTED_MS = 45_000;
 
 /** ssh(1) must neither add a member's other keys to known_hosts (UpdateHostKeys) nor leave a master process behind. */
@@ -79,7 +81,7 @@ export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, wa
     [
       { id: 'trust', title: words.trustHostKey(name, member), command: `ssh ${quote(`root@${member}`)} true` },
       { id: 'pvecm', title: words.proxmoxAdds(name), command },
-      { id: 'verify', title: words.checkListed(name), command: 'pvecm nodes' },
+      { id: 'verify', title: words.checkEveryMemberSees(name), command: 'pvecm nodes' },
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: step.id === 'verify' ? where : name }) },
   );
@@ -91,7 +93,17 @@ export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, wa
       const refusal = refusalOf(said);
       if (refusal !== null) throw new Error(words.pvecmRefuses(refusal));
     });
-    await procedure.step('verify', () => until(LISTED_MS, () => notListed(ground, name)));
+    await procedure.step('verify', async () => {
+      const ring = ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
+      await until(LISTED_MS, () => notListed(ring, name));
+      // pvecm writes the file before the new node starts Corosync, so the file alone shows no join.
+      await until(LISTED_MS, async () => (await notSeen(ring, nodeId, name)) ?? notInTree(host)).catch(
+        (error: unknown) => {
+          const why = words.listedButAbsent(name, messageOf(error), `pvecm delnode ${quote(name)}`);
+          throw new Error(why, { cause: error });
+        },
+      );
+    });
   } catch (error) {
     procedure.end();
     throw error;
@@ -109,7 +121,13 @@ export function refusalOf(said: string): string | null {
   return /^(?:.*\b(?:failed|aborted)!|unable to .*|can't .*|error: .*|TASK ERROR: .*)$/m.exec(said)?.[0] ?? null;
 }
 
-async function notListed({ nodes }: Ground, name: string): Promise<string | null> {
-  const text = (await nodes[0]?.link.inspect())?.treeConf ?? '';
-  return model(parse(text)).nodelist.some((node) => node.name === name) ? null : words.notListedInTree(name);
+const notListed = (ring: readonly GroundNode[], name: string): Promise<string | null> =>
+  firstMissing(ring, (_node, { treeConf }) =>
+    model(parse(treeConf ?? '')).nodelist.some((node) => node.name === name) ? null : words.notListedInTree(name),
+  );
+
+/** A host has no corosync.conf in /etc/pve until it has got the tree of the cluster. */
+async function notInTree(host: TrialHost): Promise<string | null> {
+  const said = await host.shell(`limited 5 test -s ${TREE_CONF} && echo there; exit 0`, 15_000);
+  return said === 'there' ? null : words.treeUnread(host.name);
 }

@@ -9,6 +9,7 @@ import type { ApplyPlan, RemovalPlan } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { quote } from '../../../agent/shell-word.ts';
 import type { Watch } from './watch.ts';
+import { onNodeWithHa } from './fencing.ts';
 import { digestOf, type Ground, type GroundNode, survey, whyNotChanged } from './ground.ts';
 import { planAdopted, whyNoReloadAdopted } from './plan.ts';
 import { planProxmoxRemoval, removeProxmox } from './remove-proxmox.ts';
@@ -121,10 +122,16 @@ export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: num
 
 /** Without this it stays in Pacemaker's list as lost. The others have the change from the one that is told. */
 async function forget(staying: readonly GroundNode[], name: string, say: Say): Promise<void> {
-  const node = staying.find(({ facts }) => facts.running.pacemaker);
   const command = `crm_node -R ${quote(name)} --force`;
+  // crm_node only sends the request.
+  const script = `limited 30 ${command} 2>&1 || exit
+for _ in 1 2 3 4 5; do
+  nodes=$(limited 10 cibadmin --query --scope nodes) && ! echo "$nodes" | grep -qF ${quote(`uname="${name}"`)} && exit 0
+  sleep 1
+done
+echo 'it is still in the configuration'; exit 1`;
   try {
-    await node?.host.shell(`limited 30 ${command} 2>&1`, 40_000);
+    await onNodeWithHa({ manager: 'pacemaker', nodes: staying }, ({ host }) => host.shell(script, 120_000));
     say('done');
   } catch (error) {
     // The node is out of the cluster all the same.

@@ -9,8 +9,10 @@ import { quote } from '../../../agent/shell-word.ts';
 import { words } from '../../words/index.ts';
 import type { RemovalPlan } from '../api.ts';
 import type { Watch } from './watch.ts';
+import { versionOf } from './as-report.ts';
+import type { AdoptedFacts } from './facts.ts';
 import { absentOf, type Ground, type GroundNode } from './ground.ts';
-import { until } from './wait.ts';
+import { firstMissing, until } from './wait.ts';
 
 const PVECM_MS = 60_000;
 const GONE_MS = 30_000;
@@ -86,6 +88,17 @@ export async function planProxmoxRemoval(ground: Ground, nodeId: number, name: s
   };
 }
 
+/** Null once the member `asked` runs a corosync.conf without the node. Until then its vote is still expected. */
+export function whyStillThere(
+  asked: string,
+  { cmap, treeConf }: Pick<AdoptedFacts, 'cmap' | 'treeConf'>,
+  name: string,
+): string | null {
+  if (treeConf === null || treeConf === '') return words.treeUnread(asked);
+  if (model(parse(treeConf)).nodelist.some((node) => node.name === name)) return words.stillLists(name);
+  return Number(cmap.get('totem.config_version')) === versionOf(treeConf) ? null : words.notLoadedOn(asked);
+}
+
 export async function removeProxmox(ground: Ground, nodeId: number, name: string, watch: Watch): Promise<void> {
   const why = whyNotRemoved(ground, nodeId, name);
   if (why !== null) throw new Error(why);
@@ -106,11 +119,9 @@ export async function removeProxmox(ground: Ground, nodeId: number, name: string
       // pvecm tries to stop Corosync on the node, which fails when the node is off.
       if (said !== '') say(/CS_ERR_NOT_EXIST/.test(said) ? words.wasOffAlready(name) : said);
     });
+    const ring = ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
     await procedure.step('verify', () =>
-      until(GONE_MS, async () => {
-        const text = (await first.link.inspect())?.treeConf ?? '';
-        return model(parse(text)).nodelist.some((node) => node.name === name) ? words.stillLists(name) : null;
-      }),
+      until(GONE_MS, () => firstMissing(ring, (node, facts) => whyStillThere(node.name, facts, name))),
     );
     await procedure.step('guests', async (say) => {
       say(guestsLeft(await guestsOf(first, name), name, first.name) ?? words.noGuestsLeft);

@@ -1,16 +1,18 @@
 /** Holds a change of an adopted cluster against the watchdogs of its nodes. */
-import type { ConfStep } from '../../../agent/pacemaker/fencing/quorum-risk.ts';
+import { whyNoNewcomer } from '../../../agent/pacemaker/fencing/newcomer.ts';
+import { quorumRisk, type ConfStep, type Ring } from '../../../agent/pacemaker/fencing/quorum-risk.ts';
 import { readSbd, SBD_SHELL, secondsOf, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
 import {
   judgeProxmoxReset,
   judgeSelfReset,
+  whyRollbackTooLate,
   type NodeSbd,
   type Verdict,
 } from '../../../agent/pacemaker/fencing/self-reset.ts';
-import { fencingTimes } from '../../../agent/pacemaker/fencing/times.ts';
 import type { ApplyPlan, Check } from '../api.ts';
 import { askFencing } from './fencing.ts';
 import type { Ground } from './ground.ts';
+import { patienceS } from './patience.ts';
 import type { TrialHost } from './trial-host.ts';
 import { words } from '../../words/index.ts';
 
@@ -27,10 +29,16 @@ export const askSbd = async ({ manager, nodes }: Ground): Promise<NodeSbd[]> =>
 export async function judgeReset(ground: Ground, step: ConfStep, sbd?: readonly NodeSbd[]): Promise<Verdict> {
   if (ground.manager !== 'proxmox')
     return judgeSelfReset(ground.status, step, { keeper: 'administrator', nodes: sbd ?? (await askSbd(ground)) });
-  const verdict = judgeProxmoxReset(step);
+  const verdict = judgeProxmoxReset(ground.status, step);
   const matters = verdict.refusal !== null || verdict.warnings.length > 0;
-  return matters && (await askFencing('proxmox', ground.nodes[0])) === null ? { refusal: null, warnings: [] } : verdict;
+  return matters && (await askFencing(ground)) === null ? { refusal: null, warnings: [] } : verdict;
 }
+
+/** Why this trial is refused while HA of Proxmox VE stays armed, or null. */
+export const whyNotWhileArmed = ({ status }: { readonly status: Ring }, step: ConfStep): string | null =>
+  quorumRisk(status, step) === null
+    ? null
+    : whyRollbackTooLate([step.before, step.after], patienceS(step.before, step.after));
 
 export const stepOf = ({ present }: Ground, { method, text }: ApplyPlan): ConfStep => ({
   before: present,
@@ -63,16 +71,8 @@ async function whyUnfit(
 done; exit 0`,
     ASK_MS,
   );
-  return whyNoNewcomer(host.name, await sbdOf(host), after, secondsOf(wait) ?? 0);
-}
-
-/**
- * Pacemaker ends on a node without sbd, or with a longer timeout than `waitS`, its stonith-watchdog-timeout (pcmk__valid_sbd_timeout
- * in lib/common/watchdog.c). Pure.
- */
-export function whyNoNewcomer(name: string, sbd: Sbd | null, conf: string, waitS: number): string | null {
-  if (sbd?.isEnabled !== true) return waitS === 0 ? null : words.needsSbd(name);
-  if (waitS > 0 && sbd.timeoutS >= waitS) return words.sbdTooSlow(name, sbd.timeoutS, waitS);
-  const { leastS, witnessS } = fencingTimes({ conf });
-  return !sbd.hasDisk && (witnessS ?? 0) > sbd.timeoutS ? words.sbdTooQuick(name, sbd.timeoutS, leastS) : null;
+  return whyNoNewcomer(
+    { name: host.name, sbd: await sbdOf(host), startsPacemaker },
+    { keeper: 'administrator', conf: after, waitS: secondsOf(wait) ?? 0 },
+  );
 }

@@ -1,7 +1,7 @@
 /** The end of a trial on an adopted cluster: the file stays, or every node goes back. */
 import { type Procedure, sentence } from '../../../agent/procedure.ts';
 import type { Ground, GroundNode } from './ground.ts';
-import { type TrialTexts, whereabouts } from './whereabouts.ts';
+import { isRolledBack, type TrialTexts, whereabouts } from './whereabouts.ts';
 import type { WatchdogSettings } from './watchdog.ts';
 import { TrialOver } from './trial-host.ts';
 import type { TrialMeta } from './trial-state.ts';
@@ -27,6 +27,7 @@ const BACK_MS = 90_000;
  */
 export async function confirmTrial(id: string, nodes: readonly Pick<GroundNode, 'host' | 'name'>[]): Promise<void> {
   await onAll(nodes, ({ host }) => host.extend(id, 60, 'confirm'));
+  await onAll(nodes, ({ host }) => host.seeRingWhole(id));
   const results = await Promise.allSettled(nodes.map(({ host }) => retried(3, () => host.confirm(id))));
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [sentence(result.reason)] : []));
   if (failed.length > 0) {
@@ -42,7 +43,7 @@ export async function revertTrial(
   reason: string,
   nodes: readonly Told[],
   texts: TrialTexts,
-): Promise<{ readonly did: readonly string[]; readonly now: string }> {
+): Promise<{ readonly did: readonly string[]; readonly now: string; readonly isBack: boolean }> {
   const did = await Promise.all(
     nodes.map(({ host, name }) => host.revert(id, reason, BACK_MS).then((words) => `${name}: ${words}`, sentence)),
   );
@@ -51,7 +52,7 @@ export async function revertTrial(
   );
   const known = nodes.filter(({ name }) => seen.some((one) => one.name === name && one.facts !== null));
   await Promise.allSettled(known.map(({ host }) => host.release(id)));
-  return { did, now: whereabouts(seen, texts) };
+  return { did, now: whereabouts(seen, texts), isBack: isRolledBack(seen, texts) };
 }
 
 /** Has every node go back, as a step of the way back. Resolves to what they have afterwards. */

@@ -198,6 +198,18 @@ echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline.new && mv ${dir}/de
     await this.#step(id, script, STEP_MS);
   }
 
+  /** Rejects while the ring lacks what it had before the trial. The watchdog is patient with that, and a confirmation would end it. */
+  async seeRingWhole(id: string): Promise<void> {
+    const script = `${NOT_GONE_BACK}
+for _ in 1 2 3; do
+  lacks=$(ring_lacks "$(cat ${dir}/ring)" "$(ring)")
+  [ -n "$lacks" ] || exit 0
+  sleep 1
+done
+echo "$lacks"; exit 77`;
+    await this.#step(id, script, 30_000);
+  }
+
   /** The file that a rollback restores. */
   async oldFile(): Promise<string> {
     return this.#must(`cat ${dir}/back.conf`, STEP_MS);

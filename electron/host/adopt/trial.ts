@@ -9,6 +9,7 @@ import { setConfigVersion } from '../../../agent/conf/index.ts';
 import type { ApplyPlan } from '../api.ts';
 import { versionOf } from './as-report.ts';
 import type { AdoptedFacts } from './facts.ts';
+import { onNodeWithHa } from './fencing.ts';
 import { digestOf, type Ground, type GroundNode } from './ground.ts';
 import { patienceS } from './patience.ts';
 import { onAll, type RunningTrial, takeBack } from './trial-end.ts';
@@ -119,7 +120,8 @@ export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Pro
       staggerS: plan.method === 'rolling-restart' ? 3 + index * 12 : 0,
       patienceS: patienceS(ground.present, plan.text),
       quorumComesLater,
-      disarmed: disarm,
+      // A node without Pacemaker could never arm it again.
+      disarmed: proxmox || facts.running.pacemaker ? disarm : null,
     });
   }
   const trial: RunningTrial = { meta, nodes, settings, before, after: plan.text, ground, quorumComesLater };
@@ -236,7 +238,13 @@ const ringNotWhole = (trial: RunningTrial): Promise<string | null> =>
   firstMissing(trial.nodes, ({ name }, facts, { members, quorum }) => {
     stillOnTrial(trial, name, facts);
     const inRing = new Set(members.flatMap(({ nodeId, state }) => (state === 'member' ? [Number(nodeId)] : [])));
-    const away = trial.nodes.filter(({ nodeId }) => !inRing.has(nodeId)).map((node) => node.name);
+    // pmxcfs also gives the file to members that this app does not reach.
+    const unreached = trial.ground.status.members.filter(
+      ({ nodeId, state }) => state === 'member' && !trial.ground.nodes.some((node) => node.nodeId === nodeId),
+    );
+    const away = [...trial.nodes, ...unreached]
+      .filter(({ nodeId }) => !inRing.has(nodeId))
+      .map((node) => node.name ?? words.node(node.nodeId));
     if (away.length > 0) return words.doesNotSee(name, away.join(', '));
     return quorum.quorate || trial.quorumComesLater ? null : words.hasNoQuorum(name);
   });
@@ -250,7 +258,9 @@ export async function runTrial(
 ): Promise<RunningTrial> {
   const trial = await procedure.step('arm', (say) => armTrial(ground, order, say));
   try {
-    if (trial.meta.disarmed) await procedure.step('disarm', () => trial.nodes[0]?.host.disarm(trial.meta.id));
+    const asked = { manager: ground.manager, nodes: trial.nodes };
+    if (trial.meta.disarmed)
+      await procedure.step('disarm', () => onNodeWithHa(asked, ({ host }) => host.disarm(trial.meta.id)));
     await procedure.step('install', (say) => installTrial(trial, say));
     await procedure.step('effect', (say) => effectTrial(trial, say, signal));
     await procedure.step('read-back', (say) => readBackTrial(trial, say));

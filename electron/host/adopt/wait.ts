@@ -23,6 +23,13 @@ export async function firstMissing(
   return found.find((words) => words !== null) ?? null;
 }
 
+/** Null once each of these nodes has quorum and sees that node in its ring. */
+export const notSeen = (nodes: readonly GroundNode[], nodeId: number, name: string): Promise<string | null> =>
+  firstMissing(nodes, (node, { quorum }) => {
+    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return words.doesNotSee(node.name, name);
+    return quorum.quorate ? null : words.hasNoQuorum(node.name);
+  });
+
 /** The awaited state cannot come any more. */
 export class WentBack extends Error {
   override readonly name = 'WentBack';

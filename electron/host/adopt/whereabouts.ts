@@ -19,14 +19,19 @@ export interface TrialTexts {
 export const sameSettings = (one: string, other: string): boolean =>
   setConfigVersion(one, 0).trim() === setConfigVersion(other, 0).trim();
 
+const has = (facts: AdoptedFacts | null, text: string): boolean => {
+  const own = facts === null ? null : clusterConf(facts);
+  return own !== null && sameSettings(own, text);
+};
+
+/** Tells whether every node was seen with the old file and with quorum. */
+export const isRolledBack = (nodes: readonly SeenNode[], { before }: TrialTexts): boolean =>
+  nodes.every(({ facts }) => has(facts, before) && facts?.quorum?.quorate === true);
+
 /** Sentences, one for each thing that is to be said. */
 export function whereabouts(nodes: readonly SeenNode[], { before, after }: TrialTexts): string {
   const of = (which: (facts: AdoptedFacts | null) => boolean): string[] =>
     nodes.filter(({ facts }) => which(facts)).map(({ name }) => name);
-  const has = (facts: AdoptedFacts | null, text: string): boolean => {
-    const own = facts === null ? null : clusterConf(facts);
-    return own !== null && sameSettings(own, text);
-  };
   const back = of((facts) => has(facts, before));
   const ahead = of((facts) => !has(facts, before) && has(facts, after));
   const other = of((facts) => facts !== null && !has(facts, before) && !has(facts, after));
