@@ -108,6 +108,25 @@ test('a guest is kept running once the person has said how nodes are reset, and 
   await page.getByTestId('view-all').click();
 });
 
+test('a pause does not promise that sbd resets no node', async () => {
+  const { page, screenshot } = view;
+  const pictures = async (name: string): Promise<void> => {
+    for (const colorScheme of ['light', 'dark'] as const) {
+      await page.emulateMedia({ colorScheme });
+      await screenshot(`${name}-${colorScheme}`);
+    }
+  };
+  ha.shown = inventedHa([inventedResource('vm:101', 'pve1'), inventedResource('ct:103', 'pve2')]);
+  await page.getByTestId('view-kept').click();
+  await page.getByTestId('ha-pause').click();
+  await page.getByText('Only sbd, where it is set up').waitFor();
+  await pictures('ha-pause');
+  await page.getByTestId('ha-pause-ok').click();
+  await page.getByTestId('ha-paused').getByText('sbd cannot be paused').waitFor();
+  await pictures('ha-paused');
+  await page.getByTestId('view-all').click();
+});
+
 test('HA of Proxmox VE shows its rules, and which of them it does not apply', async () => {
   const { page } = view;
   ha.shown = proxmoxHaView(stateAt('against-strict', 0));
