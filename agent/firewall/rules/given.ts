@@ -18,6 +18,8 @@ import type { Surroundings } from './surroundings.ts';
 
 type Traffic = NonNullable<Match['traffic']>;
 
+const SCTP = 132;
+
 export const LOGGED_IN = 'SSH is always let through from where an administrator has logged in.';
 const ICMP_WHY = 'The ICMP and IGMP that a network needs are always let through.';
 const NEIGHBOURS = 'IPv6 neighbours and routers are let through (ndp).';
@@ -27,7 +29,6 @@ const VOTES = 'The nodes of a cluster are always let through to their witness.';
 /** The port of the witness, for both engines. */
 const WITNESS_PORT = 5403;
 
-const SCTP = 132;
 const [IGMP, ICMP_TYPES] = [2, { [ICMP]: [3, 4, 11, 12], [ICMPV6]: [1, 2, 3, 4, 130, 131, 132, 143] }];
 const NEIGHBOUR_TYPES = [133, 134, 135, 136, 137];
 
