@@ -18,6 +18,8 @@ import type { Surroundings } from './surroundings.ts';
 
 type Traffic = NonNullable<Match['traffic']>;
 
+const SCTP = 132;
+
 export const LOGGED_IN = 'SSH is always let through from where an administrator has logged in.';
 const ICMP_WHY = 'The ICMP and IGMP that a network needs are always let through.';
 const NEIGHBOURS = 'IPv6 neighbours and routers are let through (ndp).';
@@ -68,6 +70,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
     { traffic: traffic(UDP, { toPorts: around.clusterPorts }) },
     { traffic: traffic(TCP, { toPorts: [...around.clusterPorts, ...ssh] }) },
   ];
+  const sctp = { traffic: traffic(SCTP, { toPorts: around.clusterPorts }) };
   const everyWay = (['in', 'out'] as const).flatMap((direction) => [
     ...[ICMP, ICMPV6].flatMap((protocol) =>
       (ICMP_TYPES[protocol] ?? []).map((icmpType) =>
@@ -79,6 +82,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
       ? NEIGHBOUR_TYPES.map((icmpType) => given(direction, NEIGHBOURS, { traffic: traffic(ICMPV6, { icmpType }) }))
       : []),
     given(direction, CLUSTER, { ...ring, ...(direction === 'in' ? fromNear : toNear) }),
+    ...(around.usesSctp ? [given(direction, CLUSTER, { ...sctp, ...(direction === 'in' ? fromNear : toNear) })] : []),
     given(direction, CLUSTER, { ...others, ...(direction === 'in' ? fromNodes : toNodes) }),
   ]);
   const dhcp = (direction: Direction, [v4, v6]: readonly [number, number], [to4, to6]: readonly [number, number]) => [
