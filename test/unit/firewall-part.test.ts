@@ -27,6 +27,7 @@ class TestNode {
   kept: KeptFirewall = NO_FIREWALL;
   isInstalled = true;
   nodes = ['10.0.0.1'];
+  localNetwork = ['10.0.0.0/24'];
   readonly undone: string[] = [];
   readonly logged: string[] = [];
   #rollout: Rollout | null = null;
@@ -66,7 +67,7 @@ class TestNode {
             isWitness: false,
             clusterPorts: [],
             sshPorts: [22],
-            localNetwork: [],
+            localNetwork: this.localNetwork,
           }),
         loggedInNow: async () => ['192.168.7.7'],
         startTime: async () => 500,
@@ -356,6 +357,8 @@ describe('an upgrade of the agent', () => {
       ['[group a]\n[group a]\n', 6],
       ['[IPSET blacklist]\n10.0.0.0/8\n!10.1.0.0/16\n10.1.1.1\n', 5],
       ['IN Trcrt(DROP)\n', 5],
+      ['[IPSET management]\n10.0.0.7\n', 5],
+      ['[IPSET management]\n10.0.0.0/8\n!10.0.0.0/16\n', 5],
       ['IN DROP -p 0\n', 5],
       ['GROUP a -source 10.0.0.1\n[group a]\n', 5],
     ] as const) {
@@ -391,8 +394,21 @@ describe('an upgrade of the agent', () => {
     assert.equal(node.part.facts().firewall?.refusal, null);
   });
 
+  test("opens no SSH when somebody applies only a guest's file", async () => {
+    const node = await upgraded('[IPSET management]\n10.0.0.7\n');
+    node.record({ change: { kind: 'firewall', files: [{ path: 'firewall/102.fw', before: '', after: '' }] } });
+    for (const stage of [0, 1]) await node.carryOut(stage);
+    await node.pass(2);
+    assert.ok(node.kept.trial !== null && node.kernel.startsWith(OLD_RULES));
+    node.record({ stage: 2, outcome: { kind: 'confirmed', reason: '', by: 'root', atMs: 0 } });
+    await node.pass(2);
+    assert.equal(node.kept.trial, null);
+    assert.ok(node.kernel.startsWith(OLD_RULES));
+    assert.match(node.part.facts().firewall?.refusal?.reason ?? '', /opens SSH/);
+  });
+
   test('follows a file that means the same as before', async () => {
-    const node = await upgraded('[IPSET a]\n10.0.0.0/8\n!10.1.0.0/16\n');
+    const node = await upgraded('[IPSET a]\n10.0.0.0/8\n!10.1.0.0/16\n[IPSET management]\n10.0.0.0/16\n');
     assert.ok(node.has(80));
     assert.equal(node.part.facts().firewall?.refusal, null);
   });

@@ -154,11 +154,18 @@ export class FirewallPart implements Part {
   }
 
   async #load(rollout: Rollout, forMs: number): Promise<Said | null> {
-    const { log, ring, rules } = this.#ports;
+    const { log, ring, rules, self } = this.#ports;
     if (rules.trial?.id !== rollout.id) {
+      const change = rollout.change as FirewallChange;
+      const isOwn = change.files.some(({ path }) => path === CLUSTER_FILE || path === hostFile(self.name));
       await rules.try(
-        await this.#textsWith(rollout.change as FirewallChange),
-        { id: rollout.id, from: rollout.from ?? null, ring: ring().filter((node) => rollout.nodes.includes(node)) },
+        await this.#textsWith(change),
+        {
+          id: rollout.id,
+          from: rollout.from ?? null,
+          ring: ring().filter((node) => rollout.nodes.includes(node)),
+          keepsOldRules: !isOwn && rules.held !== null,
+        },
         patienceMs(rollout),
       );
       log('notice', `the firewall of ${rollout.author} is on trial on this node`);

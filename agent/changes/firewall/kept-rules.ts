@@ -31,6 +31,8 @@ const trial = z.object({
   startTime: z.number(),
   /** The boot id of the machine. After a restart the node has the rules from before the trial. */
   boot: z.string(),
+  /** The change has no file of this node, which keeps the rules from before its upgrade. */
+  keepsOldRules: z.optional(z.boolean()),
   /** Ids of the nodes that were in the ring. */
   ring: z.array(z.number()),
 });

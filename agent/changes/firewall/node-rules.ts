@@ -88,7 +88,10 @@ export class NodeRules {
   }
   /** Why this node still has the rules that an earlier agent made from its files. */
   get held(): FirewallRefusal | null {
-    return this.#kept.trial === null ? this.#held : null;
+    return this.#triesOwnFiles ? null : this.#held;
+  }
+  get #triesOwnFiles(): boolean {
+    return this.#kept.trial !== null && this.#kept.trial.keepsOldRules !== true;
   }
   get isOverdue(): boolean {
     return this.#deadline !== null && this.#ports.monotonic() >= this.#deadline;
@@ -121,7 +124,11 @@ export class NodeRules {
   }
 
   /** Loads the rules of these files on trial. */
-  async try(texts: FirewallTexts, about: Pick<FirewallTrial, 'from' | 'id' | 'ring'>, forMs: number): Promise<void> {
+  async try(
+    texts: FirewallTexts,
+    about: Pick<FirewallTrial, 'from' | 'id' | 'keepsOldRules' | 'ring'>,
+    forMs: number,
+  ): Promise<void> {
     const { boot, monotonic, now } = this.#ports;
     // Note the trial before the rules are loaded: a node that stops between the two then goes back.
     const trial = {
@@ -136,7 +143,7 @@ export class NodeRules {
     this.#ports.disk.write(kept);
     this.#kept = kept;
     this.#deadline = monotonic() + forMs;
-    await this.#load(texts);
+    if (this.#triesOwnFiles) await this.#load(texts);
     // Only a connection that begins after this moment shows that there is still a way in.
     this.#note({ trial: { ...trial, startTime: await this.#ports.startTime() } });
   }
@@ -158,7 +165,10 @@ export class NodeRules {
   /** Ends the trial and keeps its rules. */
   async keep(): Promise<void> {
     const { trial } = this.#kept;
-    if (trial !== null) await this.follow(trial.texts, trial.sinceMs);
+    if (trial === null) return;
+    if (this.#triesOwnFiles) return this.follow(trial.texts, trial.sinceMs);
+    this.#deadline = null;
+    this.#note({ trial: null });
   }
 
   /** From now on the node has the rules of these files. */
@@ -199,7 +209,7 @@ export class NodeRules {
     const { sinceMs, texts, trial } = this.#kept;
     if (sinceMs === null && trial === null) return;
     const compiled = await this.#compile((trial ?? { texts }).texts);
-    if (trial === null && this.#kept.isReadLikeProxmox !== true && this.#former !== null) {
+    if (!this.#triesOwnFiles && this.#kept.isReadLikeProxmox !== true && this.#former !== null) {
       const changed = compiled.ok ? compiled.value.newMeaning : undefined;
       if (changed !== undefined)
         return this.#hold(this.#former, this.#placed(changed), 'Change the file, or apply it as it is.');
@@ -219,7 +229,7 @@ export class NodeRules {
     else await this.#noteLogins();
   }
 
-  /** Keeps the rules from before an upgrade in the kernel, because the new meaning of the files may close a port. */
+  /** Keeps the rules from before an upgrade in the kernel, because the new meaning of the files may open or close a port. */
   async #hold(former: string, refused: Refused, advice: string): Promise<void> {
     const { kernel, monotonic, now } = this.#ports;
     const reason = `${refused.reason} The node keeps the rules from before its upgrade. ${advice}`;

@@ -1,8 +1,8 @@
 /**
- * Finds a line that earlier agents read differently from Proxmox VE and from this one, in a way that may close a port. A node
+ * Finds a line that earlier agents read differently from Proxmox VE and from this one, in a way that may open or close a port. A node
  * that is upgraded keeps its rules until a person has applied such a file.
  */
-import { readRange } from './addresses.ts';
+import { readRange, type AddressRange } from './addresses.ts';
 import type { FirewallFile, Rule, Word } from './parse.ts';
 import { readProtocol } from './protocols.ts';
 import { aliasOf, membersOf, type Match, type Names } from './resolve.ts';
@@ -22,6 +22,9 @@ export function newMeaning(names: Names, host: FirewallFile): NewMeaning | null 
   const returned = sets.find((set) => hasReturned(names, set));
   if (returned !== undefined)
     return inCluster(returned.name, 'In this set a smaller entry now wins over a larger one with "!".');
+  const management = sets.find(({ name }) => name.text.toLowerCase() === 'management');
+  if (management !== undefined && hasGrown(names, management))
+    return inCluster(management.name, 'The set "management" now holds the local network too, which opens SSH to it.');
   const all = [
     ...[...rules, ...groups.flatMap((group) => group.rules)].map((rule) => ({ rule, file: 'cluster.fw' as const })),
     ...host.rules.map((rule) => ({ rule, file: 'host.fw' as const })),
@@ -38,20 +41,32 @@ function repeated(sections: readonly { readonly name: Word }[]): Word | undefine
   return [...byName.values()].find((same) => same.length > 1)?.[1]?.name;
 }
 
-/** Tells whether the set holds an address that one of its exclusions names. */
-function hasReturned(names: Names, { members, name }: FirewallFile['sets'][number]): boolean {
-  const excluded = members
-    .filter(({ isExcluded }) => isExcluded)
+type IpSet = FirewallFile['sets'][number];
+
+const rangesOf = (names: Names, { members }: IpSet, isExcluded: boolean): AddressRange[] =>
+  members
+    .filter((member) => member.isExcluded === isExcluded)
     .flatMap(({ address }) => readRange(address.text) ?? aliasOf(names, address.text) ?? []);
+
+/** Tells whether the set holds an address that one of its exclusions names. */
+function hasReturned(names: Names, set: IpSet): boolean {
+  const excluded = rangesOf(names, set, true);
   if (excluded.length === 0) return false;
-  const still = { within: membersOf(names, name.text)?.except ?? [], except: [] };
+  const still = { within: membersOf(names, set.name.text)?.except ?? [], except: [] };
   return excluded.some((range) => !holds(spansOf(still, range.family), range));
+}
+
+/** Tells whether the set holds an address that its lines do not name. */
+function hasGrown(names: Names, set: IpSet): boolean {
+  const written = { within: rangesOf(names, set, false), except: rangesOf(names, set, true) };
+  const now = membersOf(names, set.name.text) ?? written;
+  return ([4, 6] as const).some((family) =>
+    spansOf(now, family).some((span) => !holds(spansOf(written, family), span)),
+  );
 }
 
 function ofRule({ action, macro, options }: Rule): string | null {
   if (readProtocol(options.get('proto')?.text ?? '') === 0) return 'Protocol 0 now matches all protocols.';
   if (action?.text.toUpperCase() === 'ACCEPT') return null;
-  if (macro?.text.toLowerCase() === 'trcrt') return 'Trcrt now matches the ping of IPv6 too.';
-  const isOfManagement = [...options.values()].some(({ text }) => /^\+(?:dc\/)?management$/i.test(text));
-  return isOfManagement ? 'The set "management" now holds the local network too.' : null;
+  return macro?.text.toLowerCase() === 'trcrt' ? 'Trcrt now matches the ping of IPv6 too.' : null;
 }
