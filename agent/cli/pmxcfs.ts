@@ -49,6 +49,8 @@ import { MountRefused, PmxcfsProcess } from '../pmxcfs/pmxcfs-process.ts';
 import { StoreDamaged, StoreHeld } from '../pmxcfs/store/store.ts';
 import { takeOverDatabase, unusedDatabase, unusedWords } from '../pmxcfs/store/take-over.ts';
 import { whyForeign } from '../node/look.ts';
+import { DATABASE } from '../pmxcfs/store/backups.ts';
+import { holdNothing, holdWithQuorum } from '../guests/firewall/held-files.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { nodeId, type NodeId } from '../totem/ids.ts';
 import { messageOf } from '../result.ts';
@@ -175,6 +177,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       log('notice', `the tree's database has moved from ${layout.formerTreeState} to ${layout.treeState}`);
     const unused = unusedDatabase(layout);
     if (unused !== null) log('warning', unusedWords(unused));
+    if (!existsSync(join(layout.treeState, DATABASE))) holdNothing(layout);
     const pmxcfs = await PmxcfsProcess.start({
       layout,
       self,
@@ -216,6 +219,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       () => openServices(layout, () => preferredEngine(layout)).start('guests'),
       log,
     );
+    holdWithQuorum(layout, { log, tree: ownTree(() => pmxcfs.calls) });
     if (clustered) probeDoor = openDoor({ self, files: nodeFiles(layout), ...checks });
     keepCode();
     const endReturning = returnSpareMemory();

@@ -13,9 +13,11 @@ import { firewallState } from '../changes/firewall/read-state.ts';
 import type { FirewallState, FirewallText, GuestFirewall, NodeFirewall } from '../changes/firewall/state.ts';
 import type { Diagnostic } from '../conf/index.ts';
 import { diagnoseFirewall, guestFile, guestOfFile, kindOfFile, MOST_RULES } from '../firewall/conf/index.ts';
+import { finding } from '../firewall/conf/finding.ts';
 import { rulesInForce, type RuleInForce } from '../firewall/rules/in-force.ts';
 import { firewallFiles } from '../guests/firewall/firewall-texts.ts';
 import { refusalWords } from '../guests/firewall/guest-firewalls.ts';
+import { heldRefusal, isHeld } from '../guests/firewall/held-files.ts';
 import { nodeLayout } from '../node/layout.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { readOrNull } from '../this-node/tree/tree-files.ts';
@@ -55,7 +57,11 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
   manual(status, {
     'Exit codes': [
       ['0', 'Every node follows the files.'],
-      ['1', 'A node has refused them, and keeps the rules that it has.'],
+      ['1', 'A node or guest does not follow them, and keeps the rules that it has.'],
+    ],
+    Notes: [
+      'An upgrade opens and closes no port. A file of a guest that an earlier agent ignored is not in force until you change it or apply it. A node keeps its rules in the same way when a line has a new meaning.',
+      'While a file has an error, you cannot start a guest that it protects. HA and a boot start the guest with its last correct files, or with its cards closed where those are not known.',
     ],
   });
 
@@ -90,9 +96,9 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
     .addOption(jsonOption)
     .action(async (file: string | undefined, options: FileOption) => {
       const texts = file === undefined ? await presentTexts(node) : [givenText(node, file, options)];
-      const found = await problemsOf(node, texts);
-      const words = found.map(problemLine);
       const guests = file === undefined ? texts.flatMap(({ path }) => guestOfFile(path) ?? []) : [];
+      const found = [...(await problemsOf(node, texts)), ...(await heldFiles(node, guests))];
+      const words = found.map(problemLine);
       const checked = guests.length === 0 ? '' : `The files of these guests were checked too: ${guests.join(', ')}\n`;
       answer(
         options,
@@ -212,6 +218,18 @@ async function problemsOf(node: Node, texts: readonly Text[]): Promise<Problem[]
     const file = kindOfFile(path);
     return diagnoseFirewall(text, { file, cluster, sshPorts }).map((one) => ({ path, ...one }));
   });
+}
+
+async function heldFiles({ tree }: Node, guests: readonly number[]): Promise<Problem[]> {
+  const found: Problem[] = [];
+  const start = { line: 1, column: 1, endLine: 1, endColumn: 1 };
+  for (const vmid of guests) {
+    if (!(await isHeld(tree, vmid))) continue;
+    const path = guestFile(vmid);
+    const how = `Run "pvecm firewall apply /etc/pve/${path}".`;
+    found.push({ path, ...finding('warning', 'not-in-force', start, heldRefusal(vmid).reason, how) });
+  }
+  return found;
 }
 
 const problemLine = ({ column, line, message, path, severity, why }: Problem): string =>

@@ -26,8 +26,8 @@ export interface GuestRunner {
   /** All guests of ours that are defined here. */
   list(): Promise<readonly LocalGuest[]>;
   usage(): Promise<readonly GuestUsage[]>;
-  /** Resolves when it runs, to sentences about settings that have no effect here. */
-  start(guest: GuestFile): Promise<readonly string[]>;
+  /** Resolves when it runs, to sentences about settings that have no effect here. `isUnattended`: see StartOptions. */
+  start(guest: GuestFile, isUnattended?: boolean): Promise<readonly string[]>;
   /** The text of the file with which a running guest was started; null when that is not known. */
   startedFile(vmid: number): Promise<string | null>;
   /** Asks the guest to shut down, and does not wait for that. */

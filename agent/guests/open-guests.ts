@@ -17,16 +17,17 @@ export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node)
     storages: () => storagesOf(node.tree),
   };
   const firewalls = openFirewalls(layout, node);
+  const log: Node['log'] = (severity, message) => node.log(severity, message);
   const members = (): readonly MemberStatus[] => node.engine.status()?.members ?? [];
   return {
     ...{ journals: join(layout.home, 'moves'), run: layout.run, tasks: node.tasks },
     addressOf: (name) => members().find((one) => one.name === name)?.addresses[0]?.address ?? null,
     ...{ node: node.hostname, tree: node.tree, clock: node.clock },
     runners: {
-      vm: behindFirewall(firewalls, vmRunner(host)),
-      container: behindFirewall(firewalls, containerRunner(host)),
+      vm: behindFirewall(firewalls, vmRunner(host), log),
+      container: behindFirewall(firewalls, containerRunner(host), log),
     },
     present: () => new Set(members().flatMap(({ name, state }) => (state === 'member' && name !== null ? [name] : []))),
-    log: (severity, message) => node.log(severity, message),
+    log,
   };
 }

@@ -6,7 +6,7 @@ import { guestRules } from '../../agent/firewall/guests/card-chains.ts';
 import { planGuest } from '../../agent/firewall/guests/plan.ts';
 import { guestTables } from '../../agent/firewall/guests/tables.ts';
 import { compileHere } from '../../agent/changes/firewall/compile.ts';
-import { digestOf } from '../../agent/guests/firewall/firewall-texts.ts';
+import { digestOf } from '../../agent/guests/firewall/digest.ts';
 import { answerOn, sendFrom, type SentPacket } from './firewall/packets.ts';
 import { whyNoLab } from './lab-nodes.ts';
 

@@ -1,15 +1,23 @@
 /** Tests what the files of a guest's firewall mean, and which rules a node keeps. test/node sends the packets. */
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
 import { diagnoseFirewall } from '../../agent/firewall/conf/index.ts';
 import { planGuest } from '../../agent/firewall/guests/plan.ts';
 import { guestReached } from '../../agent/firewall/guests/reaches.ts';
 import { guestTables } from '../../agent/firewall/guests/tables.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { allCards, protectedCards } from '../../agent/guests/firewall/cards.ts';
-import { follow, type FirewallHost, type Wanted } from '../../agent/guests/firewall/guest-firewalls.ts';
+import { firewallFiles } from '../../agent/guests/firewall/firewall-texts.ts';
+import { follow, protect, type FirewallHost, type Wanted } from '../../agent/guests/firewall/guest-firewalls.ts';
 import type { LoadedGuests } from '../../agent/guests/firewall/guest-kernel.ts';
+import { holdEarlierFiles, holdNothing } from '../../agent/guests/firewall/held-files.ts';
+import { keepGoodTexts } from '../../agent/guests/firewall/last-good.ts';
 import type { GuestFile } from '../../agent/guests/guest-files.ts';
+import { tell } from '../../agent/guests/told-guests.ts';
+import { memoryNode } from './memory-node.ts';
 
 const ON = '[OPTIONS]\nenable: 1\n';
 const CARD = 'net0: virtio=02:00:00:00:00:01,bridge=vmbr0,firewall=1\n';
@@ -98,4 +106,80 @@ test('a guest whose rules fail keeps its old ones, and holds no other guest back
   const refusals = await follow(host, [wanted(100, 'x'), wanted(101, '666'), wanted(102, '7')], new Set([103]));
   assert.deepEqual(ports(), ['1', '2', '4', '7']);
   assert.deepEqual([...refusals.keys()], [100, 101]);
+});
+
+const homes = mkdtempSync(join(tmpdir(), 'ringmaster-guest-firewall-'));
+after(() => rmSync(homes, { recursive: true, force: true }));
+const allowing = (port: number | string): string => `${ON}[RULES]\nIN ACCEPT -p tcp -dport ${port}\n`;
+
+/** Nodes that share a tree, in which guest 100 has a file. */
+function sharedTree() {
+  const shared = memoryNode('pve1');
+  shared.running.pmxcfs = true;
+  const { tree } = shared.ports;
+  const write = (name: string, text: string): void => void shared.tree?.set(`firewall/${name}.fw`, text);
+  write('cluster', ON);
+  write('100', allowing(443));
+  const nodeOf = (node: string, kind: 'fresh' | 'upgraded') => {
+    const layout = { home: mkdtempSync(join(homes, node)) };
+    if (kind === 'fresh') holdNothing(layout);
+    let loaded: LoadedGuests = new Map();
+    const host: FirewallHost = {
+      node,
+      tree,
+      cluster: () => 'prod',
+      localNetwork: () => [],
+      alone: (work) => work(),
+      holdEarlierFiles: () => holdEarlierFiles(layout, shared.ports),
+      kernel: { loaded: () => loaded, isWhole: async () => true, load: async (guests) => void (loaded = guests) },
+    };
+    return async (isUnattended = false): Promise<{ said: string | null; rules: string }> => {
+      const said = await protect(host, { guest: machine(100), started: null }, isUnattended);
+      return { said, rules: loaded.get(100)?.rules.chains.join('\n') ?? '' };
+    };
+  };
+  return { tree, write, nodeOf };
+}
+
+test('a file from before an upgrade is in force on no node until somebody changes or applies it', async () => {
+  const { nodeOf, tree, write } = sharedTree();
+  const [first, second] = [nodeOf('pve1', 'upgraded'), nodeOf('pve2', 'fresh')];
+  assert.deepEqual([(await first()).rules, (await second()).rules], ['', '']);
+  const applied = await firewallFiles(tree, [{ path: 'firewall/100.fw', text: allowing(443) }]);
+  assert.equal((await applied.ofGuest(100, 'pve1')).guest, allowing(443));
+  write('100', allowing(80));
+  for (const start of [first, second, nodeOf('pve3', 'upgraded')]) assert.match((await start()).rules, /dport \{ 80/);
+});
+
+test('a fresh node holds no file back, and an upgrade none that another node follows', async () => {
+  const { nodeOf, tree } = sharedTree();
+  assert.match((await nodeOf('pve1', 'fresh')()).rules, /dport \{ 443/);
+  await tell(tree, 'pve1', (told) => ({ ...told, firewalls: { 100: { isOn: true, files: '', refusal: null } } }));
+  assert.match((await nodeOf('pve2', 'upgraded')()).rules, /dport \{ 443/);
+});
+
+test('a typo stops a person, but a failover takes the last correct files, or closes the cards', async () => {
+  const { nodeOf, tree, write } = sharedTree();
+  const start = nodeOf('pve2', 'fresh');
+  const keep = async (): Promise<void> => keepGoodTexts(tree, await firewallFiles(tree), [100]);
+  write('100', allowing('htps'));
+  await keep();
+  await assert.rejects(start(), /cannot be loaded on pve2: firewall\/100\.fw line 4/);
+  const closed = await start(true);
+  assert.match(closed.said ?? '', /^guest 100 starts with its cards closed: firewall\/100\.fw line 4/);
+  assert.match(closed.rules, /drop comment "policy_in"[^]*drop comment "policy_out"/);
+  assert.doesNotMatch(closed.rules, /dport/);
+
+  write('100', allowing(443));
+  await keep();
+  for (const [name, text] of [
+    ['100', allowing('htps')],
+    ['cluster', '[OPTIONS]\nenabel: 1\n'],
+  ] as const) {
+    write(name, text);
+    await keep();
+    const { rules, said } = await start(true);
+    assert.match(said ?? '', new RegExp(`last correct firewall files: firewall/${name}\\.fw`));
+    assert.match(rules, /dport \{ 443/);
+  }
 });

@@ -4,8 +4,10 @@ import { CLUSTER_FILE, diagnoseFirewall, guestFile, guestOfFile } from '../../fi
 import { planGuest } from '../../firewall/guests/plan.ts';
 import { guestReached } from '../../firewall/guests/reaches.ts';
 import { allCards } from '../../guests/firewall/cards.ts';
-import { digestOf, firewallFiles } from '../../guests/firewall/firewall-texts.ts';
+import { digestOf } from '../../guests/firewall/digest.ts';
+import { firewallFiles } from '../../guests/firewall/firewall-texts.ts';
 import { refusalWords } from '../../guests/firewall/guest-firewalls.ts';
+import { heldRefusal } from '../../guests/firewall/held-files.ts';
 import { findGuest, guestFiles } from '../../guests/guest-files.ts';
 import { allTold, toldBy } from '../../guests/told-guests.ts';
 import { allFacts } from '../../rollout/store.ts';
@@ -29,6 +31,10 @@ export async function guestFirewalls(cluster: Cluster): Promise<GuestFirewall[]>
     const cards = read.ok ? read.value.map(({ hasFirewall, slot }) => ({ slot, hasFirewall })) : [];
     const name = conf.options.get(kind === 'vm' ? 'name' : 'hostname') ?? null;
     const hasFile = withFile.has(vmid);
+    if (hasFile && (await files.isHeld(vmid))) {
+      found.push({ vmid, name, node, cards, hasFile, state: 'off', refusal: heldRefusal(vmid), isHeld: true });
+      continue;
+    }
     const report = present.includes(node) ? told.get(node)?.firewalls?.[vmid] : undefined;
     const isCurrent = hasFile && report?.files === digestOf(await files.ofGuest(vmid, node));
     const state = !hasFile ? 'off' : !isCurrent ? 'unknown' : report.isOn ? 'on' : 'off';
@@ -49,7 +55,10 @@ export async function answerOfGuest(
   if (!cards.ok) throw new Error(`${guest.path}: ${cards.error}`);
   const member = engine.status()?.members.find(({ name }) => name === guest.node);
   const own = (await allFacts(tree)).get(member?.nodeId ?? 0)?.firewall?.addresses ?? [];
-  const texts = await (await firewallFiles(tree, edited)).ofGuest(vmid, guest.node);
+  const files = await firewallFiles(tree, edited);
+  if (await files.isHeld(vmid))
+    return { action: 'ACCEPT', sentence: `Yes: ${vmid}.fw is not asked. ${heldRefusal(vmid).reason}`, by: null };
+  const texts = await files.ofGuest(vmid, guest.node);
   const plan = planGuest({
     vmid,
     texts,

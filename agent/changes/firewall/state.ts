@@ -71,8 +71,10 @@ export interface GuestFirewall {
   readonly hasFile: boolean;
   /** `unknown`: its node has not reported on the present files. */
   readonly state: 'on' | 'off' | 'unknown';
-  /** Why the guest keeps older rules, and does not start. */
+  /** Why the guest keeps older rules. Unless its file is held, a person cannot start it. */
   readonly refusal: Omit<FirewallRefusal, 'sinceMs'> | null;
+  /** Its file is from before an upgrade, and is not in force until a person applies or changes it. */
+  readonly isHeld?: true;
 }
 
 export interface FirewallState {

@@ -1,11 +1,11 @@
 /** Reads the firewall files that count now: those of a change on trial, or else those in the tree. */
-import { createHash } from 'node:crypto';
 import { CLUSTER_FILE, guestFile, guestOfFile, hostFile } from '../../firewall/conf/index.ts';
 import type { GuestTexts } from '../../firewall/guests/plan.ts';
 import { isOpen } from '../../rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { namesIn, readOrNull } from '../../this-node/tree/tree-files.ts';
+import { isHeld } from './held-files.ts';
 
 /** Null stands for a file that is removed. */
 interface NewText {
@@ -16,7 +16,12 @@ interface NewText {
 export interface FirewallFiles {
   /** '' where there is no such file. */
   readonly textOf: (path: string) => Promise<string>;
+  /** A file that is held counts as missing. */
   ofGuest(vmid: number, node: string): Promise<GuestTexts>;
+  /** The guest's file is from before an upgrade, and nobody has applied or changed it since. */
+  isHeld(vmid: number): Promise<boolean>;
+  /** False while the file is only edited or on trial. */
+  readonly isInTree: (path: string) => boolean;
   /** The numbers of the guests that have a file, sorted. */
   guests(): Promise<number[]>;
 }
@@ -30,12 +35,16 @@ export async function firewallFiles(tree: TreeAccess, edited: readonly NewText[]
     known.set(path, text);
     return text;
   };
+  const isInTree = (path: string): boolean => !newer.some((one) => one.path === path);
+  const isHeldNow = async (vmid: number): Promise<boolean> => isInTree(guestFile(vmid)) && (await isHeld(tree, vmid));
   return {
     textOf,
+    isInTree,
+    isHeld: isHeldNow,
     ofGuest: async (vmid, node) => ({
       cluster: await textOf(CLUSTER_FILE),
       host: await textOf(hostFile(node)),
-      guest: await textOf(guestFile(vmid)),
+      guest: (await isHeldNow(vmid)) ? '' : await textOf(guestFile(vmid)),
     }),
     guests: async () => {
       const paths = (await namesIn(tree, 'firewall')).map((name) => `firewall/${name}`);
@@ -52,6 +61,3 @@ async function textsOnTrial(tree: TreeAccess): Promise<NewText[]> {
     return [];
   return rollout.change.files.map(({ after, path }) => ({ path, text: after }));
 }
-
-export const digestOf = (value: unknown): string =>
-  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 24);

@@ -7,8 +7,10 @@ import { isOfGuests } from '../guests.ts';
 import { movingGuests } from '../move/move-journal.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { tell, toldBy, type ToldFirewall } from '../told-guests.ts';
-import { digestOf, firewallFiles } from './firewall-texts.ts';
+import { digestOf } from './digest.ts';
+import { firewallFiles } from './firewall-texts.ts';
 import { follow, refusalWords, type FirewallHost, type Wanted } from './guest-firewalls.ts';
+import { keepGoodTexts } from './last-good.ts';
 
 /** Look this often even without a change: "nft flush ruleset" tells nobody. Milliseconds. */
 const LOOK_MS = 10_000;
@@ -48,6 +50,7 @@ export class FirewallFollower {
     const status = await tree.status();
     // Without quorum the files may be old ones.
     if (status?.synced !== true || status.writability.kind !== 'writable') return;
+    if (!(await this.#host.holdEarlierFiles())) return;
     this.#hasChanged = false;
     const firewalls = await alone(() => this.#follow());
     const isSame = (other: object = {}): boolean => JSON.stringify(other) === JSON.stringify(firewalls);
@@ -62,7 +65,10 @@ export class FirewallFollower {
     const { kernel, node, tree } = this.#host;
     const files = await firewallFiles(tree);
     const withFile = new Set(await files.guests());
-    if (withFile.size === 0 && kernel.loaded().size === 0) return {};
+    if (withFile.size === 0 && kernel.loaded().size === 0) {
+      await keepGoodTexts(tree, files, []);
+      return {};
+    }
     // Read in this order. A guest that arrives meanwhile is then seen as moving, or as running.
     const moving = movingGuests(this.#ports);
     const running = await this.#running();
@@ -75,6 +81,8 @@ export class FirewallFollower {
     // A guest that runs here and whose file is elsewhere keeps its rules until it is gone.
     const spared = [...moving, ...running.keys()].filter((vmid) => !own.some((guest) => guest.vmid === vmid));
     const refusals = await follow(this.#host, guests, new Set(spared));
+    const following = guests.flatMap(({ here, texts }) => (texts.guest === '' ? [] : [here.guest.vmid]));
+    await keepGoodTexts(tree, files, following);
     const loaded = kernel.loaded();
     return Object.fromEntries(
       guests.map(({ here: { guest }, texts }) => [

@@ -1,4 +1,5 @@
 /** Gives the guests of this node their firewalls. A guest whose new rules cannot be loaded keeps those that it has. */
+import { CLUSTER_FILE, guestFile } from '../../firewall/conf/index.ts';
 import { isGuestFirewallOn, planGuest, type GuestTexts } from '../../firewall/guests/plan.ts';
 import { guestRules } from '../../firewall/guests/card-chains.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
@@ -7,8 +8,10 @@ import { readGuest } from '../conf/guest-conf.ts';
 import type { GuestFile } from '../guest-files.ts';
 import type { ToldRefusal } from '../told-guests.ts';
 import { protectedCards } from './cards.ts';
-import { digestOf, firewallFiles } from './firewall-texts.ts';
+import { digestOf } from './digest.ts';
+import { firewallFiles } from './firewall-texts.ts';
 import type { GuestKernel, LoadedGuest, LoadedGuests } from './guest-kernel.ts';
+import { lastGoodText } from './last-good.ts';
 
 export interface FirewallHost {
   readonly node: string;
@@ -18,6 +21,8 @@ export interface FirewallHost {
   cluster(): string;
   /** The alias `local_network`. */
   localNetwork(): readonly string[];
+  /** Resolves to false while the files from before an upgrade are not noted yet (held-files.ts). */
+  holdEarlierFiles(): Promise<boolean>;
   /** Runs the work while no other process of this node changes the rules. */
   alone<T>(work: () => Promise<T>): Promise<T>;
 }
@@ -63,20 +68,55 @@ function withRules(loaded: LoadedGuests, vmid: number, rules: LoadedGuest | null
   return new Map(rules === null ? others : [...others, [vmid, rules]]);
 }
 
-/** Resolves when the kernel has the guest's rules. Rejects with a sentence; the guest must not run on this node then. */
-export function protect(host: FirewallHost, here: GuestHere): Promise<void> {
+const CLOSED = 'closed';
+const CLOSED_TEXTS: GuestTexts = {
+  cluster: '[OPTIONS]\nenable: 1\n',
+  host: '',
+  guest: '[OPTIONS]\nenable: 1\npolicy_in: DROP\npolicy_out: DROP\ndhcp: 0\nndp: 0\nmacfilter: 0\n',
+};
+
+/** The rules for a guest whose files have an error: the last correct files where they are known, or else closed cards. */
+async function rulesInstead(
+  host: FirewallHost,
+  here: GuestHere,
+  texts: GuestTexts,
+): Promise<Result<LoadedGuest | null, ToldRefusal>> {
+  const orLastGood = async (text: string, path: string): Promise<string[]> =>
+    [text, (await lastGoodText(host.tree, path)) ?? []].flat();
+  const guests = await orLastGood(texts.guest, guestFile(here.guest.vmid));
+  for (const cluster of await orLastGood(texts.cluster, CLUSTER_FILE))
+    for (const guest of guests) {
+      const former = wantedRules(host, here, { ...texts, cluster, guest }, undefined);
+      if (former.ok) return former;
+    }
+  const closed = wantedRules(host, here, CLOSED_TEXTS, undefined);
+  return closed.ok && closed.value !== null ? ok({ ...closed.value, digest: CLOSED }) : closed;
+}
+
+/**
+ * Resolves when the kernel has the guest's rules. Rejects with a sentence; the guest must not run on this node then.
+ * `isUnattended`: nobody is there to correct a file, so its error is no reason to reject. The result then says what the guest has.
+ */
+export function protect(host: FirewallHost, here: GuestHere, isUnattended = false): Promise<string | null> {
   const { alone, kernel, node, tree } = host;
   const { vmid } = here.guest;
   const refuse = (reason: string): never => {
     throw new Error(`the firewall of guest ${vmid} cannot be loaded on ${node}: ${reason}`);
   };
   return alone(async () => {
+    if (!(await host.holdEarlierFiles())) return refuse('the node has had no quorum since its upgrade');
     const loaded = kernel.loaded();
-    const wanted = wantedRules(host, here, await (await firewallFiles(tree)).ofGuest(vmid, node), loaded.get(vmid));
-    if (!wanted.ok) return refuse(refusalWords(wanted.error));
-    if (wanted.value === null && !loaded.has(vmid)) return;
-    if (wanted.value === loaded.get(vmid) && (await kernel.isWhole())) return;
-    await kernel.load(withRules(loaded, vmid, wanted.value)).catch((error: unknown) => refuse(messageOf(error)));
+    const texts = await (await firewallFiles(tree)).ofGuest(vmid, node);
+    const written = wantedRules(host, here, texts, loaded.get(vmid));
+    const wanted = written.ok || !isUnattended ? written : await rulesInstead(host, here, texts);
+    if (!wanted.ok) return refuse(refusalWords(written.ok ? wanted.error : written.error));
+    const isThere =
+      wanted.value === null ? !loaded.has(vmid) : wanted.value === loaded.get(vmid) && (await kernel.isWhole());
+    if (!isThere)
+      await kernel.load(withRules(loaded, vmid, wanted.value)).catch((error: unknown) => refuse(messageOf(error)));
+    if (written.ok) return null;
+    const instead = wanted.value?.digest === CLOSED ? 'its cards closed' : 'its last correct firewall files';
+    return `guest ${vmid} starts with ${instead}: ${refusalWords(written.error)}`;
   });
 }
 
@@ -113,7 +153,8 @@ export async function follow(
   for (const { here, texts } of guests) {
     const { vmid } = here.guest;
     const wanted = wantedRules(host, here, texts, before.get(vmid));
-    if (!wanted.ok) refusals.set(vmid, wanted.error);
+    const closed = before.get(vmid)?.digest === CLOSED ? ' The cards of the guest are closed meanwhile.' : '';
+    if (!wanted.ok) refusals.set(vmid, { ...wanted.error, reason: wanted.error.reason + closed });
     else if (wanted.value !== (before.get(vmid) ?? null)) changes.set(vmid, wanted.value);
   }
   if (changes.size === 0) return refusals;

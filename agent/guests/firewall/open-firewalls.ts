@@ -7,13 +7,15 @@ import type { GuestRunner } from '../guest-runner.ts';
 import { withProcessLock } from '../process-lock.ts';
 import { protect, type FirewallHost } from './guest-firewalls.ts';
 import { guestKernel } from './guest-kernel.ts';
+import { holdEarlierFiles } from './held-files.ts';
 
-export function openFirewalls({ run }: Pick<NodeLayout, 'run'>, { engine, hostname, tree }: Node): FirewallHost {
+export function openFirewalls(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node): FirewallHost {
+  const { engine, hostname, tree } = node;
   let localNetwork: readonly string[] = [];
   return {
     node: hostname,
     tree,
-    kernel: guestKernel(run),
+    kernel: guestKernel(layout.run),
     cluster: () => engine.status()?.clusterName ?? hostname,
     localNetwork: () => {
       const links = engine.status()?.members.find(({ name }) => name === hostname)?.addresses;
@@ -24,15 +26,17 @@ export function openFirewalls({ run }: Pick<NodeLayout, 'run'>, { engine, hostna
           .map(({ address, prefix }) => networkOf(address, prefix));
       return localNetwork;
     },
+    holdEarlierFiles: () => holdEarlierFiles(layout, node),
     alone: (work) => withProcessLock('guest-firewalls', 'the firewalls of guests', work),
   };
 }
 
 /** The rules name the devices of a guest, so they are in force from the moment in which a device appears. */
-export const behindFirewall = (host: FirewallHost, runner: GuestRunner): GuestRunner => ({
+export const behindFirewall = (host: FirewallHost, runner: GuestRunner, log: Node['log']): GuestRunner => ({
   ...runner,
-  start: async (guest) => {
-    await protect(host, { guest, started: null });
+  start: async (guest, isUnattended) => {
+    const instead = await protect(host, { guest, started: null }, isUnattended);
+    if (instead !== null) log('error', instead);
     return runner.start(guest);
   },
 });

@@ -36,7 +36,7 @@ export async function startKept(ports: KeptPorts, named: Named): Promise<void> {
       if (readOnly !== null) throw new Error(readOnly);
       const guest = await findGuest(tree, named.vmid);
       if (guest === null) throw new CannotRunHere(`${nameOf(named)} does not exist: no node has its file`);
-      await startGuest(ports, await takeOver(ports, guest, () => ports.look()));
+      await startGuest(ports, await takeOver(ports, guest, () => ports.look()), { isUnattended: true });
       return;
     } catch (error) {
       if (error instanceof CannotRunHere || clock.monotonic() + AGAIN_MS >= deadlineMs) throw error;

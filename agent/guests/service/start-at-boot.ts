@@ -117,7 +117,8 @@ export class BootStarter {
     const { vmid } = guest;
     try {
       const present = (await runners[guest.kind].list()).find((one) => one.vmid === vmid);
-      if (present === undefined || present.state === 'off') await startGuest(this.#ports, guest);
+      if (present === undefined || present.state === 'off')
+        await startGuest(this.#ports, guest, { isUnattended: true });
       this.#done(vmid);
       return true;
     } catch (error) {

@@ -34,6 +34,8 @@ export interface StartOptions {
    * Start the guest although it is locked, or although a node that is away may run it. The person takes the responsibility.
    */
   readonly skipLock?: boolean;
+  /** No person waits for this start, so an error in a firewall file does not stop it. */
+  readonly isUnattended?: boolean;
 }
 
 /** Resolves to sentences about settings that have no effect here. Rejects with a sentence. */
@@ -54,7 +56,7 @@ export async function startGuest(
   const entered = await tell(tree, node, withGuest(guest.vmid, { state: 'running', sinceMs: clock.now() }), [file]);
   if (!entered) throw new Error(`${guest.path} was changed or moved at this moment: try again`);
   try {
-    const notes = await runner.start(guest);
+    const notes = await runner.start(guest, options.isUnattended);
     log('notice', `${nameOf(guest)} was started`);
     return notes;
   } catch (error) {
