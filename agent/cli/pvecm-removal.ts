@@ -1,6 +1,6 @@
 /** The commands of pvecm by which nodes leave a cluster. */
 import { Argument, type Command, Option } from 'commander';
-import { leavingWarnings } from '../changes/firewall/leaving-words.ts';
+import { dissolvingWarnings } from '../changes/firewall/leaving-words.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
 import { dissolveCluster, planRemovalOf, removeNodes, standAlone } from '../changes/remove/remove-node.ts';
 import { restoreFormerTree } from '../changes/remove/former-tree.ts';
@@ -170,7 +170,7 @@ function warn(warnings: readonly string[] = []): void {
 
 async function warnOfAllFirewalls({ node }: PvecmContext): Promise<void> {
   const { nodes } = await firewallState(node, () => null);
-  warn(leavingWarnings(nodes.filter(({ state }) => state === 'on').map((one) => one.node)));
+  warn(dissolvingWarnings(nodes));
 }
 
 const show = (options: JsonOption, plan: RemovalPlan): void =>

@@ -6,6 +6,7 @@ import { describe, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { planRemoval, type RemovalKnown } from '../../agent/changes/remove/plan.ts';
+import { dissolvingWarnings } from '../../agent/changes/firewall/leaving-words.ts';
 import { modelOf } from '../../agent/this-node/conf-write.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 
@@ -53,6 +54,31 @@ test('a removal that restarts Corosync, because an earlier edit waits for that, 
   const { apply, plan } = planned({ ...state, status, facts }, 'pve4');
   assert.equal(apply.method, 'whole-restart');
   assert.match(plan.warnings[0] ?? '', /waits for a restart of Corosync on pve1, pve2 and pve3/);
+});
+
+describe('the warning that a firewall goes with the cluster', () => {
+  test('names the leaving nodes whose firewall is on', () => {
+    const firewall = { sinceMs: 1, refusal: null, sshPorts: [22], isWitness: false, loggedIn: [], addresses: [] };
+    const facts = new Map(
+      [1, 2, 3, 4].map((id) => [
+        id,
+        { nodeId: id, name: `pve${id}`, disk: null, running: 1, firewall: { ...firewall, isOn: id !== 4 } },
+      ]),
+    );
+    const warned = (...names: string[]): string =>
+      planned({ ...known(7, 7), facts }, ...names)
+        .plan.warnings.filter((words) => words.includes('firewall'))
+        .join();
+    assert.match(warned('pve1'), /^pve1 loses its firewall with the cluster: all of its ports are open/);
+    assert.match(warned('pve2', 'pve3', 'pve4'), /^pve2 and pve3 lose their firewall/);
+    assert.equal(warned('pve4', 'pve5'), '');
+  });
+
+  test('names all such nodes when the cluster is dissolved', () => {
+    const nodes = (['on', 'off', 'on'] as const).map((state, index) => ({ node: `pve${index + 1}`, state }));
+    assert.match(dissolvingWarnings(nodes).join(), /^pve1 and pve3 lose their firewall .* all of their ports are open/);
+    assert.deepEqual(dissolvingWarnings(nodes.slice(1, 2)), []);
+  });
 });
 
 describe('the last survivor', () => {
