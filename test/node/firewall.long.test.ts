@@ -13,6 +13,7 @@ import type { FirewallState, ReachAnswer } from '../../agent/rpc/api.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { namespacePath, nodeNamespace } from '../../electron/lab/namespace/network.ts';
+import { openLab } from '../../electron/lab/open.ts';
 import { labPaths, readState, type LabState } from '../../electron/lab/state.ts';
 import { answerOn, sendFrom, type SentPacket } from './firewall/packets.ts';
 import { LabNodes, until, whyNoLab, type Outcome } from './lab-nodes.ts';
@@ -215,7 +216,9 @@ IN ACCEPT -p tcp -dport 9104`);
       `sed 's/7777/6666/' ${FILE} > /root/cluster.fw && pvecm firewall apply /root/cluster.fw --confirm-within 600`,
     );
     await allHave(/6666/);
-    for (const node of NODES) lab.good('kill', node);
+    // All at once: two nodes that see the third go still have quorum, and take the change back.
+    const power = (await openLab(lab.directory)) ?? assert.fail('there is no lab');
+    await Promise.all(NODES.map((node) => power.kill(node)));
     lab.good('start', 'pve2');
     await allHave(/7777/, ['pve2']);
     assert.equal((await until('the engine of pve2', 60_000, () => lab.status('pve2'))).quorum.quorate, false);
