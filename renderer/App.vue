@@ -19,6 +19,7 @@ import { useDrawer } from './operation/drawer.ts';
 import OperationsDrawer from './operation/OperationsDrawer.vue';
 import EndedLine from './operation/EndedLine.vue';
 import RunningLine from './operation/RunningLine.vue';
+import { lazyScreen } from './routing/lazy-screen.ts';
 import { route } from './routing/route.ts';
 import type { Screen } from './routing/route.ts';
 import { useAlarm } from './shell/alarm.ts';
@@ -31,7 +32,6 @@ import { useFleet } from './stores/fleet.ts';
 import TaskLogScreen from './task-log/TaskLogScreen.vue';
 import { useTheme } from './stores/theme.ts';
 import TopologyScreen from './topology/TopologyScreen.vue';
-import Loading from './ui/Loading.vue';
 import Toasts from './ui/Toasts.vue';
 
 const fleet = useFleet();
@@ -45,17 +45,9 @@ const screens: Record<Screen, Component> = {
   overview: OverviewScreen,
   topology: TopologyScreen,
   // The editor is large, so it is loaded when its screen is first opened.
-  configuration: defineAsyncComponent({
-    loader: () => import('./configuration/ConfigurationScreen.vue'),
-    loadingComponent: Loading,
-    delay: 0,
-  }),
+  configuration: lazyScreen(() => import('./configuration/ConfigurationScreen.vue')),
   guests: GuestsScreen,
-  firewall: defineAsyncComponent({
-    loader: () => import('./firewall/FirewallScreen.vue'),
-    loadingComponent: Loading,
-    delay: 0,
-  }),
+  firewall: lazyScreen(() => import('./firewall/FirewallScreen.vue')),
   network: NetworkScreen,
   files: FilesScreen,
   events: EventsScreen,
