@@ -13,8 +13,6 @@ export const firewall = {
   firewallUndone: (why: string) => `Every node has its old rules again: ${why}.`,
   noNewConnection: (node: string, why: string) =>
     `${node} lets no new connection in (${why}). Undo the change, or wait until the nodes do so by themselves.`,
-  managementIsLetIn: 'Proxmox VE lets the network of the nodes, and the set "management", in here.',
-  ringIsLetIn: 'Proxmox VE always lets the traffic of the cluster in.',
   firewallLineHasError: (file: string, line: number, why: string) => `Line ${line} of ${file} has an error: ${why}`,
   hasNoNodeNamed: (node: string, cluster: string) => `${cluster} has no node ${node}.`,
   otherHostKey: 'its host key is another one than before',

@@ -38,7 +38,6 @@ import AskLine from './AskLine.vue';
 import { firstFile } from './edit-text.ts';
 import FirewallWarnings from './FirewallWarnings.vue';
 import { givenRules, tellingNode } from './given-rules.ts';
-import GuestRulesPane from './GuestRulesPane.vue';
 import NodeStates from './NodeStates.vue';
 import { useFirewallFiles } from './open-files.ts';
 import { CLUSTER_FILE, fileOfNode, ownerOfFile } from './paths.ts';
@@ -56,6 +55,7 @@ const guests = computed(() => state.value?.guests ?? []);
 const guestStates = computed(() =>
   guests.value.filter(({ hasFile }) => hasFile).map((one) => ({ ...one, node: texts.guest(one.vmid) })),
 );
+const held = computed(() => guests.value.filter(({ isHeld }) => isHeld === true).map(({ vmid }) => vmid));
 
 // --- the file that is shown ---
 
@@ -207,7 +207,7 @@ const problemsOf = (of: string, written: string): Diagnostic[] =>
     ...(sshPorts.value !== '' && { sshPorts: sshPorts.value.split(',').map(Number) }),
   });
 const given = computed(() => {
-  if (onProxmox) return null;
+  if (guest.value !== null) return null;
   const shown = { cluster: clusterText.value, host: node.value === null ? '' : text.value };
   return givenRules(shown, cluster, tellingNode(state.value?.nodes ?? [], node.value));
 });
@@ -236,9 +236,16 @@ const readOnly = computed(() => {
   if (isApplying.value) return texts.isOnTrial;
   return readOnlyWords(cluster);
 });
+/** The edits. Without any, a file that a node or guest does not follow since an upgrade can be applied as it is. */
+const toApply = computed(() => {
+  const isRefused = [...(state.value?.nodes ?? []), ...guests.value].some((one) => one.refusal?.path === path.value);
+  const seen = file.value.present.value?.digest ?? null;
+  if (files.edits.value.length > 0 || onProxmox || !isRefused || seen === null) return files.edits.value;
+  return [{ path: path.value, text: text.value, seen }];
+});
 const faulty = computed(
   () =>
-    files.edits.value.find(({ path: edited, text: written }) =>
+    toApply.value.find(({ path: edited, text: written }) =>
       diagnoseFirewall(written, { file: kindOf(edited), cluster: clusterText.value }).some(
         ({ severity }) => severity === 'error',
       ),
@@ -246,12 +253,12 @@ const faulty = computed(
 );
 const whyNotApply = computed(() => {
   if (readOnly.value !== null) return readOnly.value;
-  if (files.edits.value.length === 0) return texts.nothingToApply;
+  if (toApply.value.length === 0) return texts.nothingToApply;
   if (files.overtaken.value !== null) return texts.overtaken(files.overtaken.value);
   return faulty.value === null ? null : texts.hasErrors(faulty.value);
 });
 const edits = computed(() =>
-  files.edits.value.map((edit) => {
+  toApply.value.map((edit) => {
     const contents = files.open(edit.path).present.value?.contents;
     return { ...edit, before: contents?.kind === 'text' ? contents.text : '' };
   }),
@@ -321,6 +328,12 @@ function compareTheirs(): void {
         @reveal="reveal"
       />
       <Banner v-if="onProxmox" class="banner">{{ texts.ownFirewallCarriesItOut }}</Banner>
+      <Banner v-if="held.length > 0" tone="warn" class="banner" data-testid="firewall-held">
+        {{ texts.heldRules(held.map((vmid) => texts.guest(vmid)).join(', ')) }}
+        <template v-if="guest === null || !held.includes(guest)" #action>
+          <Button size="s" @click="shownNode = String(held[0])">{{ texts.showGuest(String(held[0])) }}</Button>
+        </template>
+      </Banner>
       <Banner v-if="files.overtaken.value !== null" tone="warn" class="banner" data-testid="firewall-overtaken">
         {{ texts.overtaken(files.overtaken.value) }}
         <template #action><Button size="s" @click="compareTheirs()">{{ texts.compareMenu }}</Button></template>
@@ -335,21 +348,13 @@ function compareTheirs(): void {
       </EmptyState>
       <Tabs v-else v-model="tab" :tabs="tabs" :keep="['text']" :label="texts.view" class="tabs">
         <template #rules>
-          <GuestRulesPane
-            v-if="guest !== null"
-            v-model="text"
-            :cluster="clusterText"
-            :vmid="guest"
-            :cards="guests.find(({ vmid }) => vmid === guest)?.cards ?? []"
-            :problems="problems"
-            :disabled="readOnly !== null"
-            @reveal="(line) => reveal(path, line)"
-          />
           <RulesPane
-            v-else
             v-model="text"
             :cluster="clusterText"
             :node="node"
+            :guest="
+              guest === null ? null : { vmid: guest, cards: guests.find(({ vmid }) => vmid === guest)?.cards ?? [] }
+            "
             :on-proxmox="onProxmox"
             :given="given"
             :problems="problems"

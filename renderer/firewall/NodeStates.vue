@@ -4,7 +4,7 @@ import type { GuestFirewall, NodeFirewall } from '../../electron/host/api.ts';
 import NameWithState from '../ui/NameWithState.vue';
 import { texts } from '../words/texts/firewall.ts';
 
-type Shown = Pick<NodeFirewall, 'node' | 'state'> & Pick<GuestFirewall, 'refusal'>;
+type Shown = Pick<NodeFirewall, 'node' | 'state'> & Pick<GuestFirewall, 'isHeld' | 'refusal'>;
 
 /** Whether the firewall of each node or guest is on, and why one keeps the rules that it had. */
 const { nodes, onProxmox } = defineProps<{ nodes: readonly Shown[]; onProxmox: boolean }>();
@@ -21,15 +21,15 @@ const STATES = {
 
 <template>
   <ul class="nodes" data-testid="firewall-nodes">
-    <li v-for="{ node, refusal, state } in sorted" :key="node" :data-testid="`firewall-node-${node}`">
+    <li v-for="{ isHeld, node, refusal, state } in sorted" :key="node" :data-testid="`firewall-node-${node}`">
       <NameWithState
         v-if="refusal !== null"
         :name="node"
-        :state="onProxmox ? texts.skipsLines : texts.hasOldRules"
+        :state="isHeld ? texts.notInForce : onProxmox ? texts.skipsLines : texts.hasOldRules"
         tone="bad"
       />
       <NameWithState v-else :name="node" :state="STATES[state].words" :tone="STATES[state].tone" />
-      <p v-if="refusal !== null" class="why">
+      <p v-if="refusal !== null && !isHeld" class="why">
         {{ refusal.reason }}
         <button
           v-if="refusal.path !== null && refusal.line !== null"

@@ -10,29 +10,63 @@ import {
   TextCursorInput,
   Trash2,
 } from '@lucide/vue';
+import { computed } from 'vue';
 import type { Diagnostic } from '../../agent/conf/index.ts';
 import type { Rule } from '../../agent/firewall/conf/index.ts';
+import type { RuleInForce } from '../../agent/firewall/rules/in-force.ts';
 import Badge from '../ui/Badge.vue';
 import IconButton from '../ui/IconButton.vue';
 import Menu from '../ui/Menu.vue';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { ruleWords } from '../words/firewall-words.ts';
+import { givenWords, ruleWords } from '../words/firewall-words.ts';
 import { texts } from '../words/texts/firewall.ts';
 import { removeLine, swapLines, switchRule } from './edit-text.ts';
 
-/** The rules of one section as sentences, in the order in which they are asked. */
-const { disabled, problems, rules } = defineProps<{
-  rules: readonly Rule[];
-  problems: readonly Diagnostic[];
-  disabled: boolean;
+/** Rules as sentences, in the order in which they are asked: those of one section of a file, or given ones with their reasons. */
+const {
+  disabled = false,
+  given = [],
+  problems = [],
+  rules = [],
+} = defineProps<{
+  rules?: readonly Rule[];
+  given?: readonly RuleInForce[];
+  problems?: readonly Diagnostic[];
+  disabled?: boolean;
 }>();
-const text = defineModel<string>({ required: true });
+const text = defineModel<string>({ default: '' });
 const emit = defineEmits<{ reveal: [line: number] }>();
 
 const toneOf = ({ action, group }: Rule): 'use' | 'allow' | 'refuse' =>
   group !== null ? 'use' : action?.text.toUpperCase() === 'ACCEPT' ? 'allow' : 'refuse';
 const ICONS = { use: Layers, allow: CircleCheck, refuse: Ban } as const;
-const problemOf = (rule: Rule): Diagnostic | null => problems.find(({ line }) => line === rule.line) ?? null;
+
+interface Row extends ReturnType<typeof ruleWords> {
+  /** Null for a given rule. */
+  readonly rule: Rule | null;
+  readonly tone: keyof typeof ICONS;
+  readonly isOff: boolean;
+  /** Its problem, or its reason. */
+  readonly remark: (Pick<Diagnostic, 'message'> & Partial<Pick<Diagnostic, 'severity'>>) | null;
+}
+
+const rows = computed((): Row[] => [
+  ...rules.map((rule): Row => ({
+    ...ruleWords(rule),
+    rule,
+    tone: toneOf(rule),
+    isOff: !rule.isOn,
+    remark: problems.find(({ line }) => line === rule.line) ?? null,
+  })),
+  ...given.map((one): Row => ({
+    ...givenWords(one),
+    note: '',
+    rule: null,
+    tone: one.action === 'ACCEPT' ? 'allow' : 'refuse',
+    isOff: one.hiddenBy !== null,
+    remark: { message: one.hiddenBy === null ? one.why : texts.neverReached(one.hiddenBy) },
+  })),
+]);
 
 function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
   const move = (other: Rule | undefined, words: string, icon: typeof ArrowUp): MenuEntry => ({
@@ -60,24 +94,30 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
 
 <template>
   <ol class="rules" data-testid="rule-list">
-    <li v-for="(rule, index) in rules" :key="`${index} ${rule.line}`" class="rule" :class="{ off: !rule.isOn }">
-      <component :is="ICONS[toneOf(rule)]" class="icon" :class="toneOf(rule)" aria-hidden="true" />
+    <li
+      v-for="({ isOff, note, remark, rest, rule, tone, verb }, index) in rows"
+      :key="`${index} ${rule?.line}`"
+      class="rule"
+      :class="{ off: isOff }"
+    >
+      <component :is="ICONS[tone]" class="icon" :class="tone" aria-hidden="true" />
       <div class="words">
         <p>
-          <strong>{{ ruleWords(rule).verb }}</strong> {{ ruleWords(rule).rest }}
-          <span v-if="ruleWords(rule).note !== ''" class="note">({{ ruleWords(rule).note }})</span>
+          <strong>{{ verb }}</strong> {{ rest }}
+          <span v-if="note !== ''" class="note">({{ note }})</span>
         </p>
-        <p v-if="problemOf(rule) !== null" class="problem" :class="problemOf(rule)?.severity">
-          {{ problemOf(rule)?.message }}
-        </p>
+        <p v-if="remark !== null" class="problem" :class="remark.severity">{{ remark.message }}</p>
       </div>
-      <Badge v-if="!rule.isOn">{{ texts.off }}</Badge>
-      <button type="button" class="line" :title="texts.showInText" @click="emit('reveal', rule.line)">
-        {{ texts.line(rule.line) }}
-      </button>
-      <Menu :entries="entriesOf(rule, index)">
-        <IconButton :label="texts.changeRule" :icon="EllipsisVertical" :data-testid="`rule-menu-${rule.line}`" />
-      </Menu>
+      <Badge v-if="rule === null">{{ texts.given }}</Badge>
+      <template v-else>
+        <Badge v-if="isOff">{{ texts.off }}</Badge>
+        <button type="button" class="line" :title="texts.showInText" @click="emit('reveal', rule.line)">
+          {{ texts.line(rule.line) }}
+        </button>
+        <Menu :entries="entriesOf(rule, index)">
+          <IconButton :label="texts.changeRule" :icon="EllipsisVertical" :data-testid="`rule-menu-${rule.line}`" />
+        </Menu>
+      </template>
     </li>
   </ol>
 </template>

@@ -2,7 +2,9 @@
 import { LockOpen } from '@lucide/vue';
 import { computed } from 'vue';
 import type { Diagnostic } from '../../agent/conf/index.ts';
-import { parseFirewall, type Action } from '../../agent/firewall/conf/index.ts';
+import { optionIn, parseFirewall, type Action } from '../../agent/firewall/conf/index.ts';
+import type { GuestFirewall } from '../../electron/host/api.ts';
+import Banner from '../ui/Banner.vue';
 import Fold from '../ui/Fold.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
@@ -10,18 +12,18 @@ import { texts } from '../words/texts/firewall.ts';
 import AddRule from './AddRule.vue';
 import { addRule, setOption } from './edit-text.ts';
 import type { GivenRules } from './given-rules.ts';
-import GivenList from './GivenList.vue';
 import { isOn, policyOf, type Policy } from './options.ts';
 import RuleList from './RuleList.vue';
 
 /** A firewall file as sentences, from what is asked first to what holds for the rest. */
-const { cluster, disabled, given, node, onProxmox, problems } = defineProps<{
+const { cluster, disabled, given, guest, node, onProxmox, problems } = defineProps<{
   /** The cluster.fw, for its names. */
   cluster: string;
-  /** Whose own file it is; null for that of all nodes. */
+  /** Whose own file it is; null for that of all nodes, and for that of a guest. */
   node: string | null;
+  guest: Pick<GuestFirewall, 'cards' | 'vmid'> | null;
   onProxmox: boolean;
-  /** Null on Proxmox VE, which gives its own. */
+  /** Null for a guest. */
   given: GivenRules | null;
   problems: readonly Diagnostic[];
   disabled: boolean;
@@ -34,8 +36,11 @@ const on = computed({
   get: () => isOn(file.value, node !== null),
   set: (next) => (text.value = setOption(text.value, 'enable', next ? '1' : '0')),
 });
-/** A node's own rules do nothing while the cluster's firewall is off. */
-const isClusterOff = computed(() => node !== null && !isOn(parseFirewall(cluster), false));
+const owner = computed(() => (guest === null ? node : texts.guest(guest.vmid)));
+/** The rules of a node or guest do nothing while the cluster's firewall is off. */
+const isClusterOff = computed(() => owner.value !== null && !isOn(parseFirewall(cluster), false));
+const openCards = computed(() => guest?.cards.filter(({ hasFirewall }) => !hasFirewall).map(({ slot }) => slot) ?? []);
+const isAllowed = (name: string): boolean => optionIn(file.value, name) !== '0';
 
 const REST: readonly { readonly value: Action; readonly text: string }[] = [
   { value: 'ACCEPT', text: texts.isAllowed },
@@ -54,22 +59,33 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
     <label class="switch">
       <Switch v-model="on" :disabled="disabled" data-testid="firewall-switch" />
       <strong>{{
-        node === null ? texts.firewallIs(on ? 'on' : 'off') : texts.firewallOfNodeIs(node, on ? 'on' : 'off')
+        owner === null ? texts.firewallIs(on ? 'on' : 'off') : texts.firewallOfNodeIs(owner, on ? 'on' : 'off')
       }}</strong>
       <span v-if="isClusterOff" class="muted">{{ texts.clusterIsOff }}</span>
     </label>
-    <AddRule :cluster="cluster" :disabled="disabled" @add="(line) => (text = addRule(text, line))" />
+    <Banner v-if="openCards.length > 0" tone="warn" data-testid="open-cards">
+      {{ texts.cardsWithoutFirewall(openCards.join(', ')) }}
+    </Banner>
+    <AddRule
+      :cluster="guest === null ? cluster : `${cluster}\n${text}`"
+      :disabled="disabled"
+      @add="(line) => (text = addRule(text, line))"
+    />
     <div>
       <Fold
         v-if="given !== null"
         :icon="LockOpen"
-        :text="texts.givenComeFirst(given.first.length)"
+        :text="(onProxmox ? texts.givenComeFirstOnProxmox : texts.givenComeFirst)(given.first.length)"
         class="first"
         data-testid="given-first"
       >
         <p class="whose">{{ given.node === null ? texts.givenAsUsual : texts.givenAsOn(given.node) }}</p>
-        <GivenList :rules="given.first" />
+        <RuleList :given="given.first" data-testid="given-list" />
       </Fold>
+      <p v-else class="given">
+        <LockOpen class="icon" aria-hidden="true" />
+        <span>{{ texts.givenToGuest(isAllowed('dhcp'), isAllowed('ndp')) }}</span>
+      </p>
       <RuleList
         v-model="text"
         :rules="file.rules"
@@ -78,12 +94,8 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
         @reveal="(line) => emit('reveal', line)"
       />
       <p v-if="node !== null" class="rest muted">{{ texts.thenRulesOfCluster }}</p>
-      <GivenList v-if="given !== null" :rules="given.last" data-testid="given-last" />
+      <RuleList v-if="given !== null" :given="given.last" data-testid="given-last" />
       <template v-if="node === null">
-        <p v-if="onProxmox" class="given below">
-          <LockOpen class="icon" aria-hidden="true" />
-          <span>{{ texts.thenOnProxmox }}</span>
-        </p>
         <label v-for="{ name, words } in POLICIES" :key="name" class="rest">
           <span class="else">{{ words }}</span>
           <SelectInput
@@ -96,7 +108,7 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
         </label>
       </template>
     </div>
-    <section v-for="group in file.groups" :key="`${group.name.line}`">
+    <section v-for="group in guest === null ? file.groups : []" :key="`${group.name.line}`">
       <h2>{{ texts.group(group.name.text) }}</h2>
       <RuleList
         v-model="text"
@@ -146,10 +158,6 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
   padding: 0 0 var(--gap-2) 32px;
   color: var(--text-muted);
   font: var(--type-s);
-}
-
-.below {
-  border-top: 1px solid var(--line);
 }
 
 .rest {

@@ -1,6 +1,7 @@
 /** The rules that a node gets although no file has them, for the texts that the page shows. Pure. */
 import { rulesInForce, type RuleInForce } from '../../agent/firewall/rules/in-force.ts';
 import { draftPlan, type FirewallTexts } from '../../agent/firewall/rules/plan.ts';
+import { asOnProxmox } from '../../agent/firewall/rules/proxmox-given.ts';
 import type { Surroundings } from '../../agent/firewall/rules/surroundings.ts';
 import type { ClusterView, NodeFirewall } from '../../electron/host/api.ts';
 
@@ -16,7 +17,11 @@ export interface GivenRules {
 export const tellingNode = (nodes: readonly NodeFirewall[], shown: string | null): NodeFirewall | null =>
   nodes.find(({ node, surroundings }) => surroundings !== undefined && (shown === null || node === shown)) ?? null;
 
-export function givenRules(texts: FirewallTexts, { members }: ClusterView, telling: NodeFirewall | null): GivenRules {
+export function givenRules(
+  texts: FirewallTexts,
+  { adopted, members }: ClusterView,
+  telling: NodeFirewall | null,
+): GivenRules {
   const usual: Surroundings = {
     nodes: members.flatMap(({ addresses }) => addresses.map(({ address }) => address)),
     witnesses: [],
@@ -26,7 +31,8 @@ export function givenRules(texts: FirewallTexts, { members }: ClusterView, telli
     loggedIn: [],
     localNetwork: [],
   };
-  const all = rulesInForce(draftPlan(texts, telling?.surroundings ?? usual));
+  const plan = draftPlan(texts, telling?.surroundings ?? usual);
+  const all = rulesInForce(adopted?.manager === 'proxmox' ? asOnProxmox(plan, texts) : plan);
   const of = (wanted: RuleInForce['kind']): RuleInForce[] => all.filter(({ kind }) => kind === wanted);
   return { node: telling?.node ?? null, first: of('first'), last: of('last') };
 }

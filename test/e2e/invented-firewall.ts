@@ -55,7 +55,7 @@ export function inventedFirewall(
       sshPorts: [22],
       loggedIn: [{ from: LOGGED_IN_FROM, leftS: 3600 }],
     },
-    localNetwork: [],
+    localNetwork: ['10.10.10.0/24'],
   });
   const planOf = async (cluster: ClusterView, node: string, edited: readonly Pick<FirewallText, 'path' | 'text'>[]) => {
     const read = async (path: string): Promise<string> =>

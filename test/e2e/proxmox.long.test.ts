@@ -43,12 +43,12 @@ function withStrandedNode(): Snapshot {
 
 let served: Awaited<ReturnType<typeof serveInvented>>;
 let view: OpenPage;
-/** The nodes that the page has asked to bring back. */
-const asked: number[] = [];
+/** The node that the page has asked to bring back. */
+const asked = Promise.withResolvers<number>();
 before(async () => {
   served = await serveInvented(withStrandedNode());
   served.api.bringBack = async (_, nodeId) => {
-    asked.push(nodeId);
+    asked.resolve(nodeId);
     return { operation: 'bring-back' };
   };
   view = await openPage(served.address());
@@ -58,19 +58,27 @@ after(async () => {
   await served.close();
 });
 
-test('a stranded node has a button that brings it back', async () => {
+test('a stranded node has a button that brings it back', { timeout: 60_000 }, async () => {
   const button = view.page.getByRole('button', { name: 'Bring pve3 back' });
   await button.waitFor();
   await view.screenshot('proxmox-stranded');
   await button.click();
-  for (let looks = 0; asked.length === 0 && looks < 100; looks += 1) await view.page.waitForTimeout(100);
-  assert.deepEqual(asked, [3]);
+  assert.equal(await asked.promise, 3);
 });
 
 test('the page Firewall writes no file itself, but starts a trial', async () => {
   const { page, complaints } = view;
   await page.evaluate("location.hash = '#/firewall'");
   await page.getByTestId('first-firewall').click();
+  const last = page.getByTestId('given-last');
+  await last.getByText('Allow incoming tcp port 8006 from 10.10.10.0/24').waitFor();
+  await last.getByText('reach the SPICE proxy.').waitFor();
+  await view.screenshot('proxmox-firewall');
+  await page.emulateMedia({ colorScheme: 'light' });
+  await page.getByTestId('given-first').getByRole('button').click();
+  await page.getByTestId('given-first').getByText('Proxmox VE lets IGMP through').first().waitFor();
+  await view.screenshot('proxmox-firewall-light');
+  await page.emulateMedia({ colorScheme: 'dark' });
   await page.getByTestId('firewall-apply').click();
   await page.getByTestId('firewall-dialog').getByText('logs in to every node anew').waitFor();
   await view.screenshot('proxmox-firewall-dialog');

@@ -1,6 +1,7 @@
 /** Tests the prediction of Proxmox VE's firewall: it reads the same files, and puts its own rules around them. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { rulesInForce } from '../../agent/firewall/rules/in-force.ts';
 import { reached } from '../../agent/firewall/rules/reaches.ts';
 import { lockOf } from '../../electron/host/adopt/file-locks.ts';
 import { localNetworkOf, proxmoxPlan, readLoading, readStatus } from '../../electron/host/adopt/firewall-rules.ts';
@@ -22,6 +23,22 @@ describe('the firewall of Proxmox VE', () => {
     assert.match(answer('10.0.0.1', '5405/udp'), /^Yes: .*traffic of the cluster/);
     assert.match(answer('10.0.0.77', '5405/udp'), /^No: /);
     assert.match(answer('10.0.0.1', '5406/udp'), /^No: /);
+  });
+
+  test('lists each given rule in its place', () => {
+    const cluster = `${FILE}[IPSET blacklist]\n10.6.6.6\n`;
+    const plan = proxmoxPlan({ cluster, host: '' }, { nodes: ['10.0.0.1'], localNetwork: ['10.0.0.0/24'] });
+    assert.ok(plan.ok && plan.value !== 'off');
+    const incoming = rulesInForce(plan.value).filter(({ direction }) => direction === 'in');
+    const of = (wanted: string): string[] => incoming.filter(({ kind }) => kind === wanted).map((one) => one.packets);
+    assert.ok(of('first').includes('all traffic from 10.6.6.6'));
+    assert.deepEqual(of('last').slice(0, -1), [
+      ...['8006', '5900-5999', '3128', '22', '60000-60050'].map(
+        (ports) => `tcp port ${ports} from 10.0.0.0/24, 10.9.0.7`,
+      ),
+      'udp port 5404-5405 from 10.0.0.1',
+    ]);
+    assert.equal(incoming.filter(({ hiddenBy }) => hiddenBy === 'Line 6 of cluster.fw decides first.').length, 1);
   });
 
   test('lets nobody else in by SSH, as our own nodes would', () => {

@@ -10,7 +10,16 @@ export { readLogLevel, readLogLimit, type LogLevel, type LogLimit } from './opti
 export { optionIn, parseFirewall, type FirewallFile, type Rule } from './parse.ts';
 export { CLUSTER_FILE, guestFile, guestOfFile, hostFile, kindOfFile } from './paths.ts';
 export { ICMP, ICMPV6, protocolName, readPorts, readProtocol, TCP, UDP, type PortRange } from './protocols.ts';
-export { membersOf, resolveRule, setEntries, type Action, type Direction, type Match, type Names } from './resolve.ts';
+export {
+  aliasOf,
+  membersOf,
+  resolveRule,
+  setEntries,
+  type Action,
+  type Direction,
+  type Match,
+  type Names,
+} from './resolve.ts';
 export { linesOf, MOST_RULES } from './rule-lines.ts';
 export { byLongestPrefix, type AddressMatch } from './set-members.ts';
 export { shadowsOf } from './shadows.ts';

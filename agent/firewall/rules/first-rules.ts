@@ -46,6 +46,9 @@ const INVALID: FirstRule = {
   why: 'The option nf_conntrack_allow_invalid is 0.',
 };
 
+/** enable_host_firewall in Firewall.pm does not ask nf_conntrack_allow_invalid. */
+const INVALID_ON_PROXMOX: FirstRule = { ...INVALID, why: 'Proxmox VE always refuses them on a node.' };
+
 const SMURFS: FirstRule = {
   conditions: ['fib saddr type broadcast', 'ip saddr 224.0.0.0/4'],
   action: 'DROP',
@@ -61,16 +64,12 @@ const FLAGS: FirstRule = {
 };
 
 export function firstRules(
-  { dropsBadFlags, dropsInvalid, dropsSmurfs }: FirewallPlan,
+  { dropsBadFlags, dropsInvalid, dropsSmurfs, onProxmox }: FirewallPlan,
   direction: Direction,
 ): FirstRule[] {
+  const filters = direction === 'in' ? [...(dropsSmurfs ? [SMURFS] : []), ...(dropsBadFlags ? [FLAGS] : [])] : [];
+  const self = loopback(direction === 'in' ? 'iifname' : 'oifname');
+  if (onProxmox === true) return direction === 'forward' ? [] : [self, INVALID_ON_PROXMOX, KNOWN, ...filters];
   if (direction === 'forward') return [KNOWN, BRIDGED];
-  if (direction === 'out') return [KNOWN, loopback('oifname')];
-  return [
-    KNOWN,
-    loopback('iifname'),
-    ...(dropsInvalid ? [INVALID] : []),
-    ...(dropsSmurfs ? [SMURFS] : []),
-    ...(dropsBadFlags ? [FLAGS] : []),
-  ];
+  return [KNOWN, self, ...(direction === 'in' && dropsInvalid ? [INVALID] : []), ...filters];
 }

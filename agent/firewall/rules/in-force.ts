@@ -32,7 +32,7 @@ export function rulesInForce(plan: FirewallPlan): RuleInForce[] {
   const shadows = shadowsOf(plan.matches);
   const listed = plan.matches.map((match, index): RuleInForce => {
     const { action, direction, file, line, why } = match;
-    const kind = why === undefined ? 'file' : index === plan.matches.length - 1 ? 'last' : 'first';
+    const kind = why === undefined ? 'file' : index >= plan.matches.length - plan.givenLast ? 'last' : 'first';
     const shadow = kind === 'first' ? null : (shadows[index] ?? null);
     return {
       direction,

@@ -31,6 +31,10 @@ export interface FirewallTexts {
 export interface FirewallPlan {
   /** The rules, in the order in which they are asked. */
   readonly matches: readonly Match[];
+  /** How many of them are given rules that come after those of the files. */
+  readonly givenLast: number;
+  /** The plan predicts what Proxmox VE does. */
+  readonly onProxmox?: true;
   /** What happens to packets that no rule names. */
   readonly policy: Readonly<Record<Direction, Action>>;
   /** The level with which such packets are logged; null logs none. */
@@ -91,7 +95,7 @@ export function draftPlan(texts: FirewallTexts, around: Surroundings): FirewallP
 export const newMeaningOf = (texts: FirewallTexts, around: Pick<Surroundings, 'localNetwork'>): Mistake | null =>
   newMeaning(namesOf(parseFirewall(texts.cluster), around), parseFirewall(texts.host));
 
-const namesOf = (cluster: FirewallFile, { localNetwork }: Pick<Surroundings, 'localNetwork'>): Names => ({
+export const namesOf = (cluster: FirewallFile, { localNetwork }: Pick<Surroundings, 'localNetwork'>): Names => ({
   cluster,
   localNetwork: localNetwork.flatMap((text) => readRange(text) ?? []),
 });
@@ -108,6 +112,7 @@ function planWith(names: Names, host: FirewallFile, matches: readonly Match[], a
       ...matches,
       wayOfManagement(around, membersOf(names, 'management')),
     ],
+    givenLast: 1,
     policy: {
       in: policyOf(cluster, 'policy_in', 'DROP'),
       out: policyOf(cluster, 'policy_out', 'ACCEPT'),

@@ -1,19 +1,15 @@
-/**
- * Predicts what the firewall of Proxmox VE does with the same files. It lets nobody in before the rules. After them it lets in
- * what its own pages, consoles and migrations need, from the network of the nodes (enable_host_firewall in PVE/Firewall.pm).
- * Pure.
- */
+/** Predicts what the firewall of Proxmox VE does with the same files, and reads its status. Pure. */
 import { networkOf } from '../../../agent/conf/index.ts';
-import { parseFirewall, readRange, resolveRule } from '../../../agent/firewall/conf/index.ts';
 import {
   planFirewall,
   type FirewallPlan,
   type FirewallTexts,
   type Mistake,
 } from '../../../agent/firewall/rules/plan.ts';
+import { asOnProxmox } from '../../../agent/firewall/rules/proxmox-given.ts';
+import type { Surroundings } from '../../../agent/firewall/rules/surroundings.ts';
 import { ok, type Result } from '../../../agent/result.ts';
 import type { NodeFirewall } from '../api.ts';
-import { words } from '../../words/index.ts';
 
 interface Network {
   /** The addresses of all nodes. */
@@ -22,36 +18,19 @@ interface Network {
   readonly localNetwork: readonly string[];
 }
 
-const MANAGEMENT = 'IN ACCEPT -p tcp -dport 22,3128,5900:5999,8006,60000:60050 -source';
+/** The given rules of Proxmox VE depend on the network alone. */
+export const surroundingsOf = (network: Network): Surroundings => ({
+  ...network,
+  isWitness: false,
+  witnesses: [],
+  clusterPorts: [],
+  sshPorts: [22],
+  loggedIn: [],
+});
 
-export function proxmoxPlan(
-  texts: FirewallTexts,
-  { localNetwork, nodes }: Network,
-): Result<FirewallPlan | 'off', Mistake> {
-  const nobody = { isWitness: false, witnesses: [], clusterPorts: [], sshPorts: [], loggedIn: [] };
-  const plan = planFirewall(texts, { ...nobody, nodes, localNetwork });
-  if (!plan.ok || plan.value === 'off') return plan;
-  const cluster = parseFirewall(texts.cluster);
-  const ring = nodes.filter((address) => readRange(address) !== null);
-  const hasSet = cluster.sets.some(({ name }) => name.text.toLowerCase() === 'management');
-  const given = [
-    ...[`${MANAGEMENT} local_network`, ...(hasSet ? [`${MANAGEMENT} +management`] : [])].map((line) => {
-      return { line, why: words.managementIsLetIn };
-    }),
-    ...(ring.length === 0
-      ? []
-      : [{ line: `IN ACCEPT -p udp -dport 5404:5405 -source ${ring.join(',')}`, why: words.ringIsLetIn }]),
-  ];
-  const names = { cluster, localNetwork: localNetwork.flatMap((text) => readRange(text) ?? []) };
-  const after = given.flatMap(({ line, why }) =>
-    parseFirewall(`[RULES]\n${line}`).rules.flatMap((rule) => {
-      const found = resolveRule(names, 'cluster.fw', rule);
-      return found.ok ? found.value.map((match) => ({ ...match, line: 0, why })) : [];
-    }),
-  );
-  // Our own nodes get more rules before those of the files; of these, Proxmox VE has the blacklist only.
-  const before = plan.value.matches.filter(({ action, why }) => why === undefined || action === 'DROP');
-  return ok({ ...plan.value, matches: [...before, ...after] });
+export function proxmoxPlan(texts: FirewallTexts, network: Network): Result<FirewallPlan | 'off', Mistake> {
+  const plan = planFirewall(texts, surroundingsOf(network));
+  return !plan.ok || plan.value === 'off' ? plan : ok(asOnProxmox(plan.value, texts));
 }
 
 /**

@@ -5,7 +5,7 @@ import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '..
 import type { Fleet } from '../fleet/fleet.ts';
 import { filesOn } from '../procedures/files.ts';
 import { words } from '../../words/index.ts';
-import { localNetworkOf, proxmoxPlan, readStatus } from './firewall-rules.ts';
+import { localNetworkOf, proxmoxPlan, readStatus, surroundingsOf } from './firewall-rules.ts';
 import { digestOf } from './ground.ts';
 import type { TrialMeta } from './trial-state.ts';
 
@@ -14,8 +14,13 @@ const STATUS = 'LC_ALL=C timeout 20 pve-firewall status';
 
 const CLUSTER_FILE = 'firewall/cluster.fw';
 
+const addressesOf = (fleet: Fleet, hostId: string | null) =>
+  fleet.hosts().find(({ id }) => id === hostId)?.report?.addresses ?? [];
+
 export async function firewallState(fleet: Fleet, clusterId: string): Promise<FirewallState> {
-  const { members } = proxmoxCluster(fleet, clusterId);
+  const { members, reportedBy } = proxmoxCluster(fleet, clusterId);
+  const listed = reportedBy === null ? '' : await readText(fleet, reportedBy, '.members').catch(() => '');
+  const ring = members.flatMap((one) => one.addresses.map(({ address }) => address));
   const nodes = await Promise.all(
     members.map(async ({ hostId, name }): Promise<NodeFirewall> => {
       const ssh = hostId === null ? null : fleet.host(hostId).ssh;
@@ -24,7 +29,11 @@ export async function firewallState(fleet: Fleet, clusterId: string): Promise<Fi
       const hostFile =
         said && hostId !== null ? await readText(fleet, hostId, `nodes/${name}/host.fw`).catch(() => null) : null;
       if (!said || hostFile === null) return readStatus(name, { stdout: '', stderr: '' }, Date.now());
-      return readStatus(name, said, Date.now(), hostFile);
+      const localNetwork = localNetworkOf(name, listed, addressesOf(fleet, hostId));
+      return {
+        ...readStatus(name, said, Date.now(), hostFile),
+        ...(localNetwork.length > 0 && { surroundings: surroundingsOf({ nodes: ring, localNetwork }) }),
+      };
     }),
   );
   return { nodes, change: null, lastChange: null };
@@ -44,8 +53,7 @@ export async function reaches(
     const edited = files.find((file) => file.path === path);
     return edited === undefined ? readText(fleet, reportedBy, path) : (edited.text ?? '');
   };
-  const addressesOf = (hostId: string | null) => fleet.hosts().find(({ id }) => id === hostId)?.report?.addresses ?? [];
-  const own = addressesOf(member.hostId).map(({ address, interface: iface, prefix }) => ({
+  const own = addressesOf(fleet, member.hostId).map(({ address, interface: iface, prefix }) => ({
     address,
     iface,
     network: networkOf(address, prefix),
@@ -58,7 +66,7 @@ export async function reaches(
       localNetwork: localNetworkOf(
         node,
         await readText(fleet, reportedBy, '.members'),
-        [member.hostId, reportedBy].flatMap(addressesOf),
+        [member.hostId, reportedBy].flatMap((hostId) => addressesOf(fleet, hostId)),
       ),
     },
   );

@@ -55,8 +55,6 @@ export const texts = {
   writeFirstRules: 'Write the first rules',
   writeAlone: 'Start with an empty file',
   always: 'The traffic of the cluster, and SSH from where you have logged in, are always let through.',
-  thenOnProxmox:
-    'Then Proxmox VE lets in the traffic of the cluster, and from the network of the nodes SSH, port 8006 and consoles.',
   ownFirewallCarriesItOut: 'The firewall of Proxmox VE carries these files out. Ringmaster changes them on trial.',
   view: 'View',
   rules: 'Rules',
@@ -73,6 +71,7 @@ export const texts = {
   off: 'Off',
   unknown: 'Unknown',
   hasOldRules: 'Has its old rules',
+  notInForce: 'Not in force',
   skipsLines: 'Skips a line',
 
   // The rules.
@@ -97,6 +96,7 @@ export const texts = {
   neverReached: (reason: Shown) => `Never reached: ${reason}`,
   givenComeFirst: (count: Shown) =>
     `${count} given rules come first. They always let through the cluster, and SSH from where you have logged in.`,
+  givenComeFirstOnProxmox: (count: Shown) => `${count} given rules of Proxmox VE come first.`,
   givenAsOn: (node: Shown) => `The addresses and ports are those of ${node}.`,
   givenAsUsual: 'No node tells its addresses and ports now. These are the usual ones, without networks and logins.',
   thenRulesOfCluster: 'Then the rules of all nodes are asked.',
@@ -105,6 +105,9 @@ export const texts = {
   guests: 'Guests',
   guest: (vmid: Shown, name: string | null = null) => `guest ${vmid}${name === null ? '' : ` (${name})`}`,
   rulesOfGuest: (vmid: Shown) => `Rules of guest ${vmid}`,
+  heldRules: (guests: Shown) =>
+    `The rules of ${guests} are not in force. They are from before an upgrade, and the earlier agent ignored them. Check them, then apply them.`,
+  showGuest: (vmid: Shown) => `Show guest ${vmid}`,
   cardsWithoutFirewall: (slots: Shown) =>
     `These rules do not hold on ${slots}. Add firewall=1 to the network card in the guest's configuration.`,
   givenToGuest: (dhcp: boolean, ndp: boolean) =>

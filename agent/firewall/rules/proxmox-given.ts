@@ -1,0 +1,76 @@
+/**
+ * Puts the given rules of Proxmox VE in place of ours. Source: enable_host_firewall and the chains PVEFW-Drop and PVEFW-Reject in
+ * src/PVE/Firewall.pm of pve-firewall, December 2025.
+ */
+import {
+  aliasOf,
+  ICMP,
+  ICMPV6,
+  membersOf,
+  optionIn,
+  parseFirewall,
+  readRange,
+  TCP,
+  UDP,
+  type Match,
+} from '../conf/index.ts';
+import { given, IGMP, NEIGHBOURS, port, traffic } from './given.ts';
+import { namesOf, type FirewallPlan, type FirewallTexts } from './plan.ts';
+
+const SERVICES = [
+  { ports: port(8006), name: 'its page and API', goesOut: true },
+  { ports: { first: 5900, last: 5999 }, name: 'the VNC consoles', goesOut: true },
+  { ports: port(3128), name: 'the SPICE proxy', goesOut: true },
+  { ports: port(22), name: 'SSH', goesOut: true },
+  { ports: { first: 60000, last: 60050 }, name: 'the ports of migrations', goesOut: false },
+];
+const RING = traffic(UDP, { toPorts: [{ first: 5404, last: 5405 }] });
+const NEIGHBOUR_TYPES = { in: [133, 134, 135, 136], out: [133, 135, 136] };
+const CRITICAL_ICMP = [
+  traffic(ICMP, { icmpType: 3, icmpCode: 4 }),
+  traffic(ICMP, { icmpType: 11 }),
+  ...[1, 2, 3].map((icmpType) => traffic(ICMPV6, { icmpType })),
+];
+const WAYS = ['in', 'out'] as const;
+
+/** `plan`: what our own nodes would make of `texts`. */
+export function asOnProxmox(plan: FirewallPlan, texts: FirewallTexts): FirewallPlan {
+  const names = namesOf(parseFirewall(texts.cluster), plan.around);
+  const local = { within: aliasOf(names, 'local_network') ?? [], except: [] };
+  const management = membersOf(names, 'management') ?? local;
+  const nodes = { within: plan.around.nodes.flatMap((address) => readRange(address) ?? []), except: [] };
+  const hasNdp = optionIn(parseFirewall(texts.host), 'ndp') !== '0';
+  const first: Match[] = [
+    ...WAYS.flatMap((way) =>
+      (hasNdp ? NEIGHBOUR_TYPES[way] : []).map((icmpType) =>
+        given(way, NEIGHBOURS, { traffic: traffic(ICMPV6, { icmpType }) }),
+      ),
+    ),
+    // The blacklist is the only given rule of ours that refuses.
+    ...plan.matches.filter(({ action, why }) => why !== undefined && action === 'DROP'),
+    ...WAYS.map((way) => given(way, 'Proxmox VE lets IGMP through, for multicast.', { traffic: traffic(IGMP) })),
+  ];
+  const last: Match[] = [
+    ...SERVICES.map(({ name, ports }) =>
+      given('in', `Proxmox VE lets the network of the nodes, and the set "management", reach ${name}.`, {
+        traffic: traffic(TCP, { toPorts: [ports] }),
+        source: management,
+      }),
+    ),
+    given('in', 'Proxmox VE lets the traffic of the cluster in.', { traffic: RING, source: nodes }),
+    ...SERVICES.filter(({ goesOut }) => goesOut).map(({ name, ports }) =>
+      given('out', `Proxmox VE lets a node reach ${name} in the network of the nodes.`, {
+        traffic: traffic(TCP, { toPorts: [ports] }),
+        target: local,
+      }),
+    ),
+    given('out', 'Proxmox VE lets the traffic of the cluster out.', { traffic: RING, target: nodes }),
+    ...WAYS.filter((way) => plan.policy[way] !== 'ACCEPT').flatMap((way) =>
+      CRITICAL_ICMP.map((one) =>
+        given(way, 'A policy of Proxmox VE never refuses the ICMP that a network needs.', { traffic: one }),
+      ),
+    ),
+  ];
+  const written = plan.matches.filter(({ why }) => why === undefined);
+  return { ...plan, matches: [...first, ...written, ...last], givenLast: last.length, onProxmox: true };
+}
