@@ -8,11 +8,12 @@ import { guestFile, guestOfFile } from '../../firewall/conf/index.ts';
 import { replaceFile } from '../../node/durable-file.ts';
 import type { NodeLayout } from '../../node/layout.ts';
 import type { Node, TreeAccess } from '../../this-node/node.ts';
-import { FOLDER, makeFoldersAbove, namesIn, readOrNull, toBase64, unless } from '../../this-node/tree/tree-files.ts';
+import { makeFoldersAbove, namesIn, readOrNull, toBase64, unless } from '../../this-node/tree/tree-files.ts';
 import { allTold, type ToldRefusal } from '../told-guests.ts';
 import { digestOf } from './digest.ts';
 
-const noteOf = (vmid: number): string => `${FOLDER}/held-firewalls/${vmid}`;
+/** Not in the folder of Ringmaster, which a node removes when it leaves its cluster. */
+const noteOf = (vmid: number): string => `firewall/held/${vmid}`;
 /** Exists once this node has no earlier agent's files left to note. */
 const doneFile = ({ home }: Pick<NodeLayout, 'home'>): string => join(home, 'guest-firewalls-noted');
 
