@@ -352,9 +352,7 @@ function compareTheirs(): void {
             v-model="text"
             :cluster="clusterText"
             :node="node"
-            :guest="
-              guest === null ? null : { vmid: guest, cards: guests.find(({ vmid }) => vmid === guest)?.cards ?? [] }
-            "
+            :guest="guest === null ? null : (guests.find(({ vmid }) => vmid === guest) ?? { vmid: guest, cards: [] })"
             :on-proxmox="onProxmox"
             :given="given"
             :problems="problems"

@@ -21,7 +21,7 @@ const { cluster, disabled, given, guest, node, onProxmox, problems } = definePro
   cluster: string;
   /** Whose own file it is; null for that of all nodes, and for that of a guest. */
   node: string | null;
-  guest: Pick<GuestFirewall, 'cards' | 'vmid'> | null;
+  guest: Pick<GuestFirewall, 'cards' | 'isHeld' | 'vmid'> | null;
   onProxmox: boolean;
   /** Null for a guest. */
   given: GivenRules | null;
@@ -62,6 +62,7 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
         owner === null ? texts.firewallIs(on ? 'on' : 'off') : texts.firewallOfNodeIs(owner, on ? 'on' : 'off')
       }}</strong>
       <span v-if="isClusterOff" class="muted">{{ texts.clusterIsOff }}</span>
+      <span v-else-if="guest?.isHeld" class="muted">{{ texts.onceApplied }}</span>
     </label>
     <Banner v-if="openCards.length > 0" tone="warn" data-testid="open-cards">
       {{ texts.cardsWithoutFirewall(openCards.join(', ')) }}

@@ -27,8 +27,8 @@ const SERVICES = [
 const RING = traffic(UDP, { toPorts: [{ first: 5404, last: 5405 }] });
 const NEIGHBOUR_TYPES = { in: [133, 134, 135, 136], out: [133, 135, 136] };
 const CRITICAL_ICMP = [
-  traffic(ICMP, { icmpType: 3, icmpCode: 4 }),
   traffic(ICMP, { icmpType: 11 }),
+  traffic(ICMP, { icmpType: 3, icmpCode: 4 }),
   ...[1, 2, 3].map((icmpType) => traffic(ICMPV6, { icmpType })),
 ];
 const WAYS = ['in', 'out'] as const;

@@ -107,6 +107,7 @@ export const texts = {
   rulesOfGuest: (vmid: Shown) => `Rules of guest ${vmid}`,
   heldRules: (guests: Shown) =>
     `The rules of ${guests} are not in force. They are from before an upgrade, and the earlier agent ignored them. Check them, then apply them.`,
+  onceApplied: 'This holds once you apply the rules.',
   showGuest: (vmid: Shown) => `Show guest ${vmid}`,
   cardsWithoutFirewall: (slots: Shown) =>
     `These rules do not hold on ${slots}. Add firewall=1 to the network card in the guest's configuration.`,
