@@ -105,7 +105,7 @@ module.exports = {
           // The app runs programs and waits as the agent does.
           '^agent/node/(run-program|wait)\\.ts$',
           // The app reads Pacemaker on hosts without our agent too.
-          '^agent/pacemaker/(configuration|monitor|fencing/(quorum-risk|sbd|self-reset|times))\\.ts$',
+          '^agent/pacemaker/(configuration|monitor|fencing/(newcomer|quorum-risk|sbd|self-reset|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
           '^agent/guests/own-storages\\.ts$',
           // The schemas of what a node reports.

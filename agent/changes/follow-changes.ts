@@ -37,7 +37,7 @@ import { nodeClock } from '../this-node/clock.ts';
 import { localAddresses } from '../this-node/network.ts';
 import { nodeFiles } from '../this-node/node-files.ts';
 import { nodePackages } from '../this-node/packages/node-packages.ts';
-import { judgeOwnReset } from '../pacemaker/fencing/own-sbd.ts';
+import { judgeOwnReset, whyNoNewKey } from '../pacemaker/fencing/own-sbd.ts';
 import { openWitnessClient } from './witness/client.ts';
 import { openFirewall } from './firewall/open-firewall.ts';
 import { ConfPart } from './edit-conf/conf-part.ts';
@@ -49,6 +49,7 @@ import { keepingVotes } from '../rollout/kept-votes.ts';
 import { digestOfKey, keyDisk, newAuthkey } from '../this-node/key-files.ts';
 import { KeyPart } from './replace-key/key-part.ts';
 import { FOLDER } from '../this-node/tree/tree-files.ts';
+import { FACTS } from '../rollout/record.ts';
 import { allFacts } from '../rollout/store.ts';
 import { trialDisk, trialOn } from '../rollout/trial-disk.ts';
 import { FirstVotes } from './join/first-votes.ts';
@@ -174,6 +175,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     log,
     disk: keyDisk(layout),
     engine: { kind, reload },
+    whySelfReset: whyNoNewKey,
     rank: () =>
       engine.status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
   });
@@ -259,9 +261,9 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   const off = engine.onStatus(({ configVersion, quorum, ringId, state }) => {
     // Most new statuses only have another latency of a link.
     const now = JSON.stringify([state, ringId, configVersion, quorum.quorate, quorum.expectedVotes, quorum.totalVotes]);
-    if (now !== standing) calm.stir();
+    if (now === standing) return follower.lookSoon();
     standing = now;
-    follower.look();
+    look();
   });
   const endLeaving = calm.regularly(ASK_MS, () => void departure.look());
   let isLooking = false;
@@ -361,7 +363,10 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       look();
     },
     treeChanged: (path) => {
-      if (path === '' || path.startsWith(FOLDER) || path.endsWith('.fw')) look();
+      if (path.startsWith(`${FACTS}/`)) {
+        calm.stir();
+        follower.lookSoon();
+      } else if (path === '' || path.startsWith(FOLDER) || path.endsWith('.fw')) look();
     },
     close: async () => {
       off();

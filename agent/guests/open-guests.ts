@@ -17,6 +17,7 @@ export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node)
     storages: () => storagesOf(node.tree),
   };
   const firewalls = openFirewalls(layout, node);
+  const log: Node['log'] = (severity, message) => node.log(severity, message);
   const members = (): readonly MemberStatus[] => node.engine.status()?.members ?? [];
   return {
     journals: join(layout.home, 'moves'),
@@ -27,10 +28,10 @@ export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node)
     tree: node.tree,
     clock: node.clock,
     runners: {
-      vm: behindFirewall(firewalls, vmRunner(host)),
-      container: behindFirewall(firewalls, containerRunner(host)),
+      vm: behindFirewall(firewalls, vmRunner(host), log),
+      container: behindFirewall(firewalls, containerRunner(host), log),
     },
     present: () => new Set(members().flatMap(({ name, state }) => (state === 'member' && name !== null ? [name] : []))),
-    log: (severity, message) => node.log(severity, message),
+    log,
   };
 }

@@ -2,7 +2,7 @@
  * Finds the facts outside of the firewall files on which the rules of this node depend: the addresses and ports of its cluster,
  * and the ports of its sshd.
  */
-import { bundledLinks, model, networkOf, parse, remembered, restingHost } from '../../conf/index.ts';
+import { bundledLinks, model, networkOf, parse, remembered, restingHost, cmapOf } from '../../conf/index.ts';
 import { readRange, type PortRange } from '../../firewall/conf/index.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 import type { OwnAddress } from '../../node/network-addresses.ts';
@@ -33,11 +33,14 @@ const KNOWN_MS = 60_000;
 
 const partsOf = remembered((text) => {
   const conf = model(parse(text));
+  const witnessPort = conf.quorum.device?.port ?? USUAL.first;
   return {
     nodes: conf.nodelist.flatMap(({ addresses }) => addresses.map(({ address }) => address)),
     witnesses: [conf.quorum.device?.host ?? null, restingHost(text)].filter((host) => host !== null),
     // With multicast the port below is used too (corosync.conf(5), mcastport).
     ports: bundledLinks(conf, 'knet').map(({ port }): PortRange => ({ first: port - 1, last: port })),
+    witnessPorts: witnessPort === USUAL.first ? [] : [{ first: witnessPort, last: witnessPort }],
+    usesSctp: [...cmapOf(parse(text))].some(([key, value]) => key.endsWith('.knet_transport') && value === 'sctp'),
   };
 });
 
@@ -63,7 +66,8 @@ export class SurroundingsFinder {
     return ok({
       nodes: known.toSorted(),
       witnesses: witnesses.flat().toSorted(),
-      clusterPorts: [USUAL, ...parts.flatMap(({ ports }) => ports)],
+      clusterPorts: [USUAL, ...parts.flatMap(({ ports, witnessPorts }) => [...ports, ...witnessPorts])],
+      ...(parts.some(({ usesSctp }) => usesSctp) && { usesSctp: true }),
       isWitness: this.#ports.isWitness(),
       sshPorts: await this.#sshPorts(),
       localNetwork: this.#ports

@@ -10,8 +10,10 @@ import { words } from '../../../../words/index.ts';
 import type { RemovalPlan } from '../../../api.ts';
 import type { DriverContext } from '../../driver.ts';
 import { absentOf, survey, whyNotChanged, type Ground, type GroundNode } from '../survey.ts';
-import { until } from '../wait.ts';
+import { until, firstMissing } from '../wait.ts';
 import type { Watch } from '../watch.ts';
+import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
+import type { AdoptedFacts } from '../../../inspect/facts.ts';
 
 const PVECM_MS = 60_000;
 const GONE_MS = 30_000;
@@ -91,6 +93,17 @@ export async function planProxmoxRemoval(ground: Ground, nodeId: number, name: s
   };
 }
 
+/** Null once the member `asked` runs a corosync.conf without the node. Until then its vote is still expected. */
+export function whyStillThere(
+  asked: string,
+  { cmap, treeConf }: Pick<AdoptedFacts, 'cmap' | 'treeConf'>,
+  name: string,
+): string | null {
+  if (treeConf === null || treeConf === '') return words.treeUnread(asked);
+  if (model(parse(treeConf)).nodelist.some((node) => node.name === name)) return words.stillLists(name);
+  return Number(cmap.get('totem.config_version')) === versionOf(treeConf) ? null : words.notLoadedOn(asked);
+}
+
 export async function removeProxmox(ground: Ground, nodeId: number, name: string, watch: Watch): Promise<void> {
   const why = whyNotRemoved(ground, nodeId, name);
   if (why !== null) throw new Error(why);
@@ -111,11 +124,9 @@ export async function removeProxmox(ground: Ground, nodeId: number, name: string
       // pvecm tries to stop Corosync on the node, which fails when the node is off.
       if (said !== '') say(/CS_ERR_NOT_EXIST/.test(said) ? words.wasOffAlready(name) : said);
     });
+    const ring = ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
     await procedure.step('verify', () =>
-      until(GONE_MS, async () => {
-        const text = (await first.link.inspect())?.treeConf ?? '';
-        return model(parse(text)).nodelist.some((node) => node.name === name) ? words.stillLists(name) : null;
-      }),
+      until(GONE_MS, () => firstMissing(ring, (node, facts) => whyStillThere(node.name, facts, name))),
     );
     await procedure.step('guests', async (say) => {
       say(guestsLeft(await guestsOf(first, name), name, first.name) ?? words.noGuestsLeft);
