@@ -14,7 +14,7 @@ type JoinVerdict =
   | 'behind'
   /** This node has learned something and must send its join again. */
   | 'learned'
-  /** This node has given up on the sender for this round. */
+  /** This node has given up on the sender for this round, or cannot judge its verdicts yet. */
   | 'ignored';
 
 /** A node that is heard and does not agree gets so many more consensus timeouts. */
@@ -22,13 +22,15 @@ const MORE_TIMEOUTS = 3;
 
 const SILENT = { kind: 'silent' } as const;
 
+type Surroundings = Pick<RingContext, 'known' | 'now' | 'timeouts'>;
+
 class Gathering {
   private readonly self: NodeId;
   private readonly proc = new Set<NodeId>();
   private readonly fail = new Map<NodeId, Absence>();
   private readonly agreed = new Set<NodeId>();
-  /** Nodes whose joins came in this round. */
-  private readonly heard = new Set<NodeId>();
+  /** When the last join of each node came in this round. */
+  private readonly heard = new Map<NodeId, number>();
   /** Nodes whose joins came since the last consensus timeout. */
   private readonly heardLately = new Set<NodeId>();
   private timeouts = 0;
@@ -82,10 +84,10 @@ class Gathering {
     return true;
   }
 
-  /** `known` are the configured nodes: a join cannot bring in others. `members` are those of this node's last ring. */
-  hear(join: JoinPacket, known: ReadonlySet<NodeId>, members: readonly NodeId[]): JoinVerdict {
+  /** `members` are those of this node's last ring. A join cannot bring in nodes that are not configured. */
+  hear(join: JoinPacket, { known, now, timeouts }: Surroundings, members: readonly NodeId[]): JoinVerdict {
     if (this.fail.has(join.sender)) return 'ignored';
-    this.heard.add(join.sender);
+    this.heard.set(join.sender, now);
     this.heardLately.add(join.sender);
     const proc = join.proc.filter((node) => known.has(node) || node === this.self);
     const isSubset = proc.every((node) => this.proc.has(node)) && join.fail.every((node) => this.fail.has(node));
@@ -94,16 +96,18 @@ class Gathering {
       this.agreed.add(join.sender);
       return 'agrees';
     }
-    const isHealthyMember = (node: NodeId): boolean =>
-      members.includes(node) && this.heard.has(node) && !this.fail.has(node);
-    if (join.fail.includes(this.self) || (!members.includes(join.sender) && join.fail.some(isHealthyMember))) {
-      // The sender has given up on this node, so the two cannot agree in this round: each goes on without the other. A node from
-      // outside that does not hear a member stays outside in the same way, and the member keeps its place.
+    const accused = join.fail.filter((node) => members.includes(node) && !this.fail.has(node));
+    const alive = accused.filter((node) => now - (this.heard.get(node) ?? -Infinity) < timeouts.consensus);
+    // The sender has given up on this node, so the two cannot agree in this round: each goes on without the other. The same holds for
+    // a sender that misses several members which this node hears, and for a newcomer that misses one: the members keep their place.
+    if (join.fail.includes(this.self) || alive.length >= (members.includes(join.sender) ? 2 : 1)) {
       this.proc.add(join.sender);
       this.fail.set(join.sender, { kind: 'deaf' });
       this.disagree();
       return 'learned';
     }
+    // This round has just begun, and the accused have not had the time to be heard. The sender repeats its join.
+    if (accused.length > alive.length && now - this.since < timeouts.consensus / 2) return 'ignored';
     if (isSubset && this.proc.has(join.sender)) return 'behind';
     this.proc.add(join.sender);
     for (const node of proc) this.proc.add(node);

@@ -358,7 +358,7 @@ export class Ring {
       if (context.phase === 'gather') this.exclude(join.sender, { kind: 'other-version' });
       return;
     }
-    const verdict = this.joins.gathering.hear(join, context.known, this.members);
+    const verdict = this.joins.gathering.hear(join, context, this.members);
     if (verdict === 'ignored') return;
     // Not persisted: the sequence of the ring that is formed next is higher, and is persisted.
     context.sequence = Math.max(context.sequence, join.sequence);
@@ -395,8 +395,9 @@ export class Ring {
   }
 
   private onGoodbye(join: JoinPacket): void {
-    const { members, ring } = this.standing();
-    if (join.sequence < ring.sequence) return;
+    const { members } = this.standing();
+    // The sender may not know of the ring that is being formed. The commit packet would wait for it until the token timeout.
+    if (join.sequence < this.ring.sequence) return;
     if (this.members.includes(join.sender)) this.left.add(join.sender);
     if (this.context.phase === 'gather') this.exclude(join.sender, { kind: 'stopped' });
     else if (members.includes(join.sender)) this.gather({ kind: 'stopped', node: join.sender }, [], [join.sender]);

@@ -21,7 +21,7 @@ const WATCH_MS = 8_000;
 class Crowd {
   readonly simulation: Simulation;
   readonly odd: SimulatedNode;
-  readonly healthy: readonly SimulatedNode[];
+  healthy: readonly SimulatedNode[];
 
   constructor(count: number, seed: number) {
     const nodes = Array.from({ length: count }, (_, index) => `node {\nnodeid: ${index + 1}\n}`);
@@ -39,7 +39,7 @@ class Crowd {
   }
 
   /** Lets something happen, and checks the invariant. Returns the number of packets that it caused. */
-  survives(what: string, members: readonly SimulatedNode[], happen: () => void): number {
+  survives(what: string, members: readonly SimulatedNode[], happen: () => void, events = 1): number {
     const { log, processors } = this.simulation;
     const [logged, packets] = [log.length, processors?.packets ?? 0];
     happen();
@@ -55,7 +55,7 @@ class Crowd {
         [],
         `${what} cost healthy members their place`,
       );
-      assert.ok(views.length <= MOST_RINGS, `${what} made ${views.length} rings`);
+      assert.ok(views.length <= events * MOST_RINGS, `${what} made ${views.length} rings`);
     }
     assert.ok(this.#areInRing(members), `${what} left no whole ring`);
     return (processors?.packets ?? 0) - packets;
@@ -90,3 +90,24 @@ for (const [count, seeds] of [
       ];
       context.diagnostic(`packets in ${WATCH_MS / 1000} s: ${packets.join(', ')}`);
     });
+
+for (let seed = 1; seed <= 8; seed += 1)
+  test(`two of 16 nodes restart at about the same time, seed ${seed}`, () => {
+    const crowd = new Crowd(16, seed);
+    const { odd, simulation } = crowd;
+    const { chance, nodes } = simulation;
+    crowd.survives('a join', nodes, () => simulation.start(odd));
+    const second = crowd.healthy[chance.below(crowd.healthy.length)];
+    assert.ok(second !== undefined);
+    crowd.healthy = crowd.healthy.filter((node) => node !== second);
+    const restart = (): void => {
+      simulation.leave(odd);
+      // The second goodbye comes while the commit packet goes round: some nodes have passed it on, and the others refuse it.
+      const end = simulation.now + 1_000;
+      while (simulation.now < end && nodes.filter(({ phase }) => phase === 'commit').length < 4)
+        simulation.advance(simulation.now + 0.2);
+      simulation.leave(second);
+      for (const node of [odd, second]) simulation.later(800 + chance.below(400), () => simulation.start(node));
+    };
+    crowd.survives('two leaves and two joins', nodes, restart, 4);
+  });
