@@ -186,10 +186,16 @@ export class LateAcks {
   private readonly untold = new Map<NodeId, { readonly first: number; readonly newest: number }>();
   /** When to call `take`, in the unit of `now`; Infinity for never. */
   due = Infinity;
+  private readonly lateMs: number;
+
+  /** `slowdown`: see totem/crowd.ts. A write takes longer in a large cluster, and more members send these acks. */
+  constructor(slowdown = 1) {
+    this.lateMs = LATE_MS * slowdown;
+  }
 
   add(sender: NodeId, index: number, now: number): void {
     this.untold.set(sender, { first: this.untold.get(sender)?.first ?? index, newest: index });
-    if (this.due === Infinity) this.due = now + LATE_MS;
+    if (this.due === Infinity) this.due = now + this.lateMs;
   }
 
   /** Returns the members that are to be told now. `stored`: everything up to this index is on this node's disk. */
@@ -201,7 +207,7 @@ export class LateAcks {
       if (newest <= stored) this.untold.delete(sender);
       else this.untold.set(sender, { first: Math.max(first, stored + 1), newest });
     }
-    this.due = this.untold.size === 0 ? Infinity : now + LATE_MS;
+    this.due = this.untold.size === 0 ? Infinity : now + this.lateMs;
     return senders;
   }
 }

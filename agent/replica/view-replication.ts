@@ -4,6 +4,7 @@
  * another view.
  */
 import { err } from '../result.ts';
+import { slowdownFor } from '../totem/crowd.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
 import { sameBytes } from '../totem/bytes.ts';
 import { decodeOperation } from '../tree/codec.ts';
@@ -278,9 +279,10 @@ export class ViewReplication {
     this.acks = new MemberAcks();
     this.prompt.clear();
     this.keptEpoch = false;
-    this.ownAcks = new OwnAcks(this.hasDirect ? LONG_BATCH_MS : undefined);
+    const slowdown = slowdownFor(this.view.members.length - 1);
+    this.ownAcks = new OwnAcks(this.hasDirect ? LONG_BATCH_MS * slowdown : undefined);
     this.waitingSenders = new WaitingSenders();
-    this.lateAcks = new LateAcks();
+    this.lateAcks = new LateAcks(slowdown);
     // Operations that were applied before the view are answered when a majority has stored this state.
     this.ownAcks.request(replicated.version.index);
     this.port.store(record, { kind: 'ack', version: replicated.version });

@@ -5,6 +5,7 @@
  * To the protocol this is a network with a short delay. Only a node at which the token rests keeps messages back, and it sends them before
  * it passes the token on: so no member asks for them, and no timer is needed.
  */
+import { slowdownFor } from './crowd.ts';
 import type { NodeId } from './ids.ts';
 import type { RingContext } from './ring-context.ts';
 
@@ -22,6 +23,8 @@ export class Bundles {
   private awaited: readonly NodeId[] = [];
   /** The other members. Empty until `divide` is called. */
   private unhurried: readonly NodeId[] = [];
+  /** Writes follow each other more slowly in a large ring (crowd.ts). */
+  private slowdown = 1;
   private inRow = 0;
   private lastAt = -Infinity;
   private packets: Uint8Array[] = [];
@@ -34,6 +37,7 @@ export class Bundles {
   /** `others`: the members without this node. `awaited`: those that must get each message at once. */
   divide(others: readonly NodeId[], awaited: readonly NodeId[]): void {
     this.send();
+    this.slowdown = slowdownFor(others.length);
     this.awaited = others.filter((node) => awaited.includes(node));
     this.unhurried = others.filter((node) => !awaited.includes(node));
   }
@@ -41,13 +45,13 @@ export class Bundles {
   /** Sends a new message to the awaited members, and keeps it for the others. Returns false when it must go to all at once instead. */
   take(packet: Uint8Array): boolean {
     const { config, effects, now } = this.context;
-    this.inRow = now - this.lastAt > ROW_ENDS_MS ? 1 : this.inRow + 1;
+    this.inRow = now - this.lastAt > ROW_ENDS_MS * this.slowdown ? 1 : this.inRow + 1;
     this.lastAt = now;
     // Where packets overtake each other, they may go by multicast: one packet then reaches all members anyway.
     if (this.inRow <= FIRST_UNBUNDLED || this.unhurried.length === 0 || config.patient) return false;
     if (this.awaited.length > 0) effects.push({ kind: 'send', to: this.awaited, packet, again: false });
     if (this.packets.push(packet) === 1) this.begunAt = now;
-    if (now - this.begunAt >= BUNDLE_MS) this.send();
+    if (now - this.begunAt >= BUNDLE_MS * this.slowdown) this.send();
     return true;
   }
 

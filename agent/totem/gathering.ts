@@ -20,6 +20,8 @@ type JoinVerdict =
 /** A node that is heard and does not agree gets so many more consensus timeouts. */
 const MORE_TIMEOUTS = 3;
 
+const MOST_BACKOFF = 4;
+
 const SILENT = { kind: 'silent' } as const;
 
 type Surroundings = Pick<RingContext, 'known' | 'now' | 'timeouts'>;
@@ -109,6 +111,7 @@ class Gathering {
     // This round has just begun, and the accused have not had the time to be heard. The sender repeats its join.
     if (accused.length > alive.length && now - this.since < timeouts.consensus / 2) return 'ignored';
     if (isSubset && this.proc.has(join.sender)) return 'behind';
+    if (!this.proc.has(join.sender) || proc.some((node) => !this.proc.has(node))) this.timeouts = 0;
     this.proc.add(join.sender);
     for (const node of proc) this.proc.add(node);
     for (const node of join.fail) {
@@ -232,7 +235,11 @@ export class JoinSender {
   changed(): void {
     this.isNews = true;
     this.soon();
-    this.context.after('consensus', this.context.timeouts.consensus);
+    this.context.after('consensus', this.consensusMs());
+  }
+
+  consensusMs(): number {
+    return this.context.timeouts.consensus * this.backoff();
   }
 
   packet(leaving: boolean): JoinPacket {
@@ -245,7 +252,13 @@ export class JoinSender {
   private pause(): number {
     const { config, timeouts } = this.context;
     const least = Math.max(2, config.peers.length / 2);
-    return Math.max(least, Math.min(least * this.slowdown() ** 2, timeouts.consensus / 3));
+    return Math.max(least, Math.min(least * this.slowdown() ** 2, timeouts.consensus / 3)) * this.backoff();
+  }
+  /** A large cluster that takes longer than half the token timeout to agree is overloaded. It sends less often, and waits longer. */
+  private backoff(): number {
+    const { now, timeouts } = this.context;
+    const most = Math.min(MOST_BACKOFF, this.slowdown());
+    return Math.max(1, Math.min(most, (2 * (now - this.gathering.since)) / timeouts.token));
   }
   private slowdown(): number {
     return slowdownFor(this.context.config.peers.length - 1);

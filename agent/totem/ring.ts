@@ -322,7 +322,7 @@ export class Ring {
   private gather(cause: RingCause, more: readonly NodeId[] = [], gone: readonly NodeId[] = []): void {
     const { context } = this;
     context.ringEnded(cause);
-    if (context.phase === 'operational' || this.members.length === 0) this.spare();
+    if (context.phase === 'operational' || this.isLarge()) this.spare();
     this.forming = null;
     this.token.stop();
     context.timers.stop('merge');
@@ -334,14 +334,21 @@ export class Ring {
 
   /**
    * A member loses its place after the token timeout and the consensus timeout, also when a join or a leave has ended the ring. In a
-   * large cluster a newcomer gets as long, because it first has to meet every member.
+   * large cluster every node gets as long again when a newcomer appears, because meeting it keeps all of them busy.
    */
   private spare(): void {
-    const { config, now, timeouts, timers } = this.context;
-    const isLarge = slowdownFor(config.peers.length - 1) > 1;
-    const withoutToken = isLarge && this.members.length < 2 ? now + timeouts.token : now;
-    const tokenEnds = timers.at('token') === Infinity ? withoutToken : timers.at('token');
-    this.spared = { nodes: isLarge ? config.peers : this.members, until: tokenEnds + timeouts.consensus };
+    const { config, now, phase, timeouts, timers } = this.context;
+    const hadToken = phase === 'operational' && this.members.length > 1;
+    const tokenEnds = hadToken ? timers.at('token') : now + timeouts.token;
+    const isLost = hadToken ? timers.at('token') === Infinity : !this.isLarge();
+    this.spared = {
+      nodes: this.isLarge() ? config.peers : this.members,
+      until: (isLost ? now : tokenEnds) + timeouts.consensus,
+    };
+  }
+
+  private isLarge(): boolean {
+    return slowdownFor(this.context.config.peers.length - 1) > 1;
   }
 
   private onJoin(join: JoinPacket): void {
@@ -358,8 +365,12 @@ export class Ring {
       if (context.phase === 'gather') this.exclude(join.sender, { kind: 'other-version' });
       return;
     }
+    const isNewcomer =
+      !this.joins.gathering.knows(join.sender) ||
+      join.proc.some((node) => context.known.has(node) && !this.joins.gathering.knows(node));
     const verdict = this.joins.gathering.hear(join, context, this.members);
     if (verdict === 'ignored') return;
+    if (verdict === 'learned' && isNewcomer && this.isLarge()) this.spare();
     // Not persisted: the sequence of the ring that is formed next is higher, and is persisted.
     context.sequence = Math.max(context.sequence, join.sequence);
     if (verdict === 'learned') this.joins.changed();
@@ -407,7 +418,7 @@ export class Ring {
     const { context } = this;
     const { gathering } = this.joins;
     if (context.phase !== 'gather') return;
-    const { consensus, token } = context.timeouts;
+    const [consensus, { token }] = [this.joins.consensusMs(), context.timeouts];
     if (!gathering.consensus()) gathering.giveUp(context.now < this.spared.until ? this.spared.nodes : []);
     else if (gathering.candidates()[0] !== context.self) {
       // All agree, but no commit packet came: the representative may be dead, so ask everyone again. The packet may also be stuck at

@@ -3,6 +3,7 @@
  * holding it while the ring is idle (Totem, sections 3 and 4).
  */
 import { Bundles } from './bundles.ts';
+import { slowdownFor } from './crowd.ts';
 import type { Delivery } from './delivery.ts';
 import { sameRing, type NodeId, type RingId } from './ids.ts';
 import { MOST_LOGGED, type MessageLog } from './message-log.ts';
@@ -32,6 +33,8 @@ export class TokenHolder {
   private course: Course;
   /** `course.members` without this node. */
   private others: readonly NodeId[] = [];
+  /** In a large ring a write takes longer, and a rotation costs more: the token stays longer by this factor (crowd.ts). */
+  private slowdown = 1;
   private successor: NodeId | null = null;
   private predecessor: NodeId | null = null;
   /** Messages of the old ring that this node resends, and the position of the next; null when not in recovery. */
@@ -79,6 +82,7 @@ export class TokenHolder {
     const position = members.indexOf(self);
     // The nodes that follow in the ring come first, because a write waits for their acknowledgement.
     this.others = [...members.slice(position + 1), ...members.slice(0, position)];
+    this.slowdown = slowdownFor(this.others.length);
     const next = members[(position + 1) % members.length];
     this.successor = next === undefined || next === self ? null : next;
     this.predecessor = predecessorOf(self, members);
@@ -167,7 +171,7 @@ export class TokenHolder {
       if (holds && !this.isLate && this.delivery.outbox.size === 0) {
         const { hold } = this.context.timeouts;
         this.held = next;
-        return this.context.after('hold', rest === 'long' ? hold : Math.min(hold, BRIEF_HOLD));
+        return this.context.after('hold', rest === 'long' ? hold : Math.min(hold, BRIEF_HOLD * this.slowdown));
       }
     }
     this.pass(next);
@@ -258,7 +262,7 @@ export class TokenHolder {
   hurry(): void {
     if (this.others.length === 0) this.sendAlone();
     else if (this.held !== null) {
-      if (this.context.now - this.cameAt > LONGEST_STAY) this.rotation.stir();
+      if (this.context.now - this.cameAt > LONGEST_STAY * this.slowdown) this.rotation.stir();
       this.visitHeld(this.held);
     } else if (mayRest(this.lastFlow)) {
       const asleep = this.restingPlaces().filter((node) => !this.woken.has(node));

@@ -111,3 +111,17 @@ for (let seed = 1; seed <= 8; seed += 1)
     };
     crowd.survives('two leaves and two joins', nodes, restart, 4);
   });
+
+for (let seed = 1; seed <= 3; seed += 1)
+  test(`eight nodes join 24 within three seconds, seed ${seed}`, () => {
+    const crowd = new Crowd(32, seed);
+    const { odd, simulation } = crowd;
+    const { chance, nodes, processors } = simulation;
+    const newcomers = [odd, ...crowd.healthy.slice(-7)];
+    crowd.healthy = crowd.healthy.slice(0, -7);
+    crowd.survives('seven deaths', crowd.healthy, () => newcomers.forEach((node) => simulation.kill(node)));
+    crowd.survives('eight joins', nodes, () => {
+      for (const node of newcomers) simulation.later(chance.below(3_000), () => simulation.start(node));
+      for (const { id } of nodes) simulation.later(chance.below(3_000), () => processors?.work(id, RELOAD_MS));
+    });
+  });

@@ -1,9 +1,11 @@
 /** Answers the nodes that ask for news, and asks the others when this node is alone. */
+import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
 import type { Calm } from '../../node/calm.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
+import { slowdownFor } from '../../totem/crowd.ts';
 import { mayReturn, readRemoved, removalAmong } from './removed-nodes.ts';
 import { endedRollouts, formerNames, lastRollout } from '../store.ts';
 import { askAll, NewsServer, proofOf, proofWithoutKey, type Proof } from './exchange.ts';
@@ -83,6 +85,7 @@ export function watchNews(ports: NewsPorts): { close(): void } {
   const { hostname, log, monotonic, status, tree } = ports;
   let proofs: readonly Proof[] = [];
   let aloneSince: number | null = null;
+  let nextAskAt = 0;
   let isBusy = false;
 
   const answer = async (asker: Parameters<typeof newsFor>[0]): Promise<News | null> => {
@@ -125,8 +128,10 @@ export function watchNews(ports: NewsPorts): { close(): void } {
     server.listen(isAsked ? address : (fruitless?.address ?? null));
     if (quorum.quorate) aloneSince = null;
     else aloneSince ??= monotonic();
-    const isAlone = aloneSince !== null && monotonic() - aloneSince >= ALONE_MS;
-    if (own === null || !isAlone || ports.isUnsettled()) return;
+    const isAlone = aloneSince !== null && monotonic() - aloneSince >= ALONE_MS + allowanceOf(status());
+    if (own === null || !isAlone || ports.isUnsettled() || monotonic() < nextAskAt) return;
+    // After a power cut every node asks every other, while all are busy with their start.
+    nextAskAt = monotonic() + LOOK_MS * (slowdownFor(members.length - 1) - 1);
     const { answers, removal } = await askMembers(own, ANSWER_MS);
     if (ports.isUnsettled()) return;
     const newer = newerFileIn(answers, [own.conf, ...(own.missed ?? [])]);

@@ -154,7 +154,7 @@ export class Detours {
 
   /** The nodes of a large cluster appear one after the other, and each would make every node tell every other. */
   #togetherMs(): number {
-    return TOGETHER * slowdownFor(this.#peers.length) ** 1.5;
+    return TOGETHER * slowdownFor(this.#peers.length) ** 2;
   }
 
   /** The neighbours to ask now. Those that have told nothing yet are always among them. */

@@ -84,7 +84,7 @@ export class LinkHealth {
     if (now >= this.earlyFrom()) this.#regularAt = now;
     this.#askedAt = now;
     this.#unansweredFrom ??= now;
-    this.isSilent = now - this.#unansweredFrom >= DOUBT * this.#patience();
+    this.isSilent = now - this.#unansweredFrom >= Math.max(DOUBT * this.#patience(), 3 * this.#lagMs);
     this.#hurriedAt = Infinity;
     return this.#lastId;
   }
@@ -137,10 +137,10 @@ export class LinkHealth {
   downAt(): number {
     if (this.state === 'down') return Infinity;
     const { pingInterval, pingTimeout } = this.#times;
-    const silent = this.#silentFrom + pingTimeout;
+    const silent = this.#silentFrom + pingTimeout + 3 * this.#lagMs;
     if (this.interval === pingInterval) return silent;
     // A link that was not asked owes no answer.
-    return Math.max(silent, (this.#unansweredFrom ?? Infinity) + pingTimeout - pingInterval);
+    return Math.max(silent, (this.#unansweredFrom ?? Infinity) + pingTimeout - pingInterval + 3 * this.#lagMs);
   }
 
   /** Takes the link down. Returns the reason. */
@@ -198,12 +198,22 @@ export class LinkHealth {
 
   #regularDue(): number {
     const resting = this.state === 'down' && this.#row === 0 && this.#askedAt - this.since > LONG_DOWN;
-    return this.#regularAt + (resting ? Math.max(this.interval, SLOW_INTERVAL) : this.interval);
+    return (
+      this.#regularAt + (resting ? Math.max(this.interval, SLOW_INTERVAL) : Math.max(this.interval, 1.5 * this.#lagMs))
+    );
   }
 
   /** The pause before a probe is repeated, so that one lost packet does not take the link down. At least two round trips. */
   #pause(): number {
-    return Math.max((this.#times.pingInterval / 8) * this.#patience(), ((this.latencyUs ?? 0) * 2) / 1000);
+    return Math.max(
+      (this.#times.pingInterval / 8) * this.#patience(),
+      ((this.latencyUs ?? 0) * 2) / 1000,
+      1.5 * this.#lagMs,
+    );
+  }
+
+  get #lagMs(): number {
+    return this.#times.lag?.ms ?? 0;
   }
 
   /** The nodes of a large cluster are busy for longer at a time. */

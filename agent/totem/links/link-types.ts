@@ -20,6 +20,8 @@ export interface LinkTimes {
 export interface HealthTimes extends LinkTimes {
   /** The cluster is so large that a link which works is probed less often, by this factor (crowd.ts). */
   readonly slowdown?: number;
+  /** How late answers are in such a cluster (lag.ts). */
+  readonly lag?: { readonly ms: number };
 }
 
 export interface LinkConfig extends LinkTimes {

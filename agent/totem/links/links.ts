@@ -8,6 +8,7 @@
 import { slowdownFor } from '../crowd.ts';
 import type { NodeId } from '../ids.ts';
 import { LinkHealth } from './health.ts';
+import { Lag } from './lag.ts';
 import type { LinkConfig, LinkEffect, LinksConfig, LinkTimes, PathStatus, Way } from './link-types.ts';
 import { MulticastCheck } from './multicast-check.ts';
 import { PathMtu } from './path-mtu.ts';
@@ -52,6 +53,7 @@ export class Links {
   /** For links with multicast, by number. */
   #checks = new Map<number, MulticastCheck>();
   #routes: Routes;
+  readonly #lag = new Lag();
   #deadline = Infinity;
   #earlyFrom = Infinity;
   #datagram = 0;
@@ -97,7 +99,7 @@ export class Links {
         const same =
           known.find((path) => path.link.link === link.link) ??
           known.find((path) => !config.links.some((other) => other.link === path.link.link));
-        const times = single ? { ...singleTimes(link), slowdown } : link;
+        const times = single ? { ...singleTimes(link), slowdown, ...(slowdown > 1 && { lag: this.#lag }) } : link;
         const health = same?.health ?? new LinkHealth(times, now);
         health.retime(times);
         const measured = topChanged || same?.link.overhead !== link.overhead ? null : same.mtu;
@@ -301,6 +303,7 @@ export class Links {
     const [answeredBefore, wasSilent] = [health.answers, health.isSilent];
     const { ours, up } = health.answered(id, sentAt, now);
     if (!ours) return [];
+    this.#lag.note(now - sentAt, now);
     if (!answeredBefore || wasSilent) this.changes += 1;
     const effects: LinkEffect[] = [];
     if (!answeredBefore && health.answers) mtu.begin(now);
@@ -355,7 +358,11 @@ export class Links {
     if (mtu.due() <= (both && !mtu.inDoubt ? now + SINGLE.pingInterval * peer.slowdown : now)) {
       mtu.settle(now);
       const again = mtu.inDoubt;
-      const size = mtu.next(now, (health.latencyUs ?? 0) / 1000, peer.slowdown);
+      const size = mtu.next(
+        now,
+        Math.max((health.latencyUs ?? 0) / 1000, peer.slowdown > 1 ? this.#lag.ms : 0),
+        peer.slowdown,
+      );
       if (size !== null) {
         const instead = both && !again;
         effects.push(this.#sendAsk(path, size - link.overhead, instead ? 'both' : 'padded', now));

@@ -188,7 +188,9 @@ export class Mesh {
     if (hasChanged || this.#detours.changes !== this.#seenDetours) {
       this.#seenDetours = this.#detours.changes;
       this.#tellReachable(all);
-      const shown = this.#detours.all().map(({ from, to, through }) => `${from} ${to} ${through}`);
+      const shown = this.#peers
+        .filter((node) => this.#detours.isNeeded(node))
+        .map((node) => `${node} ${this.#detours.next(node)}`);
       if (shown.join() !== this.#shown) all.push({ kind: 'detours' });
       this.#shown = shown.join();
     }
