@@ -48,7 +48,9 @@ export async function agentCode(): Promise<string> {
     // Read only when the thread's program runs unbundled.
     define: { 'import.meta.url': '""' },
   });
+  const { helpTexts } = await import('../agent/cli/manual/help-texts.ts');
   return bundledProgram(join(project, 'agent', 'cli', 'main.ts'), {
+    RINGMASTER_HELP_TEXTS: JSON.stringify(JSON.stringify(helpTexts())),
     RINGMASTER_STORE_THREAD: JSON.stringify(storeThread),
   });
 }

@@ -107,6 +107,8 @@ module.exports = {
         path: '^(electron|agent|build|test)/',
         pathNot: [
           '^electron/host/api\\.ts$',
+          // The help follows the links of the manual.
+          '^agent/cli/manual/links\\.ts$',
           '^agent/(conf|firewall|may-stop|quorum)/',
           '^agent/(result|secret-path|shell-word|visible-text)\\.ts$',
         ],

@@ -6,7 +6,7 @@ import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 
-/** For a management host. See "Packages" in electron/README.md. */
+/** For a management host. See agent/manual/installing.md. */
 const UNIT = 'ringmaster-web.service';
 
 /** From the agent's bundle and the built page. */

@@ -4,7 +4,12 @@ import { existsSync, globSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isCheckout } from './project.ts';
 
-const SOURCES = ['renderer/**/*', 'agent/{conf,may-stop,quorum}/**/*', 'electron/host/api.ts', 'package-lock.json'];
+const SOURCES = [
+  'renderer/**/*',
+  'agent/{conf,manual,may-stop,quorum}/**/*',
+  'electron/host/api.ts',
+  'package-lock.json',
+];
 
 /** Resolves to the directory. Rejects with the output of vite. */
 export async function buildPage(project: string): Promise<string> {

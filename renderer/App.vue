@@ -9,7 +9,7 @@ import EventsScreen from './events/EventsScreen.vue';
 import FilesScreen from './files/FilesScreen.vue';
 import FirewallTrial from './firewall/FirewallTrial.vue';
 import GuestsScreen from './guests/GuestsScreen.vue';
-import HelpPanel from './help/HelpPanel.vue';
+import { helpOpen } from './help/help.ts';
 import HostsScreen from './hosts/HostsScreen.vue';
 import MarkBar from './marks/MarkBar.vue';
 import NetworkScreen from './network/NetworkScreen.vue';
@@ -38,6 +38,8 @@ const fleet = useFleet();
 const consoles = useConsoles();
 /** Holds the terminal emulator, so it is loaded with the first console. */
 const ConsolePanel = defineAsyncComponent(() => import('./console/ConsolePanel.vue'));
+/** Holds the manual, so it is loaded when somebody opens the help. */
+const HelpPanel = defineAsyncComponent(() => import('./help/HelpPanel.vue'));
 const drawer = useDrawer();
 useTheme();
 
@@ -99,7 +101,7 @@ const isOld = computed(
           <RunningLine />
         </div>
       </main>
-      <HelpPanel />
+      <HelpPanel v-if="helpOpen" />
       <aside v-if="drawer.isOpen && drawer.place === null" class="operations">
         <OperationsDrawer />
       </aside>

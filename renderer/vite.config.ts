@@ -3,13 +3,14 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import vue from '@vitejs/plugin-vue';
 import { defineConfig } from 'vite';
+import { manualAsHtml } from './help/manual-plugin.ts';
 
 const here = dirname(fileURLToPath(import.meta.url));
 
 export default defineConfig({
   root: here,
   base: './',
-  plugins: [vue()],
+  plugins: [vue(), manualAsHtml()],
   // Browsers since 2024: they know light-dark() and nested rules, which need no translation then.
   build: {
     outDir: join(here, '../dist/renderer'),

@@ -4,7 +4,7 @@
  * `<vmid>` with the guests of this node.
  */
 import { type Command, Help } from 'commander';
-import { MARK } from './manual.ts';
+import { MARK } from './installed-mark.ts';
 
 export type Shell = 'bash' | 'zsh';
 

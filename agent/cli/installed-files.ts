@@ -7,7 +7,7 @@ import { basename, dirname, join } from 'node:path';
 import { replaceFile } from '../node/durable-file.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { programFolder } from '../node/program.ts';
-import { MARK } from './manual.ts';
+import { MARK } from './installed-mark.ts';
 
 const COMMANDS = ['pvecm', 'pmxcfs', 'qm', 'pct', 'vzdump', 'qmrestore'] as const;
 

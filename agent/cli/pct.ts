@@ -6,17 +6,15 @@ import { constants } from 'node:os';
 import type { Command } from 'commander';
 import { createGuest } from '../changes/guests/create-guest.ts';
 import { restoreGuest } from '../changes/guests/restore-guest.ts';
-import { TABLES } from '../guests/conf/guest-options.ts';
 import { attachCommand, lxcCommand } from '../guests/container/container-runner.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { SYSTEM_PATH } from '../this-node/packages/node-packages.ts';
 import { addChangingCommands, addGuestOptions, addUnsupported, typedIn } from './guest-changing.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
-import { EXIT_CODES, GUEST_FILES, tableBlocks } from './guest-manual.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
-import { manual } from './manual.ts';
+import { addManualHelp } from './manual/add-help.ts';
 import { askPassword } from './terminal.ts';
 
 export const run = (args: string[], layout: NodeLayout): Promise<number> => runGuestProgram(args, layout, pctProgram);
@@ -53,14 +51,7 @@ export function pctProgram(context: GuestContext): Command {
     ],
     ...['pull', 'push', 'remote-migrate', 'rescan', 'rollback', 'snapshot', 'template', 'unmount'],
   ]);
-  manual(program, EXIT_CODES, {
-    'Options in its file': tableBlocks(TABLES.container),
-    'What the node writes into it': [
-      'At each start the node writes the host name, /etc/hosts, the name servers and the network files. It knows ifupdown (Debian, Devuan, Alpine), systemd-networkd (Ubuntu, Fedora, Arch), network scripts (RHEL and its relatives up to 9), NetworkManager (from 10) and wicked (openSUSE, SLES). For other systems pct says what it could not set up. Only Debian was booted with these files.',
-      'An empty .pve-ignore.NAME beside a file protects it. With "ostype: unmanaged" the node writes nothing. A new container gets its own SSH host keys and machine-id.',
-    ],
-    ...GUEST_FILES,
-  });
+  addManualHelp(program);
   return program;
 }
 
@@ -98,13 +89,6 @@ function addCreateCommands(program: Command, { node, ports, watcher }: GuestCont
         notes(made.notes);
       });
     addGuestOptions(command, 'container');
-    manual(command, {
-      Examples: [
-        name === 'create'
-          ? 'pct create 101 local:vztmpl/debian-12.tar.zst --hostname web --rootfs local:8 --net0 name=eth0,bridge=vmbr0,ip=dhcp'
-          : 'pct restore 102 local:backup/vzdump-lxc-101-2026_12_24-18_30_00.tar.zst',
-      ],
-    });
   }
 }
 

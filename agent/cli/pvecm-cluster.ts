@@ -6,7 +6,6 @@ import { moveEngine, planMove } from '../changes/move-engine/move.ts';
 import { expectVotes } from '../changes/engine/expect-votes.ts';
 import { installProcedure } from '../this-node/packages/install.ts';
 import { rejectedConf } from '../rpc/report.ts';
-import { manual } from './manual.ts';
 import { dryRun } from './pvecm-members.ts';
 import { answer, downError, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import {
@@ -29,7 +28,7 @@ export function addClusterCommands(program: Command, context: PvecmContext): voi
 
 function addStatusAndVotes(program: Command, context: PvecmContext): void {
   const { node } = context;
-  const show = program
+  program
     .command('status')
     .description('show quorum, votes and members')
     .addOption(jsonOption)
@@ -56,14 +55,6 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       answer(options, found, text.join(''));
     });
 
-  manual(show, {
-    Notes: [
-      'On a node that is not in the ring it says why, and what helps: no key, another program on the port, an address that is gone, a process that does not answer. The app shows the same sentence, and with --json it is in "trouble".',
-      'It also checks the machine, as a change of the cluster does: that it has the name of its node, that the names in corosync.conf resolve, that it has its addresses, and that no disk with its files or logs is full or read-only. A node may be in the ring with such a fault; "trouble" then has the part "machine". The log of the node has the same sentences after each start.',
-      'Ends with 1 while the engine of this node does not run or does not answer; with --json the document is printed then too.',
-    ],
-  });
-
   program
     .command('nodes')
     .description('list the members')
@@ -75,7 +66,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       answer(options, status.members, `${formatNodes(status)}${formatAbsent(status)}${formatTrouble(trouble)}`);
     });
 
-  const expected = program
+  program
     .command('expected')
     .description('tell the cluster to expect this many votes')
     .addArgument(new Argument('<votes>').argParser(wholeNumberFrom(1)))
@@ -89,18 +80,13 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
         options.dryRun === true ? `The cluster expects ${quorum.expectedVotes} votes. Nothing was changed.\n` : '';
       answer(options, { changed: changed && options.dryRun !== true, expectedVotes }, said);
     });
-  manual(expected, {
-    Notes: [
-      'Use it when the missing nodes are down for good or for long, and never while they may run: both parts would then have quorum. It holds until they are back, also while corosync.conf changes. What this part writes prevails then; what the others wrote meanwhile is set aside, and the log of their nodes names the file. It also lets nodes whose database was restored count for the file system again; see pmxcfs(8).',
-    ],
-  });
 }
 
 const ENGINES = { corosync: 'corosync', bundled: 'totem' } as const satisfies Record<string, EngineKind>;
 
 function addEngineCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
-  const move = program
+  program
     .command('move-engine')
     .description('move the whole cluster to the other engine, with one short stop of writes')
     .addArgument(new Argument('<engine>', 'the engine to move to').choices(Object.keys(ENGINES)))
@@ -116,12 +102,6 @@ function addEngineCommands(program: Command, context: PvecmContext): void {
       const plan = await moveEngine(node, { to, author: authorOf(node) }, context.watcher(options));
       answer(options, plan, `The cluster runs on the engine ${engine}, with corosync.conf version ${plan.version}.\n`);
     });
-  manual(move, {
-    Notes: [
-      '/etc/pve stays mounted; writes wait for some seconds. corosync.conf is rewritten for the other engine where it has to be.',
-      'If the new engine does not carry the whole cluster in time, every node goes back by its own clock. A node that was away changes its engine when it returns.',
-    ],
-  });
 
   program
     .command('install-corosync')

@@ -5,7 +5,6 @@ import { type Command, Option } from 'commander';
 import * as z from 'zod/mini';
 import {
   diagnose,
-  LIMITS,
   plannedChanges,
   reloadFindings,
   type Diagnostic,
@@ -25,7 +24,6 @@ import { allFacts, unreadRecords } from '../rollout/store.ts';
 import { readTreeConf, versionOf } from '../this-node/conf-write.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import type { ApplyPlan, PlanRequest } from '../rpc/api.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatHistory, formatOpen, formatPlan } from './pvecm-output.ts';
 import { agreed, complain, print } from './terminal.ts';
@@ -49,24 +47,13 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
 
   addCheck(conf, context);
 
-  const applied = conf
+  conf
     .command('apply <file>')
     .description('apply a corosync.conf on every node, with automatic rollback unless it is confirmed')
     .addOption(within)
     .addOption(yes)
     .addOption(jsonOption)
     .action(async (file: string, options: ApplyOptions) => apply(context, requestFrom(file), options));
-  manual(applied, {
-    Notes: [
-      'First it shows what changes and what that takes: nothing, a reload, a restart of the engine node by node, or a restart of all nodes at once. Every node is asked whether it could start with the file. Then the file is written, installed on every node, loaded, and read back from the engine.',
-      'If it is not confirmed in time, because the cluster cannot be reached any more or the terminal is gone, every node goes back by its own clock.',
-      'config_version is raised automatically. When two people change the file at once, both changes are merged, or the second person is told of the first change.',
-    ],
-    'Exit codes': [
-      ['0', 'Every node runs the file, or you reverted it.'],
-      ['1', 'Nothing was changed, or a node failed and every node has gone back.'],
-    ],
-  });
 
   conf
     .command('confirm')
@@ -103,7 +90,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
         complain(`${node.paths.mount}/${path} is missing here: it is damaged, or of a newer agent.\n`);
     });
 
-  const diff = conf
+  conf
     .command('diff [file]')
     .description('show which node has and runs which version; with a file, what applying it would do')
     .addOption(jsonOption)
@@ -113,12 +100,6 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
       const plan = await planConf(node, requestFrom(file));
       answer(options, plan, formatPlan(plan));
     });
-  manual(diff, {
-    'Exit codes': [
-      ['0', 'All nodes agree.'],
-      ['1', 'They do not.'],
-    ],
-  });
 }
 
 const requestFrom = (file: string): PlanRequest => ({
@@ -242,7 +223,7 @@ interface CheckOptions extends JsonOption {
 }
 
 function addCheck(conf: Command, context: PvecmContext): void {
-  const command = conf
+  conf
     .command('check <file...>')
     .description('say what is wrong in a file and why; needs neither a cluster nor root')
     .addOption(
@@ -255,15 +236,6 @@ function addCheck(conf: Command, context: PvecmContext): void {
     .option('--against <file>', 'the file that runs: also say what a reload would not bring into effect')
     .addOption(jsonOption)
     .action((files: string[], options: CheckOptions) => void (context.exitCode = check(files, options, context.node)));
-  manual(command, {
-    Notes: ['What a running cluster would accept at a reload, and then not start with, is marked as such.'],
-    'Limits of a file': LIMITS,
-    'Exit codes': [
-      ['0', 'No problems found, or warnings only.'],
-      ['1', 'Errors.'],
-      ['2', 'A file is not readable.'],
-    ],
-  });
 }
 
 /** Checks the file of this node's own cluster for the engine that runs here, and any other file for Corosync 3. */

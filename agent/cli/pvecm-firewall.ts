@@ -12,7 +12,7 @@ import { planOfNode } from '../changes/firewall/plan-of-node.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
 import type { FirewallState, FirewallText, GuestFirewall, NodeFirewall } from '../changes/firewall/state.ts';
 import type { Diagnostic } from '../conf/index.ts';
-import { diagnoseFirewall, guestFile, guestOfFile, kindOfFile, MOST_RULES } from '../firewall/conf/index.ts';
+import { diagnoseFirewall, guestFile, guestOfFile, kindOfFile } from '../firewall/conf/index.ts';
 import { rulesInForce, type RuleInForce } from '../firewall/rules/in-force.ts';
 import { firewallFiles } from '../guests/firewall/firewall-texts.ts';
 import { refusalWords } from '../guests/firewall/guest-firewalls.ts';
@@ -20,7 +20,6 @@ import { nodeLayout } from '../node/layout.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { readOrNull } from '../this-node/tree/tree-files.ts';
 import { visibleLine } from '../visible-text.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatDate } from './pvecm-output.ts';
 import { complain } from './terminal.ts';
@@ -42,7 +41,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
   const firewall = program.command('firewall').description('one firewall for all nodes: change it safely, ask it');
   const ofNode = new Option('--node <node>', 'the file is the host.fw of this node, whatever its name');
 
-  const status = firewall
+  firewall
     .command('status')
     .description('show on which nodes the firewall is on, and why a node does not follow the files')
     .addOption(jsonOption)
@@ -52,14 +51,8 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       answer(options, state, formatFirewall(state));
       if ([...state.nodes, ...(state.guests ?? [])].some(({ refusal }) => refusal !== null)) context.exitCode = 1;
     });
-  manual(status, {
-    'Exit codes': [
-      ['0', 'Every node follows the files.'],
-      ['1', 'A node has refused them, and keeps the rules that it has.'],
-    ],
-  });
 
-  const rules = firewall
+  firewall
     .command('rules [node]')
     .description('list every rule of a node in its order, the given ones too, each with its reason')
     .addOption(jsonOption)
@@ -75,15 +68,8 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       complain(`warning: ${name} has older rules than these: ${visibleLine(refusal.reason)}\n`);
       context.exitCode = 1;
     });
-  manual(rules, {
-    Notes: ['Without a name it lists the rules of this node. Groups, macros, aliases and sets are written out.'],
-    'Exit codes': [
-      ['0', 'The node has these rules.'],
-      ['1', 'It keeps older ones, or the files have an error. "nft list table inet ringmaster" there shows them.'],
-    ],
-  });
 
-  const check = firewall
+  firewall
     .command('check [file]')
     .description('check a cluster.fw, host.fw or VMID.fw; without a file, those in /etc/pve')
     .addOption(ofNode)
@@ -101,18 +87,8 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       );
       if (found.some(({ severity }) => severity === 'error')) context.exitCode = 1;
     });
-  manual(check, {
-    Notes: [
-      'It warns of SSH that is open to all although the rules seem to restrict it, and of a rule whose packets one earlier rule decides. After about a thousand rules it only looks for earlier ones that match everything.',
-      `A file may have ${MOST_RULES} rules. A group or a macro counts with all of its rules at each use. A set counts nothing, however many addresses it has.`,
-    ],
-    'Exit codes': [
-      ['0', 'There is no error.'],
-      ['1', 'There is one.'],
-    ],
-  });
 
-  const apply = firewall
+  firewall
     .command('apply <file...>')
     .description('give files to every node, on trial: all go back unless it is confirmed')
     .addOption(ofNode)
@@ -144,14 +120,8 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
         `Every node has the new rules. Connect to a node anew, and run "pvecm firewall confirm" there within ${confirmWithin} s, or every node goes back.\n`,
       );
     });
-  manual(apply, {
-    Notes: [
-      'Files are known by their names: cluster.fw, VMID.fw, and host.fw of this node, or below /etc/pve of any node.',
-      'Every node first checks the rules. Then all load them, and each goes back by its own clock.',
-    ],
-  });
 
-  const confirm = firewall
+  firewall
     .command('confirm')
     .description('keep the new rules; from an SSH connection that is newer than they are')
     .addOption(jsonOption)
@@ -160,11 +130,6 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       const words = await confirmFirewall(node, authorOf(node), trial);
       answer(options, { outcome: 'confirmed', words }, `${words}\n`);
     });
-  manual(confirm, {
-    Notes: [
-      'A connection from before goes on working whatever the rules say. A new one shows that there is still a way in.',
-    ],
-  });
 
   firewall
     .command('undo')
@@ -176,7 +141,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       answer(options, { outcome: 'reverted', words }, `${words}\n`);
     });
 
-  const reaches = firewall
+  firewall
     .command('reaches <source> <node> <port>')
     .description('say whether an address would reach a port of a node or guest, and which line decides')
     .addOption(jsonOption)
@@ -186,16 +151,6 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       answer(options, found, `${found.sentence}\n`);
       if (found.action !== 'ACCEPT') context.exitCode = 1;
     });
-  manual(reaches, {
-    Notes: [
-      'The port is a number or a name, with a protocol unless that is tcp: 8006, ssh, 53/udp. Or it is "ping".',
-      'For a guest, write its number in place of the node.',
-    ],
-    'Exit codes': [
-      ['0', 'It would.'],
-      ['1', 'It would not, or the question has no answer.'],
-    ],
-  });
 }
 
 interface Text {

@@ -9,7 +9,6 @@ import { haState, pauseHa } from '../changes/keep-running/state.ts';
 import { readFencing } from '../changes/keep-running/typed-fencing.ts';
 import { authorOf } from '../this-node/node.ts';
 import { haText } from './ha-output.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatChecks, formatSteps } from './pvecm-output.ts';
 import { askPassword } from './terminal.ts';
@@ -30,7 +29,7 @@ export function addHaCommands(program: Command, context: PvecmContext): void {
 
 function addAdd(group: Command, context: PvecmContext): void {
   const { node } = context;
-  const add = group
+  group
     .command('add [names...]')
     .description('keep guests and services running; several run on one node, and start in this order')
     .option('--fence <way...>', 'how a failed node is reset: watchdog [timeout=SECONDS], or AGENT NAME=VALUE ...')
@@ -49,27 +48,6 @@ function addAdd(group: Command, context: PvecmContext): void {
         plan.steps.length === 0 ? 'Pacemaker keeps all of it running already.\n' : 'Done. See: pvecm ha status\n';
       answer(options, { changed: plan.steps.length > 0, ...plan }, done);
     });
-  manual(add, {
-    Examples: [
-      ['pvecm ha add 100 --plan', 'What the cluster lacks for it.'],
-      [
-        'pvecm ha add 100 --fence fence_ipmilan username=admin password= pve1:ip=10.0.0.11 pve2:ip=10.0.0.12 pve3:ip=10.0.0.13',
-        'The first one. An option with the name of a node is for that node; an empty password is asked for.',
-      ],
-      ['pvecm ha add ct:101 service:nginx', 'A group: both run on the same node.'],
-      ['pvecm ha add 100 --fence watchdog', 'Where each node has /dev/watchdog, and no device that resets it.'],
-      ['pvecm ha add --fence watchdog timeout=35', 'Lengthens the timeout of the watchdogs, as a witness needs it.'],
-    ],
-    Notes: [
-      'Nothing is kept running without a way to reset a failed node: two copies of a guest would destroy its disk.',
-      'A guest with disks on local storage is restarted on its own node, and never started on another one.',
-      'The timeout of the watchdogs follows from the token, consensus and witness timeouts. A longer one that a node has stays.',
-      'sbd, which feeds the watchdog, cannot be disarmed, not by "pvecm ha pause" either. Changes that may cost the quorum are refused while it runs.',
-      'After a node has joined, "pvecm ha add --fence watchdog" gives it sbd and Pacemaker.',
-      'Untried: a running sbd, a real watchdog and a real management controller. fence_ipmilan was tried against a simulated one.',
-      'The same command given again goes on where it has failed.',
-    ],
-  });
 }
 
 async function typedFencing({ fence = [], json = false }: AddOptions): ReturnType<typeof asked> {

@@ -1,14 +1,12 @@
 /** `pvecm history`: shows and restores former versions of files in /etc/pve. */
 import { relative, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { MOST_AGE_MS, MOST_BYTES } from '../pmxcfs/history/archive.ts';
 import type { FormerVersion } from '../pmxcfs/history/version.ts';
 import { fileHistory, fileVersion, restoreVersion, type HistoryEntry } from '../changes/edit-files/file-history.ts';
 import type { Node } from '../this-node/node.ts';
 import type { HistoryRule } from '../tree/history-rule.ts';
 import { followLinks } from '../tree/presentation.ts';
 import { inLines, visibleLine } from '../visible-text.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { time } from './pvecm-output.ts';
 import { print } from './terminal.ts';
@@ -18,10 +16,8 @@ interface HistoryOptions extends JsonOption {
   readonly restore?: string;
 }
 
-const DAY_MS = 86_400_000;
-
 export function addHistoryCommand(program: Command, { node }: PvecmContext): void {
-  const command = program
+  program
     .command('history [file]')
     .description('list former versions of a file or folder in /etc/pve, or of all files; show or restore one')
     .option('--show <version>', 'print the contents of this version')
@@ -37,13 +33,6 @@ export function addHistoryCommand(program: Command, { node }: PvecmContext): voi
       const now = await node.tree.stat(path).catch(() => null);
       answer(options, { path, rule, now, versions }, formatFile(path, rule, now?.mtimeMs ?? null, versions));
     });
-  manual(command, {
-    Notes: [
-      `Every node keeps the former versions that it has seen, up to ${MOST_BYTES / 1024 / 1024} MiB of compressed text and ${MOST_AGE_MS / DAY_MS} days. A pause of more than two months does not count, so that a clock that jumps ahead deletes nothing. After a time away it says where versions may be missing; other nodes have them.`,
-      'Restoring is a change like any other: what the file has now becomes a former version.',
-      'Keys and passwords (priv/, *.key), locks, status files and temporary files have no history. Of a file that changes all the time only some versions are kept. For corosync.conf see "pvecm conf history".',
-    ],
-  });
 }
 
 /** The path below /etc/pve of a file as it is typed: absolute, or below /etc/pve. */

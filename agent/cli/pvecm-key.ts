@@ -6,7 +6,6 @@ import { writeNewFile } from '../node/durable-file.ts';
 import { cancelKey, replaceKey } from '../changes/replace-key/replace-key.ts';
 import { enterKeys } from '../this-node/ssh/introduce.ts';
 import { authorOf } from '../this-node/node.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 
 interface RekeyOptions extends JsonOption {
@@ -29,7 +28,7 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
       answer(options, { file: path, bits }, `Wrote a key of ${bits} bits to ${path}.\n`);
     });
 
-  const rekey = program
+  program
     .command('rekey')
     .description('replace the cluster key on all nodes while the cluster runs')
     .option('--without <node...>', 'do not wait for these nodes: they need the key by hand')
@@ -45,13 +44,10 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
       const left = without.length === 0 ? '' : ` Copy ${node.paths.authkey} to ${without.join(', ')} by hand.`;
       answer(options, replaced, `The cluster has the new key ${fingerprint}.${left}\n`);
     });
-  manual(rekey, {
-    Notes: ['Every node first accepts the new key, then encrypts with it, then forgets the old one.'],
-  });
 }
 
 function addUpdatecerts(program: Command, { clusterStatus, node }: PvecmContext): void {
-  const update = program
+  program
     .command('updatecerts')
     .description("enter this node's SSH keys into /etc/pve/priv anew, so that the nodes reach one another")
     .addOption(jsonOption)
@@ -60,12 +56,6 @@ function addUpdatecerts(program: Command, { clusterStatus, node }: PvecmContext)
       const changed = await enterKeys(node);
       answer(options, { changed }, changed ? `The other nodes know the SSH keys of ${node.hostname} again.\n` : '');
     });
-  manual(update, {
-    Notes: [
-      'Run it after the host was given new SSH keys. "pvecm create" and "pvecm add" do it by themselves, and "pvecm delnode" removes the keys of that node.',
-      'Every node copies /etc/pve/priv/authorized_keys and known_hosts to where its SSH reads them, into a part of its own of /root/.ssh/authorized_keys and /etc/ssh/ssh_known_hosts. The keys of the administrator stay beside them, and logins work while /etc/pve is not mounted.',
-    ],
-  });
 }
 
 /** With mode 0400 from the first byte on. Never overwrites a file, so that a cluster's key is not lost by mistake. */

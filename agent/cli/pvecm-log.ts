@@ -2,7 +2,6 @@
 import { InvalidArgumentError, type Command } from 'commander';
 import { TASK_FORMAT, type Task } from '../this-node/task-log/task.ts';
 import { inLines, visibleLine } from '../visible-text.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { time } from './pvecm-output.ts';
 import { complain } from './terminal.ts';
@@ -16,7 +15,7 @@ interface LogOptions extends JsonOption {
 const USUAL = 50;
 
 export function addLogCommand(program: Command, { node }: PvecmContext): void {
-  const command = program
+  program
     .command('log [words...]')
     .description('list what was done to the cluster and its nodes, by whom, from where, and how it ended')
     .option('--since <time>', 'only what began at this time or later: 2026-12-24, or 2026-12-24T18:30', readTime)
@@ -29,17 +28,6 @@ export function addLogCommand(program: Command, { node }: PvecmContext): void {
       const newer = node.tasks.newer();
       if (newer > 0) complain(newerTasks(newer));
     });
-  manual(command, {
-    Examples: [
-      ['pvecm log pve3', 'All that was done on pve3, or to it.'],
-      ['pvecm log ann failed --since 2026-12-01', "Ann's attempts of December that failed."],
-    ],
-    Notes: [
-      'Words are looked for in what was done, the person, the address they came from, the node, the result and its reason. All of them must occur.',
-      'It has joins, removals, changes of names, addresses, engine and key, every version of corosync.conf, also when it was moved into /etc/pve by hand, restarts of the engine, and installations of the agent. Files of /etc/pve have a history of their own: "pvecm history".',
-      'Every node keeps all of it in /var/lib/ringmaster/tasks. A node that was away takes the last 500 tasks from the others. Keys and passwords are never in it.',
-    ],
-  });
 }
 
 function readTime(text: string): number {

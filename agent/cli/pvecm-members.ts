@@ -7,7 +7,6 @@ import { createCluster, planCreate, refuseForeign, type CreateRequest } from '..
 import type { OwnAddress } from '../node/network-addresses.ts';
 import { preflightAdd } from '../changes/join/preflight.ts';
 import { witnessHint } from './pvecm-qdevice.ts';
-import { manual } from './manual.ts';
 import { addThisNode, planAddThisNode } from './pvecm-add.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { addLinkOptions, addNetworkOptions, givenLinks, linksInNetworks } from './pvecm-links.ts';
@@ -86,18 +85,6 @@ function addCreate(program: Command, context: PvecmContext): void {
       const done = `Cluster ${clusterName} created; ${node.hostname} is its first node.\n`;
       answer(options, { changed: true, ...status }, done);
     });
-  manual(create, {
-    Examples: [
-      ['pvecm create my-cluster', 'On the first server.'],
-      ['pvecm add 192.168.15.91', 'On each further one, with the address of a member.'],
-      ['pvecm create my-cluster --link0 10.10.10.1 --link1 10.10.20.1', 'Two networks: one may fail.'],
-    ],
-    Notes: [
-      'The nodes must reach one another on UDP port 5405 and over SSH. Use three or more: with two, losing one stops both, unless they have a witness (pvecm qdevice).',
-      'The same command given again ends with 0 and changes nothing.',
-      'A host of Proxmox VE is refused before anything is written.',
-    ],
-  });
 }
 
 function addAdd(program: Command, context: PvecmContext): void {
@@ -148,18 +135,6 @@ function addAdd(program: Command, context: PvecmContext): void {
         `${node.hostname} ${is} a member of the cluster ${status.clusterName}.\n${witnessHint(status)}`,
       );
     });
-  manual(add, {
-    Examples: [
-      ['pvecm add 192.168.15.91', 'The member is reached by ssh as root.'],
-      ['pvecm add admin@192.168.15.91', 'The member is reached as admin, who may use sudo there.'],
-      ['pvecm add 192.168.15.91 --link0 10.10.10.2', 'The cluster has a network of its own.'],
-    ],
-    Notes: [
-      'Without --link0 and so on the node takes its address in the network of each link that the members use.',
-      'The priority of a link belongs to the cluster: it is taken from corosync.conf, and not from --link0.',
-      'The same command given again ends with 0 and changes nothing.',
-    ],
-  });
 }
 
 /** The command that `pvecm add` calls on the member. */
@@ -193,7 +168,7 @@ function addMemberSide(program: Command, context: PvecmContext): void {
       answer(options, { changed: true, ...ticket }, `${words}\n`);
     });
 
-  const undoadd = program
+  program
     .command('undoadd')
     .description('on a member: remove a node that never joined from corosync.conf')
     .addArgument(new Argument('<nodeid>').argParser(wholeNumberFrom(1)))
@@ -203,12 +178,6 @@ function addMemberSide(program: Command, context: PvecmContext): void {
       const changed = await undoAddNode(node, id, context.watcher(options));
       answer(options, { changed, nodeId: id }, `Node ${id} is no longer in corosync.conf.\n`);
     });
-  manual(undoadd, {
-    Notes: [
-      'The members take a node that does not come out again by themselves, within 30 seconds. This command only saves that time: where there is nothing to do, it ends with 0.',
-      'Hosts that join together are taken out together.',
-    ],
-  });
 }
 
 function readOffer(text: string): OwnAddress[] {

@@ -14,7 +14,6 @@ import {
   type LivePlan,
 } from '../changes/addresses-and-names/carry-out.ts';
 import { authorOf } from '../this-node/node.ts';
-import { manual } from './manual.ts';
 import { agreed } from './terminal.ts';
 import { answer, ANSWER_MS, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { complain, print } from './terminal.ts';
@@ -40,7 +39,7 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
   addRenameCommands(program, context);
   const link = program.command('link').description('the links between the nodes: show, add and remove them');
   addLinkStatus(link, context);
-  const added = link
+  link
     .command('add')
     .description('add a link while the cluster runs; it is removed again if a node does not answer there')
     .addArgument(new Argument('<link>', 'its number, 0 to 7').argParser(linkNumber))
@@ -51,7 +50,6 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
     .action(async (number: number, addresses: Addresses, options: ChangeOptions & { priority?: number }) =>
       change(context, { kind: 'add-link', link: number, addresses, priority: options.priority ?? null }, options),
     );
-  manual(added, { Examples: [['pvecm link add 1 pve1=10.10.20.1 pve2=10.10.20.2 pve3=10.10.20.3', '']] });
   link
     .command('remove')
     .description('remove a link while the cluster runs on the others')
@@ -62,7 +60,7 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
       change(context, { kind: 'remove-link', link: number }, options),
     );
 
-  const readdress = program
+  program
     .command('readdress')
     .description('change the addresses of nodes in the cluster network, without a restart or a loss of quorum')
     .addArgument(new Argument('[node=address...]', 'other nodes keep theirs').argParser(nodeAddress))
@@ -86,23 +84,10 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
       }
       return change(context, order, options);
     });
-  manual(readdress, {
-    Examples: [
-      [
-        'pvecm readdress --network 10.10.10.0/24',
-        "Moves the whole cluster to this network, after a look at the nodes' addresses there.",
-      ],
-      ['pvecm readdress pve3=10.10.10.33', 'Changes the address of one node.'],
-    ],
-    Notes: [
-      'The addresses must be on the interfaces already. They are used beside the old ones first; these go when every node has met every other at the new ones. If one does not answer, every node returns to the old file.',
-      'The nodes need UDP port 5405 at the new addresses, and Corosync 5406 too while they change.',
-    ],
-  });
 }
 
 function addRenameCommands(program: Command, context: PvecmContext): void {
-  const node = program
+  program
     .command('rename-node <old> <new>')
     .description('give a node another name: in corosync.conf, on its host, and in /etc/pve/nodes with its guests')
     .addOption(dryRun)
@@ -110,11 +95,6 @@ function addRenameCommands(program: Command, context: PvecmContext): void {
     .action(async (from: string, to: string, options: ChangeOptions) =>
       change(context, { kind: 'rename-node', from, to }, options),
     );
-  manual(node, {
-    Notes: [
-      'Guests go on running. Each file of the node moves in one step, so that no guest is lost or there twice. In /etc/hosts of the host the new name is added before the old one; other hosts and name servers need it from you.',
-    ],
-  });
   program
     .command('rename-cluster <name>')
     .description('give the cluster another name, with one short stop of writes')

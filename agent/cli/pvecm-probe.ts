@@ -7,7 +7,6 @@ import { linksOf } from '../probe/rules.ts';
 import { testAddresses } from '../probe/test-addresses.ts';
 import { testCluster, type TestedNetwork, type TestWatcher } from '../probe/test-cluster.ts';
 import { visibleLine } from '../visible-text.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 
 interface ProbeOptions extends JsonOption {
@@ -31,7 +30,7 @@ function durationFrom(leastMs: number, mostMs: number): (text: string) => number
 }
 
 export function addProbeCommand(program: Command, context: PvecmContext): void {
-  const probe = program
+  program
     .command('probe')
     .description('test the network between all nodes: loss, latency, size of packets, ports, clocks')
     .argument('[address...]', 'without a cluster: the addresses of all hosts; run the same command on each of them')
@@ -59,22 +58,6 @@ export function addProbeCommand(program: Command, context: PvecmContext): void {
       answer(options, { ...result, hosts: plan.hosts, problems }, formatTest(tested));
       if (problems.some(({ severity }) => severity === 'bad')) context.exitCode = 1;
     });
-  manual(probe, {
-    Examples: [
-      ['pvecm probe', 'Ten seconds, beside the running cluster.'],
-      [
-        'pvecm probe --soak 10m --multicast',
-        'Finds multicast that a switch ends after some minutes, because no IGMP querier is there.',
-      ],
-      ['pvecm probe 10.0.0.1 10.0.0.2 10.0.0.3', 'Before there is a cluster, on each of the three hosts.'],
-    ],
-    Notes: [
-      'Every node sends to every other at the same time, over UDP port 5411, and hears of the test on port 5412. The ring and its port are not used. With many nodes the packets are further apart, so that no node sends more than 5000 a second.',
-      'A network is fit when less than 1 % of the packets get lost and a round trip takes less than 2 ms. The exit code is 1 when a cluster cannot work on this network.',
-      'What a busy host may have caused is not held against the network. The test waits for such a host for some seconds, and says what it could not measure, and why.',
-      'Hosts without a cluster use UDP port 5405, which their cluster will use. The page Network of the app tests them too.',
-    ],
-  });
 }
 
 function progressWords(plan: ProbePlan, reports: readonly HostReport[]): string {

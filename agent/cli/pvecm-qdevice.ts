@@ -7,7 +7,6 @@ import { readTreeConf } from '../this-node/conf-write.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { Procedure, type Say, type Watcher } from '../procedure.ts';
 import { addWitness, greetWitness, planWitness, removeWitness, type WitnessPlan } from '../changes/witness/set-up.ts';
-import { manual } from './manual.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { addressOf, rootAt, type SshAccess } from './ssh-root.ts';
@@ -25,7 +24,7 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
     .command('qdevice')
     .description('the witness of a cluster of two: with it the last node goes on');
 
-  const setUp = group
+  group
     .command('setup <address>')
     .description('make a host outside of the cluster its witness')
     .option('--force', 'also for an odd number of nodes, which decide without a witness')
@@ -46,18 +45,6 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
       const text = changed ? plan.sentences.join('\n') : `${host} is the witness of this cluster already.`;
       answer(options, { changed, host }, `${text}\n`);
     });
-  manual(setUp, {
-    Examples: [
-      ['pvecm qdevice setup 192.168.15.99', 'The host is reached by ssh as root.'],
-      ['pvecm qdevice setup admin@192.168.15.99', 'As admin, who may use sudo there.'],
-    ],
-    Notes: [
-      'The witness must be on a machine of its own: not a node of the cluster, and no guest of one. Every node must reach it on TCP port 5403.',
-      'For Corosync the host gets the package corosync-qnetd, for the bundled engine the agent without a tree.',
-      'On the bundled engine a node that was away does not go on alone while the other one may have written more; Corosync lets it.',
-      'When the number of nodes becomes odd, the witness rests; when it is even again, it votes.',
-    ],
-  });
 
   group
     .command('remove')

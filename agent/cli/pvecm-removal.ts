@@ -8,7 +8,6 @@ import { removedNodes } from '../rollout/news/removed-nodes.ts';
 import { archivedNodes, restoreFiles } from '../changes/remove/traces.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';
 import { authorOf } from '../this-node/node.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatDate } from './pvecm-output.ts';
 import { quote, quoteAll } from '../shell-word.ts';
@@ -27,7 +26,7 @@ const yes = new Option('--yes', 'ask nothing');
 
 export function addRemovalCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
-  const remove = program
+  program
     .command('delnode')
     .description('remove nodes from the cluster, whether they run or are long dead')
     .addArgument(new Argument('<node...>', 'name or id; several leave with one change of corosync.conf'))
@@ -54,21 +53,8 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       const traces = await removeNodes(node, { nodes, author: authorOf(node), isOff }, context.watcher({ json: true }));
       answer(options, { changed: true, node: nodes[0], nodes, traces }, '');
     });
-  manual(remove, {
-    Notes: [
-      'A node that runs stops its engine in order, and becomes a host of its own with its own files and guests. Move guests that are to stay in the cluster to another node first.',
-      'A node that is off learns that it was removed when it is switched on again. It then neither votes nor writes. The others have a new key.',
-      'Its folder in /etc/pve/nodes goes to an archive: see "pvecm restore-files".',
-      'After the loss of most nodes for good, name all of them on one that is left. Without quorum the command first looks for some seconds whether anything answers at their addresses, and then expects only the votes that are present. "pvecm expected" before it does the same, and then the dead nodes may also be removed one by one.',
-      'Never remove nodes that this one only cannot reach: they may go on as the cluster, and two nodes may run the same guest. The command asks before it removes the nodes that have most of the votes.',
-    ],
-    Examples: [
-      ['pvecm delnode pve3', ''],
-      ['pvecm delnode pve2 pve3', 'On pve1, which alone is left of three.'],
-    ],
-  });
 
-  const leave = program
+  program
     .command('leave')
     .description('make this node a host of its own, with its own files and guests, without reinstalling it')
     .addOption(yes)
@@ -95,7 +81,6 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
         `${node.hostname} is a host of its own. It can join a cluster with "pvecm add".\n`,
       );
     });
-  manual(leave, { Notes: [STORAGE] });
 
   program
     .command('dissolve <cluster>')
@@ -146,7 +131,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
 }
 
 function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void {
-  const restore = program
+  program
     .command('restore-tree')
     .description('on a host of its own: restore the files and guests that it had before it joined a cluster')
     .addArgument(new Argument('[copy]', 'name of another copy; the newest from before a join when not given'))
@@ -155,10 +140,9 @@ function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void
       const restored = await restoreFormerTree(node, copy ?? null, watcher(options));
       answer(options, { changed: true, copy: restored }, `The tree is that of ${restored} again.\n`);
     });
-  manual(restore, { Notes: [`The copies are in ${node.paths.tree}; the present tree becomes one of them.`] });
 }
 
-const STORAGE =
+export const SHARED_STORAGE_WARNING =
   'The node keeps its access to shared storage. Two clusters must never use the same storage: their guests get the same numbers. Take that access away first.';
 
 const planText = ({ sentences, warnings }: RemovalPlan): string =>
@@ -194,7 +178,7 @@ async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command
     warn(plan?.firewallWarnings);
     return true;
   }
-  complain(plan === null ? `warning: ${STORAGE}\n` : planText(plan));
+  complain(plan === null ? `warning: ${SHARED_STORAGE_WARNING}\n` : planText(plan));
   if (process.stdin.isTTY !== true)
     throw new Error(`standard input is not a terminal: read the warnings above, and then run: ${command}`);
   return agreed(plan?.mayGoOnElsewhere === true ? 'Are they switched off for good?' : 'Go on?');

@@ -7,7 +7,6 @@ import { fullSentence, Procedure, type PlannedStep, type Watcher } from '../proc
 import { engineStatus, waitFor, whyNotWritable, type Look } from '../this-node/wait-for.ts';
 import { afterFailures, decidingOn } from '../quorum/failures.ts';
 import { quote, quoteAll } from '../shell-word.ts';
-import { manual } from './manual.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { rootAt } from './ssh-root.ts';
@@ -28,7 +27,7 @@ interface OtherNode {
 }
 
 export function addUpgradeCommand(program: Command, context: PvecmContext): void {
-  const upgrade = program
+  program
     .command('upgrade')
     .description('give the other nodes the agent of this one, one after the other')
     .addOption(jsonOption)
@@ -42,13 +41,6 @@ export function addUpgradeCommand(program: Command, context: PvecmContext): void
           : `${upgraded.join(', ')} now ${upgraded.length === 1 ? 'has' : 'have'}`;
       answer(options, { changed: upgraded.length > 0, version, upgraded }, `${names} agent ${version}.\n`);
     });
-  manual(upgrade, {
-    Notes: [
-      'Upgrade this node first, from the app. The nodes are reached as root by SSH: see "pvecm updatecerts".',
-      'Each node is upgraded only while the others have quorum and are in sync without it. One that does not return within 90 s gets its former agent again, and the command ends there. If this node fails meanwhile, the other one takes it by itself after four minutes.',
-      'While a node is upgraded, programs that use /etc/pve there wait for some seconds. If its agent is of the first release, those that keep a file open for longer than a second get an error. The others go on.',
-    ],
-  });
 }
 
 /** Resolves to the names of the nodes that had another version. */

@@ -3,7 +3,6 @@ import type { Command } from 'commander';
 import { Option } from 'commander';
 import { createGuest } from '../changes/guests/create-guest.ts';
 import { restoreGuest } from '../changes/guests/restore-guest.ts';
-import { TABLES } from '../guests/conf/guest-options.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
 import { domainName, serialSocket } from '../guests/vm/domain-xml.ts';
 import { virsh } from '../guests/vm/virsh.ts';
@@ -11,10 +10,9 @@ import { socketFolder } from '../guests/vm/vm-runner.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { addGuestOptions, addChangingCommands, addUnsupported, typedIn } from './guest-changing.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
-import { EXIT_CODES, GUEST_FILES, tableBlocks } from './guest-manual.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
-import { manual } from './manual.ts';
+import { addManualHelp } from './manual/add-help.ts';
 import { openSerial } from './serial-terminal.ts';
 import { wholeNumberFrom } from './pvecm-context.ts';
 
@@ -50,12 +48,6 @@ export function qmProgram(context: GuestContext): Command {
       notes(made.notes);
     });
   addGuestOptions(create, 'vm');
-  manual(create, {
-    Examples: [
-      'qm create 100 --name web --memory 2048 --net0 virtio,bridge=vmbr0 --scsi0 local:32 --ide2 local:iso/debian.iso,media=cdrom',
-      ['qm create 101 --scsi0 local:0,import-from=/root/debian-12.qcow2', 'A disk with the contents of an image.'],
-    ],
-  });
   addReadingCommands(program, context, 'vm');
   addRunningCommands(program, context, 'vm');
   addChangingCommands(program, context, 'vm');
@@ -110,10 +102,6 @@ export function qmProgram(context: GuestContext): Command {
     ],
     ...['showcmd', 'snapshot', 'template', 'unlink', 'vncproxy'],
   ]);
-  manual(program, EXIT_CODES, {
-    'Options in its file': tableBlocks(TABLES.vm),
-    Untried: ['KVM on any processor, a migration under AppArmor, NFS and VLANs were never tried on a real machine.'],
-    ...GUEST_FILES,
-  });
+  addManualHelp(program);
   return program;
 }

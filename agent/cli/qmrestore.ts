@@ -3,9 +3,8 @@ import type { Command } from 'commander';
 import { restoreGuest } from '../changes/guests/restore-guest.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
-import { EXIT_CODES, GUEST_FILES } from './guest-manual.ts';
 import { vmidArgument } from './guest-reading.ts';
-import { manual } from './manual.ts';
+import { addManualHelp } from './manual/add-help.ts';
 
 export const run = (args: string[], layout: NodeLayout): Promise<number> =>
   runGuestProgram(args, layout, qmrestoreProgram);
@@ -29,7 +28,6 @@ export function qmrestoreProgram({ node, ports, watcher }: GuestContext): Comman
       const flags = { force: force === true, unique: unique === true, start: start === true };
       notes((await restoreGuest(node, ports, { archive, vmid, storage, ...flags }, watcher)).notes);
     });
-  const examples = ['qmrestore /mnt/vzdump-qemu-100-2026_12_24-18_30_00.vma.zst 120 --unique'];
-  manual(program, { Examples: examples, ...EXIT_CODES }, GUEST_FILES);
+  addManualHelp(program);
   return program;
 }

@@ -3,12 +3,10 @@ import { Option, type Command } from 'commander';
 import { runBackupJob } from '../changes/guests/backup-job.ts';
 import { isOn } from '../guests/conf/properties.ts';
 import { onOff, wordsOf } from '../guests/conf/tables/checks.ts';
-import { JOB_TABLE, VZDUMP_TABLE } from '../guests/conf/tables/job-table.ts';
-import { STORAGE_TABLE } from '../guests/conf/tables/storage-table.ts';
+import { VZDUMP_TABLE } from '../guests/conf/tables/job-table.ts';
 import type { NodeLayout } from '../node/layout.ts';
 import { guestNumber, guestProgram, runGuestProgram, type GuestContext } from './guest-context.ts';
-import { EXIT_CODES, GUEST_FILES, tableBlocks } from './guest-manual.ts';
-import { manual } from './manual.ts';
+import { addManualHelp } from './manual/add-help.ts';
 import { complain, print } from './terminal.ts';
 
 export const run = (args: string[], layout: NodeLayout): Promise<number> =>
@@ -32,30 +30,7 @@ export function vzdumpProgram(context: GuestContext): Command {
     });
   }
   program.action((vmids: readonly number[] | undefined) => backUpAll(context, vmids ?? [], typed));
-  manual(
-    program,
-    {
-      Examples: [
-        'vzdump 100 101 --storage local --compress zstd --prune-backups keep-last=3,keep-daily=7',
-        ['vzdump --all --mode stop', 'Every guest of this node, each off while its disks are read.'],
-      ],
-      ...EXIT_CODES,
-    },
-    {
-      'What a backup is': [
-        'Virtual machines: an archive (.vma) that Proxmox VE restores too, with the state of all disks at one moment. The copy of a running one needs room beside the backup until it is written.',
-        'Containers: the tar of Proxmox VE. Folders have no snapshots, so a running container is paused while its files are read.',
-        'A backup that fails leaves no file, and the guest as it was. A file NAME.protected beside a backup keeps it for ever.',
-      ],
-      Schedule: [
-        'Jobs of the type "vzdump" in /etc/pve/jobs.cfg run on every node for its own guests: schedule sat 18:15, mon..fri 02:00, 0/15 or daily, in the time of the node.',
-        'While a line of jobs.cfg or storage.cfg cannot be read, backups are made and none is removed.',
-      ],
-      'Options in jobs.cfg': tableBlocks(JOB_TABLE),
-      'Options in storage.cfg': tableBlocks(STORAGE_TABLE),
-      ...GUEST_FILES,
-    },
-  );
+  addManualHelp(program);
   return program;
 }
 

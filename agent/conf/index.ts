@@ -52,7 +52,7 @@ export { encryptionOf, protect, protectionOf, type Protection } from './encrypti
 export { isSilent, plannedChanges, reloadFindings, type Effect, type PlannedChange, type Reload } from './effects.ts';
 export { isFlag, type KeyFact } from './key-facts.ts';
 export { isBundledKey, keysOf } from './keys.ts';
-export { isManualPage, MANUAL, type ManualPage } from './manual.ts';
+export { isManualPage } from './manual.ts';
 export { mergeConf } from './merge.ts';
 export { linksOf, model, type ConfNode, type CorosyncConf, type QuorumDevice } from './model.ts';
 export { isOldDialect, rrpToKnet, type Converted } from './rings-to-links.ts';

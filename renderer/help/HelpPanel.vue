@@ -1,41 +1,41 @@
 <script setup lang="ts">
-import { ExternalLink, X } from '@lucide/vue';
-import { computed } from 'vue';
+import { BookOpen, X } from '@lucide/vue';
+import { computed, shallowRef } from 'vue';
+import type { Place } from '../../agent/cli/manual/links.ts';
 import { showShortcuts } from '../palette/palette.ts';
 import { route } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
-import { HELP } from '../words/help-words.ts';
-import { helpOpen } from './help.ts';
 import { texts } from '../words/texts/help.ts';
+import { helpOpen } from './help.ts';
+import { CONTENTS, PAGES, SCREENS_PAGE } from './manual-pages.ts';
+import ManualDialog from './ManualDialog.vue';
+import ManualText from './ManualText.vue';
 
-/** Explains the page beside it. */
-const help = computed(() => HELP[route.value.screen]);
+/** Explains the page beside it, with its section of the manual. */
+const help = computed(() => PAGES.get(SCREENS_PAGE)?.sections.find(({ anchor }) => anchor === route.value.screen));
+/** The place at which the whole manual is open. */
+const opened = shallowRef<Place | null>(null);
 const fleet = useFleet();
 </script>
 
 <template>
-  <aside v-if="helpOpen" class="help" :aria-label="texts.help" data-testid="help">
+  <aside class="help" :aria-label="texts.help" data-testid="help">
     <header class="head">
       <h2>{{ texts.helpWith(SCREEN_LABELS[route.screen].text) }}</h2>
       <IconButton :label="texts.closeHelp" :icon="X" @click="helpOpen = false" />
     </header>
-    <p v-for="sentence in help.sentences" :key="sentence">{{ sentence }}</p>
-    <h3>{{ texts.manual }}</h3>
-    <ul>
-      <li v-for="{ title, about, url } in help.manual" :key="url">
-        <a :href="url" target="_blank" rel="noreferrer">
-          {{ title }}<ExternalLink class="outside" :aria-label="texts.opensInBrowser" />
-        </a>
-        <span class="about">{{ about }}</span>
-      </li>
-    </ul>
+    <ManualText class="text" :html="help?.body ?? ''" :page="SCREENS_PAGE" @follow="opened = $event" />
     <p v-if="fleet.lab === null && route.screen === 'topology'" class="about">
       {{ texts.labIsBackWith }} <code>{{ texts.startWithLab }}</code>
     </p>
-    <Button size="s" class="keys" @click="showShortcuts()">{{ texts.keyboardShortcuts }} <kbd>?</kbd></Button>
+    <div class="more">
+      <Button size="s" :icon="BookOpen" @click="opened = { page: CONTENTS, anchor: '' }">{{ texts.openManual }}</Button>
+      <Button size="s" @click="showShortcuts()">{{ texts.keyboardShortcuts }} <kbd>?</kbd></Button>
+    </div>
+    <ManualDialog v-if="opened !== null" :place="opened" @follow="opened = $event" @close="opened = null" />
   </aside>
 </template>
 
@@ -58,32 +58,15 @@ const fleet = useFleet();
   justify-content: space-between;
 }
 
-h3 {
+/* The links to further reading end each section. */
+.text :deep(ul) {
+  padding: var(--gap-3) 0 0;
+  border-top: 1px solid var(--line);
+  list-style: none;
+}
+
+.text :deep(li + li) {
   margin-top: var(--gap-2);
-  color: var(--text-faint);
-}
-
-ul {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-
-li {
-  display: flex;
-  flex-direction: column;
-}
-
-a {
-  display: inline-flex;
-  align-items: center;
-  gap: var(--gap-1);
-  width: fit-content;
-}
-
-.outside {
-  width: 12px;
-  height: 12px;
 }
 
 .about {
@@ -91,8 +74,11 @@ a {
   font: var(--type-s);
 }
 
-.keys {
-  align-self: flex-start;
+.more {
+  display: flex;
+  flex-direction: column;
+  align-items: flex-start;
+  gap: var(--gap-2);
   margin-top: var(--gap-2);
 }
 

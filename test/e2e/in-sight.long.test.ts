@@ -1,7 +1,9 @@
-/** Tests that names, menus and table columns stay visible in small windows. */
+/** Tests that names, menus, table columns and the help stay visible in small windows. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { HostView, NetworkCell, OpenApply, OperationView, Snapshot } from '../../electron/host/api.ts';
+import { SCREENS } from '../../renderer/routing/address.ts';
+import { accessibilityProblems } from './accessibility.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot } from './invented-clusters.ts';
 import { inventedOperations } from './invented-operations.ts';
@@ -32,6 +34,45 @@ before(async () => {
 after(async () => {
   await view.close();
   await served.close();
+});
+
+test('the help explains every screen from the manual, and its links lead to their headings', async () => {
+  const { complaints, page, screenshot } = view;
+  const isLoaded = "performance.getEntriesByType('resource').some(({ name }) => name.includes('HelpPanel'))";
+  assert.equal(await page.evaluate(isLoaded), false, 'the start does not load the manual');
+  await page.keyboard.press('F1');
+  const [help, manual] = [page.getByTestId('help'), page.getByTestId('manual')];
+  for (const screen of SCREENS) {
+    await page.evaluate(`location.hash = '#/${screen}'`);
+    await help.getByRole('heading', { name: screen }).waitFor();
+    await help.getByText(/^This page /).waitFor();
+  }
+  assert.equal(await page.evaluate(isLoaded), true);
+
+  await page.evaluate("location.hash = '#/topology'");
+  assert.equal(await help.getByRole('link', { name: 'votequorum(5)' }).getAttribute('target'), '_blank');
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.emulateMedia({ colorScheme });
+    await screenshot(`help-${colorScheme}`);
+    await help.getByRole('button', { name: 'Open the manual' }).click();
+    await manual.getByRole('link', { name: 'HA and fencing' }).click();
+    await manual.getByRole('heading', { name: 'Fence devices' }).waitFor();
+    await screenshot(`manual-${colorScheme}`);
+    assert.deepEqual(await accessibilityProblems(page), []);
+    await page.keyboard.press('Escape');
+  }
+
+  await page.evaluate("location.hash = '#/log'");
+  await help.getByRole('link', { name: 'pvecm log' }).click();
+  const heading = manual.getByRole('heading', { name: 'pvecm log' });
+  await heading.waitFor();
+  await screenshot('manual-command');
+  const top = (await heading.boundingBox())?.y ?? -1;
+  assert.ok(top > 0 && top < 200, `the heading is at ${top}`);
+  await page.keyboard.press('Escape');
+  await help.getByRole('button', { name: 'Close help' }).click();
+  await page.evaluate("location.hash = '#/topology'");
+  assert.deepEqual(complaints, []);
 });
 
 test('a node that was renamed has its new name in old events and in the Lab menu', async () => {

@@ -1,5 +1,5 @@
 /**
- * Tests the browser mode as a service of a management host, installed with the commands of electron/README.md and used from
+ * Tests the browser mode as a service of a management host, installed with the commands of the manual and used from
  * another machine.
  */
 import assert from 'node:assert/strict';
@@ -25,11 +25,9 @@ const PORT = 8443;
 const PASSWORD = 'correct horse';
 
 /** The indented lines after "On a management host". */
-function commandsOfReadme(): string {
-  const readme = readFileSync(join(project, 'electron/README.md'), 'utf8');
-  return (
-    /\*\*On a management host\*\*[^]*?\n\n((?: {4}.+\n)+)/.exec(readme)?.[1] ?? assert.fail('README.md has no commands')
-  );
+function commandsOfManual(): string {
+  const page = readFileSync(join(project, 'agent/manual/installing.md'), 'utf8');
+  return /## On a management host[^]*?\n\n((?: {4}.+\n)+)/.exec(page)?.[1] ?? assert.fail('the manual has no commands');
 }
 
 interface Answer {
@@ -95,7 +93,7 @@ describe('the browser mode as a service', { skip: whyNoHosts() }, () => {
     }
     await lab.allowLogin(host, host);
     await host.run(`for one in ann bob; do useradd $one; echo "$one:${PASSWORD}" | chpasswd; done`);
-    journal = await host.run(commandsOfReadme());
+    journal = await host.run(commandsOfManual());
   });
   after(() => lab?.down());
 

@@ -1,13 +1,22 @@
-/** The manual pages and completions that are generated from the definitions of the commands. */
+/** The manual in agent/manual, the manual pages and help that are made from it, and the completions. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { Command } from 'commander';
-import { manual, manualPage } from '../../agent/cli/manual.ts';
+import { fullName } from '../../agent/cli/manual/add-help.ts';
+import { commandsOf, generatedParts, withGenerated } from '../../agent/cli/manual/generated.ts';
+import { helpTexts } from '../../agent/cli/manual/help-texts.ts';
+import { manPage } from '../../agent/cli/manual/man-page.ts';
+import { allSections, Manual, readSources } from '../../agent/cli/manual/manual.ts';
+import { readPage } from '../../agent/cli/manual/sections.ts';
+import { allPrograms } from '../../agent/cli/programs.ts';
 import { sharedFiles } from '../../agent/cli/shared-files.ts';
+import { isManualPage } from '../../agent/conf/index.ts';
+import { SCREENS } from '../../renderer/routing/address.ts';
+import { spansIn, wrongCommands } from './named-commands.ts';
 
 const files = sharedFiles();
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-manual-'));
@@ -15,6 +24,90 @@ after(() => rmSync(root, { recursive: true, force: true }));
 
 const isMissing = (program: string): string | false =>
   spawnSync(program, ['--version']).status === 0 ? false : `${program} is not installed`;
+
+describe('the manual', () => {
+  const sources = readSources();
+  const manual = new Manual(sources);
+  const programs = allPrograms();
+  const linksOf = (page: string) =>
+    allSections(manual.pages.get(page) ?? assert.fail(page))
+      .flatMap(spansIn)
+      .filter((span) => span.kind === 'link');
+
+  test('has the tables and figures that the code has now', () => {
+    const parts = generatedParts(programs);
+    const stale = [...sources].flatMap(([page, text]) => (withGenerated(text, parts) === text ? [] : [page]));
+    assert.deepEqual(stale, [], `${stale.join(', ')}: run "npm run manual"`);
+  });
+
+  test('has a section for every command, and for every screen of the app', () => {
+    for (const program of programs) {
+      const titles = manual.program(program.name()).commands.map(({ title }) => title);
+      assert.deepEqual(titles.toSorted(), commandsOf(program).map(fullName).sort());
+      for (const title of titles)
+        assert.ok(sources.get(`commands/${program.name()}.md`)?.includes(`<!-- generated: ${title} -->`), title);
+    }
+    assert.deepEqual(
+      SCREENS.filter((anchor) => manual.find({ page: 'app.md', anchor }) === undefined),
+      [],
+    );
+  });
+
+  test('names only commands and options that exist, and so does the README', () => {
+    const readme = readFileSync(join(import.meta.dirname, '../../README.md'), 'utf8').replace(/^!\[.*/m, '');
+    for (const [page, top] of [...manual.pages, ['the README', readPage('README.md', readme)] as const])
+      assert.deepEqual(wrongCommands(top, programs), [], page);
+  });
+
+  test('a wrong command or option is found', () => {
+    const wrong = [
+      'pvecm frob',
+      'pvecm ha frob',
+      'pvecm status --online',
+      'pvecm create x --engine raft',
+      'qm snapshot 100',
+      '--frob',
+      'npm run frob',
+      'npm start -- --frob',
+      'npm run bench -- frob',
+    ];
+    for (const line of wrong) {
+      assert.equal(wrongCommands(readPage('a.md', `# A\n\nUse \`${line}\`.`), programs).length, 1, line);
+      assert.equal(wrongCommands(readPage('a.md', `# A\n\n    hp1# ${line}  # Why.`), programs).length, 1, line);
+    }
+  });
+
+  test('has no link that leads nowhere, and its contents list every page', () => {
+    for (const page of sources.keys()) {
+      // The desktop app opens no other addresses.
+      const broken = linksOf(page).filter(({ href, place }) =>
+        place === null ? !isManualPage(href) : manual.find(place) === undefined,
+      );
+      assert.deepEqual(broken, [], page);
+    }
+    const listed = ['README.md', ...linksOf('README.md').map(({ href }) => href)];
+    assert.deepEqual(listed.sort(), [...sources.keys()]);
+  });
+
+  test('is on the servers, except the pages about the app itself', () =>
+    assert.deepEqual(
+      [...sources.keys()].filter((page) => manual.programsWith(page).length === 0),
+      ['README.md', 'app.md', 'installing.md'],
+    ));
+
+  test('gives --help its examples, notes and exit codes, also those of another page', () => {
+    const help = helpTexts(manual);
+    assert.match(help['pvecm add'] ?? '', /^Examples:\n {2}# .*\n {2}pvecm add 192/m);
+    assert.match(help['pvecm upgrade'] ?? '', /"Upgrading"\s+in\s+man\s+pvecm/);
+    assert.match(help['pct'] ?? '', /^ {2}255 +Failed/m);
+    assert.match(help['pmxcfs restore'] ?? '', /^ {2}3 +There is no such database/m);
+  });
+
+  test('refuses Markdown that a terminal would lose', () => {
+    assert.throws(() => readPage('a.md', '# A\n\n> quoted'), /cannot show this blockquote/);
+    assert.throws(() => readPage('a.md', '# A\n\nThe <name> of it'), /cannot show this html/);
+  });
+});
 
 describe('manual pages', () => {
   test('have every command, option and section, with dashes that can be copied', () => {
@@ -30,8 +123,8 @@ describe('manual pages', () => {
 
   test('text that looks like a request of roff is escaped', () => {
     const program = new Command('tool').description('do things');
-    manual(program, { Notes: ['.conf files with "quotes" and a \\ in them', "'quoted' at the beginning"] });
-    const page = manualPage(program, 1);
+    const text = `# tool\n\n## Notes\n\n.conf files with "quotes" and a \\ in them\n\n'quoted' at the beginning`;
+    const page = manPage(new Manual(new Map([['commands/tool.md', text]])), program, 1);
     assert.match(page, /^\\&\.conf files with \\\(dqquotes\\\(dq and a \\e in them$/m);
     assert.match(page, /^\\&'quoted' at the beginning$/m);
   });

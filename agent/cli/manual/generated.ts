@@ -1,0 +1,146 @@
+/**
+ * The parts of the manual that come from code. In a page each stands between `<!-- generated: NAME -->` and `<!-- end -->`, and
+ * `npm run manual` writes it there. NAME is a command, or one of the facts below.
+ */
+import { Help, type Command } from 'commander';
+import { LIMITS as CONF_LIMITS } from '../../conf/index.ts';
+import { MOST_RULES } from '../../firewall/conf/index.ts';
+import { TABLES } from '../../guests/conf/guest-options.ts';
+import { JOB_TABLE } from '../../guests/conf/tables/job-table.ts';
+import { STORAGE_TABLE } from '../../guests/conf/tables/storage-table.ts';
+import type { Handling, Table } from '../../guests/conf/tables/table.ts';
+import { MOST_AGE_MS, MOST_BYTES } from '../../pmxcfs/history/archive.ts';
+import { DATABASE_FORMAT } from '../../pmxcfs/store/store.ts';
+import { GENERATION } from '../../replica/messages.ts';
+import { ROLLOUT_FORMAT } from '../../rollout/record.ts';
+import { AGENT_PROTOCOL } from '../../rpc/api.ts';
+import { TASK_FORMAT } from '../../this-node/task-log/task.ts';
+import { PACKET_FORMAT } from '../../totem/packet.ts';
+import { LIMITS as TREE_LIMITS } from '../../tree/types.ts';
+import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER } from '../pmxcfs-program.ts';
+import { SHARED_STORAGE_WARNING } from '../pvecm-removal.ts';
+import { fullName } from './add-help.ts';
+
+const MIB = 1024 * 1024;
+const DAY_MS = 86_400_000;
+
+export type Parts = ReadonlyMap<string, string>;
+
+export function withGenerated(markdown: string, parts: Parts): string {
+  return markdown.replace(
+    /(<!-- generated: (.+?) -->)[^]*?(<!-- end -->)/g,
+    (_, begin: string, name: string, end: string) => {
+      const part = parts.get(name);
+      if (part === undefined) throw new Error(`the manual asks for "${name}", which is no command and no known fact`);
+      return `${begin}${part}${end}`;
+    },
+  );
+}
+
+export function generatedParts(programs: readonly Command[]): Parts {
+  const commands = programs.flatMap((program) => [program, ...commandsOf(program)]);
+  return new Map([
+    ...commands.map((command) => [fullName(command), definition(command)] as const),
+    ...programs.map((program) => [`unsupported commands of ${program.name()}`, unsupported(program)] as const),
+    ...Object.entries(facts()),
+  ]);
+}
+
+/** Every command that does something, with those of groups like `pvecm conf`. */
+export function commandsOf(command: Command): Command[] {
+  const below = new Help().visibleCommands(command).filter((one) => one.name() !== 'help');
+  return below.flatMap((one) => (one.commands.length === 0 ? [one] : commandsOf(one)));
+}
+
+const facts = (): Record<string, string> => ({
+  'options of a machine': optionsOf(TABLES.vm),
+  'options of a container': optionsOf(TABLES.container),
+  'options of a job': optionsOf(JOB_TABLE),
+  'options of a storage': optionsOf(STORAGE_TABLE),
+  'limits of corosync.conf': blocks(CONF_LIMITS.map((limit) => `- ${limit}`).join('\n')),
+  'limits of the tree': `${grouped(TREE_LIMITS.entries)} files and folders, ${TREE_LIMITS.file / MIB} MiB a file, ${TREE_LIMITS.bytes / MIB} MiB together`,
+  'limits of the history': `${MOST_BYTES / MIB} MiB of compressed text and ${MOST_AGE_MS / DAY_MS} days`,
+  'limit of firewall rules': grouped(MOST_RULES),
+  'warning about shared storage': blocks(SHARED_STORAGE_WARNING),
+  'warnings about a restore': blocks(RESTORE_IN_CLUSTER, RESTORE_FROM_CLUSTER),
+  'formats of a node': blocks(
+    table('On a node', 'Number', [
+      ['database of the tree', `${DATABASE_FORMAT}`],
+      ['generation of replicas', `${GENERATION.newest}`],
+      ['packets of the ring', `${PACKET_FORMAT}`],
+      ['protocol between app and agent', `${AGENT_PROTOCOL}`],
+      ['record of a change', `${ROLLOUT_FORMAT}`],
+      ['log of tasks', `${TASK_FORMAT}`],
+    ]),
+  ),
+});
+
+function definition(command: Command): string {
+  const help = new Help();
+  const text = command.description();
+  const options = help.visibleOptions(command).filter(({ long }) => long !== '--help');
+  return blocks(
+    escaped(`${text.charAt(0).toUpperCase()}${text.slice(1)}.`),
+    `    ${help.commandUsage(command)}`,
+    table('Option', 'Meaning', [
+      ...help
+        .visibleArguments(command)
+        .map((one): Row => [code(help.argumentTerm(one)), escaped(help.argumentDescription(one))]),
+      ...options.map((one): Row => [code(help.optionTerm(one)), escaped(help.optionDescription(one))]),
+    ]),
+  );
+}
+
+/** These commands are hidden, and only say that they are not supported. */
+function unsupported(program: Command): string {
+  const visible = new Help().visibleCommands(program);
+  return program.commands.flatMap((one) => (visible.includes(one) ? [] : [code(one.name())])).join(', ');
+}
+
+/** Lists every option of a file, and what is done with it. Options that have the same parts share one table of them. */
+function optionsOf(options: Table): string {
+  const withParts = new Map<string, string[]>();
+  for (const [name, { count, handling, parts }] of Object.entries(options)) {
+    if (handling !== 'carried out' || parts === undefined) continue;
+    const text = [meanings('Part', parts), sentence('Without effect', parts, ['named', 'refused'])].join('\n\n').trim();
+    withParts.set(text, [...(withParts.get(text) ?? []), code(numbered(name, count))]);
+  }
+  return blocks(
+    meanings('Option', options),
+    sentence('Kept for people and other programs', options, ['kept']),
+    sentence('Without effect here; a message says so', options, ['named']),
+    sentence('Without effect here, and no command sets them', options, ['refused']),
+    ...[...withParts].flatMap(([text, names]) => [`The parts of ${names.join(', ')}:`, text]),
+  );
+}
+
+const entriesWith = (options: Table, wanted: readonly Handling[]): [string, Table[string]][] =>
+  Object.entries(options).filter(([, { handling, isInternal = false }]) => wanted.includes(handling) && !isInternal);
+
+const meanings = (head: string, options: Table): string =>
+  table(
+    head,
+    'Meaning',
+    entriesWith(options, ['carried out']).map(([name, { count, meaning }]) => [
+      code(numbered(name, count)),
+      escaped(meaning),
+    ]),
+  );
+
+function sentence(beginning: string, options: Table, wanted: readonly Handling[]): string {
+  const names = entriesWith(options, wanted).map(([name]) => code(name));
+  return names.length === 0 ? '' : `${beginning}: ${names.join(', ')}.`;
+}
+
+type Row = readonly [string, string];
+
+function table(left: string, right: string, rows: readonly Row[]): string {
+  const lines = rows.map((row) => `| ${row.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`);
+  return rows.length === 0 ? '' : [`| ${left} | ${right} |`, '|---|---|', ...lines].join('\n');
+}
+
+const blocks = (...all: string[]): string => `\n\n${all.filter((one) => one !== '').join('\n\n')}\n\n`;
+const numbered = (name: string, count: number | undefined): string => (count === undefined ? name : `${name}N`);
+const grouped = (count: number): string => count.toLocaleString('en-US').replaceAll(',', ' ');
+const code = (text: string): string => `\`${text}\``;
+const escaped = (text: string): string => text.replace(/[\\*<`~]/g, '\\$&');

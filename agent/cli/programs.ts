@@ -1,0 +1,22 @@
+/** The definitions of all programs that people run on a node, for the manual and the completions. */
+import type { Command } from 'commander';
+import { nodeLayout } from '../node/layout.ts';
+import { openGuestContext } from './guest-context.ts';
+import { pctProgram } from './pct.ts';
+import { pmxcfsProgram } from './pmxcfs-program.ts';
+import { openContext } from './pvecm-context.ts';
+import { pvecmProgram } from './pvecm.ts';
+import { qmProgram } from './qm.ts';
+import { qmrestoreProgram } from './qmrestore.ts';
+import { vzdumpProgram } from './vzdump.ts';
+
+/** No command runs, so no connection is opened. */
+export function allPrograms(): Command[] {
+  const guests = openGuestContext(nodeLayout({}), new AbortController().signal);
+  const nothing = { serve: () => Promise.resolve(0), check: () => 0, restore: async () => 0 };
+  return [
+    pvecmProgram(openContext(nodeLayout({}), new AbortController().signal)),
+    pmxcfsProgram(nothing, () => undefined),
+    ...[qmProgram, pctProgram, vzdumpProgram, qmrestoreProgram].map((program) => program(guests)),
+  ];
+}

@@ -1,0 +1,48 @@
+/** Turns the pages of agent/manual into HTML while the page is built, so that the app contains no Markdown library. */
+import { lexer, parser, Renderer, type Token } from 'marked';
+import type { Plugin } from 'vite';
+import { anchorOf } from '../../agent/cli/manual/links.ts';
+
+export interface HtmlPage {
+  readonly title: string;
+  /** What stands between the title and the first heading. */
+  readonly lead: string;
+  readonly sections: readonly { readonly anchor: string; readonly heading: string; readonly body: string }[];
+}
+
+export const manualAsHtml = (): Plugin => ({
+  name: 'manual-as-html',
+  transform: {
+    filter: { id: /\/agent\/manual\/.*\.md$/ },
+    handler: (markdown) => ({ code: `export default ${JSON.stringify(htmlPage(markdown))};`, map: null }),
+  },
+});
+
+class ManualRenderer extends Renderer {
+  // An id could collide with one of the app.
+  override heading: Renderer['heading'] = ({ depth, text, tokens }) =>
+    `<h${depth} data-anchor="${anchorOf(text)}">${this.parser.parseInline(tokens)}</h${depth}>`;
+
+  // The manual's only HTML is the comments around its generated parts.
+  override html: Renderer['html'] = () => '';
+}
+
+function htmlPage(markdown: string): HtmlPage {
+  const html = (tokens: Token[]): string => parser(tokens, { renderer: new ManualRenderer() });
+  const parts: { title: string; heading: Token; body: Token[] }[] = [];
+  for (const token of lexer(markdown)) {
+    if (token.type === 'heading' && token.depth <= 2) parts.push({ title: token.text, heading: token, body: [] });
+    else parts.at(-1)?.body.push(token);
+  }
+  const [top, ...rest] = parts;
+  if (top === undefined) throw new Error('a page of the manual has no title');
+  return {
+    title: top.title,
+    lead: html(top.body),
+    sections: rest.map(({ body, heading, title }) => ({
+      anchor: anchorOf(title),
+      heading: html([heading]),
+      body: html(body),
+    })),
+  };
+}
