@@ -4,6 +4,8 @@ import vue from 'eslint-plugin-vue';
 import globals from 'globals';
 import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
+import { forbidden } from './build/lint/forbidden.ts';
+import { noLiteralSpread } from './build/lint/no-literal-spread.ts';
 
 /** Rooms that are plain functions and state machines: the simulator and the browser run them too. */
 const pureRooms = ['agent/conf', 'agent/quorum', 'agent/totem', 'agent/tree', 'agent/replica'];
@@ -24,6 +26,29 @@ const message = 'Texts for people are in electron/words: name this one there, an
 /** `Date.now()`, `clock.now()` and `node.clock.now()`. */
 const WALL_CLOCKS = "[callee.object.name=/^(Date|clock|nodeClock)$/], [callee.object.property.name='clock']";
 
+/** These start daemons, or sessions of a person. Neither has a time limit. */
+const RUN_WITHOUT_LIMIT = [
+  'agent/changes/guests/scheduled-backups.ts',
+  'agent/cli/{pct,pmxcfs,service-keeper,ssh-root,supervise,upgrade-guard}.ts',
+  'agent/probe/door.ts',
+  'electron/host/ssh/proxy-command.ts',
+  'electron/lab/{command,namespace/boot,process/*}.ts',
+];
+
+const LOCAL_RULES = {
+  'no-literal-spread': noLiteralSpread,
+  'no-own-message': forbidden(
+    "ConditionalExpression[test.operator='instanceof'][test.right.name='Error'][consequent.property.name='message'], " +
+      "MemberExpression[property.name='message'][object.typeAnnotation.typeName.name='Error']",
+    'Use messageOf() of agent/result.ts.',
+  ),
+  'no-own-sleep': forbidden(
+    "NewExpression[callee.name='Promise'] > ArrowFunctionExpression > CallExpression.body" +
+      ":matches([callee.name='setTimeout'], [callee.object.callee.name='setTimeout'])",
+    'Sleep with node:timers/promises, and wait with agent/node/wait.ts.',
+  ),
+};
+
 const config: Linter.Config[] = [
   { ignores: ['dist/', 'artefacts/', 'node_modules/', 'test/fixtures/'] },
   js.configs.recommended,
@@ -31,7 +56,10 @@ const config: Linter.Config[] = [
   ...(vue.configs['flat/recommended'] as Linter.Config[]),
   {
     languageOptions: { globals: { ...globals.node } },
+    plugins: { local: { rules: LOCAL_RULES } },
     rules: {
+      'local/no-literal-spread': 'error',
+      'local/no-own-message': 'error',
       '@typescript-eslint/consistent-type-imports': 'error',
       '@typescript-eslint/no-unused-vars': ['error', { argsIgnorePattern: '^_', varsIgnorePattern: '^_' }],
       '@typescript-eslint/no-dynamic-delete': 'off',
@@ -91,7 +119,7 @@ const config: Linter.Config[] = [
     // All texts of the back end and the window are in electron/words. A lab speaks to developers only.
     files: ['electron/*.ts', 'electron/host/**/*.ts'],
     // It names the fields in the output of corosync-quorumtool.
-    ignores: ['electron/host/adopt/read-tools.ts'],
+    ignores: ['electron/host/inspect/read-tools.ts'],
     rules: {
       'no-restricted-syntax': [
         'error',
@@ -135,6 +163,21 @@ const config: Linter.Config[] = [
       ],
     },
   },
+  {
+    files: ['agent/**/*.ts', 'electron/**/*.ts'],
+    ignores: ['agent/node/run-program.ts', ...RUN_WITHOUT_LIMIT],
+    rules: {
+      '@typescript-eslint/no-restricted-imports': [
+        'error',
+        {
+          name: 'node:child_process',
+          allowTypeImports: true,
+          message: 'Run a program with agent/node/run-program.ts, which has a time limit.',
+        },
+      ],
+    },
+  },
+  { files: ['{agent,electron,build}/**/*.ts'], rules: { 'local/no-own-sleep': 'error' } },
   { files: ['**/*.ts'], rules: { 'no-undef': 'off' } },
   {
     files: ['**/*.cjs'],

@@ -10,7 +10,7 @@ const pureAndShared =
 const floors = [
   'cli|rpc',
   'changes',
-  'probe|trouble|guests|pacemaker',
+  'probe|inspect|guests|pacemaker',
   'rollout',
   'this-node',
   'pmxcfs',
@@ -54,30 +54,34 @@ module.exports = {
       {
         path: '^agent/',
         pathNot: [
-          '^agent/(conf|firewall|may-stop|quorum)/',
+          '^agent/(conf|firewall|health|may-stop|quorum)/',
           '^agent/totem/ids\\.ts$',
           '^agent/rpc/api\\.ts$',
           // The rules by which clusters without our agent are changed too: plans of an apply, new nodes, and the lead of a join.
           '^agent/(changes/(edit-conf/(plan|waiting-edits)|join/(lead-join|new-node))|rollout/record)\\.ts$',
           // A network test is planned and judged in the desktop: its hosts may not reach one another.
-          '^agent/probe/(checks|findings|plan|report|rules)\\.ts$',
+          '^agent/probe/(checks|plan|report|result)\\.ts$',
           // The app keeps tasks of hosts without our agent in the same format.
           '^agent/this-node/task-log/(task|task-files)\\.ts$',
           '^agent/engine/(engine|kept-settings|read-back)\\.ts$',
           '^agent/pmxcfs/control\\.ts$',
           // The app saves its settings as the agent saves its files.
           '^agent/node/durable-file\\.ts$',
+          // The app runs programs and waits as the agent does.
+          '^agent/node/(run-program|wait)\\.ts$',
           // The app reads Pacemaker on hosts without our agent too.
           '^agent/pacemaker/(configuration|monitor|fencing/(quorum-risk|sbd|self-reset|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
           '^agent/guests/own-storages\\.ts$',
+          // The schemas of what a node reports.
+          '^agent/guests/report-schemas\\.ts$',
           // The groups of Proxmox VE's HA have the same format as its storages.
           '^agent/guests/conf/sections\\.ts$',
           // The order of a folder's entries, for hosts without our agent too.
           '^agent/tree/folder-order\\.ts$',
           // The desktop inspects a host before it uploads the agent.
           '^agent/node/(engine-preference|foreign-software|json-lines|process-state|sudo|witness-host)\\.ts$',
-          '^agent/(procedure|result|shell-word|visible-text)\\.ts$',
+          '^agent/(inferred|procedure|result|shell-word|visible-text)\\.ts$',
         ],
       },
     ),
@@ -109,7 +113,7 @@ module.exports = {
           '^electron/host/api\\.ts$',
           // The help follows the links of the manual.
           '^agent/cli/manual/links\\.ts$',
-          '^agent/(conf|firewall|may-stop|quorum)/',
+          '^agent/(conf|firewall|health|may-stop|quorum)/',
           '^agent/(result|secret-path|shell-word|visible-text)\\.ts$',
         ],
       },

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { messageOf } from '../result.ts';
 import { taskFolder } from '../this-node/task-log/task-files.ts';
 import { openAddressText } from '../node/address-text.ts';
 import type { EngineStatus, ReloadReport } from '../engine/engine.ts';
@@ -28,7 +29,6 @@ import type { ConfAttempt } from '../pmxcfs/checked-tree.ts';
 import { writerOf } from '../rollout/task-log/hand-edit.ts';
 import { askMembers, watchNews, type NewsPorts, type OwnFiles } from '../rollout/news/watch-news.ts';
 import type { TreeAccess } from '../this-node/node.ts';
-import { sentence } from '../procedure.ts';
 import { Departure } from './remove/departure.ts';
 import { forgetLeftCluster, readLeftCluster, writeLeftCluster } from '../this-node/left-cluster/left-cluster.ts';
 import { takeNotice } from '../this-node/left-cluster/take-notice.ts';
@@ -113,7 +113,11 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       () => engine.reload(),
     );
   const witness = openWitnessClient({
-    ...{ services, tree, monotonic, log, packages: nodePackages(layout) },
+    services,
+    tree,
+    monotonic,
+    log,
+    packages: nodePackages(layout),
     putKey: (key) => {
       const file = witnessKeyFile(layout);
       if (key === null) rmSync(file, { force: true });
@@ -122,7 +126,14 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     engine: { kind, status: () => engine.status() },
   });
   const conf = new ConfPart({
-    ...{ self, tree, clock: nodeClock, monotonic, holdWrites, log, disk: trialDisk(layout), witness },
+    self,
+    tree,
+    clock: nodeClock,
+    monotonic,
+    holdWrites,
+    log,
+    disk: trialDisk(layout),
+    witness,
     instant,
     engine: {
       kind,
@@ -136,7 +147,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
     host: {
       ...hostNameOf(layout),
-      restartPmxcfs: () => void services.restart('pmxcfs').catch((error: unknown) => log('error', sentence(error))),
+      restartPmxcfs: () => void services.restart('pmxcfs').catch((error: unknown) => log('error', messageOf(error))),
     },
     whySelfReset: async (step) => (await judgeOwnReset(engine.status(), step)).refusal,
     startFault: async (text, target, isRunning = false) =>
@@ -152,13 +163,16 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       const known = record.read().refused;
       if (refused.text === known?.text && (refused.reason === known.reason || known.kind !== 'cannot-start')) return;
       const next = { ...refused, sinceMs: Date.now() };
-      record.change((one) => ({ ...one, refused: next })).catch((error: unknown) => log('warning', sentence(error)));
+      record.change((one) => ({ ...one, refused: next })).catch((error: unknown) => log('warning', messageOf(error)));
     },
     digest: (text) => createHash('sha256').update(text, 'utf8').digest('hex'),
     sealingKey: () => keyDisk(layout).read().sealing,
   });
   const key = new KeyPart({
-    ...{ self, tree, log, disk: keyDisk(layout) },
+    self,
+    tree,
+    log,
+    disk: keyDisk(layout),
     engine: { kind, reload },
     rank: () =>
       engine.status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
@@ -173,7 +187,9 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     return text === null ? null : { hostname: layout.hostname, addresses, conf: text, key: clusterKey, missed };
   };
   const departure = new Departure({
-    ...{ clock: nodeClock, monotonic, log },
+    clock: nodeClock,
+    monotonic,
+    log,
     note: {
       read: () => readLeftCluster(layout),
       write: (note) => writeLeftCluster(layout, note),
@@ -191,7 +207,13 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     restartPmxcfs: () => services.restart('pmxcfs'),
   });
   const traces = new Traces({
-    ...{ self, tree, clock: nodeClock, status, readConf: files.readConf, newKey: newAuthkey, log },
+    self,
+    tree,
+    clock: nodeClock,
+    status,
+    readConf: files.readConf,
+    newKey: newAuthkey,
+    log,
     key: () => {
       const base64 = files.readAuthkey();
       return base64 === null ? null : { base64, digest: digestOfKey(base64) };
@@ -209,13 +231,22 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   });
   const firewall = openFirewall(layout, { self, tree, status, log, calm });
   const follower = new Follower({
-    ...{ self, tree, clock: nodeClock, monotonic, status, log, calm },
+    self,
+    tree,
+    clock: nodeClock,
+    monotonic,
+    status,
+    log,
+    calm,
     parts: { conf, key, firewall: firewall.part, dissolution: new Dissolution() },
     agent: agentVersion(),
     beforeFacts: () => noteTold(joining),
     leave: ({ author: by, change }) =>
       departure.leave({
-        ...{ clusterName: status().clusterName, by, atMs: Date.now(), isDissolution: change.kind === 'dissolution' },
+        clusterName: status().clusterName,
+        by,
+        atMs: Date.now(),
+        isDissolution: change.kind === 'dissolution',
       }),
     tidy: async (look) => (await votes.give(look)) || traces.tidy(look),
     interfaces: () => networkAddresses().map(({ address, prefix }) => `${address}/${prefix}`),
@@ -253,7 +284,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
         await services.restart('pmxcfs');
       },
     })
-      .catch((error: unknown) => log('warning', `the join of this node: ${sentence(error)}`))
+      .catch((error: unknown) => log('warning', `the join of this node: ${messageOf(error)}`))
       .finally(() => (isLooking = false));
   });
   const lastGood = keepLastGood({
@@ -279,7 +310,12 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
   });
   const version = new RegainVersion({
-    ...{ conf: files.readConf, record: record.read, status, facts: () => allFacts(tree), monotonic, log },
+    conf: files.readConf,
+    record: record.read,
+    status,
+    facts: () => allFacts(tree),
+    monotonic,
+    log,
     install: async (text) => {
       localConf(layout).replace(text);
       await reload();
@@ -287,7 +323,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   });
   const endVersion = calm.regularly(ASK_MS, () => {
     if (kind() !== 'corosync' || isUnsettled()) return;
-    void version.look().catch((error: unknown) => log('warning', `config_version: ${sentence(error)}`));
+    void version.look().catch((error: unknown) => log('warning', `config_version: ${messageOf(error)}`));
   });
   const fruitless: NewsPorts['fruitless'] = () => {
     const found = lastGood.fruitless();
@@ -297,7 +333,15 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     return { news: { kind: 'fruitless', from: layout.hostname, nodeId: self.nodeId, conf: found.conf }, address };
   };
   const news = watchNews({
-    ...{ hostname: layout.hostname, status, engine: kind, own, tree, isUnsettled, fruitless, monotonic, log },
+    hostname: layout.hostname,
+    status,
+    engine: kind,
+    own,
+    tree,
+    isUnsettled,
+    fruitless,
+    monotonic,
+    log,
     regularly: calm.regularly,
     newerFile: (heard) => {
       conf.hear(heard);
@@ -305,7 +349,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
     removed: (heard) => {
       takeNotice(layout, heard, log);
-      services.stop('engine').catch((error: unknown) => log('error', sentence(error)));
+      services.stop('engine').catch((error: unknown) => log('error', messageOf(error)));
     },
   });
   return {

@@ -9,7 +9,7 @@ import { restoreGuest } from '../changes/guests/restore-guest.ts';
 import { attachCommand, lxcCommand } from '../guests/container/container-runner.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
 import type { NodeLayout } from '../node/layout.ts';
-import { SYSTEM_PATH } from '../this-node/packages/node-packages.ts';
+import { SYSTEM_PATH } from '../node/run-program.ts';
 import { addChangingCommands, addGuestOptions, addUnsupported, typedIn } from './guest-changing.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';

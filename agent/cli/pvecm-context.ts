@@ -9,10 +9,10 @@ import type { Watcher } from '../procedure.ts';
 import { readLeftCluster, removedWords, WAYS_ON } from '../this-node/left-cluster/left-cluster.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../this-node/this-node.ts';
-import { troubleFinder } from '../trouble/find-trouble.ts';
+import { troubleFinder } from '../inspect/inspect-node.ts';
 import { quorateWithTree } from '../pmxcfs/quorate.ts';
 import { unusedDatabase } from '../pmxcfs/store/take-over.ts';
-import { presentStatus, type NodeTrouble } from '../trouble/trouble.ts';
+import { presentStatus, type NodeTrouble } from '../health/node/outage.ts';
 import { TreeClient } from '../this-node/tree/tree-client.ts';
 import { notSupervised } from '../rpc/report.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
@@ -75,7 +75,10 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
     const trouble = await troubleFinder(layout, node)({ status, services, fileSystem });
     const present = quorateWithTree(presentStatus(status, trouble), fileSystem);
     return {
-      ...{ status: present, tree: fileSystem, trouble, unusedDatabase: unusedDatabase(layout) },
+      status: present,
+      tree: fileSystem,
+      trouble,
+      unusedDatabase: unusedDatabase(layout),
       guestsWaiting: guestsWaiting(layout, present),
     };
   };

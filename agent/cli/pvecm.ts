@@ -1,6 +1,7 @@
 /** `pvecm`: forms, shows and changes a cluster. Commands and options are those of Proxmox VE's pvecm(1), and some more. */
 import { Argument, Command, CommanderError } from 'commander';
 import type { NodeLayout } from '../node/layout.ts';
+import { messageOf } from '../result.ts';
 import { completionScript, type Shell } from './completion.ts';
 import { addManualHelp } from './manual/add-help.ts';
 import { addClusterCommands } from './pvecm-cluster.ts';
@@ -29,7 +30,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     return context.exitCode;
   } catch (error) {
     if (error instanceof CommanderError) return error.exitCode === 0 ? 0 : EXIT_USAGE;
-    complain(`pvecm: ${error instanceof Error ? error.message : String(error)}\n`);
+    complain(`pvecm: ${messageOf(error)}\n`);
     return error instanceof NotInCluster ? EXIT_USAGE : 1;
   } finally {
     await context.close();

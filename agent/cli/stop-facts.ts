@@ -3,12 +3,12 @@ import type { EngineStatus, MemberStatus } from '../engine/engine.ts';
 import { guestFiles, storagesOf } from '../guests/guest-files.ts';
 import { ownStorages } from '../guests/own-storages.ts';
 import { settingsOf } from '../guests/report-guests.ts';
-import { runProgram } from '../guests/run-program.ts';
 import { toldBy } from '../guests/told-guests.ts';
 import { forecastScript, readForecast } from '../may-stop/forecast.ts';
 import type { StopFacts, StopGuest, StopNode } from '../may-stop/facts.ts';
 import { withKeptGuests } from '../may-stop/kept-guests.ts';
 import { freeMemory } from '../may-stop/measured.ts';
+import { runProgram } from '../node/run-program.ts';
 import { messageOf } from '../result.ts';
 import { decidingOn } from '../quorum/failures.ts';
 import { isOpen } from '../rollout/record.ts';
@@ -45,10 +45,18 @@ export async function stopFacts(
     return serves ? 'works' : 'behind';
   };
   const nodes = status.members.map((one) => ({
-    ...{ nodeId: one.nodeId, name: nameOf(one), votes: one.votes, state: stateOf(one) },
+    nodeId: one.nodeId,
+    name: nameOf(one),
+    votes: one.votes,
+    state: stateOf(one),
   }));
   return {
-    ...{ kind: 'off', nodeId: wanted.nodeId, nodes, quorum, hasFiles: true, deciding: decidingOn(engine, true) },
+    kind: 'off',
+    nodeId: wanted.nodeId,
+    nodes,
+    quorum,
+    hasFiles: true,
+    deciding: decidingOn(engine, true),
     apart: detours.map(({ from, to }) => [from, to] as const),
     linksDown: brokenLinks(status),
     witnessAway: witness !== undefined && witness.votes > 0 && !witness.members.some(({ votes }) => votes),

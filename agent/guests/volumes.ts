@@ -2,6 +2,8 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { withinOr } from '../node/wait.ts';
+import { messageOf } from '../result.ts';
 import {
   folderOf,
   storageNotes,
@@ -10,41 +12,10 @@ import {
   type FolderStorage,
   type Storage,
 } from './conf/storage-conf.ts';
+import type { FoundStorage, FoundVolume, GuestMaterial } from './report-schemas.ts';
 import { activate } from './storage.ts';
 
-/** `iso`: a disc to install from. `disk`: the disk of a machine, ready to run. `template`: the root of a container. */
-export type VolumeKind = 'iso' | 'disk' | 'template' | 'backup';
-
-export interface FoundVolume {
-  /** local:iso/debian-12.iso */
-  readonly volume: string;
-  readonly kind: VolumeKind;
-  /** Bytes. */
-  readonly size: number;
-  /** Milliseconds since 1970. */
-  readonly changedMs: number;
-}
-
-export interface FoundStorage {
-  readonly id: string;
-  readonly isShared: boolean;
-  /** The content that the storage accepts, as in storage.cfg; empty for all. */
-  readonly content: readonly string[];
-  /** Bytes. */
-  readonly free: number;
-  readonly total: number;
-  /** The folder for images that are uploaded. */
-  readonly isoFolder: string;
-}
-
-export interface GuestMaterial {
-  readonly storages: readonly FoundStorage[];
-  readonly volumes: readonly FoundVolume[];
-  /** Bridges for the network of guests. */
-  readonly bridges: readonly string[];
-  /** A sentence for each storage that cannot be read now, and for what storage.cfg says in vain. */
-  readonly missing: readonly string[];
-}
+export type VolumeKind = FoundVolume['kind'];
 
 interface Place {
   readonly name: Content;
@@ -74,7 +45,9 @@ export async function guestMaterial(storages: readonly Storage[], node: string):
     const found = usableStorage(storages, id, node);
     return found.ok ? [found.value] : [];
   });
-  const read = await Promise.all(usable.map((storage) => Promise.race([contentsOf(storage), tooLate(storage)])));
+  const read = await Promise.all(
+    usable.map((storage) => withinOr(contentsOf(storage), ANSWERS_WITHIN_MS, tooLate(storage))),
+  );
   return {
     storages: read.flatMap((one) => ('storage' in one ? [one.storage] : [])),
     volumes: read.flatMap((one) => ('storage' in one ? one.volumes : [])),
@@ -93,14 +66,11 @@ async function contentsOf(storage: FolderStorage): Promise<Read> {
     const facts = { id, isShared, content, ...(await spaceIn(path)), isoFolder: folderOf(storage, 'iso') };
     return { storage: facts, volumes: volumes.flat() };
   } catch (error) {
-    return { missing: `The storage ${id} cannot be read: ${(error as Error).message}` };
+    return { missing: `The storage ${id} cannot be read: ${messageOf(error)}` };
   }
 }
 
-const tooLate = ({ id }: Storage): Promise<Read> =>
-  new Promise((resolve) => {
-    setTimeout(() => resolve({ missing: `The storage ${id} does not answer.` }), ANSWERS_WITHIN_MS).unref();
-  });
+const tooLate = ({ id }: Storage): Read => ({ missing: `The storage ${id} does not answer.` });
 
 async function volumesIn(storage: FolderStorage, { kindOf, name }: Place): Promise<FoundVolume[]> {
   const [id, at] = [storage.id, folderOf(storage, name)];

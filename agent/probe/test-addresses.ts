@@ -4,10 +4,10 @@
  */
 import { createHash } from 'node:crypto';
 import { localAddresses, localNetwork } from '../this-node/network.ts';
-import { resultOf } from './findings.ts';
+import { resultOf } from './result.ts';
 import { testKeyOf } from './packet.ts';
 import { enginePorts, leastInterval, type ProbePlan } from './plan.ts';
-import { problemsOf } from './rules.ts';
+import { problemsOf } from '../health/network/rules.ts';
 import { takePart } from './take-part.ts';
 import type { TestedNetwork, TestRequest, TestWatcher } from './test-cluster.ts';
 
@@ -47,12 +47,20 @@ export async function testAddresses(
     .update(JSON.stringify([numbers, settings]))
     .digest();
   const plan: ProbePlan = {
-    ...{ id: digest.toString('hex', 0, 8), hosts, centre: null, gatherMs: GATHER_MS, leader: null },
+    id: digest.toString('hex', 0, 8),
+    hosts,
+    centre: null,
+    gatherMs: GATHER_MS,
+    leader: null,
     ...settings,
   };
   // These hosts share no secret. The key only keeps other tests apart.
   const reports = await takePart({
-    ...{ plan, self: self.id, key: testKeyOf(digest), signal, engineLinks: () => [] },
+    plan,
+    self: self.id,
+    key: testKeyOf(digest),
+    signal,
+    engineLinks: () => [],
     onReports: (all) => onReports?.(plan, all),
   });
   const result = resultOf(plan, reports);

@@ -6,8 +6,8 @@
 import type { EngineStatus } from '../engine/engine.ts';
 import { CALM_LOOK_MS, type Calm } from '../node/calm.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
+import { messageOf } from '../result.ts';
 import type { Clock, TreeAccess } from '../this-node/node.ts';
-import { sentence } from '../procedure.ts';
 import { TREE_CONF } from '../this-node/conf-write.ts';
 import { errnoOf, readOrNull } from '../this-node/tree/tree-files.ts';
 import { nextStep, REPLACED, steer, steered, type Course, type Seen } from './decide.ts';
@@ -127,7 +127,7 @@ export class Follower {
         isBusy = await this.#step();
       } catch (error) {
         // The tree became read-only since this look began.
-        if (errnoOf(error) !== 'EACCES') this.#say(sentence(error));
+        if (errnoOf(error) !== 'EACCES') this.#say(messageOf(error));
       }
       const { calm, clock } = this.#ports;
       if (isBusy) calm.stir();
@@ -198,9 +198,17 @@ export class Follower {
     const votes = (node: number): number => members.find(({ nodeId }) => nodeId === node)?.votes ?? 0;
     const ring = new Set<number>(members.filter(({ state }) => state === 'member').map(({ nodeId }) => nodeId));
     const progress = {
-      ...{ ring, arrived: arrivedIn(rollout, ring, facts) },
-      ...{ self: self.nodeId, rollout, now, since: this.#record.since, facts, answers },
-      ...{ trial: conf.trial, deadline: conf.deadline, treeConf },
+      ring,
+      arrived: arrivedIn(rollout, ring, facts),
+      self: self.nodeId,
+      rollout,
+      now,
+      since: this.#record.since,
+      facts,
+      answers,
+      trial: conf.trial,
+      deadline: conf.deadline,
+      treeConf,
       treeWritable: treeStatus?.writability.kind === 'writable' && treeStatus.mode === 'cluster',
       configured: members.map(({ nodeId }) => nodeId),
       nameOf: (node: number) => members.find(({ nodeId }) => nodeId === node)?.name ?? `node ${node}`,
@@ -258,7 +266,11 @@ export class Follower {
     const told = await Promise.all(Object.values(parts).map((part) => part.facts()));
     const own: Partial<NodeFacts> = Object.assign({}, ...told, { interfaces: [...interfaces()] });
     const facts: NodeFacts = {
-      ...{ disk: null, running: null, ...own, ...self, agent },
+      disk: null,
+      running: null,
+      ...own,
+      ...self,
+      agent,
       ...(this.#answer === undefined ? {} : { answer: this.#answer }),
     };
     const text = JSON.stringify(facts);

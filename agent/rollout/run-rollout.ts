@@ -2,8 +2,9 @@
 import { randomUUID } from 'node:crypto';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { Login } from '../node/login.ts';
+import { messageOf } from '../result.ts';
 import type { Node } from '../this-node/node.ts';
-import { Cancelled, sentence, throwIfCancelled, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
+import { Cancelled, throwIfCancelled, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
 import { steered } from './decide.ts';
 import { isOpen, stageOf, type Outcome, wordsOf, type Rollout, type Stage } from './record.ts';
 import { allFacts, beginRollout, changeRecord, findRollout, readRecord } from './store.ts';
@@ -25,18 +26,20 @@ export interface Begun {
 
 /** The record of a rollout that begins, with every node of the ring. */
 export const newRollout = ({ node, status, author, change, stages }: Begun): Rollout => ({
-  ...{
-    id: randomUUID(),
-    author,
-    from: node.login?.from ?? null,
-    startedOn: node.hostname,
-    startedMs: node.clock.now(),
-    change,
-  },
+  id: randomUUID(),
+  author,
+  from: node.login?.from ?? null,
+  startedOn: node.hostname,
+  startedMs: node.clock.now(),
+  change,
   nodes: status.members
     .filter((one) => one.state === 'member' && !isRemoved(change, one.nodeId))
     .map(({ nodeId }) => nodeId),
-  ...{ stages: [...stages], stage: 0, turn: null, undo: null, outcome: null },
+  stages: [...stages],
+  stage: 0,
+  turn: null,
+  undo: null,
+  outcome: null,
 });
 
 /** The nodes that stay carry the removal out. */
@@ -72,7 +75,7 @@ export async function runRollout(
         ? new Error('it is too late to cancel it: the nodes bring it to its end', { cause: error })
         : error;
     }
-    const reason = sentence(error).replace(/[.!?]?$/, '.');
+    const reason = messageOf(error).replace(/[.!?]?$/, '.');
     const words = await procedure.undo(back, async (say) => {
       const outcome = await untilUndone(node, rollout.id);
       say(outcome);

@@ -3,13 +3,14 @@ import { createHash } from 'node:crypto';
 import { openApply } from '../changes/edit-conf/apply.ts';
 import type { FirewallTrial } from '../changes/firewall/kept-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
+import { messageOf } from '../result.ts';
 import { modelOf, versionOf } from '../this-node/conf-write.ts';
 import { presentHostname } from '../node/layout.ts';
 import { networkAddresses } from '../node/network-addresses.ts';
 import { agentVersion } from '../node/program.ts';
 import type { Node } from '../this-node/node.ts';
-import { presentStatus, type NodeTrouble } from '../trouble/trouble.ts';
-import type { FindTrouble } from '../trouble/find-trouble.ts';
+import { presentStatus, type NodeTrouble } from '../health/node/outage.ts';
+import type { FindTrouble } from '../inspect/inspect-node.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import { quorateWithTree } from '../pmxcfs/quorate.ts';
@@ -56,7 +57,9 @@ export async function composeReport(
     supervision: node.services.supervision,
     clockMs: Date.now(),
     addresses: networkAddresses(),
-    ...{ services, trouble, fileSystem },
+    services,
+    trouble,
+    fileSystem,
     engine: status === null ? null : presentEngine(status, trouble, fileSystem),
     localConfigVersion: versionOf(readConfOrNull(node)),
     leftCluster: node.leftCluster(),
@@ -97,7 +100,7 @@ function readConfOrNull(node: Pick<Node, 'files'>): string | null {
 
 /** The services of a node whose supervisor does not answer. */
 export function notSupervised(error: unknown): ServiceState[] {
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = messageOf(error);
   return (['engine', 'pmxcfs'] as const).map((name) => ({ name, state: 'failed', pid: null, restarts: 0, reason }));
 }
 

@@ -1,5 +1,6 @@
 /** Serves one connection of the desktop: answers its calls and sends it events. */
 import { createSecretKey } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { addNodeToCluster, undoAddNode } from '../changes/join/add-node.ts';
 import { confirmApply, endedApplies, planConf, revertApply, startApply } from '../changes/edit-conf/apply.ts';
 import { answerReach } from '../changes/firewall/answer-reach.ts';
@@ -40,7 +41,7 @@ import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../this-node/this-node.ts';
 import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
 import type { Watcher } from '../procedure.ts';
-import { troubleFinder } from '../trouble/find-trouble.ts';
+import { troubleFinder } from '../inspect/inspect-node.ts';
 import { TreeClient } from '../this-node/tree/tree-client.ts';
 import { readEvents } from '../node/event-log.ts';
 import { LoadMeter } from '../node/load.ts';
@@ -145,7 +146,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   /** Network tests use the port that the engine and the checks of a join need. */
   async function endProbes(): Promise<void> {
     for (const operation of probes.keys()) operations.get(operation)?.abort();
-    while (probes.size > 0) await new Promise((resolve) => setTimeout(resolve, 10));
+    while (probes.size > 0) await sleep(10);
   }
 
   const treeConf = async (): Promise<ConfFile | null> => {
@@ -245,7 +246,10 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
         probes.set(operation, []);
         try {
           return await takePart({
-            ...{ plan, self, key: createSecretKey(key, 'base64'), signal },
+            plan,
+            self,
+            key: createSecretKey(key, 'base64'),
+            signal,
             engineLinks: () => engine.status()?.links ?? [],
             onReports: (reports) => probes.set(operation, reports),
           });
@@ -283,7 +287,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       tree.close();
       for (const operation of probes.keys()) operations.get(operation)?.abort();
       // When the connection breaks, other procedures continue until they are done or undone.
-      while (operations.size > 0) await new Promise((resolve) => setTimeout(resolve, 100));
+      while (operations.size > 0) await sleep(100);
       await engine.close();
     },
   };

@@ -5,31 +5,31 @@
 import packageFile from '../../package.json' with { type: 'json' };
 import type { EventEntry } from '../../agent/rpc/api.ts';
 import type { Lab } from '../lab/lab.ts';
-import { AdoptedHistory } from './adopt/history.ts';
-import { noteEnded, releaseEnded } from './adopt/note-ended.ts';
-import type { AdoptedWorkshop } from './adopt/start.ts';
+import { AdoptedHistory } from './drivers/adopted/history.ts';
+import { noteEnded, releaseEnded } from './drivers/adopted/note-ended.ts';
+import type { AdoptedWorkshop } from './drivers/adopted/driver.ts';
 import type { BackendApi, Snapshot } from './api.ts';
 import { author } from './author.ts';
-import { consoleCalls } from './console-calls.ts';
+import { consoleCalls } from './calls/consoles.ts';
 import { Consoles } from './consoles.ts';
 import { emptyEventLog } from './event-log.ts';
 import { Fleet } from './fleet/fleet.ts';
-import { hostCalls } from './fleet/host-calls.ts';
-import { labCalls } from './fleet/lab-calls.ts';
+import { hostCalls } from './calls/hosts.ts';
+import { labCalls } from './calls/lab.ts';
 import type { RemoteHost } from './fleet/remote-host.ts';
-import { withoutChanges } from './guarded-api.ts';
-import { guestCalls } from './guests/guest-calls.ts';
+import { withoutChanges } from './calls/guarded-api.ts';
+import { guestCalls } from './calls/guests.ts';
 import { Screens } from './guests/screens.ts';
 import { Uploads } from './guests/uploads.ts';
-import { haCalls } from './keep-running/ha-calls.ts';
-import { askBeforeStop } from './may-stop/ask-before-stop.ts';
+import { haCalls } from './calls/ha.ts';
+import { askBeforeStop } from './drivers/adopted/proxmox/may-stop.ts';
 import { checkNetworkBeforeCreate } from './network/before-changes.ts';
 import { NetworkTests } from './network/network-tests.ts';
 import { Operations } from './operations.ts';
-import { confCalls } from './procedures/conf-calls.ts';
-import { fileCalls } from './procedures/file-calls.ts';
-import { firewallCalls } from './procedures/firewall-calls.ts';
-import { membershipCalls } from './procedures/membership-calls.ts';
+import { confCalls } from './calls/conf.ts';
+import { fileCalls } from './calls/files.ts';
+import { firewallCalls } from './calls/firewall.ts';
+import { membershipCalls } from './calls/membership.ts';
 import { type RendererChannel, Renderers } from './renderers.ts';
 import type { Keychain } from './ssh/remembered-secrets.ts';
 import { findTasks } from './task-log/find-tasks.ts';
@@ -92,7 +92,9 @@ export class HostApp {
       warn,
     });
     this.api = this.#answers({
-      ...{ fleet: this.#fleet, operations: this.#operations, history: this.#adopted },
+      fleet: this.#fleet,
+      operations: this.#operations,
+      history: this.#adopted,
       bundleDirectory: options.bundleDirectory,
     });
   }

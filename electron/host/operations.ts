@@ -1,8 +1,9 @@
 /** Operations that the user started: their live steps, their result, and how to cancel them. */
 import { randomBytes } from 'node:crypto';
+import { messageOf } from '../../agent/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
-import type { PlacedStep } from './procedures/join.ts';
+import type { PlacedStep } from './drivers/agent/join.ts';
 import { words } from '../words/index.ts';
 
 export interface Running {
@@ -86,9 +87,19 @@ export class Operations {
     }
     const id = `op${randomBytes(8).toString('hex')}`;
     const view: OperationView = {
-      ...{ id, kind: plan.kind, title: plan.title, result: plan.result, cancellable: plan.cancellable },
-      ...{ state: 'running', error: null, canRetry: false, steps: [], startedMs: Date.now(), endedMs: null },
-      ...{ clusterId: plan.clusterId ?? null, hostIds: plan.hostIds ?? [] },
+      id,
+      kind: plan.kind,
+      title: plan.title,
+      result: plan.result,
+      cancellable: plan.cancellable,
+      state: 'running',
+      error: null,
+      canRetry: false,
+      steps: [],
+      startedMs: Date.now(),
+      endedMs: null,
+      clusterId: plan.clusterId ?? null,
+      hostIds: plan.hostIds ?? [],
       ...(plan.guests !== undefined && { guests: plan.guests }),
     };
     const entry: Entry = {
@@ -103,7 +114,7 @@ export class Operations {
     this.#changed();
     void work({ id, signal: entry.abort.signal, step: (step) => this.#step(entry, step) }).then(
       () => this.#end(entry, null),
-      (error: unknown) => this.#end(entry, error instanceof Error ? error.message : String(error)),
+      (error: unknown) => this.#end(entry, messageOf(error)),
     );
     return id;
   }

@@ -4,11 +4,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { NODE_SHELL } from '../../electron/host/adopt/node-shell.ts';
-import { PACEMAKER_STOP_S, STOP_SHELL } from '../../electron/host/adopt/stop-shell.ts';
+import { until } from '../../agent/node/wait.ts';
+import { NODE_SHELL } from '../../electron/host/inspect/node-shell.ts';
+import { PACEMAKER_STOP_S, STOP_SHELL } from '../../electron/host/drivers/adopted/stop-shell.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { until } from '../../electron/lab/wait.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 import { NO_SBD, SEEMING_SBD } from '../node/seeming-sbd.ts';
@@ -66,8 +66,11 @@ describe('maintenance of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     [hp1, hp2] = [first, second];
     await Promise.all(lab.hosts.map((host) => host.run(form(lab.hosts))));
     app = new HostApp({
-      ...{ settingsDirectory: settings, knownHostsFile: lab.knownHostsFile, bundleDirectory: settings },
-      ...{ lab: null, shell: 'browser' },
+      settingsDirectory: settings,
+      knownHostsFile: lab.knownHostsFile,
+      bundleDirectory: settings,
+      lab: null,
+      shell: 'browser',
     });
     for (const { name, address } of lab.hosts)
       await app.api.addHost({ name, address, port: 22, user: 'root', identityFile: lab.identityFile });

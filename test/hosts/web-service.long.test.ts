@@ -11,12 +11,12 @@ import { after, before, describe, test } from 'node:test';
 import { TLSSocket } from 'node:tls';
 import { createBirpc } from 'birpc';
 import { WebSocket } from 'ws';
+import { until } from '../../agent/node/wait.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { buildBrowserFolder } from '../../build/browser-folder.ts';
 import { buildPage } from '../../build/page.ts';
 import type { BackendApi, BackendEvents } from '../../electron/host/api.ts';
 import { must } from '../../electron/lab/run.ts';
-import { until } from '../../electron/lab/wait.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 
@@ -47,8 +47,13 @@ describe('the browser mode as a service', { skip: whyNoHosts() }, () => {
   const ask = (path: string, { cookie = '', form = '' } = {}): Promise<Answer> =>
     new Promise((resolve, reject) => {
       const options = {
-        ...{ host: host.address, port: PORT, path, method: form === '' ? 'GET' : 'POST', rejectUnauthorized: false },
-        ...{ headers: { cookie, origin: `https://${host.address}:${PORT}` }, agent: false },
+        host: host.address,
+        port: PORT,
+        path,
+        method: form === '' ? 'GET' : 'POST',
+        rejectUnauthorized: false,
+        headers: { cookie, origin: `https://${host.address}:${PORT}` },
+        agent: false,
       };
       const asked = request(options, (response) => {
         const { socket, statusCode: status = 0, headers } = response;

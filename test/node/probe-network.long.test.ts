@@ -10,7 +10,7 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
 import { nodeLayout } from '../../agent/node/layout.ts';
-import type { Problem } from '../../agent/probe/rules.ts';
+import type { Problem } from '../../agent/health/network/rules.ts';
 import { must } from '../../electron/lab/run.ts';
 import { address4, TestNetwork, whyNoNamespaces, type Host } from './namespaces.ts';
 import { until } from './lab-nodes.ts';
@@ -50,9 +50,13 @@ class ProbeHosts {
   async #run(): Promise<void> {
     const numbers = this.network.hosts.map(({ number }) => number);
     const conf = newConf({
-      ...{ clusterName: 'probe', transport: 'knet', secauth: 'on' },
+      clusterName: 'probe',
+      transport: 'knet',
+      secauth: 'on',
       nodes: numbers.map((id) => ({
-        ...{ nodeId: id, name: `n${id}`, votes: 1 },
+        nodeId: id,
+        name: `n${id}`,
+        votes: 1,
         addresses: ([0, 1] as const).map((link) => ({ link, address: address4(id, link) })),
       })),
     });

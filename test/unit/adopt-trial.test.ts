@@ -6,15 +6,15 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { newConf, setConfigVersion, setValue } from '../../agent/conf/index.ts';
-import { readFacts, readStanding } from '../../electron/host/adopt/facts.ts';
-import type { AdoptedFacts } from '../../electron/host/adopt/facts.ts';
-import { fencingOfPacemaker, fencingOfProxmox } from '../../electron/host/adopt/fencing.ts';
-import { AdoptedHistory } from '../../electron/host/adopt/history.ts';
-import { NODE_SHELL } from '../../electron/host/adopt/node-shell.ts';
-import { noteEnded } from '../../electron/host/adopt/note-ended.ts';
-import { patienceS } from '../../electron/host/adopt/patience.ts';
-import { TRACES_MAY_GO, VERDICT } from '../../electron/host/adopt/watchdog.ts';
-import { whereabouts } from '../../electron/host/adopt/whereabouts.ts';
+import { readFacts, readStanding } from '../../electron/host/inspect/facts.ts';
+import type { AdoptedFacts } from '../../electron/host/inspect/facts.ts';
+import { fencingOfPacemaker, fencingOfProxmox } from '../../electron/host/drivers/adopted/fencing.ts';
+import { AdoptedHistory } from '../../electron/host/drivers/adopted/history.ts';
+import { NODE_SHELL } from '../../electron/host/inspect/node-shell.ts';
+import { noteEnded } from '../../electron/host/drivers/adopted/note-ended.ts';
+import { patienceS } from '../../electron/host/drivers/adopted/trial/patience.ts';
+import { TRACES_MAY_GO, VERDICT } from '../../electron/host/drivers/adopted/trial/rollback-timer.ts';
+import { whereabouts } from '../../electron/host/drivers/adopted/trial/file-state.ts';
 import { offeredForm } from '../../renderer/hosts/host-form.ts';
 import { externalChange } from '../../renderer/configuration/draft.ts';
 
@@ -192,6 +192,11 @@ test('a node that is offered is logged in to as the one that knows of it', () =>
   };
   assert.deepEqual(offeredForm({ address: '10.0.0.2' }, from), {
     // The host has no typed name, so the name of its node counts.
-    ...{ name: '', address: '10.0.0.2', port: '2222', user: 'admin', identityFile: '/keys/cluster', jump: 'gate' },
+    name: '',
+    address: '10.0.0.2',
+    port: '2222',
+    user: 'admin',
+    identityFile: '/keys/cluster',
+    jump: 'gate',
   });
 });

@@ -5,6 +5,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Consoles } from '../../electron/host/consoles.ts';
 import { openConnection, type SshConnection } from '../../electron/host/ssh/connection.ts';
 import { newKeyPair } from '../../electron/lab/keys.ts';
@@ -27,7 +28,12 @@ describe('a console', () => {
     const env: NodeJS.ProcessEnv = { ...process.env, RINGMASTER_ROOT: home, RINGMASTER_HOSTNAME: 'pve1' };
     for (const name of Object.keys(env)) if (/^(LANG|LC_)/.test(name)) delete env[name];
     stopServer = await serveNode({
-      ...{ address: ADDRESS, port, hostKey: host.private, authorizedKey: user.public, env, cwd: home },
+      address: ADDRESS,
+      port,
+      hostKey: host.private,
+      authorizedKey: user.public,
+      env,
+      cwd: home,
     });
     const opened = await openConnection(
       { address: ADDRESS, port, user: 'root', identityFile: join(home, 'id') },
@@ -87,7 +93,7 @@ describe('a console', () => {
     const settled = async (): Promise<number> => {
       for (let last = -1; last !== printed() || last === 0;) {
         last = printed();
-        await new Promise((resolve) => setTimeout(resolve, 200));
+        await sleep(200);
       }
       return printed();
     };

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { TreeClient } from '../../agent/this-node/tree/tree-client.ts';
 import type { FileSystemControl, FileSystemStatus } from '../../agent/pmxcfs/control.ts';
 import { ControlServer } from '../../agent/pmxcfs/control-server.ts';
@@ -16,7 +17,13 @@ const FILES = 30_000;
 const FOLDER = 2;
 
 const entry = (inode: number, parent: number, name: string, kind: TreeNode['kind']): TreeNode => ({
-  ...{ inode, parent, name, kind, mtimeS: 7, writer: 1, version: { epoch: 1, index: 1 } },
+  inode,
+  parent,
+  name,
+  kind,
+  mtimeS: 7,
+  writer: 1,
+  version: { epoch: 1, index: 1 },
   data: new Uint8Array(),
 });
 
@@ -27,9 +34,13 @@ describe('the control socket', () => {
   tree.put(entry(FOLDER, 1, 'large', 'directory'));
   for (let index = 0; index < FILES; index += 1) tree.put(entry(10 + index, FOLDER, `file-${index}`, 'file'));
   const server = new ControlServer(layout.fileSystemSocket, {
-    ...{ hostname: 'pve1', startTimeS: 0, tree: () => tree, virtual: () => null },
+    hostname: 'pve1',
+    startTimeS: 0,
+    tree: () => tree,
+    virtual: () => null,
     status: () => ({ writability: { kind: 'writable' } }) as FileSystemStatus, // nothing else is looked at
-    ...{ submit: () => undefined, submitUnchecked: () => undefined },
+    submit: () => undefined,
+    submitUnchecked: () => undefined,
   });
 
   before(() => server.listen());
@@ -91,7 +102,7 @@ describe('the control socket', () => {
       await isWatching;
       for (const count of [3, 5_000]) {
         for (let index = 0; index < count; index += 1) server.changed(`large/${index}`);
-        await new Promise((resolve) => setTimeout(resolve, 300));
+        await sleep(300);
       }
       assert.deepEqual(seen, ['large/0', 'large/1', 'large/2', '']);
     } finally {

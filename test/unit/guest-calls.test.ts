@@ -11,8 +11,8 @@ import { toBase64 } from '../../agent/this-node/tree/tree-files.ts';
 import { guestMaterial } from '../../agent/guests/volumes.ts';
 import { GuestReporter } from '../../agent/guests/report-guests.ts';
 import type { GuestRunner } from '../../agent/guests/guest-runner.ts';
-import { proxmoxCommand, readResources } from '../../electron/host/adopt/guests.ts';
-import { mergeGuests } from '../../electron/host/guests/list-guests.ts';
+import { proxmoxCommand, readResources } from '../../electron/host/drivers/adopted/proxmox/guests.ts';
+import { mergeGuests } from '../../electron/host/drivers/agent/list-guests.ts';
 import { uploadScript } from '../../electron/host/guests/uploads.ts';
 import { inventedGuest } from '../e2e/invented-guests.ts';
 import { memoryNode } from './memory-node.ts';
@@ -47,7 +47,9 @@ test('a node tells how its own guests run, and what the others have told of thei
     usage: () => Promise.resolve([{ vmid: 101, cpuTime, memory: 77 }]),
   };
   const reporter = new GuestReporter({
-    ...{ node: 'pve1', tree: inTree, runners: { vm, container: vm } },
+    node: 'pve1',
+    tree: inTree,
+    runners: { vm, container: vm },
     clock: { ...clock, now: () => nowMs, monotonic: () => nowMs },
     present: () => new Set(['pve1', 'pve2']),
   });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AddNodeRequest, AddPreflight } from '../../agent/rpc/api.ts';
 import type { AgentClient } from '../../electron/host/agent/client.ts';
-import { membersChecks, requestOf } from '../../electron/host/procedures/join.ts';
+import { membersChecks, requestOf } from '../../electron/host/drivers/agent/join.ts';
 
 const requests = ['a', 'b'].map((name, index) => requestOf(name, [{ address: `10.0.0.${index + 2}`, prefix: 24 }]));
 const check = (id: string, state: 'pass' | 'fail' = 'pass') => ({ id, title: id, state, detail: '' });
@@ -38,6 +38,8 @@ test('an older member is asked for each, and they join one after the other', asy
 test('a member that can take none gives no places', async () => {
   const failing = member(() => ({ checks: [check('nodelist', 'fail')], place: null }));
   assert.deepEqual(await membersChecks(failing, requests), {
-    ...{ checks: [check('nodelist', 'fail')], places: [], apart: null },
+    checks: [check('nodelist', 'fail')],
+    places: [],
+    apart: null,
   });
 });

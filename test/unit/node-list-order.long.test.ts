@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { addNodeToCluster, undoAddNode } from '../../agent/changes/join/add-node.ts';
+import { messageOf } from '../../agent/result.ts';
 import type { Rollout } from '../../agent/rollout/record.ts';
 import { beginRollout, changeRecord, readRecord } from '../../agent/rollout/store.ts';
 import { modelOf, replaceTreeConf, TREE_CONF } from '../../agent/this-node/conf-write.ts';
@@ -54,7 +55,7 @@ function eachSeed(run: (schedule: Schedule, all: readonly [Member, Member, Membe
       try {
         await run(schedule, [one, two, three]);
       } catch (error) {
-        throw new Error(`seed ${seed}: ${error instanceof Error ? error.message : String(error)}`, { cause: error });
+        throw new Error(`seed ${seed}: ${messageOf(error)}`, { cause: error });
       }
     }
   };
@@ -134,9 +135,17 @@ describe(`in each of ${SEEDS} schedules`, () => {
 async function apply({ ports, conf }: Member, schedule: Schedule, ends: 'confirmed' | 'reverted'): Promise<void> {
   const after = `${raised(conf)}# applied\n`;
   const rollout: Rollout = {
-    ...{ id: 't1', author: 'root@laptop', startedOn: 'pve2', startedMs: 0, nodes: [1, 2, 3] },
+    id: 't1',
+    author: 'root@laptop',
+    startedOn: 'pve2',
+    startedMs: 0,
+    nodes: [1, 2, 3],
     change: { kind: 'conf', fromVersion: 1, version: 2, before: conf, after, method: 'reload', sentences: [] },
-    ...{ stages: [{ name: 'check', withinMs: 1 }], stage: 0, turn: null, undo: null, outcome: null },
+    stages: [{ name: 'check', withinMs: 1 }],
+    stage: 0,
+    turn: null,
+    undo: null,
+    outcome: null,
   };
   await schedule.sleep(schedule.below(60));
   await beginRollout(ports.tree, rollout);

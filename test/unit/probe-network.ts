@@ -1,11 +1,11 @@
 /** A network test between hosts in memory, in virtual time and with the faults that a test asks for. */
 import { createSecretKey } from 'node:crypto';
 import { Measurement, type Outgoing } from '../../agent/probe/measurement.ts';
-import { resultOf, type ProbeResult } from '../../agent/probe/findings.ts';
+import { resultOf, type ProbeResult } from '../../agent/probe/result.ts';
 import { comingPacket } from '../../agent/probe/packet.ts';
 import type { ProbePlan } from '../../agent/probe/plan.ts';
 import type { HostReport } from '../../agent/probe/report.ts';
-import { problemsOf, type Problem } from '../../agent/probe/rules.ts';
+import { problemsOf, type Problem } from '../../agent/health/network/rules.ts';
 
 const key = createSecretKey(Buffer.alloc(32));
 
@@ -37,7 +37,13 @@ export const planOf = (hosts: number, changes: Partial<ProbePlan> = {}): ProbePl
     name: `pve${index + 1}`,
     addresses: [{ link: 0, address: `10.0.0.${index + 1}`, port: 5405, enginePort: null }],
   })),
-  ...{ packets: 500, intervalMs: 2, soakS: 0, multicast: false, centre: null, gatherMs: 1000, leader: null },
+  packets: 500,
+  intervalMs: 2,
+  soakS: 0,
+  multicast: false,
+  centre: null,
+  gatherMs: 1000,
+  leader: null,
   ...changes,
 });
 
@@ -62,7 +68,9 @@ export function runTest(network: VirtualNetwork): {
     for (const { id } of plan.hosts) {
       if (startsMs(id) === now) {
         const options = {
-          ...{ plan, self: id, key },
+          plan,
+          self: id,
+          key,
           facts: () => ({ links: facts(id), engineHears: () => null, lostHere: 0 }),
         };
         const host = new Measurement(options, moment(id, now));
@@ -101,7 +109,8 @@ export function runTest(network: VirtualNetwork): {
           }
           if (packet.port !== 'door' && !loses(packet, now))
             underWay.push({
-              ...{ at: now + delayMs, to },
+              at: now + delayMs,
+              to,
               take: (other, ms) =>
                 packet.port === 'engine'
                   ? other.takeAtEnginePort(packet.link, packet.bytes)

@@ -7,7 +7,7 @@ import { newConf, setValue } from '../../agent/conf/index.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { readBackCorosync } from '../../agent/engine/read-back.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
-import { readCmap } from '../../electron/host/adopt/read-cmap.ts';
+import { readCmap } from '../../electron/host/inspect/read-cmap.ts';
 
 const cmap = readCmap(readFileSync(join(import.meta.dirname, '../fixtures/adopt/knet.cmap.txt'), 'utf8'));
 const nodes = [1, 2, 3].map((id) => {
@@ -15,14 +15,15 @@ const nodes = [1, 2, 3].map((id) => {
 });
 const conf = newConf({ clusterName: 'payroll', transport: 'knet', nodes, secauth: 'on' });
 const status: EngineStatus = {
-  ...{
-    engine: 'corosync',
-    state: { kind: 'operational' },
-    clusterName: 'payroll',
-    configVersion: 1,
-    transport: 'knet',
-  },
-  ...{ localNode: nodeId(1), ringId: null, members: [], links: [] },
+  engine: 'corosync',
+  state: { kind: 'operational' },
+  clusterName: 'payroll',
+  configVersion: 1,
+  transport: 'knet',
+  localNode: nodeId(1),
+  ringId: null,
+  members: [],
+  links: [],
   quorum: { quorate: true, expectedVotes: 3, highestExpected: 3, totalVotes: 3, quorum: 2, flags: [] },
 };
 const faults = (text: string): string =>

@@ -4,8 +4,8 @@ import { test } from 'node:test';
 import type { NodeReport } from '../../agent/rpc/api.ts';
 import { isUpgrade } from '../../electron/host/agent/bootstrap.ts';
 import { Operations } from '../../electron/host/operations.ts';
-import type { PlacedStep } from '../../electron/host/procedures/join.ts';
-import { upgradeInTurn, type UpgradedNode } from '../../electron/host/procedures/upgrade-in-turn.ts';
+import type { PlacedStep } from '../../electron/host/drivers/agent/join.ts';
+import { upgradeInTurn, type UpgradedNode } from '../../electron/host/drivers/agent/upgrade-in-turn.ts';
 
 /** A cluster in which the nodes of `broken` do not return with the new version. */
 class Cluster {
@@ -36,7 +36,8 @@ class Cluster {
       this.log.push(`${name} ${version}`);
     };
     return {
-      ...{ name, hostId: name },
+      name,
+      hostId: name,
       version: async () => this.versions.get(name) ?? null,
       report: async () => this.#report(name),
       install: () => change('new'),
@@ -46,7 +47,11 @@ class Cluster {
 
   #report(name: string): NodeReport {
     const members = this.#names.map((one, index) => ({
-      ...{ nodeId: index + 1, name: one, votes: 1, addresses: [], local: one === name },
+      nodeId: index + 1,
+      name: one,
+      votes: 1,
+      addresses: [],
+      local: one === name,
       state: this.#isAway(one) ? 'absent' : 'member',
     }));
     const quorum = Math.floor(this.#names.length / 2) + 1;

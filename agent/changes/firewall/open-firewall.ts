@@ -1,7 +1,5 @@
 /** The firewall of the node that this process runs on. */
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { promisify } from 'node:util';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { witnessedClusters } from '../../engine/witness/server.ts';
 import { bootId } from '../../node/boot-id.ts';
@@ -9,6 +7,8 @@ import type { NodeLayout } from '../../node/layout.ts';
 import { localConf } from '../../node/local-conf.ts';
 import { networkAddresses } from '../../node/network-addresses.ts';
 import type { Calm } from '../../node/calm.ts';
+import { runProgram } from '../../node/run-program.ts';
+import { messageOf } from '../../result.ts';
 import { requestUndo } from '../../rollout/run-rollout.ts';
 import { TREE_CONF } from '../../this-node/conf-write.ts';
 import { localNetwork } from '../../this-node/network.ts';
@@ -16,7 +16,6 @@ import type { TreeAccess } from '../../this-node/node.ts';
 import { installByApt } from '../../this-node/packages/apt-get.ts';
 import { nodePackages } from '../../this-node/packages/node-packages.ts';
 import { readOrNull } from '../../this-node/tree/tree-files.ts';
-import { sentence } from '../../procedure.ts';
 import { compileApart } from './compile.ts';
 import { SurroundingsFinder } from './find-surroundings.ts';
 import { FirewallPart, type FirewallPartPorts } from './firewall-part.ts';
@@ -27,7 +26,6 @@ import { startTimeIn } from './new-way-in.ts';
 import { sshSessions } from './ssh-sessions.ts';
 import { monotonicMs } from '../../node/monotonic.ts';
 
-const run = promisify(execFile);
 const TICK_MS = 1_000;
 /** Exists on a host that is the witness of a cluster on Corosync (corosync-qnetd-certutil(8)). */
 const QNETD_KEYS = '/etc/corosync/qnetd/nssdb/qnetd-cacert.crt';
@@ -74,7 +72,7 @@ export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree
       disk: rulesDisk(layout),
       surroundings: () => surroundings.find(),
       loggedInNow: async () => (await sshSessions()).map(({ from }) => from),
-      startTime: async () => startTimeIn((await run('cat', ['/proc/self/stat'])).stdout),
+      startTime: async () => startTimeIn(await runProgram('cat', ['/proc/self/stat'])),
       boot: bootId(layout),
       now: () => Date.now(),
       monotonic: monotonicMs,
@@ -83,7 +81,11 @@ export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree
     self.name,
   );
   const part = new FirewallPart({
-    ...{ log, rules, self, tree, addresses: networkAddresses },
+    log,
+    rules,
+    self,
+    tree,
+    addresses: networkAddresses,
     ring: () => status().members.flatMap(({ nodeId, state }) => (state === 'member' ? [nodeId] : [])),
     nameOf: (node) => status().members.find(({ nodeId }) => nodeId === node)?.name ?? `node ${node}`,
     monotonic: () => performance.now(),
@@ -91,7 +93,7 @@ export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree
     confsChanging: (texts) => (changing = texts),
     requestUndo: (id, reason) => requestUndo({ tree }, id, { by: self.name, reason }),
   });
-  part.start().catch((error: unknown) => log('error', `the firewall cannot be loaded: ${sentence(error)}`));
+  part.start().catch((error: unknown) => log('error', `the firewall cannot be loaded: ${messageOf(error)}`));
   const tick = async (): Promise<void> => {
     await part.tick();
     // Rules on trial are taken back by this clock, so that it must not slow down.

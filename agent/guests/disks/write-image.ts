@@ -1,12 +1,13 @@
 /** Writes into an image of any format, through qemu-nbd and a socket in a folder of its own (the protocol of nbd, doc/proto.md). */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SYSTEM_PATH } from '../../this-node/packages/node-packages.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../node/monotonic.ts';
+import { DISK_JOB_MS, startProgram } from '../../node/run-program.ts';
+import { messageOf } from '../../result.ts';
 import { formatOf } from '../conf/vm-disks.ts';
 
 export type WriteAt = (at: number, data: Buffer) => Promise<void>;
@@ -22,14 +23,15 @@ const START_MS = 10_000;
 export async function withImage<T>(path: string, work: (write: WriteAt) => Promise<T>): Promise<T> {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-nbd-'));
   const socketPath = join(folder, 'socket');
-  const server = spawn(
+  const { child: server, ended: closed } = startProgram(
     'qemu-nbd',
     ['--socket', socketPath, '--format', formatOf(path), '--cache', 'writeback', '--discard', 'unmap', path],
-    { stdio: ['ignore', 'ignore', 'pipe'], env: { ...process.env, PATH: SYSTEM_PATH } },
+    { input: '', timeoutMs: DISK_JOB_MS },
   );
   let said = '';
-  server.stderr.setEncoding('utf8').on('data', (text: string) => (said += text));
-  const ended = once(server, 'close').catch(() => undefined);
+  server.stdout.resume();
+  server.stderr.on('data', (text: string) => (said += text));
+  const ended = closed.catch((error: unknown) => (said = messageOf(error)));
   try {
     const socket = await connect(
       socketPath,
@@ -51,7 +53,7 @@ export async function withImage<T>(path: string, work: (write: WriteAt) => Promi
 }
 
 async function connect(path: string, hasEnded: () => boolean, reason: () => string): Promise<Socket> {
-  for (const end = monotonicMs() + START_MS; ; await new Promise((resolve) => setTimeout(resolve, 20))) {
+  for (const end = monotonicMs() + START_MS; ; await sleep(20)) {
     if (hasEnded() || monotonicMs() > end) throw new Error(`qemu-nbd did not start: ${reason()}`);
     if (!existsSync(path)) continue;
     const socket = createConnection(path);

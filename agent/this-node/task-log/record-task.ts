@@ -3,7 +3,8 @@ import { randomUUID } from 'node:crypto';
 import type { NodeLayout } from '../../node/layout.ts';
 import { loginOf, type Login } from '../../node/login.ts';
 import { processMark } from '../../node/process-state.ts';
-import { Cancelled, sentence, type Step, type Watcher } from '../../procedure.ts';
+import { Cancelled, type Step, type Watcher } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
 import { latest, matching, shortSteps, TASK_FORMAT, type Task, type TaskQuery } from './task.ts';
 import { appendTo, countNewer, readTasks, taskFolder } from './task-files.ts';
 
@@ -41,9 +42,17 @@ export const taskLog = ({ append, login, newer, node, now, process: mark, read }
   record: async (begun, watcher, work) => {
     const steps = new Map<string, Step>();
     const task: Task = {
-      ...{ format: TASK_FORMAT, id: randomUUID(), kind: begun.kind, title: begun.title },
-      ...{ by: begun.by ?? `${login.user}@${node}`, from: login.from, node },
-      ...{ startedMs: now(), endedMs: null, outcome: 'running', detail: '' },
+      format: TASK_FORMAT,
+      id: randomUUID(),
+      kind: begun.kind,
+      title: begun.title,
+      by: begun.by ?? `${login.user}@${node}`,
+      from: login.from,
+      node,
+      startedMs: now(),
+      endedMs: null,
+      outcome: 'running',
+      detail: '',
       ...(mark !== null && { process: mark }),
     };
     append(task);
@@ -62,7 +71,7 @@ export const taskLog = ({ append, login, newer, node, now, process: mark, read }
         error instanceof Cancelled || (error instanceof Error && error.cause instanceof Cancelled)
           ? 'cancelled'
           : 'failed',
-        sentence(error),
+        messageOf(error),
       );
       throw error;
     }
@@ -76,7 +85,10 @@ export function ownTaskLog(
   login: Login = loginOf(process.pid),
 ): TaskLog {
   return taskLog({
-    ...{ node: layout.hostname, login, process: processMark(process.pid), now: Date.now },
+    node: layout.hostname,
+    login,
+    process: processMark(process.pid),
+    now: Date.now,
     append: appendTo(taskFolder(layout), warn),
     read: () => readTasks(taskFolder(layout)),
     newer: () => countNewer(taskFolder(layout)),

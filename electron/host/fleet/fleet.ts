@@ -1,5 +1,6 @@
 /** All hosts (those in the settings and those of the lab), and the clusters they form. */
 import { randomBytes } from 'node:crypto';
+import { messageOf } from '../../../agent/result.ts';
 import type { EventEntry, Step } from '../../../agent/rpc/api.ts';
 import type { Lab, LabStatus } from '../../lab/lab.ts';
 import type {
@@ -11,8 +12,8 @@ import type {
   LabView,
   SecretQuestion,
 } from '../api.ts';
-import { adoptedCluster } from '../adopt/adopted-cluster.ts';
-import type { AdoptedFacts } from '../adopt/facts.ts';
+import { adoptedCluster } from '../inspect/adopted-cluster.ts';
+import type { AdoptedFacts } from '../inspect/facts.ts';
 import { followed, isReadOnly, marksOf, withMark } from '../cluster-marks.ts';
 import { isOld, shownReport } from './cluster-view.ts';
 import { emptyClusters, wasRemoved } from './clusters.ts';
@@ -110,7 +111,9 @@ export class Fleet {
         report === null ? [] : [{ hostId: id, reachable: reachable || adoptedLive, lab, report, reportedMs, heardMs }],
       );
       const hosts = hostsNow.map((host) => ({
-        ...{ id: host.id, address: host.entry.address, connection: connectionOf(host) },
+        id: host.id,
+        address: host.entry.address,
+        connection: connectionOf(host),
         agentFailed: host.agent.kind === 'failed' || host.agent.kind === 'absent',
         maintenanceMs: this.#settings.maintenance[host.id] ?? null,
         changing: this.#events.changing(host.id),
@@ -296,7 +299,7 @@ export class Fleet {
     try {
       this.#updateLabHosts(await lab.status());
     } catch (error) {
-      if (this.#labStatus !== null) this.#note('warning', words.labSilent((error as Error).message));
+      if (this.#labStatus !== null) this.#note('warning', words.labSilent(messageOf(error)));
       this.#labStatus = null;
       this.#changed();
     } finally {

@@ -1,7 +1,7 @@
 /** The network tests that the user has started: one for each cluster, and one for the free hosts. */
-import { resultOf, progressOf } from '../../../agent/probe/findings.ts';
+import { resultOf, progressOf } from '../../../agent/probe/result.ts';
 import { enginePorts } from '../../../agent/probe/plan.ts';
-import { linksOf, problemsOf } from '../../../agent/probe/rules.ts';
+import { linksOf, problemsOf } from '../../../agent/health/network/rules.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { NetworkTest, NetworkTestOrder } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -46,8 +46,15 @@ export class NetworkTests {
         const startedMs = Date.now();
         const show = (measured: Measured, progress: number, endedMs: number | null): void => {
           this.#tests.set(clusterId, {
-            ...{ operation: id, clusterId, startedMs, endedMs, progress, links: linksOf(measured.plan) },
-            ...{ packets, cells: measured.result.cells, problems: measured.problems },
+            operation: id,
+            clusterId,
+            startedMs,
+            endedMs,
+            progress,
+            links: linksOf(measured.plan),
+            packets,
+            cells: measured.result.cells,
+            problems: measured.problems,
             hosts: participants.map(({ id: host, name: called, hostId }) => ({ id: host, name: called, hostId })),
           });
           this.#changed();
@@ -55,8 +62,11 @@ export class NetworkTests {
         const shown = { id: 'measure', title: words.sendPackets, command: null, where: name };
         step({ ...shown, state: 'running', output: [] });
         const measured = await measure({
-          ...{ participants, operation: id, signal, clientOf: (one) => this.#clientOf(one) },
-          course: { ...{ packets, intervalMs, soakS }, multicast: this.#hasMulticast(order) },
+          participants,
+          operation: id,
+          signal,
+          clientOf: (one) => this.#clientOf(one),
+          course: { packets, intervalMs, soakS, multicast: this.#hasMulticast(order) },
           onReports: (plan, reports) => {
             const result = resultOf(plan, reports);
             // The missing packets may still come.

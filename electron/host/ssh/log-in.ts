@@ -3,7 +3,7 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Client, ClientChannel, ConnectConfig, NextAuthHandler, VerifyCallback } from 'ssh2';
 import { quote } from '../../../agent/shell-word.ts';
-import { err, ok } from '../../../agent/result.ts';
+import { messageOf, err, ok } from '../../../agent/result.ts';
 import type { Result } from '../../../agent/result.ts';
 import { allowCertificates } from './certificates.ts';
 import { parseConfig } from './config-file.ts';
@@ -212,7 +212,8 @@ function logIn(
     algorithms: { serverHostKey: hostKeyOrder(recordedTypes(knownHostsFor(target, options), label)) },
     ...(through === null ? {} : { sock: through }),
     ...(target.bindAddress === null ? {} : { localAddress: target.bindAddress }),
-    ...{ forceIPv4: target.family === 4, forceIPv6: target.family === 6 },
+    forceIPv4: target.family === 4,
+    forceIPv6: target.family === 6,
   };
 
   return new Promise((resolve) => {
@@ -249,7 +250,7 @@ function logIn(
       client.connect(config);
       allowCertificates(client);
     } catch (error) {
-      resolve(err({ kind: 'unreachable', reason: (error as Error).message }));
+      resolve(err({ kind: 'unreachable', reason: messageOf(error) }));
     }
   });
 }

@@ -6,6 +6,7 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Connection, ParsedKey, PublicKeyAuthContext, ServerChannel, Session, WindowChangeInfo } from 'ssh2';
+import { withinOr } from '../../../agent/node/wait.ts';
 
 interface NodeServerOptions {
   readonly address: string;
@@ -89,7 +90,9 @@ function serveTerminal(
   const prompt = `${options.env['RINGMASTER_HOSTNAME'] ?? 'node'}:\\w\\$ `;
   const shell = `tty >&3; exec 3>&-; stty rows ${rows} cols ${cols}; exec env PS1='${prompt}' bash --norc`;
   const child = spawn(SCRIPT, ['-qfec', shell, '/dev/null'], {
-    ...{ env: { ...options.env, TERM: 'xterm-256color' }, cwd: options.cwd, detached: true },
+    env: { ...options.env, TERM: 'xterm-256color' },
+    cwd: options.cwd,
+    detached: true,
     stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
   });
   connect(child, channel);
@@ -149,7 +152,7 @@ async function drained(child: ChildProcess): Promise<void> {
         else stream.once('close', () => resolve());
       }),
   );
-  await Promise.race([Promise.all(ended), new Promise((resolve) => setTimeout(resolve, 500))]);
+  await withinOr(Promise.all(ended), 500, undefined);
 }
 
 function finish(channel: ServerChannel, code: number | null, signal: NodeJS.Signals | null): void {

@@ -1,6 +1,7 @@
 /** The simulation works: it finds each deliberate defect of the witness within some seeds. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { messageOf } from '../../../agent/result.ts';
 import { mutatedCopy, removeCopy, type Mutation } from '../defects/mutant.ts';
 import type * as HalvesModule from './halves.ts';
 
@@ -10,11 +11,15 @@ const file = 'agent/quorum/witness.ts';
 const defects: readonly (Mutation & { readonly name: string })[] = [
   {
     name: 'every half gets the vote',
-    ...{ file, find: "if (part === 'majority' ||", replace: 'if (members.length > 0 ||' },
+    file,
+    find: "if (part === 'majority' ||",
+    replace: 'if (members.length > 0 ||',
   },
   {
     name: 'a witness without memory votes at once',
-    ...{ file, find: 'current: null, last: null, halves: [] }', replace: 'current: nodes, last: null, halves: [] }' },
+    file,
+    find: 'current: null, last: null, halves: [] }',
+    replace: 'current: nodes, last: null, halves: [] }',
   },
 ];
 
@@ -41,6 +46,6 @@ function breachOf(run: () => string | null): string | null {
   try {
     return run();
   } catch (error) {
-    return (error as Error).message;
+    return messageOf(error);
   }
 }

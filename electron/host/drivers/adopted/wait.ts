@@ -1,0 +1,44 @@
+/** Looks at the nodes of an adopted cluster until something is as it should be. */
+import type { EngineStatus } from '../../../../agent/engine/engine.ts';
+import { until as poll } from '../../../../agent/node/wait.ts';
+import { messageOf } from '../../../../agent/result.ts';
+import { asReport } from '../../inspect/as-report.ts';
+import type { AdoptedFacts } from '../../inspect/facts.ts';
+import type { GroundNode } from './survey.ts';
+import { words } from '../../../words/index.ts';
+
+const POLL_MS = 400;
+
+/** Looks at all nodes at once; null, or the first thing that is missing. */
+export async function firstMissing(
+  nodes: readonly GroundNode[],
+  missing: (node: GroundNode, facts: AdoptedFacts, status: EngineStatus) => string | null,
+): Promise<string | null> {
+  const found = await Promise.all(
+    nodes.map(async (node) => {
+      const facts = await node.link.inspect();
+      const status = facts === null ? null : asReport(facts).engine;
+      return facts === null || status === null ? words.silentNode(node.name) : missing(node, facts, status);
+    }),
+  );
+  return found.find((words) => words !== null) ?? null;
+}
+
+/** The awaited state cannot come any more. */
+export class WentBack extends Error {
+  override readonly name = 'WentBack';
+}
+
+/** Looks until nothing is missing. Rejects with what was, and at once when a node has gone back. */
+export async function until(withinMs: number, look: () => Promise<string | null>): Promise<void> {
+  let missing: string | null = null;
+  const isThere = async (): Promise<boolean> => {
+    missing = await look().catch((error: unknown) => {
+      if (error instanceof WentBack) throw error;
+      return messageOf(error);
+    });
+    return missing === null;
+  };
+  await poll(isThere, withinMs, POLL_MS);
+  if (missing !== null) throw new Error(words.waited(missing, Math.round(withinMs / 1000)));
+}
