@@ -71,7 +71,7 @@ function spanText(span: Span, manual: Manual, program: string): string {
   if (span.kind === 'text') return roff(span.text);
   if (span.kind !== 'link') return `\\f${span.kind === 'em' ? 'I' : 'B'}${roff(span.text)}\\fR`;
   const homes = span.place === null ? [] : manual.programsWith(span.place.page);
-  const elsewhere = homes[0] === undefined || homes.includes(program) ? '' : ` in ${pageName(homes[0])}`;
+  const elsewhere = homes.length === 0 || homes.includes(program) ? '' : ` in ${homes.map(pageName).join(' or ')}`;
   return `\\fI${roff(span.text)}\\fR${span.place === null ? ` <${roff(span.href)}>` : elsewhere}`;
 }
 
