@@ -1,11 +1,13 @@
 /** The commands of pvecm that show the cluster, its votes and its engine, and change them. */
 import { Argument, type Command } from 'commander';
+import { allFindings } from '../health/cluster/rules.ts';
 import type { EngineKind } from '../node/engine-preference.ts';
 import { authorOf } from '../this-node/node.ts';
 import { moveEngine, planMove } from '../changes/move-engine/move.ts';
 import { expectVotes } from '../changes/engine/expect-votes.ts';
 import { installProcedure } from '../this-node/packages/install.ts';
 import { rejectedConf } from '../rpc/report.ts';
+import { ownFacts } from './own-facts.ts';
 import { dryRun } from './pvecm-members.ts';
 import { answer, downError, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import {
@@ -36,7 +38,8 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const seen = await context.look();
       const { guestsWaiting, status, tree, trouble, unusedDatabase } = seen;
       const rejected = rejectedConf(node);
-      const found = { ...status, rejectedConf: rejected, trouble, unusedDatabase, guestsWaiting };
+      const findings = allFindings(ownFacts(node, seen));
+      const found = { ...status, rejectedConf: rejected, trouble, findings, unusedDatabase, guestsWaiting };
       if (status.state.kind === 'down') {
         if (options.json === true) answer(options, found, '');
         throw downError(seen);

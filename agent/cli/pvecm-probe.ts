@@ -7,6 +7,7 @@ import { linksOf } from '../health/network/rules.ts';
 import { testAddresses } from '../probe/test-addresses.ts';
 import { testCluster, type TestedNetwork, type TestWatcher } from '../probe/test-cluster.ts';
 import { visibleLine } from '../visible-text.ts';
+import { printedProblem } from './printed-findings.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 
 interface ProbeOptions extends JsonOption {
@@ -54,9 +55,9 @@ export function addProbeCommand(program: Command, context: PvecmContext): void {
         ? testAddresses(addresses, request, watcher)
         : testCluster(context.node, request, watcher));
       if (showsProgress) process.stderr.write('\r\x1b[K');
-      const { plan, result, problems } = tested;
-      answer(options, { ...result, hosts: plan.hosts, problems }, formatTest(tested));
-      if (problems.some(({ severity }) => severity === 'bad')) context.exitCode = 1;
+      const { plan, result, findings } = tested;
+      answer(options, { ...result, hosts: plan.hosts, problems: findings.map(printedProblem) }, formatTest(tested));
+      if (findings.some(({ severity }) => severity === 'error')) context.exitCode = 1;
     });
 }
 
@@ -74,12 +75,12 @@ function progressWords(plan: ProbePlan, reports: readonly HostReport[]): string 
 /** Wider tables do not fit a terminal; then only the problems and a summary are shown. */
 const MOST_COLUMNS = 8;
 
-export function formatTest({ plan, result, problems }: TestedNetwork): string {
-  const lines = problems.flatMap(({ severity, sentence, remedy }) => [
-    `${severity === 'bad' ? 'PROBLEM' : 'warning'}  ${sentence}`,
-    `         ${remedy}`,
+export function formatTest({ plan, result, findings }: TestedNetwork): string {
+  const lines = findings.flatMap(({ severity, message, remedy }) => [
+    `${severity === 'error' ? 'PROBLEM' : 'warning'}  ${message}`,
+    `         ${remedy?.text ?? ''}`,
   ]);
-  if (problems.length === 0) lines.push('No problems found.');
+  if (findings.length === 0) lines.push('No problems found.');
   const { hosts } = plan;
   const width = Math.max(18, ...hosts.map(({ name }) => name.length + 2));
   for (const link of hosts.length > MOST_COLUMNS ? [] : linksOf(plan)) {

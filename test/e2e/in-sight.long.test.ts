@@ -1,6 +1,7 @@
 /** Tests that names, menus, table columns and the help stay visible in small windows. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { finding } from '../../agent/health/finding.ts';
 import type { HostView, NetworkCell, OpenApply, OperationView, Snapshot } from '../../electron/host/api.ts';
 import { SCREENS } from '../../renderer/routing/address.ts';
 import { accessibilityProblems } from './accessibility.ts';
@@ -155,14 +156,7 @@ test('a chosen cell of the network, and a node that is renamed, stay chosen', as
         engineHears: null,
       })),
   );
-  const lossy = {
-    rule: 'loss',
-    severity: 'bad',
-    link: 0,
-    hosts: [],
-    sentence: 'Packets are lost.',
-    remedy: '',
-  } as const;
+  const lossy = { ...finding('loss', 'error', 'Packets are lost.'), link: 0, hosts: [] };
   const tested: Snapshot = {
     ...snapshot,
     networkTests: [
@@ -176,7 +170,7 @@ test('a chosen cell of the network, and a node that is renamed, stay chosen', as
         links: [0],
         cells,
         hosts: [1, 2, 3].map((id) => ({ id, name: `pve${id}`, hostId: `prod-${id}` })),
-        problems: [{ ...lossy, cells: [{ from: 1, to: 2, link: 0 }] }],
+        findings: [{ ...lossy, cells: [{ from: 1, to: 2, link: 0 }] }],
       },
     ],
   };

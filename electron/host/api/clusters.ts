@@ -1,7 +1,10 @@
 /** Types for clusters on the page: members, links, health. */
+import type { ClusterFacts } from '../../../agent/health/cluster/facts.ts';
+import type { Finding } from '../../../agent/health/finding.ts';
 import type { OpenFirewallChange, RejectedConf, OpenApply } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
 import type { EngineKind } from '../../../agent/node/engine-preference.ts';
+import type { Capabilities } from './capabilities.ts';
 import type { AdoptedCluster } from './hosts.ts';
 
 export interface MemberDown {
@@ -79,6 +82,8 @@ export interface ClusterMember {
   readonly trouble: { readonly part: 'engine' | 'files'; readonly reason: string } | null;
   /** A clause on what is wrong with its name, addresses or disks while it takes part; missing when nothing is. */
   readonly machineFault?: string;
+  /** What the node has found itself; missing when it has found nothing. `trouble` and `machineFault` summarize it. */
+  readonly findings?: readonly Finding[];
   /** The number of its virtual machines and containers, also while it is down; null when unknown. */
   readonly guests: number | null;
   /** The votes and quorum if it failed now; null when it is absent. */
@@ -86,7 +91,7 @@ export interface ClusterMember {
 }
 
 /** A cluster as the most credible report of its members describes it. */
-export interface ClusterView {
+export interface ClusterState {
   readonly id: string;
   readonly name: string;
   readonly engine: EngineKind;
@@ -105,6 +110,9 @@ export interface ClusterView {
   /** The votes in one sentence: `Quorate: 3 of 3 votes, 2 needed.` */
   readonly summary: string;
   readonly health: ClusterHealth;
+  readonly facts: ClusterFacts;
+  /** The findings of the rules for clusters, the worst first. */
+  readonly findings: readonly Finding[];
   /** Parts that do not hear each other, the shown one first; empty when the cluster is whole. */
   readonly islands: readonly ClusterIsland[];
   readonly writability: 'writable' | 'read-only' | 'unknown';
@@ -116,4 +124,8 @@ export interface ClusterView {
   readonly rejectedConf: (RejectedConf & { readonly nodes: readonly string[] }) | null;
   /** Facts about a cluster without our agent; null when one of its hosts has our agent. */
   readonly adopted: AdoptedCluster | null;
+}
+
+export interface ClusterView extends ClusterState {
+  readonly capabilities: Capabilities;
 }
