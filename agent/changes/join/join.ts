@@ -1,5 +1,6 @@
 /** The new node's part of a join: takes the cluster's configuration and, once quorate, the cluster's tree. */
 import { messageOf } from '../../result.ts';
+import { allowanceMs } from '../../engine/allowance.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import type { JoinTicket } from './add-node.ts';
 import { bringBelongings, readBelongings } from './belongings.ts';
@@ -9,6 +10,7 @@ import { installCorosync, installStep } from '../../this-node/packages/install.t
 import type { Node } from '../../this-node/node.ts';
 import type { EngineKind } from '../../node/engine-preference.ts';
 import { fullSentence, type PlannedStep, Procedure, type Watcher } from '../../procedure.ts';
+import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
 import { introduce, trustSteps } from '../../this-node/ssh/introduce.ts';
@@ -53,10 +55,13 @@ export async function joinCluster(node: Node, ticket: JoinTicket, watcher: Watch
 async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<void> {
   const { paths, services } = node;
   const procedure = new Procedure(joinSteps(node, ticket.engine), watcher);
+  const allowance = allowanceMs(ticket.engine, modelOf(ticket.conf).nodelist.length);
+  const withinMs = JOIN_DEADLINE_MS + allowance;
   let isChanged = false;
   try {
-    await procedure.step('check', (say) => {
+    await procedure.step('check', async (say) => {
       checkTicket(node, ticket);
+      await refuseUnfitNewcomer(node.hostname, ticket);
       say(`${node.hostname} is node ${ticket.nodeId} of the cluster ${ticket.clusterName}`);
     });
     if (ticket.engine === 'corosync') {
@@ -70,7 +75,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
       return files;
     });
     await procedure.step('stop', async (say) => {
-      node.files.noteJoin(ticket.nodeId);
+      node.files.noteJoin(ticket.nodeId, allowance);
       isChanged = true;
       await services.stop('pmxcfs');
       say('stopped');
@@ -100,13 +105,13 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
     });
     const begun = node.clock.monotonic();
     await procedure.step('member', async (say) => {
-      const ring = await waitFor(node, watcher.signal, JOIN_DEADLINE_MS, 'this node did not become a member', () =>
+      const ring = await waitFor(node, watcher.signal, withinMs, 'this node did not become a member', () =>
         lookForMembership(node, ticket.nodeId),
       );
       say(`member of ring ${ring}`);
     });
     await procedure.step('sync', async (say) => {
-      const left = Math.max(JOIN_DEADLINE_MS - (node.clock.monotonic() - begun), 10_000);
+      const left = Math.max(withinMs - (node.clock.monotonic() - begun), 10_000);
       const entries = await waitFor(node, watcher.signal, left, 'the tree was not in sync', async () => {
         const tree = await node.tree.status();
         if (tree === null) return { missing: 'pmxcfs does not answer' };

@@ -18,16 +18,19 @@ import type { Surroundings } from './surroundings.ts';
 
 type Traffic = NonNullable<Match['traffic']>;
 
+const SCTP = 132;
+
 export const LOGGED_IN = 'SSH is always let through from where an administrator has logged in.';
 const ICMP_WHY = 'The ICMP and IGMP that a network needs are always let through.';
-const NEIGHBOURS = 'IPv6 neighbours and routers are let through (ndp).';
+export const NEIGHBOURS = 'IPv6 neighbours and routers are let through (ndp).';
 const OWN_ADDRESS = "The answers about this node's own address (DHCP) are always let through.";
 export const CLUSTER = 'Cluster traffic is always let through.';
 const VOTES = 'The nodes of a cluster are always let through to their witness.';
 /** The port of the witness, for both engines. */
 const WITNESS_PORT = 5403;
 
-const [IGMP, ICMP_TYPES] = [2, { [ICMP]: [3, 4, 11, 12], [ICMPV6]: [1, 2, 3, 4, 130, 131, 132, 143] }];
+export const IGMP = 2;
+const ICMP_TYPES = { [ICMP]: [3, 4, 11, 12], [ICMPV6]: [1, 2, 3, 4, 130, 131, 132, 143] };
 const NEIGHBOUR_TYPES = [133, 134, 135, 136, 137];
 
 export const port = (number: number): PortRange => ({ first: number, last: number });
@@ -79,6 +82,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
     { traffic: traffic(UDP, { toPorts: around.clusterPorts }) },
     { traffic: traffic(TCP, { toPorts: [...around.clusterPorts, ...ssh] }) },
   ];
+  const sctp = { traffic: traffic(SCTP, { toPorts: around.clusterPorts }) };
   const everyWay = (['in', 'out'] as const).flatMap((direction) => [
     ...[ICMP, ICMPV6].flatMap((protocol) =>
       (ICMP_TYPES[protocol] ?? []).map((icmpType) =>
@@ -90,6 +94,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
       ? NEIGHBOUR_TYPES.map((icmpType) => given(direction, NEIGHBOURS, { traffic: traffic(ICMPV6, { icmpType }) }))
       : []),
     given(direction, CLUSTER, { ...ring, ...(direction === 'in' ? fromNear : toNear) }),
+    ...(around.usesSctp ? [given(direction, CLUSTER, { ...sctp, ...(direction === 'in' ? fromNear : toNear) })] : []),
     given(direction, CLUSTER, { ...others, ...(direction === 'in' ? fromNodes : toNodes) }),
   ]);
   const dhcp = (direction: Direction, [v4, v6]: readonly [number, number], [to4, to6]: readonly [number, number]) => [

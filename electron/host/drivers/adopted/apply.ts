@@ -17,6 +17,8 @@ import { digestOf, survey, whyNotChanged, type Ground, type GroundNode } from '.
 import type { TrialTexts } from './trial/file-state.ts';
 import { confirmTrial, revertTrial } from './trial/trial-end.ts';
 import { awaitConfirmation, runTrial, trialSteps } from './trial/trial.ts';
+import { whyNotWhileArmed } from './pacemaker/self-reset.ts';
+import { until } from './wait.ts';
 
 const fileOf = (text: string): ConfFile => ({ text, digest: digestOf(text), configVersion: versionOf(text) });
 
@@ -54,7 +56,7 @@ export async function planAdoptedConf(
   const records = history.of(ground.view.name);
   const plan = planAdopted(ground, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
-  const [sbd, fencing] = await Promise.all([askSbd(ground), askFencing(ground.manager, ground.nodes[0])]);
+  const [sbd, fencing] = await Promise.all([askSbd(ground), askFencing(ground)]);
   const { refusal, warnings } = await judgeReset(ground, stepOf(ground, plan.value), sbd);
   if (refusal !== null) throw new Error(refusal);
   return {
@@ -77,6 +79,9 @@ export async function applyAdopted(
   if (digestOf(ground.present) !== plan.baseDigest) throw new Error(words.confHasChanged);
   const where = ground.nodes[0]?.name ?? ground.view.name;
   const disarm = order.disarmHa === true ? (fencing?.disarm ?? null) : null;
+  const staysArmed = ground.manager === 'proxmox' && fencing !== null && disarm === null;
+  const reset = staysArmed ? whyNotWhileArmed(ground, stepOf(ground, plan)) : null;
+  if (reset !== null) throw new Error(reset);
   const procedure = new Procedure(trialSteps(ground, plan, disarm), {
     onStep: (step) => watch.onStep({ ...step, where }),
     signal: watch.signal,
@@ -185,18 +190,29 @@ export async function confirmAdopted(
   ended('confirmed', '', by);
   await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
   const stays = words.confStays(nodes.map(({ name }) => name));
-  return meta.disarmed ? `${stays} ${words.haArmedAgain}` : stays;
+  return meta.disarmed ? `${stays} ${await untilArmed(ground)}` : stays;
 }
 
-/** Takes back what is not confirmed. Resolves to what the nodes have afterwards. */
+/** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
+const ARMED_MS = 60_000;
+
+/** The watchdogs arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
+const untilArmed = (ground: Ground): Promise<string> =>
+  until(ARMED_MS, async () => ((await askFencing(ground)) === null ? words.haNotArmedYet : null)).then(
+    () => words.haArmedAgain,
+    () => words.haNotArmedYet,
+  );
+
+/** Takes back what is not confirmed. Resolves to what the nodes have afterwards, and rejects with that unless all are back. */
 export async function revertAdopted(
   fleet: Fleet,
   history: AdoptedHistory,
   clusterId: string,
   by: string,
 ): Promise<string> {
-  const { meta, texts, nodes, ended } = await openTrial(fleet, history, clusterId);
-  const { now } = await revertTrial(meta.id, words.rolledBackBy(by), nodes, texts);
+  const { meta, texts, ground, nodes, ended } = await openTrial(fleet, history, clusterId);
+  const { now, isBack } = await revertTrial(meta.id, words.rolledBackBy(by), nodes, texts);
   ended('reverted', `${words.rolledBackBy(by)} ${now}`, by);
-  return now;
+  if (!isBack) throw new Error(words.notRolledBack(now));
+  return meta.disarmed ? `${now} ${await untilArmed(ground)}` : now;
 }

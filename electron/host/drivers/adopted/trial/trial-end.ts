@@ -2,7 +2,7 @@
 import type { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { Ground, GroundNode } from '../survey.ts';
-import { type TrialTexts, whereabouts } from './file-state.ts';
+import { type TrialTexts, whereabouts, isRolledBack } from './file-state.ts';
 import type { WatchdogSettings } from './rollback-timer.ts';
 import { TrialOver } from './trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
@@ -28,6 +28,7 @@ const BACK_MS = 90_000;
  */
 export async function confirmTrial(id: string, nodes: readonly Pick<GroundNode, 'host' | 'name'>[]): Promise<void> {
   await onAll(nodes, ({ host }) => host.extend(id, 60, 'confirm'));
+  await onAll(nodes, ({ host }) => host.seeRingWhole(id));
   const results = await Promise.allSettled(nodes.map(({ host }) => retried(3, () => host.confirm(id))));
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   if (failed.length > 0) {
@@ -43,7 +44,7 @@ export async function revertTrial(
   reason: string,
   nodes: readonly Told[],
   texts: TrialTexts,
-): Promise<{ readonly did: readonly string[]; readonly now: string }> {
+): Promise<{ readonly did: readonly string[]; readonly now: string; readonly isBack: boolean }> {
   const did = await Promise.all(
     nodes.map(({ host, name }) => host.revert(id, reason, BACK_MS).then((words) => `${name}: ${words}`, messageOf)),
   );
@@ -52,7 +53,7 @@ export async function revertTrial(
   );
   const known = nodes.filter(({ name }) => seen.some((one) => one.name === name && one.facts !== null));
   await Promise.allSettled(known.map(({ host }) => host.release(id)));
-  return { did, now: whereabouts(seen, texts) };
+  return { did, now: whereabouts(seen, texts), isBack: isRolledBack(seen, texts) };
 }
 
 /** Has every node go back, as a step of the way back. Resolves to what they have afterwards. */
