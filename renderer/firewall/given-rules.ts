@@ -19,7 +19,7 @@ export const tellingNode = (nodes: readonly NodeFirewall[], shown: string | null
 
 export function givenRules(
   texts: FirewallTexts,
-  { adopted, members }: ClusterView,
+  { capabilities, members }: ClusterView,
   telling: NodeFirewall | null,
 ): GivenRules {
   const usual: Surroundings = {
@@ -32,7 +32,7 @@ export function givenRules(
     localNetwork: [],
   };
   const plan = draftPlan(texts, telling?.surroundings ?? usual);
-  const all = rulesInForce(adopted?.manager === 'proxmox' ? asOnProxmox(plan, texts) : plan);
+  const all = rulesInForce(capabilities.firewall === 'pve-firewall' ? asOnProxmox(plan, texts) : plan);
   const of = (wanted: RuleInForce['kind']): RuleInForce[] => all.filter(({ kind }) => kind === wanted);
   return { node: telling?.node ?? null, first: of('first'), last: of('last') };
 }

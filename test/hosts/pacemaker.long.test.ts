@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../agent/node/wait.ts';
 import { NODE_SHELL } from '../../electron/host/inspect/node-shell.ts';
-import { PACEMAKER_STOP_S, STOP_SHELL } from '../../electron/host/drivers/adopted/stop-shell.ts';
+import { PACEMAKER_STOP_S, STOP_SHELL } from '../../electron/host/drivers/adopted/pacemaker/stop-shell.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';

@@ -5,7 +5,12 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { keepOwnFiles, nameOwnFiles, newMark, restoreOwnFiles } from '../../electron/host/drivers/adopted/own-files.ts';
+import {
+  keepOwnFiles,
+  nameOwnFiles,
+  newMark,
+  restoreOwnFiles,
+} from '../../electron/host/drivers/adopted/pacemaker/own-files.ts';
 
 /** Runs these scripts in a folder that has a corosync.conf. Returns the texts of all files in it. */
 function after(...scripts: readonly string[]): Record<string, string> {

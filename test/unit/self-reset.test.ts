@@ -25,8 +25,9 @@ import {
 import { fencingTimes } from '../../agent/pacemaker/fencing/times.ts';
 import type { Result } from '../../agent/result.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
-import { fencingOfPacemaker, withSbd } from '../../electron/host/drivers/adopted/fencing.ts';
-import { whyNotWhileArmed } from '../../electron/host/drivers/adopted/pacemaker/self-reset.ts';
+import { withSbd } from '../../electron/host/drivers/adopted/fencing.ts';
+import { fencingOfPacemaker } from '../../electron/host/drivers/adopted/pacemaker/fencing.ts';
+import { whyNotWhileArmed } from '../../electron/host/drivers/adopted/self-reset.ts';
 import { patienceS } from '../../electron/host/drivers/adopted/trial/patience.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 

@@ -11,13 +11,12 @@ import type { TrialMeta } from '../../inspect/trial-state.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory, BegunApply } from '../../task-log/adopted-history.ts';
 import { askFencing, withSbd, type Fencing } from './fencing.ts';
-import { askSbd, judgeReset, stepOf } from './pacemaker/self-reset.ts';
 import { planAdopted } from './plan.ts';
+import { askSbd, judgeReset, stepOf, whyNotWhileArmed } from './self-reset.ts';
 import { digestOf, survey, whyNotChanged, type Ground, type GroundNode } from './survey.ts';
 import type { TrialTexts } from './trial/file-state.ts';
 import { confirmTrial, revertTrial } from './trial/trial-end.ts';
 import { awaitConfirmation, runTrial, trialSteps } from './trial/trial.ts';
-import { whyNotWhileArmed } from './pacemaker/self-reset.ts';
 import { until } from './wait.ts';
 
 const fileOf = (text: string): ConfFile => ({ text, digest: digestOf(text), configVersion: versionOf(text) });

@@ -5,12 +5,20 @@
 import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';
 import { refused, type ClusterDriver } from '../driver.ts';
-import { preflightAdopted } from './add-node.ts';
 import { confirmAdopted, openAdopted, revertAdopted } from './apply.ts';
-import { applyConf, expectVotes, join, planConf, removeNodes, theOnlyHost } from './operations.ts';
+import { applyConf, planConf } from './operations.ts';
 
 /** These differ for every kind of software. */
-type Own = 'askBeforeStop' | 'haState' | 'pauseHa' | 'standby';
+type Own =
+  | 'askBeforeStop'
+  | 'expectVotes'
+  | 'haState'
+  | 'join'
+  | 'pauseHa'
+  | 'planRemoval'
+  | 'preflightJoin'
+  | 'removeNodes'
+  | 'standby';
 
 export const adoptedDriver: Omit<ClusterDriver, Own> = {
   capabilities: {
@@ -49,13 +57,6 @@ export const adoptedDriver: Omit<ClusterDriver, Own> = {
   moveEngine: refused(words.engineIsNotOurs),
   restartEngine: refused(words.engineIsNotOurs),
   bringBack: refused(() => words.isNotStranded),
-  expectVotes,
-
-  preflightJoin: ({ fleet }, clusterId, hostIds) =>
-    preflightAdopted(fleet, clusterId, theOnlyHost(fleet, clusterId, hostIds)),
-  join,
-  planRemoval: async () => null,
-  removeNodes,
   dissolve: refused(words.engineIsNotOurs),
   upgradeAgents: refused(words.engineIsNotOurs),
   planWitness: refused(words.engineIsNotOurs),

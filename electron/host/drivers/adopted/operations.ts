@@ -1,15 +1,15 @@
 /** The procedures on an adopted cluster, as operations with live steps where they take time. */
 import { words } from '../../../words/index.ts';
-import type { ApplyOrder, ConfPlan } from '../../api.ts';
+import type { ApplyOrder, ClusterMember, ConfPlan } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import type { DriverContext } from '../driver.ts';
+import type { ClusterDriver, DriverContext } from '../driver.ts';
 import { followTrial } from '../follow-trial.ts';
-import { joinAdopted } from './add-node.ts';
 import { applyAdopted, planAdoptedConf } from './apply.ts';
-import { expectVotesAdopted, removeAdopted } from './remove-node.ts';
-import { survey } from './survey.ts';
+import type { PreparedJoin } from './new-node.ts';
+import { survey, whyNotChanged, type Ground } from './survey.ts';
+import type { Watch } from './watch.ts';
 
 export async function planConf(
   { fleet, history }: DriverContext,
@@ -43,25 +43,24 @@ export function applyConf({ fleet, history, operations }: DriverContext, cluster
   );
 }
 
-export async function expectVotes(
-  { fleet }: DriverContext,
-  clusterId: string,
-  hostId: string,
-  votes: number,
-): Promise<void> {
-  const ground = await survey(fleet, clusterId);
-  const node = ground.nodes.find(({ link }) => link.id === hostId);
-  if (node === undefined) throw new Error(words.nodeUnreachable);
-  await expectVotesAdopted(ground, node.nodeId, votes);
-}
-
-export function theOnlyHost(fleet: Fleet, clusterId: string, hostIds: readonly string[]): RemoteHost {
+function theOnlyHost(fleet: Fleet, clusterId: string, hostIds: readonly string[]): RemoteHost {
   const [hostId] = hostIds;
   if (hostId === undefined || hostIds.length > 1) throw new Error(words.joinOneByOne(fleet.cluster(clusterId).name));
   return fleet.host(hostId);
 }
 
-export function join(context: DriverContext, clusterId: string, hostIds: readonly string[]): string {
+/** Finds obstacles, and describes the node as it would be. Changes nothing. */
+type Prepare = (fleet: Fleet, clusterId: string, link: RemoteHost) => Promise<PreparedJoin>;
+
+export const joinThrough = (prepare: Prepare): Pick<ClusterDriver, 'join' | 'preflightJoin'> => ({
+  preflightJoin: async ({ fleet }, clusterId, hostIds) => {
+    const { checks, nodeId, addresses } = await prepare(fleet, clusterId, theOnlyHost(fleet, clusterId, hostIds));
+    return { checks, places: [{ nodeId, addresses }], apart: null };
+  },
+  join: (context, clusterId, hostIds) => join(context, clusterId, hostIds, prepare),
+});
+
+function join(context: DriverContext, clusterId: string, hostIds: readonly string[], prepare: Prepare): string {
   const { fleet, operations } = context;
   const { name } = fleet.cluster(clusterId);
   const link = theOnlyHost(fleet, clusterId, hostIds);
@@ -74,33 +73,45 @@ export function join(context: DriverContext, clusterId: string, hostIds: readonl
       locks: [clusterId, link.id],
       clusterId,
       hostIds: [link.id],
-      again: () => join(context, clusterId, hostIds),
+      again: () => join(context, clusterId, hostIds, prepare),
     },
-    ({ step, signal }) => joinAdopted(fleet, clusterId, link, { onStep: step, signal, author: author() }),
+    async ({ step, signal }) => {
+      const { checks, run } = await prepare(fleet, clusterId, link);
+      const failed = checks.filter(({ state }) => state === 'fail');
+      if (failed.length > 0) throw new Error(failed.map(({ title, detail }) => `${title}: ${detail}`).join(' '));
+      await run({ onStep: step, signal, author: author() });
+    },
   );
 }
 
-export function removeNodes(
-  { fleet, operations }: DriverContext,
-  clusterId: string,
-  nodeIds: readonly number[],
-): string {
-  const { name, members } = fleet.cluster(clusterId);
-  const [nodeId] = nodeIds;
-  if (nodeId === undefined || nodeIds.length > 1) throw new Error(words.removeOneByOne(name));
-  const member = members.find((one) => one.nodeId === nodeId);
-  const node = member?.name ?? words.node(nodeId);
-  const hostId = member?.hostId ?? null;
-  return operations.start(
-    {
-      kind: 'remove-node',
-      title: words.removeNode(node, name),
-      result: words.nodeRemoved(node, name),
-      cancellable: true,
-      locks: [clusterId],
-      clusterId,
-      ...(hostId === null ? {} : { hostIds: [hostId] }),
-    },
-    ({ step, signal }) => removeAdopted(fleet, clusterId, nodeId, { onStep: step, signal, author: author() }),
-  );
-}
+type Remove = (fleet: Fleet, ground: Ground, member: ClusterMember, watch: Watch) => Promise<void>;
+
+export const removalThrough =
+  (remove: Remove): ClusterDriver['removeNodes'] =>
+  ({ fleet, operations }, clusterId, nodeIds) => {
+    const { name, members } = fleet.cluster(clusterId);
+    const [nodeId] = nodeIds;
+    if (nodeId === undefined || nodeIds.length > 1) throw new Error(words.removeOneByOne(name));
+    const member = members.find((one) => one.nodeId === nodeId);
+    const node = member?.name ?? words.node(nodeId);
+    const hostId = member?.hostId ?? null;
+    return operations.start(
+      {
+        kind: 'remove-node',
+        title: words.removeNode(node, name),
+        result: words.nodeRemoved(node, name),
+        cancellable: true,
+        locks: [clusterId],
+        clusterId,
+        ...(hostId === null ? {} : { hostIds: [hostId] }),
+      },
+      async ({ step, signal }) => {
+        const ground = await survey(fleet, clusterId);
+        const leaving = ground.view.members.find((one) => one.nodeId === nodeId);
+        if (leaving === undefined) throw new Error(words.noSuchNode(ground.view.name, nodeId));
+        const why = whyNotChanged(ground);
+        if (why !== null) throw new Error(why);
+        await remove(fleet, ground, leaving, { onStep: step, signal, author: author() });
+      },
+    );
+  };

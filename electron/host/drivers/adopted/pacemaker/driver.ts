@@ -3,26 +3,34 @@ import { words } from '../../../../words/index.ts';
 import { askForecast } from '../../../inspect/ask-forecast.ts';
 import { refused, type ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
+import { expectVotesThrough } from '../expect-votes.ts';
 import { membersOf } from '../members.ts';
+import { joinThrough, removalThrough } from '../operations.ts';
 import { pauseHa } from '../pause-ha.ts';
 import { standbyThrough } from '../standby.ts';
+import { prepareCorosyncJoin } from './add-node.ts';
 import { askPacemakerHa, NO_HA, pacemakerHa } from './ha.ts';
+import { removeOnTrial } from './remove-node.ts';
 import { requestPacemakerStandby } from './standby.ts';
 
 export const pacemakerDriver: ClusterDriver = {
   ...adoptedDriver,
   capabilities: { ...adoptedDriver.capabilities, standbyBy: 'Pacemaker' },
+  expectVotes: expectVotesThrough('corosync-quorumtool -e'),
+  ...joinThrough(prepareCorosyncJoin),
+  planRemoval: async () => null,
+  removeNodes: removalThrough(removeOnTrial),
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, true),
   haState: ({ fleet }, clusterId) => pacemakerHa(fleet, clusterId),
   pauseHa: ({ fleet }, clusterId, isPaused) => pauseHa('pacemaker', () => askPacemakerHa(fleet, clusterId), isPaused),
   standby: standbyThrough(requestPacemakerStandby),
 };
 
+/** Joins, removals and standby look at the nodes anew, and leave out the steps for Pacemaker where there is none. */
 export const corosyncAloneDriver: ClusterDriver = {
-  ...adoptedDriver,
+  ...pacemakerDriver,
+  capabilities: adoptedDriver.capabilities,
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, false),
   haState: async () => NO_HA,
   pauseHa: refused(() => words.noHaRuns),
-  // It looks at the nodes anew, so it also finds a Pacemaker that was installed a moment ago.
-  standby: pacemakerDriver.standby,
 };

@@ -4,8 +4,11 @@ import { sanitized } from '../../../agent/received.ts';
 import { author } from '../../../author.ts';
 import { refused, type ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
+import { expectVotesThrough } from '../expect-votes.ts';
+import { joinThrough, removalThrough } from '../operations.ts';
 import { pauseHa } from '../pause-ha.ts';
 import { standbyThrough } from '../standby.ts';
+import { prepareProxmoxJoin } from './add-node.ts';
 import { bringBack } from './bring-back.ts';
 import { changeGuests } from './change-guest.ts';
 import { applyProxmoxFirewall } from './firewall-operation.ts';
@@ -15,7 +18,7 @@ import { guestsOnProxmox } from './guests.ts';
 import { askProxmoxHa } from './ha.ts';
 import { askProxmox } from './may-stop.ts';
 import { openGuestConsole, openGuestScreen } from './open-guest.ts';
-import { planRemoval } from './remove-node.ts';
+import { planRemoval, removeProxmox } from './remove-node.ts';
 import { requestProxmoxStandby } from './standby.ts';
 
 export const proxmoxDriver: ClusterDriver = {
@@ -32,7 +35,10 @@ export const proxmoxDriver: ClusterDriver = {
   },
 
   bringBack,
+  expectVotes: expectVotesThrough('pvecm expected'),
+  ...joinThrough(prepareProxmoxJoin),
   planRemoval,
+  removeNodes: removalThrough((_fleet, ground, { name, nodeId }, watch) => removeProxmox(ground, nodeId, name, watch)),
   askBeforeStop: async ({ fleet }, clusterId, { name }) => sanitized(await askProxmox(fleet, clusterId, name)),
 
   firewall: ({ fleet }, clusterId) => firewallState(fleet, clusterId),

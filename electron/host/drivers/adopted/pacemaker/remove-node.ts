@@ -1,39 +1,32 @@
 /**
  * Takes a node out of an adopted cluster for good: Corosync is stopped there first, the others see it gone, and then
- * load a file without it, on trial. On Proxmox VE its own pvecm does it, and the node must be off (the manual's rule).
+ * load a file without it, on trial.
  */
 import { hostname } from 'node:os';
-import { removeNode } from '../../../../agent/conf/index.ts';
-import { Procedure, type Say } from '../../../../agent/procedure.ts';
-import { messageOf } from '../../../../agent/result.ts';
-import { quote } from '../../../../agent/shell-word.ts';
-import { words } from '../../../words/index.ts';
-import type { ApplyPlan } from '../../api.ts';
-import type { Fleet } from '../../fleet/fleet.ts';
-import { judgeReset, stepOf } from './pacemaker/self-reset.ts';
-import { onNodeWithHa } from './fencing.ts';
-import { planAdopted, whyNoReloadAdopted } from './plan.ts';
-import { removeProxmox } from './proxmox/remove-node.ts';
+import { removeNode } from '../../../../../agent/conf/index.ts';
+import { Procedure, type Say } from '../../../../../agent/procedure.ts';
+import { messageOf } from '../../../../../agent/result.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
+import { words } from '../../../../words/index.ts';
+import type { ApplyPlan, ClusterMember } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { onNodeWithHa } from '../fencing.ts';
+import { planAdopted, whyNoReloadAdopted } from '../plan.ts';
+import { judgeReset, stepOf } from '../self-reset.ts';
+import { digestOf, survey, type Ground, type GroundNode } from '../survey.ts';
+import { confirmTrial } from '../trial/trial-end.ts';
+import { runTrial, trialSteps } from '../trial/trial.ts';
+import { firstMissing, until } from '../wait.ts';
+import type { Watch } from '../watch.ts';
 import { PACEMAKER_STOP_S, STOP_SHELL } from './stop-shell.ts';
-import { digestOf, survey, whyNotChanged, type Ground, type GroundNode } from './survey.ts';
-import { confirmTrial } from './trial/trial-end.ts';
-import { runTrial, trialSteps } from './trial/trial.ts';
-import { firstMissing, until } from './wait.ts';
-import type { Watch } from './watch.ts';
 
 /** Corosync takes a clean leave note of within a second; a dead node up to 17 s (measured on nine). */
 const GONE_MS = 30_000;
 
 /** Rejects with a sentence; a node that was stopped for it is started again. */
-export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {
-  const ground = await survey(fleet, clusterId);
-  const member = ground.view.members.find((one) => one.nodeId === nodeId);
-  if (member === undefined) throw new Error(words.noSuchNode(ground.view.name, nodeId));
-  const { name } = member;
-  const why = whyNotChanged(ground);
-  if (why !== null) throw new Error(why);
+export async function removeOnTrial(fleet: Fleet, ground: Ground, member: ClusterMember, watch: Watch): Promise<void> {
+  const { name, nodeId } = member;
   const leaving = ground.nodes.find((node) => node.nodeId === nodeId) ?? null;
-  if (ground.manager === 'proxmox') return removeProxmox(ground, nodeId, name, watch);
   const waits = whyNoReloadAdopted(ground, digestOf);
   if (waits !== null) throw new Error(waits);
   const staying = ground.nodes.filter((node) => node.nodeId !== nodeId);
@@ -81,7 +74,7 @@ export async function removeAdopted(fleet: Fleet, clusterId: string, nodeId: num
       return say(pausesQuorum ? words.stoppedWithoutQuorum : 'stopped');
     });
     await procedure.step('gone', () => until(GONE_MS, () => stillSeen(staying, nodeId, name)));
-    const after = await survey(fleet, clusterId);
+    const after = await survey(fleet, ground.view.id);
     const plan = await planned(after, nodeId);
     const order = { plan, author: watch.author, leader: hostname(), confirmWithinMs: 120_000, without: [nodeId] };
     const trial = await runTrial(after, order, procedure, watch.signal);
@@ -157,16 +150,3 @@ const stillSeen = (staying: readonly GroundNode[], nodeId: number, name: string)
   firstMissing(staying, (node, _facts, { members }) =>
     members.some((one) => one.nodeId === nodeId && one.state === 'member') ? words.stillSees(node.name, name) : null,
   );
-
-/** votequorum's `expected`, on one node and with it in its part of the cluster. */
-export async function expectVotesAdopted(ground: Ground, nodeId: number, votes: number): Promise<void> {
-  const node = ground.nodes.find((one) => one.nodeId === nodeId);
-  if (node === undefined) throw new Error(words.nodeUnreachable);
-  const command = ground.manager === 'proxmox' ? `pvecm expected ${votes}` : `corosync-quorumtool -e ${votes}`;
-  await node.host.shell(`limited 10 ${command} 2>&1`, 20_000);
-  await until(5_000, async () => {
-    const expected = (await node.link.inspect())?.quorum?.votes?.expected;
-    if (expected === undefined) return words.silentNode(node.name);
-    return expected === votes ? null : words.stillExpects(node.name, expected);
-  });
-}

@@ -1,20 +1,20 @@
 /** Holds a change of an adopted cluster against the watchdogs of its nodes. */
-import { type ConfStep, quorumRisk, type Ring } from '../../../../../agent/pacemaker/fencing/quorum-risk.ts';
-import { readSbd, SBD_SHELL, secondsOf, type Sbd } from '../../../../../agent/pacemaker/fencing/sbd.ts';
-import { whyNoNewcomer } from '../../../../../agent/pacemaker/fencing/newcomer.ts';
+import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/pacemaker/fencing/quorum-risk.ts';
+import { readSbd, SBD_SHELL, secondsOf, type Sbd } from '../../../../agent/pacemaker/fencing/sbd.ts';
+import { whyNoNewcomer } from '../../../../agent/pacemaker/fencing/newcomer.ts';
 import {
   judgeProxmoxReset,
   judgeSelfReset,
   whyRollbackTooLate,
   type NodeSbd,
   type Verdict,
-} from '../../../../../agent/pacemaker/fencing/self-reset.ts';
-import type { ApplyPlan, Check } from '../../../api.ts';
-import { askFencing } from '../fencing.ts';
-import type { Ground } from '../survey.ts';
-import { patienceS } from '../trial/patience.ts';
-import type { TrialHost } from '../trial/trial-host.ts';
-import { words } from '../../../../words/index.ts';
+} from '../../../../agent/pacemaker/fencing/self-reset.ts';
+import type { ApplyPlan, Check } from '../../api.ts';
+import { askFencing } from './fencing.ts';
+import type { Ground } from './survey.ts';
+import { patienceS } from './trial/patience.ts';
+import type { TrialHost } from './trial/trial-host.ts';
+import { words } from '../../../words/index.ts';
 
 const ASK_MS = 30_000;
 

@@ -1,0 +1,221 @@
+/**
+ * Takes a host into an adopted cluster, with Corosync's own means: the members load a file that names it, on trial;
+ * then it gets the same file and the key, and starts.
+ */
+import { hostname } from 'node:os';
+import { addNode, model, parse, removeKey } from '../../../../../agent/conf/index.ts';
+import { checkPlainName } from '../../../../../agent/conf/valid-names.ts';
+import { Procedure } from '../../../../../agent/procedure.ts';
+import { messageOf, type Result } from '../../../../../agent/result.ts';
+import { words } from '../../../../words/index.ts';
+import type { ApplyPlan, Check } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import type { RemoteHost } from '../../../fleet/remote-host.ts';
+import type { AdoptedFacts } from '../../../inspect/facts.ts';
+import { describeNewNode, reachesMembers, type NewNode, type PreparedJoin } from '../new-node.ts';
+import { planAdopted } from '../plan.ts';
+import { resetChecks, stepOf } from '../self-reset.ts';
+import { digestOf, type Ground } from '../survey.ts';
+import { confirmTrial, takeBack } from '../trial/trial-end.ts';
+import { TrialHost } from '../trial/trial-host.ts';
+import { holdTrial, runTrial, trialSteps } from '../trial/trial.ts';
+import { notSeen, until } from '../wait.ts';
+import type { Watch } from '../watch.ts';
+import { pacemakerHa } from './ha.ts';
+import { keepOwnFiles, nameOwnFiles, newMark, restoreOwnFiles } from './own-files.ts';
+import { PACEMAKER_STOP_S } from './stop-shell.ts';
+
+/** How long a new node may take to be seen by all: Corosync needs up to 8 s for a ring of nine (measured). */
+const SEEN_MS = 45_000;
+/** Pacemaker may first wait 20 s for a controller (dc-deadtime). */
+const PACEMAKER_MS = 90_000;
+
+export async function prepareCorosyncJoin(fleet: Fleet, clusterId: string, link: RemoteHost): Promise<PreparedJoin> {
+  const node = await describeNewNode(fleet, clusterId, link);
+  const { addresses, facts, ground, host, name, nodeId } = node;
+  const checks = [...node.checks, ...managerChecks(ground, facts, name), await reachesMembers(node)];
+  const planned = checks.some(({ state }) => state === 'fail') ? null : planAddition(ground, name, nodeId, addresses);
+  if (planned !== null) checks.push(changeCheck(ground, planned, name));
+  if (planned?.ok === true) {
+    const startsPacemaker = facts?.versions.packages.has('pacemaker') ?? false;
+    checks.push(...(await resetChecks(ground, stepOf(ground, planned.value), { host, startsPacemaker })));
+  }
+  const run = async (watch: Watch): Promise<void> => {
+    if (planned?.ok !== true) throw new Error(words.cannotBePlanned);
+    await joinOnTrial(fleet, link, node, planned.value, watch);
+  };
+  return { nodeId, addresses, checks, run };
+}
+
+function planAddition(
+  ground: Ground,
+  name: string,
+  nodeId: number,
+  addresses: NewNode['addresses'],
+): Result<ApplyPlan, string> {
+  const valid = checkPlainName(name);
+  if (!valid.ok) return valid;
+  const added = addNode(ground.present, { nodeId, name, votes: 1, addresses });
+  if (!added.ok) return added;
+  // votequorum(5): two_node is for two.
+  const text = model(parse(ground.present)).quorum.twoNode ? removeKey(added.value, 'quorum', 'two_node') : added.value;
+  const wanted = { text, baseDigest: digestOf(ground.present), editedMs: null, joining: [nodeId] };
+  return planAdopted(ground, wanted, [], digestOf);
+}
+
+/** With one node, both are needed afterwards: from the moment it loads the file until the second one is there. */
+const pausesQuorum = ({ status }: Pick<Ground, 'status'>, { text }: ApplyPlan): boolean => {
+  const { nodelist, quorum } = model(parse(text));
+  const votes = nodelist.reduce((sum, node) => sum + node.votes, 0);
+  return !quorum.twoNode && status.quorum.totalVotes < Math.floor((quorum.expectedVotes ?? votes) / 2) + 1;
+};
+
+function changeCheck(ground: Ground, planned: Result<ApplyPlan, string>, name: string): Check {
+  const check = { id: 'change', title: words.canTakeNode };
+  if (!planned.ok) return { ...check, state: 'fail', detail: planned.error };
+  const { method, version } = planned.value;
+  if (method === 'reload' && pausesQuorum(ground, planned.value)) {
+    const detail = words.pausesQuorum(version, name);
+    return { ...check, state: 'warn', detail };
+  }
+  return method === 'reload'
+    ? { ...check, state: 'pass', detail: words.loadsVersion(version) }
+    : {
+        ...check,
+        state: 'warn',
+        detail: words.restartsForVersion(version),
+      };
+}
+
+function managerChecks({ manager }: Ground, facts: AdoptedFacts | null, name: string): Check[] {
+  if (facts?.manager === 'proxmox') {
+    const detail = words.joinsProxmoxOnly(name);
+    return [{ id: 'foreign', title: words.inNoSoftware, state: 'fail', detail }];
+  }
+  if (manager === 'pacemaker' && facts?.versions.packages.has('pacemaker') !== true) {
+    return [
+      {
+        id: 'pacemaker',
+        title: words.pacemakerInstalled,
+        state: 'warn',
+        detail: words.runsNoResources(name),
+      },
+    ];
+  }
+  return [];
+}
+
+async function joinOnTrial(
+  fleet: Fleet,
+  link: RemoteHost,
+  newcomer: NewNode,
+  plan: ApplyPlan,
+  watch: Watch,
+): Promise<void> {
+  const { ground, host, name } = newcomer;
+  const where = ground.nodes[0]?.name ?? '';
+  const own = new Set(['start', 'undo']);
+  const pacemaker = newcomer.facts?.versions.packages.has('pacemaker') ?? false;
+  const joinsPacemaker =
+    pacemaker && newcomer.facts?.systemd === true && ground.nodes.some(({ facts }) => facts.running.pacemaker);
+  const procedure = new Procedure(
+    [
+      ...trialSteps(ground, plan),
+      {
+        id: 'start',
+        title: words.startNewcomer(name),
+        command: 'systemctl enable --now corosync',
+      },
+      { id: 'verify', title: words.checkEveryMemberSees(name), command: 'corosync-quorumtool -l' },
+      { id: 'keep', title: words.confirmEverywhere, command: null },
+      ...(joinsPacemaker ? [{ id: 'pacemaker', title: words.checkPacemakerOn(name), command: 'crm_mon -1' }] : []),
+    ],
+    { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: own.has(step.id) ? name : where }) },
+  );
+  const quorumComesLater = pausesQuorum(ground, plan);
+  const order = { plan, author: watch.author, leader: hostname(), confirmWithinMs: 120_000, quorumComesLater };
+  const trial = await runTrial(ground, order, procedure, watch.signal);
+  let started = false;
+  const mark = newMark();
+  try {
+    await holdTrial(trial, 180);
+    await procedure.step('start', async (say) => {
+      const key = await authkey(ground);
+      started = true;
+      await startNewcomer(host, { text: plan.text, key, pacemaker, mark });
+      say(key === null ? words.confWithoutKey : words.confAndKey);
+    });
+    await procedure.step('verify', () => until(SEEN_MS, () => notSeen(trial.nodes, newcomer.nodeId, name)));
+    await procedure.step('keep', () => confirmTrial(trial.meta.id, trial.nodes));
+  } catch (error) {
+    const reason = messageOf(error);
+    const back = await takeBack(trial, reason, procedure);
+    const undone = started ? await undoNewcomer(host, mark, procedure) : '';
+    throw new Error(`${reason}${/[.!?]$/.test(reason) ? '' : '.'} ${back}${undone}`, { cause: error });
+  }
+  // When this fails the host's files keep their longer names. Nothing is lost.
+  await host.shell(`cd /etc/corosync && ${nameOwnFiles(mark)}`, 10_000).catch(() => undefined);
+  await Promise.all([...ground.nodes.map((node) => node.link), link].map((one) => one.inspect().catch(() => null)));
+  if (joinsPacemaker) await procedure.step('pacemaker', () => untilInPacemaker(fleet, ground.view.id, name));
+}
+
+/** The members' key in base64, or null where there is none. It goes through this app and is kept nowhere. */
+async function authkey({ nodes }: Ground): Promise<string | null> {
+  const host = nodes[0]?.host;
+  if (host === undefined) return null;
+  const key = await host.shell(
+    '[ -e /etc/corosync/authkey ] && base64 /etc/corosync/authkey | tr -d "\\n"; exit 0',
+    10_000,
+  );
+  return key === '' ? null : key;
+}
+
+async function startNewcomer(
+  host: TrialHost,
+  { text, key, pacemaker, mark }: { text: string; key: string | null; pacemaker: boolean; mark: string },
+): Promise<void> {
+  const stdin = `${Buffer.from(text, 'utf8').toString('base64')}\n${key ?? '-'}\n`;
+  const script = `set -e
+umask 077
+read -r conf
+read -r key
+cd /etc/corosync 2>/dev/null || { mkdir -p /etc/corosync && cd /etc/corosync; }
+${keepOwnFiles(mark)}
+printf %s "$conf" | base64 -d > corosync.conf.new && chmod 644 corosync.conf.new && mv -f corosync.conf.new corosync.conf
+if [ "$key" != - ]; then printf %s "$key" | base64 -d > authkey.new && chmod 400 authkey.new && mv -f authkey.new authkey; fi
+if [ -d /run/systemd/system ]; then
+  systemctl enable corosync 2>/dev/null || :
+  limited 90 systemctl restart corosync
+${pacemaker ? '  systemctl enable pacemaker 2>/dev/null || :\n  limited 90 systemctl start pacemaker' : ''}
+else
+  restart_engine
+fi
+pidof corosync >/dev/null || { echo 'Corosync did not start; its log says why'; exit 80; }`;
+  await host.shell(script, 150_000, stdin);
+}
+
+async function undoNewcomer(host: TrialHost, mark: string, procedure: Procedure): Promise<string> {
+  const planned = { id: 'undo', title: words.undoNewcomer(host.name), command: null };
+  const script = `if [ -d /run/systemd/system ]; then systemctl disable --now pacemaker corosync 2>/dev/null || systemctl stop corosync
+else limited 60 service corosync stop >/dev/null 2>&1; fi
+cd /etc/corosync || exit 0
+${restoreOwnFiles(mark)} || exit 82
+for _ in 1 2 3 4 5 6 7 8 9 10; do pidof corosync >/dev/null || exit 0; sleep 1; done
+echo 'Corosync does not stop'; exit 81`;
+  try {
+    await procedure.undo(planned, () => host.shell(script, (PACEMAKER_STOP_S + 120) * 1000));
+    return ` ${words.newcomerRestored(host.name)}`;
+  } catch (error) {
+    return ` ${words.newcomerNotRestored(host.name, messageOf(error))}`;
+  }
+}
+
+/** Pacemaker may end at once on the new node, although its start has succeeded. */
+async function untilInPacemaker(fleet: Fleet, clusterId: string, name: string): Promise<void> {
+  await until(PACEMAKER_MS, async () => {
+    const state = (await pacemakerHa(fleet, clusterId)).nodes.find((one) => one.name === name)?.state;
+    return state === 'online' || state === 'standby' || state === 'maintenance' ? null : words.notInPacemaker(name);
+  }).catch((error: unknown) => {
+    throw new Error(words.joinedWithoutPacemaker(name, messageOf(error)), { cause: error });
+  });
+}

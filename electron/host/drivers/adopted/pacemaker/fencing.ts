@@ -1,0 +1,40 @@
+/** Asks whether Pacemaker would reset a node that loses its quorum, or stop its resources. */
+import { words } from '../../../../words/index.ts';
+import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
+import type { GroundNode } from '../survey.ts';
+
+export async function askPacemakerFencing(node: GroundNode): Promise<Fencing | null> {
+  const said = await node.host.shell(
+    `limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || { echo 'Pacemaker does not answer'; exit 1; }
+property() { echo "$1=$(limited 8 crm_attribute --type crm_config --name "$1" --query --quiet 2>/dev/null)"; }
+echo "resources=$(limited 8 crm_resource --list-raw 2>/dev/null | grep -c .)"
+property maintenance-mode
+property stonith-enabled
+property fencing-enabled`,
+    ASK_FENCING_MS,
+  );
+  return fencingOfPacemaker(said);
+}
+
+/** Lines `resources=3`, `maintenance-mode=`, `stonith-enabled=false`; a property that is not set is empty. */
+export function fencingOfPacemaker(answer: string): Fencing | null {
+  const value = (name: string): string => new RegExp(`^${name}=(\\S*)$`, 'm').exec(answer)?.[1] ?? '';
+  const count = Number(value('resources'));
+  const before = value('maintenance-mode');
+  if (!(count > 0) || isTrue(before)) return null;
+  // Since Pacemaker 3.0.2 the option is called fencing-enabled (Pacemaker Explained, cluster options). A word that is no boolean
+  // counts as the default, true (cluster_options in lib/common/options.c).
+  const said = value('fencing-enabled') || value('stonith-enabled');
+  const fences = !isFalse(said);
+  return {
+    sentence: fences ? words.pacemakerResets(count) : words.pacemakerStops(count),
+    advice: null,
+    canDisarm: true,
+    disarm: { by: 'pacemaker', before: /^[A-Za-z0-9]*$/.test(before) ? before : '' },
+  };
+}
+
+/** crm_str_to_boolean (lib/common/strings.c of Pacemaker). */
+const isTrue = (value: string): boolean => /^(true|on|yes|y|1)$/i.test(value);
+
+const isFalse = (value: string): boolean => /^(false|off|no|n|0)$/i.test(value);
