@@ -22,14 +22,14 @@ export interface Standing {
   readonly systemd: boolean;
   /** Units that systemd knows, by name without `.service`, and their state (`active`, `failed`, ...). */
   readonly units: ReadonlyMap<string, string>;
-  /** Programs that a trial with a watchdog needs and that are not there. */
+  /** Programs that a trial with a rollback timer needs and that are not there. */
   readonly toolsMissing: readonly string[];
 }
 
 export interface AdoptedFacts extends Standing {
   /** By the host's own clock, milliseconds since 1970. */
   readonly clockMs: number;
-  /** Seconds since the host's boot; a watchdog counts in them. */
+  /** Seconds since the host's boot; a rollback timer counts in them. */
   readonly uptime: number;
   readonly major: Major | null;
   readonly manager: AdoptedManager;

@@ -1,4 +1,4 @@
-/** The trial that a host's watchdog keeps, as the host tells it. Pure. */
+/** The trial that a host's rollback timer keeps, as the host tells it. Pure. */
 import { z } from 'zod';
 
 const meta = z.object({
@@ -32,7 +32,7 @@ export interface TrialState {
   readonly decided: 'open' | 'confirmed' | 'reverted';
   /** Why it went back; '' while it has not. */
   readonly why: string;
-  /** The watchdog's report on its rollback; '' until then. */
+  /** The rollback timer's report on its rollback; '' until then. */
   readonly outcome: string;
 }
 

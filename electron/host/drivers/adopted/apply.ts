@@ -195,7 +195,7 @@ export async function confirmAdopted(
 /** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
 const ARMED_MS = 60_000;
 
-/** The watchdogs arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
+/** The rollback timers arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
 const untilArmed = (ground: Ground): Promise<string> =>
   until(ARMED_MS, async () => ((await askFencing(ground)) === null ? words.haNotArmedYet : null)).then(
     () => words.haArmedAgain,

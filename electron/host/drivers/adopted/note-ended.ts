@@ -8,7 +8,7 @@ import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import { sameSettings } from './trial/file-state.ts';
 import { TrialHost } from './trial/trial-host.ts';
 
-/** The watchdogs have gone back by then, in milliseconds after the time for a confirmation. */
+/** The rollback timers have gone back by then, in milliseconds after the time for a confirmation. */
 const SETTLED_MS = 10 * 60_000;
 
 /** Has a node remove the files of a trial whose end this app has recorded. */
@@ -21,7 +21,7 @@ export async function releaseEnded(history: AdoptedHistory, ssh: SshConnection, 
   await new TrialHost(hostname, 0, ssh).release(trial.meta.id).catch(() => undefined);
 }
 
-/** Records what a node's watchdog has ended, and what ended unseen. Resolves to a node's word that is new. */
+/** Records what a node's rollback timer has ended, and what ended unseen. Resolves to a node's word that is new. */
 export function noteEnded(
   history: AdoptedHistory,
   nodeName: string,

@@ -1,5 +1,5 @@
 /**
- * The part of a trial's watchdog that puts firewall files of Proxmox VE back. Pure: text only.
+ * The part of a trial's rollback timer that puts firewall files of Proxmox VE back. Pure: text only.
  *
  * Files in the trial's directory: `files` (a line for each: number, old SHA-256 or `none`, new one, path), and by that number
  * `before.N`, `undo.N` (the script of file-script.ts that restores it) and `mtime.N` (of the new file, as this node saw it).

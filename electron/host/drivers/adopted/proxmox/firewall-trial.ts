@@ -1,5 +1,5 @@
 /**
- * Puts firewall files of Proxmox VE on trial. The watchdog that guards a new corosync.conf is armed on every node first, so each
+ * Puts firewall files of Proxmox VE on trial. The rollback timer that guards a new corosync.conf is armed on every node first, so each
  * node restores the old files by its own clock.
  */
 import { createHash, randomUUID } from 'node:crypto';
@@ -132,7 +132,7 @@ async function check(
   { files }: FirewallChange,
   say: Say,
 ): Promise<{ edits: Edit[]; skipped: Set<string> }> {
-  // Rules that cut the ring would stay for good on a node without a watchdog.
+  // Rules that cut the ring would stay for good on a node without a rollback timer.
   const unguarded = status.members
     .filter(({ nodeId, state }) => state === 'member' && !nodes.some((node) => node.nodeId === nodeId))
     .map(({ name, nodeId }) => name ?? words.node(nodeId));

@@ -1,4 +1,4 @@
-/** How long a trial's watchdog lets a ring be without a node or without quorum. Pure. */
+/** How long a trial's rollback timer lets a ring be without a node or without quorum. Pure. */
 import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
 
 /** For the restart of a service on a busy machine, in seconds. */

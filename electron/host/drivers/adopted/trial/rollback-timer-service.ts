@@ -1,5 +1,5 @@
 /**
- * How a trial's watchdog is started, now and at the next boot, and how every trace of it is taken away: a unit of systemd,
+ * How a trial's rollback timer is started, now and at the next boot, and how every trace of it is taken away: a unit of systemd,
  * or an init script where there is no systemd. Pure: texts only.
  */
 import { TRIAL_DIRECTORY, TRIAL_PID } from '../../../inspect/node-shell.ts';
@@ -7,6 +7,7 @@ import { TRIAL_DIRECTORY, TRIAL_PID } from '../../../inspect/node-shell.ts';
 const NAME = 'ringmaster-trial';
 const UNIT_FILE = `/etc/systemd/system/${NAME}.service`;
 const INIT_SCRIPT = `/etc/init.d/${NAME}`;
+/** The script keeps the name that earlier releases gave it, because their apps start it too. */
 const RUN = `/bin/sh ${TRIAL_DIRECTORY}/watchdog ${TRIAL_DIRECTORY}`;
 
 /** The old file is back before Corosync and pmxcfs read it. */
@@ -41,8 +42,8 @@ setsid ${RUN} </dev/null >/dev/null 2>&1 &
 `;
 
 export const SERVICE_SHELL = `
-# Starts the watchdog now and at every boot. Files unit and init lie in the trial's directory.
-start_watchdog() {
+# Starts the rollback timer now and at every boot. Files unit and init lie in the trial's directory.
+start_rollback_timer() {
   if [ -d /run/systemd/system ]; then
     cp ${TRIAL_DIRECTORY}/unit ${UNIT_FILE} && chmod 644 ${UNIT_FILE} &&
       systemctl --quiet enable ${NAME}.service && systemctl restart --no-block ${NAME}.service
@@ -52,8 +53,8 @@ start_watchdog() {
     setsid ${RUN} </dev/null >/dev/null 2>&1 &
   fi
 }
-watchdog_runs() { kill -0 "$(cat ${TRIAL_PID} 2>/dev/null || echo none)" 2>/dev/null; }
-# Nothing of a trial is left. The watchdog calls it last: systemd does not end it for that.
+rollback_timer_runs() { kill -0 "$(cat ${TRIAL_PID} 2>/dev/null || echo none)" 2>/dev/null; }
+# Nothing of a trial is left. The rollback timer calls it last: systemd does not end it for that.
 leave_no_trace() {
   if [ -e ${UNIT_FILE} ]; then
     systemctl --quiet disable ${NAME}.service 2>/dev/null

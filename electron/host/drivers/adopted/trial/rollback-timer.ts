@@ -1,5 +1,5 @@
 /**
- * The watchdog of a trial, for nodes that have no agent: a POSIX shell script on every node. It puts the old corosync.conf
+ * The rollback timer of a trial, for nodes that have no agent: a POSIX shell script on every node. It puts the old corosync.conf
  * back when the change costs the ring, when nobody confirms it in time, and after a reset. It needs neither this app nor
  * the network. It guards firewall files of Proxmox VE in the same way (firewall-shell.ts). Pure: texts only.
  *
@@ -20,7 +20,7 @@ export type Method = TrialMeta['method'];
 /** High availability that was disarmed for the trial, and the value of maintenance-mode before ('' for none). */
 export type Disarmed = { readonly by: 'proxmox' } | { readonly by: 'pacemaker'; readonly before: string };
 
-export interface WatchdogSettings {
+export interface RollbackTimerSettings {
   readonly id: string;
   readonly proxmox: boolean;
   readonly method: Method;
@@ -37,15 +37,15 @@ export interface WatchdogSettings {
   readonly disarmed: Disarmed | null;
 }
 
-/** How long the watchdog tries to put the old file back and to arm high availability again. Seconds. */
+/** How long the rollback timer tries to put the old file back and to arm high availability again. Seconds. */
 const LINGER_S = 3600;
 /**
- * How long the watchdog keeps its report for an app that is gone. An app that comes later compares the files (note-ended.ts).
+ * How long the rollback timer keeps its report for an app that is gone. An app that comes later compares the files (note-ended.ts).
  * Seconds.
  */
 const KEEP_S = 120;
 
-export function settingsFile(settings: WatchdogSettings): string {
+export function settingsFile(settings: RollbackTimerSettings): string {
   const { id, proxmox, method, after, backVersion, staggerS, patienceS, quorumComesLater, disarmed } = settings;
   const lines = [
     `id=${id}`,
@@ -88,7 +88,7 @@ traces_may_go() {
 }
 `;
 
-export const WATCHDOG = `#!/bin/sh
+export const ROLLBACK_TIMER = `#!/bin/sh
 # Puts the old corosync.conf, or firewall, back unless the new one is confirmed in time. Started by Ringmaster for one trial; it ends,
 # and takes its files away, when the trial is over.
 dir=$1

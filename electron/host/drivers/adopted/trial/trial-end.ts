@@ -3,7 +3,7 @@ import type { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { Ground, GroundNode } from '../survey.ts';
 import { type TrialTexts, whereabouts, isRolledBack } from './file-state.ts';
-import type { WatchdogSettings } from './rollback-timer.ts';
+import type { RollbackTimerSettings } from './rollback-timer.ts';
 import { TrialOver } from './trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { words } from '../../../../words/index.ts';
@@ -11,7 +11,7 @@ import { words } from '../../../../words/index.ts';
 export interface RunningTrial {
   readonly meta: TrialMeta;
   readonly nodes: readonly GroundNode[];
-  readonly settings: ReadonlyMap<number, WatchdogSettings>;
+  readonly settings: ReadonlyMap<number, RollbackTimerSettings>;
   /** The file on each node before the trial, by node id. */
   readonly before: ReadonlyMap<number, string>;
   readonly after: string;

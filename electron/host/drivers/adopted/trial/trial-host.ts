@@ -1,4 +1,4 @@
-/** One node's part of a trial, over SSH: its watchdog is armed before anything is changed there. */
+/** One node's part of a trial, over SSH: its rollback timer is armed before anything is changed there. */
 import { createHash } from 'node:crypto';
 import { within } from '../../../../../agent/node/wait.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
@@ -9,13 +9,13 @@ import { NODE_SHELL, TRIAL_DIRECTORY, TRIAL_PID } from '../../../inspect/node-sh
 import { LOCAL_CONF, TREE_CONF } from '../../../inspect/questions.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { INIT, SERVICE_SHELL, UNIT } from './rollback-timer-service.ts';
-import { firewallSettingsFile, settingsFile, WATCHDOG } from './rollback-timer.ts';
-import type { WatchdogSettings } from './rollback-timer.ts';
+import { firewallSettingsFile, settingsFile, ROLLBACK_TIMER } from './rollback-timer.ts';
+import type { RollbackTimerSettings } from './rollback-timer.ts';
 import { words } from '../../../../words/index.ts';
 
 export interface ArmOrder {
   readonly meta: TrialMeta;
-  readonly settings: WatchdogSettings;
+  readonly settings: RollbackTimerSettings;
   /** SHA-256 of the file that lies there now: another one is refused. */
   readonly before: string;
   /** The file on trial. */
@@ -58,7 +58,7 @@ export class TrialHost {
   }
 
   /**
-   * Checks that the node would take the file, and starts its watchdog. Resolves to what Corosync itself says of the
+   * Checks that the node would take the file, and starts its rollback timer. Resolves to what Corosync itself says of the
    * file. Rejects with why not; nothing is left there then.
    */
   async arm({ meta, settings, before, afterText, backText, withinS }: ArmOrder): Promise<string> {
@@ -80,7 +80,7 @@ fi`;
     return this.#arm(meta, files, checks, withinS);
   }
 
-  /** Starts the watchdog for a trial of the firewall. firewall-shell.ts names the files. */
+  /** Starts the rollback timer for a trial of the firewall. firewall-shell.ts names the files. */
   async armForFirewall(
     meta: TrialMeta,
     files: TrialFiles,
@@ -96,7 +96,13 @@ fi`;
 
   /** `checks` is shell that runs once the files are there. It may call `give_up`, and set `checked` for the answer. */
   #arm(meta: TrialMeta, own: TrialFiles, checks: string, withinS: number): Promise<string> {
-    const files: TrialFiles = { 'meta.json': JSON.stringify(meta), watchdog: WATCHDOG, unit: UNIT, init: INIT, ...own };
+    const files: TrialFiles = {
+      'meta.json': JSON.stringify(meta),
+      watchdog: ROLLBACK_TIMER,
+      unit: UNIT,
+      init: INIT,
+      ...own,
+    };
     const stdin = Object.entries(files)
       .map(([name, text]) => `${name} ${Buffer.from(text).toString('base64')}\n`)
       .join('');
@@ -105,15 +111,15 @@ umask 077
 give_up() { leave_no_trace; echo "$2"; exit "$1"; }
 decided() { [ -e ${dir}/decided ]; }
 over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome; }
-# A trial that is decided is over within seconds: its own watchdog takes it away, or says how it went back.
+# A trial that is decided is over within seconds: its own rollback timer takes it away, or says how it went back.
 for _ in 1 2 3 4 5 6 7 8; do decided && ! over || break; sleep 1; done
 if over; then leave_no_trace; fi
 # Broken off before anything was changed.
-if [ ! -s ${dir}/meta.json ] && ! watchdog_runs; then leave_no_trace; fi
+if [ ! -s ${dir}/meta.json ] && ! rollback_timer_runs; then leave_no_trace; fi
 if decided; then echo 'it is still on its way back from another change'; exit 73; fi
 if ! mkdir ${dir} 2>/dev/null; then
-  # Without its watchdog the other change would stay for good.
-  watchdog_runs || start_watchdog
+  # Without its rollback timer the other change would stay for good.
+  rollback_timer_runs || start_rollback_timer
   echo 'another change is on trial here'; exit 73
 fi
 echo starting > ${TRIAL_PID}
@@ -123,19 +129,19 @@ ring > ${dir}/ring
 [ -s ${dir}/ring ] || give_up 77 'Corosync does not answer'
 echo effect > ${dir}/phase
 echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline
-start_watchdog >/dev/null 2>&1 || give_up 77 'its watchdog cannot be started'
+start_rollback_timer >/dev/null 2>&1 || give_up 77 'its rollback timer cannot be started'
 durable ${dir}/* ${dir} ${dir}/.. /etc/systemd/system /etc/systemd/system/multi-user.target.wants
 for _ in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40; do
-  watchdog_runs && { echo "$checked"; exit 0; }
+  rollback_timer_runs && { echo "$checked"; exit 0; }
   sleep 0.2 2>/dev/null || sleep 1
 done
-give_up 77 'its watchdog does not start'
+give_up 77 'its rollback timer does not start'
 `;
     return this.#must(script, STEP_MS, stdin);
   }
 
   /** Puts the file on trial into its place. On Proxmox VE `here` says which one node does it for all. */
-  async install(settings: WatchdogSettings, before: string, here: boolean): Promise<void> {
+  async install(settings: RollbackTimerSettings, before: string, here: boolean): Promise<void> {
     const plain = `cp -p ${LOCAL_CONF} ${LOCAL_CONF}.bak && cp -p ${LOCAL_CONF} ${LOCAL_CONF}.new && cat ${dir}/after.conf > ${LOCAL_CONF}.new &&
 durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
     const proxmox = `cat ${dir}/after.conf > ${TREE_CONF}.new && cat ${TREE_CONF} > ${TREE_CONF}.bak && mv -f ${TREE_CONF}.new ${TREE_CONF}`;
@@ -173,7 +179,7 @@ durable ${dir}/mtime.*`;
     return (await this.#run(`${NODE_SHELL}\n[ "$(digest ${LOCAL_CONF})" = ${digest} ]`, STEP_MS)).code === 0;
   }
 
-  /** No node is reset or stopped by its high availability from now on; the watchdog of every node arms it again. */
+  /** No node is reset or stopped by its high availability from now on; the rollback timer of every node arms it again. */
   async disarm(id: string): Promise<void> {
     await this.#step(id, `. ${dir}/settings\n${FENCING_SHELL}\ndisarm_ha`, DISARM_MS);
   }
@@ -199,7 +205,7 @@ echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline.new && mv ${dir}/de
     await this.#step(id, script, STEP_MS);
   }
 
-  /** Rejects while the ring lacks what it had before the trial. The watchdog is patient with that, and a confirmation would end it. */
+  /** Rejects while the ring lacks what it had before the trial. The rollback timer is patient with that, and a confirmation would end it. */
   async seeRingWhole(id: string): Promise<void> {
     const script = `${NOT_GONE_BACK}
 for _ in 1 2 3; do
@@ -225,7 +231,7 @@ echo "$lacks"; exit 77`;
     );
   }
 
-  /** The watchdog takes the file back now, for this reason. Resolves to what it did. */
+  /** The rollback timer takes the file back now, for this reason. Resolves to what it did. */
   async revert(id: string, reason: string, withinMs: number): Promise<string> {
     const seconds = Math.ceil(withinMs / 1000);
     const script = `echo ${quote(oneLine(reason))} > ${dir}/revert.new && mv ${dir}/revert.new ${dir}/revert
@@ -240,14 +246,14 @@ exit 79`;
   }
 
   /**
-   * Tells the host that an app knows how the trial has ended. Its watchdog then removes the trial's files; where the watchdog
+   * Tells the host that an app knows how the trial has ended. Its rollback timer then removes the trial's files; where the rollback timer
    * has ended, this function removes them.
    */
   async release(id: string): Promise<void> {
     const script = `${SERVICE_SHELL}
 [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome || exit 0
 touch ${dir}/read
-watchdog_runs || leave_no_trace`;
+rollback_timer_runs || leave_no_trace`;
     await this.#step(id, script, STEP_MS);
   }
 

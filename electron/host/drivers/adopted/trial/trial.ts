@@ -1,5 +1,5 @@
 /**
- * A file on trial on an adopted cluster, from the app's side: every node's watchdog is armed before the first file is
+ * A file on trial on an adopted cluster, from the app's side: every node's rollback timer is armed before the first file is
  * changed, so whatever happens to this app or to the network, each node goes back by its own clock.
  */
 import { randomUUID } from 'node:crypto';
@@ -16,7 +16,7 @@ import { patienceS } from './patience.ts';
 import { onAll, type RunningTrial, takeBack } from './trial-end.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { firstMissing, until, WentBack } from '../wait.ts';
-import type { Disarmed, Method, WatchdogSettings } from './rollback-timer.ts';
+import type { Disarmed, Method, RollbackTimerSettings } from './rollback-timer.ts';
 import { words } from '../../../../words/index.ts';
 
 /** How long a node may take until it runs the file and the ring is whole (measured on nine nodes), in seconds. */
@@ -106,7 +106,7 @@ export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Pro
     EFFECT_S[plan.method] * (plan.method === 'rolling-restart' ? nodes.length : 1);
   // pmxcfs takes a higher config_version only (measured): what it goes back to is the old file under a new number.
   const backText = proxmox ? setConfigVersion(ground.present, plan.version + 1) : null;
-  const settings = new Map<number, WatchdogSettings>();
+  const settings = new Map<number, RollbackTimerSettings>();
   const before = new Map<number, string>();
   for (const [index, { nodeId, facts }] of nodes.entries()) {
     const own = (proxmox ? (facts.treeConf ?? facts.conf) : facts.conf) ?? '';
@@ -146,7 +146,7 @@ export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Pro
   throw new Error(failed.join('; '));
 }
 
-function settingsOf({ settings }: RunningTrial, nodeId: number): WatchdogSettings {
+function settingsOf({ settings }: RunningTrial, nodeId: number): RollbackTimerSettings {
   const found = settings.get(nodeId);
   if (found === undefined) throw new Error(`node ${nodeId} takes no part in this trial`);
   return found;
