@@ -79,7 +79,7 @@ const isOld = computed(
     <StartScreen v-if="fleet.snapshot === null" />
     <div v-else class="app">
       <Sidebar class="sidebar" />
-      <main class="main" tabindex="-1">
+      <main class="main stack-0 fills" tabindex="-1">
         <MarkBar />
         <StateBanner />
         <template v-for="one in fleet.clusters" :key="one.id">
@@ -114,13 +114,6 @@ const isOld = computed(
 .app {
   display: flex;
   height: 100%;
-}
-
-.main {
-  display: flex;
-  flex: 1;
-  flex-direction: column;
-  min-width: 0;
 }
 
 .main:focus {

@@ -62,7 +62,7 @@ watch(
       <Banner v-if="starting.error.value !== null" tone="bad">{{ starting.error.value }}</Banner>
     </div>
     <div v-else class="stack">
-      <div v-if="networks.size > 0" class="networks">
+      <div v-if="networks.size > 0" class="row-2 wraps">
         <span class="muted">{{ link === null ? texts.useNetwork : texts.moveEveryNodeTo }}</span>
         <button
           v-for="network in networks.keys()"
@@ -76,7 +76,7 @@ watch(
           {{ network }}
         </button>
       </div>
-      <table class="table">
+      <table class="table full-table">
         <thead>
           <tr>
             <th scope="col">{{ everywhere.node }}</th>
@@ -150,13 +150,6 @@ watch(
 </template>
 
 <style scoped>
-.networks {
-  display: flex;
-  flex-wrap: wrap;
-  align-items: center;
-  gap: var(--gap-2);
-}
-
 .network {
   height: 28px;
   padding: 0 10px;
@@ -176,11 +169,6 @@ watch(
   border-color: var(--accent);
   background: var(--accent-soft);
   color: var(--accent);
-}
-
-.table {
-  width: 100%;
-  border-collapse: collapse;
 }
 
 th,

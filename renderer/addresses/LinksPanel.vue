@@ -27,8 +27,8 @@ const links = computed(() =>
 </script>
 
 <template>
-  <section class="panel" :aria-label="texts.nameAndLinks">
-    <h3 class="heading">{{ texts.nameAndLinks }}</h3>
+  <section class="side-section" :aria-label="texts.nameAndLinks">
+    <h3 class="title-m">{{ texts.nameAndLinks }}</h3>
     <p class="line">
       <span class="about">
         <Name :text="cluster.name" />
@@ -75,11 +75,6 @@ const links = computed(() =>
 </template>
 
 <style scoped>
-.panel {
-  padding: var(--gap-4);
-  border-bottom: 1px solid var(--line);
-}
-
 .line {
   display: flex;
   align-items: center;
@@ -90,11 +85,6 @@ const links = computed(() =>
 
 .add {
   margin: var(--gap-1) 0 0 -10px;
-}
-
-.heading {
-  font: var(--type-m);
-  font-weight: 600;
 }
 
 .about {

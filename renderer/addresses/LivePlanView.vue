@@ -13,7 +13,7 @@ const sentences = computed(() => ('nodes' in plan ? plan.sentences.slice(-1) : p
 
 <template>
   <div class="stack" data-testid="live-plan">
-    <table v-if="nodes.length > 0" class="table">
+    <table v-if="nodes.length > 0" class="table full-table">
       <tbody>
         <tr v-for="{ nodeId, name, before, after } in nodes" :key="nodeId" :class="{ same: before === after }">
           <th scope="row">{{ name }}</th>
@@ -24,7 +24,7 @@ const sentences = computed(() => ('nodes' in plan ? plan.sentences.slice(-1) : p
       </tbody>
     </table>
     <p v-for="sentence in sentences" :key="sentence">{{ sentence }}</p>
-    <ol class="steps">
+    <ol class="steps muted stack-2">
       <li v-for="(step, index) in plan.steps" :key="step.id">
         <span class="number" aria-hidden="true">{{ index + 1 }}</span>{{ step.title }}
       </li>
@@ -33,11 +33,6 @@ const sentences = computed(() => ('nodes' in plan ? plan.sentences.slice(-1) : p
 </template>
 
 <style scoped>
-.table {
-  width: 100%;
-  border-collapse: collapse;
-}
-
 th,
 td {
   padding: 6px var(--gap-3) 6px 0;
@@ -57,13 +52,6 @@ td {
   display: block;
   width: 14px;
   height: 14px;
-  color: var(--text-muted);
-}
-
-.steps {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
   color: var(--text-muted);
 }
 

@@ -62,7 +62,7 @@ const OUTCOME = {
     <EmptyState v-if="entries !== null && entries.length === 0" :icon="History" :title="texts.nothingAppliedYet">
       {{ texts.changesThatYouOrOthers }}
     </EmptyState>
-    <ul v-else-if="entries !== null" class="list">
+    <ul v-else-if="entries !== null" class="list stack-0">
       <li v-for="entry in entries" :key="entry.id" class="entry">
         <button
           type="button"
@@ -72,7 +72,7 @@ const OUTCOME = {
         >
           <FoldMark :open="chosen === entry.id" />
           <span class="version">{{ entry.fromVersion }} → {{ entry.version }}</span>
-          <span class="what">
+          <span class="stack-0 fills breaks">
             {{ entry.changes[0] ?? texts.onlyCommentsOrderOrSpacing }}
             <template v-if="entry.changes.length > 1">{{ texts.andMore(entry.changes.length - 1) }}</template>
             <span class="faint">{{ texts.on(entry.author, entry.leader, shortDate(entry.startedMs)) }}</span>
@@ -111,11 +111,6 @@ const OUTCOME = {
 </template>
 
 <style scoped>
-.list {
-  display: flex;
-  flex-direction: column;
-}
-
 .entry + .entry {
   border-top: 1px solid var(--line);
 }
@@ -155,14 +150,6 @@ const OUTCOME = {
   flex: none;
   width: 76px;
   font: var(--type-code);
-}
-
-.what {
-  display: flex;
-  flex: 1;
-  flex-direction: column;
-  min-width: 0;
-  overflow-wrap: anywhere;
 }
 
 .faint {

@@ -57,7 +57,7 @@ watch(
 </script>
 
 <template>
-  <div class="gone">
+  <div class="stack-3">
     <div class="nodes" role="group" :aria-label="texts.neverComeBack">
       <label v-for="member in absent" :key="member.nodeId" class="node">
         <input v-model="chosen" type="checkbox" :value="member.nodeId" :data-testid="`gone-${member.name}`" />
@@ -80,12 +80,6 @@ watch(
 </template>
 
 <style scoped>
-.gone {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-3);
-}
-
 .nodes {
   display: flex;
   flex-wrap: wrap;

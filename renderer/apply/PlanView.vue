@@ -47,7 +47,7 @@ const METHODS = {
     </section>
     <section>
       <h3>{{ texts.whatHappensOnEachNode }}</h3>
-      <ul class="nodes">
+      <ul class="stack-1">
         <li v-for="node in plan.nodes" :key="node.nodeId" :data-testid="`plan-node-${node.name}`">
           <strong>{{ node.name }}</strong> {{ node.effect }}
           <span v-if="node.drift !== null" class="drift">{{ texts.it(node.drift) }}</span>
@@ -56,7 +56,7 @@ const METHODS = {
     </section>
     <section v-if="plan.warnings.length > 0">
       <h3>{{ texts.warnings }}</h3>
-      <ul class="nodes">
+      <ul class="stack-1">
         <li v-for="warning in plan.warnings" :key="warning">{{ warning }}</li>
       </ul>
     </section>
@@ -94,12 +94,6 @@ h3 {
   color: var(--text-muted);
   font: var(--type-s);
   font-weight: 600;
-}
-
-.nodes {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-1);
 }
 
 .drift {

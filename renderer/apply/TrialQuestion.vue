@@ -60,7 +60,7 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
       <p class="clock" role="timer" aria-live="off" data-testid="trial-countdown">
         {{ left }}<span class="unit">s</span>
       </p>
-      <div class="words">
+      <div class="words fills">
         <p class="question" role="alert"><slot name="question" /></p>
         <p class="muted"><slot name="otherwise" /></p>
       </div>
@@ -77,7 +77,7 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
         >
       </div>
     </template>
-    <p v-else class="words" role="status"><slot name="progress" /></p>
+    <p v-else class="words fills" role="status"><slot name="progress" /></p>
   </section>
 </template>
 
@@ -110,11 +110,6 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
 .unit {
   margin-left: 3px;
   font: var(--type-s);
-}
-
-.words {
-  flex: 1;
-  min-width: 0;
 }
 
 .question {

@@ -19,7 +19,7 @@ const EFFECT = {
 </script>
 
 <template>
-  <ul class="changes">
+  <ul class="stack-2">
     <li v-for="one in differences" :key="one.sentence" class="change">
       <span class="sentence">
         {{ one.sentence }}
@@ -39,12 +39,6 @@ const EFFECT = {
 </template>
 
 <style scoped>
-.changes {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-
 .change {
   display: flex;
   align-items: flex-start;

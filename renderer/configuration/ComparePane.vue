@@ -50,7 +50,7 @@ const drift = computed(() => {
 </script>
 
 <template>
-  <div class="compare">
+  <div class="stack-0 full-height">
     <label class="bar">
       <span class="muted">{{ texts.compareWith }}</span>
       <SelectInput v-model="against" :options="options" data-testid="compare-with" />
@@ -72,12 +72,6 @@ const drift = computed(() => {
 </template>
 
 <style scoped>
-.compare {
-  display: flex;
-  flex-direction: column;
-  height: 100%;
-}
-
 .bar {
   display: flex;
   flex: none;

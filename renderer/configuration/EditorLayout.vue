@@ -8,7 +8,7 @@ defineSlots<{ default(): unknown; side(): unknown }>();
 
 <template>
   <div class="work">
-    <div class="left"><slot /></div>
+    <div class="left stack-0 fills"><slot /></div>
     <!-- It may have nothing to focus, and the nodes of a large cluster must be scrolled. -->
     <aside class="side" :aria-label="sideLabel" tabindex="0">
       <OperationsPlace class="operations" />
@@ -22,13 +22,6 @@ defineSlots<{ default(): unknown; side(): unknown }>();
   display: flex;
   height: 100%;
   min-height: 0;
-}
-
-.left {
-  display: flex;
-  flex: 1;
-  flex-direction: column;
-  min-width: 0;
 }
 
 .side {

@@ -36,7 +36,7 @@ const rows = computed(() =>
 </script>
 
 <template>
-  <ul class="nodes">
+  <ul class="stack-2">
     <li v-for="{ member, words, tone } in rows" :key="member.nodeId" :data-testid="`node-version-${member.name}`">
       <NameWithState :name="member.name" :state="words" :tone="tone" />
     </li>
@@ -55,12 +55,6 @@ const rows = computed(() =>
 </template>
 
 <style scoped>
-.nodes {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-
 .addresses {
   margin-top: var(--gap-3);
 }

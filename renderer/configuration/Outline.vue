@@ -15,7 +15,7 @@ const rows = computed(() => {
 </script>
 
 <template>
-  <ul class="outline" data-testid="conf-outline">
+  <ul class="stack-0" data-testid="conf-outline">
     <li v-for="{ item, depth } in rows" :key="`${item.line} ${item.name}`">
       <button
         type="button"
@@ -24,19 +24,14 @@ const rows = computed(() => {
         @click="emit('reveal', item.line)"
       >
         <span :class="{ strong: item.kind === 'section' && depth === 0 }">{{ item.name }}</span>
-        <span class="detail">{{ item.detail }}</span>
+        <span class="faint truncate small-text">{{ item.detail }}</span>
       </button>
     </li>
-    <li v-if="rows.length === 0" class="detail">{{ texts.noSections }}</li>
+    <li v-if="rows.length === 0" class="faint truncate small-text">{{ texts.noSections }}</li>
   </ul>
 </template>
 
 <style scoped>
-.outline {
-  display: flex;
-  flex-direction: column;
-}
-
 .row {
   display: flex;
   align-items: baseline;
@@ -59,13 +54,5 @@ const rows = computed(() => {
 
 .strong {
   font-weight: 600;
-}
-
-.detail {
-  overflow: hidden;
-  color: var(--text-faint);
-  font: var(--type-s);
-  text-overflow: ellipsis;
-  white-space: nowrap;
 }
 </style>

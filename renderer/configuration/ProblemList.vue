@@ -18,10 +18,10 @@ const WORD = { error: texts.error, warning: texts.warning, info: texts.note } as
       <CircleCheck class="icon good" aria-hidden="true" />
       {{ texts.noProblemsFound }}
     </p>
-    <ul v-else class="stack tight">
+    <ul v-else class="stack-3">
       <li v-for="(one, index) in problems" :key="`${one.rule} ${one.line} ${index}`" class="problem">
         <component :is="ICON[one.severity]" class="icon" :class="one.severity" :aria-label="WORD[one.severity]" />
-        <div class="words">
+        <div class="words fills">
           <button type="button" class="message" @click="emit('reveal', one)">
             {{ one.message }} <span class="line">{{ texts.line(one.line) }}</span>
           </button>
@@ -78,11 +78,6 @@ const WORD = { error: texts.error, warning: texts.warning, info: texts.note } as
 
 .info {
   color: var(--quiet);
-}
-
-.words {
-  flex: 1;
-  min-width: 0;
 }
 
 .message {

@@ -94,7 +94,7 @@ const entries = computed<MenuEntry[]>(() =>
             :aria-current="tab.key === consoles.chosen ? 'true' : undefined"
             @click="consoles.choose(tab.key)"
           >
-            <SquareTerminal class="icon" aria-hidden="true" />
+            <SquareTerminal class="icon icon-14" aria-hidden="true" />
             <Name :text="hostNameOf(tab)" />
             <span v-if="tab.asRoot" class="root">{{ texts.root }}</span>
           </button>
@@ -104,7 +104,7 @@ const entries = computed<MenuEntry[]>(() =>
             :aria-label="texts.closeConsoleOf(hostNameOf(tab))"
             @click="consoles.close(tab.key)"
           >
-            <X class="icon" aria-hidden="true" />
+            <X class="icon icon-14" aria-hidden="true" />
           </button>
         </li>
       </ul>
@@ -231,12 +231,6 @@ const entries = computed<MenuEntry[]>(() =>
   color: var(--warn);
   font: var(--type-xs);
   font-weight: 600;
-}
-
-.icon {
-  width: 14px;
-  height: 14px;
-  flex: none;
 }
 
 .space {

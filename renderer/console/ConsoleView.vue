@@ -167,7 +167,7 @@ watch(
   <div class="console" data-testid="console">
     <div ref="place" class="screen"></div>
     <div v-if="ended !== null" class="ended" role="status">
-      <p class="why">{{ ended }}</p>
+      <p class="muted fills">{{ ended }}</p>
       <Button size="s" :icon="RotateCw" data-testid="console-again" @click="again()">{{ texts.openAgain }}</Button>
     </div>
   </div>
@@ -195,11 +195,5 @@ watch(
   padding: var(--gap-2) var(--gap-3);
   border-top: 1px solid var(--line);
   background: var(--surface);
-}
-
-.why {
-  flex: 1;
-  min-width: 0;
-  color: var(--text-muted);
 }
 </style>

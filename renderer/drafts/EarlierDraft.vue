@@ -39,19 +39,10 @@ function end(how: 'take' | 'discard'): void {
     :width="1080"
     @close="comparing = false"
   >
-    <div class="difference"><DiffPane :before="present" :after="draft.text" /></div>
+    <div class="diff-frame"><DiffPane :before="present" :after="draft.text" /></div>
     <template #actions>
       <Button variant="ghost" data-testid="discard-draft" @click="end('discard')">{{ texts.deleteEdit }}</Button>
       <Button variant="primary" data-testid="take-draft" @click="end('take')">{{ texts.continueEditing }}</Button>
     </template>
   </Dialog>
 </template>
-
-<style scoped>
-.difference {
-  height: min(480px, 60vh);
-  border: 1px solid var(--line);
-  border-radius: var(--radius-2);
-  overflow: hidden;
-}
-</style>

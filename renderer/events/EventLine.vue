@@ -22,7 +22,7 @@ const newDay = computed(() => !isSameDay(event.timeMs, previousMs ?? Date.now())
 </script>
 
 <template>
-  <div v-if="newDay" class="day" role="row">
+  <div v-if="newDay" class="day-heading" role="row">
     <span role="cell">{{ dayOf(event.timeMs) }}</span>
   </div>
   <div class="event" role="row">
@@ -42,13 +42,6 @@ const newDay = computed(() => !isSameDay(event.timeMs, previousMs ?? Date.now())
 </template>
 
 <style scoped>
-.day {
-  padding: var(--gap-4) var(--gap-2) var(--gap-1);
-  color: var(--text-faint);
-  font: var(--type-s);
-  font-weight: 600;
-}
-
 .event {
   display: grid;
   grid-template-columns: 64px 72px 104px 84px minmax(0, 1fr);

@@ -33,7 +33,7 @@ const DiffPane = defineAsyncComponent({
       <span>{{ present === null ? texts.deleted : texts.fileNow }}</span>
       <span>{{ texts.yourEdit }}</span>
     </div>
-    <div class="difference"><DiffPane :before="present ?? ''" :after="edit" :language="language" /></div>
+    <div class="diff-frame"><DiffPane :before="present ?? ''" :after="edit" :language="language" /></div>
     <template #actions>
       <Button variant="ghost" data-testid="conflict-discard" @click="emit('discard')">{{ texts.discardMyEdit }}</Button>
       <Button variant="primary" data-testid="conflict-keep" @click="emit('keep')">{{
@@ -50,12 +50,5 @@ const DiffPane = defineAsyncComponent({
   padding-bottom: var(--gap-1);
   color: var(--text-muted);
   font: var(--type-s);
-}
-
-.difference {
-  height: min(480px, 60vh);
-  border: 1px solid var(--line);
-  border-radius: var(--radius-2);
-  overflow: hidden;
 }
 </style>

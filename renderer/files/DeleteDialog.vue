@@ -99,11 +99,11 @@ const remove = (): Promise<boolean> =>
   <Dialog :title="texts.deleteIt(name)" :width="520" data-testid="file-delete-dialog" @close="emit('close')">
     <Banner v-if="looking.error.value !== null" tone="bad">{{ looking.error.value }}</Banner>
     <Loading v-else-if="loss === null" :text="texts.lookingAtWhatWouldBe" />
-    <div v-else class="loss">
+    <div v-else class="stack-3">
       <p v-if="isEmpty">{{ texts.folderIsEmpty }}</p>
       <template v-else>
         <p>{{ isFolder ? texts.inThisFolder(count(loss.files.length, 'file')) : texts.onEveryNodeOfCluster }}</p>
-        <ul class="files">
+        <ul class="stack-1">
           <li v-for="file in loss.files.slice(0, SHOWN)" :key="file.path" class="file">
             <span class="mono truncate">{{ file.path }}</span>
             <span class="muted">{{ bytesWords(file.size) }}</span>
@@ -138,18 +138,6 @@ const remove = (): Promise<boolean> =>
 </template>
 
 <style scoped>
-.loss {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-3);
-}
-
-.files {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-1);
-}
-
 .file {
   display: flex;
   justify-content: space-between;

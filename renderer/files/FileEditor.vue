@@ -118,9 +118,9 @@ function end(how: 'keep' | 'discard'): void {
 <template>
   <article class="editor" :aria-label="texts.contentsOf(place.path)" data-testid="file-editor">
     <header class="head">
-      <div class="about">
+      <div class="about fills">
         <h2 class="path truncate mono">{{ texts.etcPve(place.path) }}</h2>
-        <p v-if="entry !== null" class="facts truncate">
+        <p v-if="entry !== null" class="truncate muted small-text">
           {{ texts.changed(bytesWords(entry.size), shortDate(entry.mtimeMs)) }}
           <template v-if="writer !== null">{{ texts.by(writer) }}</template> ·
           <span class="mono">{{ modeWords(entry.mode) }}</span>
@@ -237,18 +237,8 @@ function end(how: 'keep' | 'discard'): void {
   border-bottom: 1px solid var(--line);
 }
 
-.about {
-  flex: 1;
-  min-width: 0;
-}
-
 .path {
   font-weight: 600;
-}
-
-.facts {
-  color: var(--text-muted);
-  font: var(--type-s);
 }
 
 .notices {

@@ -181,9 +181,9 @@ async function restore(): Promise<void> {
         </template>
       </ol>
       <section v-if="chosen !== null" class="version-text" :aria-label="texts.chosenVersion">
-        <div class="sides">
+        <div class="row-2 spread">
           <span>{{ moment(chosen.writtenMs) }}</span>
-          <label class="against">
+          <label class="row-2">
             <span class="muted">{{ texts.compareWith }}</span>
             <SelectInput v-model="against" :options="options" />
           </label>
@@ -277,19 +277,6 @@ async function restore(): Promise<void> {
   flex-direction: column;
   gap: var(--gap-2);
   min-width: 0;
-}
-
-.sides {
-  display: flex;
-  align-items: center;
-  justify-content: space-between;
-  gap: var(--gap-2);
-}
-
-.against {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
 }
 
 .difference {

@@ -193,7 +193,9 @@ function aim({ target }: Event): void {
           />
           <component :is="iconOf(row, row.isOpen)" class="icon" :class="row.entry?.kind" aria-hidden="true" />
           <span class="name truncate">{{ row.entry?.name ?? '…' }}</span>
-          <span v-if="row.entry?.target !== undefined" class="target truncate">→ {{ row.entry.target }}</span>
+          <span v-if="row.entry?.target !== undefined" class="target truncate faint small-text"
+            >→ {{ row.entry.target }}</span
+          >
           <span
             v-if="row.path !== null && edited.has(row.path)"
             class="edited"
@@ -284,10 +286,5 @@ function aim({ target }: Event): void {
 .name {
   flex: 0 0 auto;
   max-width: 75%;
-}
-
-.target {
-  color: var(--text-faint);
-  font: var(--type-s);
 }
 </style>

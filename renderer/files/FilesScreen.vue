@@ -233,7 +233,7 @@ const nameOf = (writer: number | undefined): string | null =>
 <template>
   <ScreenFrame :title="texts.files" :subtitle="subtitle">
     <template v-if="source !== null" #actions>
-      <label class="from">
+      <label class="row-2">
         <span class="muted">{{ everywhere.node }}</span>
         <SelectInput v-model="shownId" :options="options" data-testid="files-source" />
       </label>
@@ -303,11 +303,11 @@ const nameOf = (writer: number | undefined): string | null =>
           />
         </div>
       </div>
-      <div class="right">
+      <div class="stack-0 fills">
         <div v-if="readOnly !== null && !isToldAbove" class="notice">
           <Banner tone="warn">{{ readOnly }}</Banner>
         </div>
-        <div class="contents">
+        <div class="fills-down">
           <FileEditor
             v-if="place !== null"
             :place="place"
@@ -368,12 +368,6 @@ const nameOf = (writer: number | undefined): string | null =>
 </template>
 
 <style scoped>
-.from {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
-}
-
 .files {
   display: flex;
   height: 100%;
@@ -420,20 +414,8 @@ const nameOf = (writer: number | undefined): string | null =>
   padding: var(--gap-4);
 }
 
-.right {
-  display: flex;
-  flex: 1;
-  flex-direction: column;
-  min-width: 0;
-}
-
 .notice {
   flex: none;
   padding: var(--gap-3) var(--gap-4);
-}
-
-.contents {
-  flex: 1;
-  min-height: 0;
 }
 </style>

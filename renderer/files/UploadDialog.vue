@@ -76,7 +76,7 @@ const send = (): Promise<boolean> =>
   >
     <Banner v-if="looking.error.value !== null" tone="bad">{{ looking.error.value }}</Banner>
     <Loading v-else-if="uploads === null" />
-    <ul v-else class="uploads">
+    <ul v-else class="stack-2">
       <li v-for="{ file, seen, fault } in uploads" :key="file.name" class="upload">
         <span class="mono truncate">{{ file.name }}</span>
         <span class="muted">{{ bytesWords(file.size) }}</span>
@@ -102,12 +102,6 @@ const send = (): Promise<boolean> =>
 </template>
 
 <style scoped>
-.uploads {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-
 .upload {
   display: grid;
   grid-template-columns: minmax(0, 1fr) auto;

@@ -74,8 +74,8 @@ function add(): void {
 </script>
 
 <template>
-  <form class="add" :aria-label="texts.addRule" data-testid="add-rule" @submit.prevent="add()">
-    <div class="words">
+  <form class="stack-2" :aria-label="texts.addRule" data-testid="add-rule" @submit.prevent="add()">
+    <div class="words row-2 wraps">
       <SelectInput v-model="rule.action" :options="ACTIONS" :aria-label="texts.whatHappens" data-testid="rule-action" />
       <SelectInput
         v-model="rule.direction"
@@ -110,25 +110,12 @@ function add(): void {
       </datalist>
       <Button type="submit" :icon="Plus" :disabled="disabled" data-testid="rule-add">{{ texts.addRule }}</Button>
     </div>
-    <p v-if="tried && mistake !== null" :id="note" class="note bad" role="alert">{{ mistake }}</p>
-    <p v-else :id="note" class="note">{{ texts.thisWrites }} <code>{{ line }}</code></p>
+    <p v-if="tried && mistake !== null" :id="note" class="bad muted breaks small-text" role="alert">{{ mistake }}</p>
+    <p v-else :id="note" class="muted breaks small-text">{{ texts.thisWrites }} <code>{{ line }}</code></p>
   </form>
 </template>
 
 <style scoped>
-.add {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-
-.words {
-  display: flex;
-  flex-wrap: wrap;
-  align-items: center;
-  gap: var(--gap-2);
-}
-
 /* As wide as the chosen words, so that they read as a sentence. */
 .words :deep(select) {
   field-sizing: content;
@@ -141,12 +128,6 @@ function add(): void {
 
 .peer {
   width: 170px;
-}
-
-.note {
-  color: var(--text-muted);
-  font: var(--type-s);
-  overflow-wrap: anywhere;
 }
 
 .bad {

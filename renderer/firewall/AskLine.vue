@@ -70,7 +70,7 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
 
 <template>
   <section class="ask" :class="tone" :aria-label="texts.question" data-testid="firewall-question">
-    <div class="line">
+    <div class="row-2 wraps">
       <span>{{ texts.would }}</span>
       <TextInput
         v-model="question.source"
@@ -125,13 +125,6 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
   border: 1px solid var(--line);
   border-radius: var(--radius-3);
   background: var(--surface);
-}
-
-.line {
-  display: flex;
-  flex-wrap: wrap;
-  align-items: center;
-  gap: var(--gap-2);
 }
 
 .source {

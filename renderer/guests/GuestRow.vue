@@ -52,7 +52,7 @@ function open(event: MouseEvent): void {
     :data-state="guest.state"
     @click="click"
   >
-    <span role="cell" class="box">
+    <span role="cell" class="row-2">
       <input
         type="checkbox"
         :aria-label="texts.select(name)"
@@ -60,7 +60,7 @@ function open(event: MouseEvent): void {
         @click.stop="emit('select', $event.shiftKey)"
       />
     </span>
-    <span role="cell" class="name">
+    <span role="cell" class="name row-2">
       <component
         :is="guest.kind === 'vm' ? Monitor : Box"
         class="kind"
@@ -69,7 +69,7 @@ function open(event: MouseEvent): void {
       <button type="button" class="open" @click="open"><Name :text="name" /></button>
     </span>
     <span v-if="withNode" role="cell"><Name :text="guest.node" /></span>
-    <span role="cell" class="state">
+    <span role="cell" class="row-2">
       <Badge :tone="tone" dot>{{ label }}</Badge>
       <span v-if="words !== ''" class="words truncate" :title="words">{{ words }}</span>
     </span>
@@ -108,14 +108,6 @@ function open(event: MouseEvent): void {
 .row > span {
   min-width: 0;
   white-space: nowrap;
-}
-
-.box,
-.name,
-.state {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
 }
 
 .kind {

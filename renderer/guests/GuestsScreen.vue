@@ -118,8 +118,8 @@ const ask = (kind: 'create' | 'restore'): void => {
       </template>
     </template>
     <HaPage v-if="view === KEPT && cluster !== null" :key="cluster.id" :cluster="cluster" />
-    <div v-else class="page" @keydown.esc="chosen = new Set()">
-      <div v-if="all.length > 0" class="filters" role="search" :aria-label="texts.filterGuests">
+    <div v-else class="page stack-0 full-height" @keydown.esc="chosen = new Set()">
+      <div v-if="all.length > 0" class="filter-bar" role="search" :aria-label="texts.filterGuests">
         <SearchField
           v-model="search"
           class="search"
@@ -188,21 +188,6 @@ const ask = (kind: 'create' | 'restore'): void => {
 </template>
 
 <style scoped>
-.page {
-  display: flex;
-  flex-direction: column;
-  height: 100%;
-}
-
-.filters {
-  display: flex;
-  flex: none;
-  flex-wrap: wrap;
-  gap: var(--gap-2);
-  padding: var(--gap-3) var(--gap-6);
-  border-bottom: 1px solid var(--line);
-}
-
 .search {
   flex: 0 1 320px;
   min-width: 180px;

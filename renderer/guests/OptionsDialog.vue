@@ -38,7 +38,7 @@ const save = async (): Promise<void> => {
   <Dialog :title="texts.optionsTitle(nameOf(guest))" :width="480" data-testid="guest-options" @close="emit('close')">
     <form class="stack" @submit.prevent="save()">
       <TextField v-model="form.name" :label="texts.name" :error="problems.name" autofocus />
-      <div class="pair">
+      <div class="field-pair">
         <TextField v-model="form.cores" :label="texts.processors" :error="problems.cores" inputmode="numeric" />
         <TextField v-model="form.memory" :label="texts.memoryMib" :error="problems.memory" inputmode="numeric" />
       </div>
@@ -62,12 +62,6 @@ const save = async (): Promise<void> => {
 </template>
 
 <style scoped>
-.pair {
-  display: grid;
-  grid-template-columns: 1fr 1fr;
-  gap: var(--gap-3);
-}
-
 .switch {
   display: flex;
   align-items: center;

@@ -34,7 +34,7 @@ const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info
         v-bind="attributes(finding)"
       >
         <component :is="icons[finding.severity]" v-if="!plain" class="icon" aria-hidden="true" />
-        <div class="words">
+        <div class="words fills breaks">
           <p class="message">
             <span>{{ ofChecks ? finding.summary : finding.message }}</span>
             <span v-if="!plain" class="unseen">{{
@@ -90,12 +90,6 @@ ul + .after {
   margin-top: 2px;
   flex: none;
   color: var(--quiet);
-}
-
-.words {
-  flex: 1;
-  min-width: 0;
-  overflow-wrap: anywhere;
 }
 
 .framed .message,

@@ -27,7 +27,7 @@ const carryOut = ({ nodeId }: Action): Promise<unknown> =>
 </script>
 
 <template>
-  <section v-if="shown.length > 0" class="panel" aria-labelledby="findings-title" data-testid="findings">
+  <section v-if="shown.length > 0" class="stack-3 side-section" aria-labelledby="findings-title" data-testid="findings">
     <h2 id="findings-title">{{ texts.findings }}</h2>
     <FindingList :findings="shown">
       <template #remedy="{ finding: { remedy } }">
@@ -49,14 +49,6 @@ const carryOut = ({ nodeId }: Action): Promise<unknown> =>
 </template>
 
 <style scoped>
-.panel {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-3);
-  padding: var(--gap-4);
-  border-bottom: 1px solid var(--line);
-}
-
 .remedy {
   margin-top: var(--gap-2);
 }

@@ -27,12 +27,12 @@ const fleet = useFleet();
     <ul>
       <li v-for="{ title, about, url } in help.manual" :key="url">
         <a :href="url" target="_blank" rel="noreferrer">
-          {{ title }}<ExternalLink class="outside" :aria-label="texts.opensInBrowser" />
+          {{ title }}<ExternalLink class="icon-12" :aria-label="texts.opensInBrowser" />
         </a>
-        <span class="about">{{ about }}</span>
+        <span class="about faint small-text">{{ about }}</span>
       </li>
     </ul>
-    <p v-if="fleet.lab === null && route.screen === 'topology'" class="about">
+    <p v-if="fleet.lab === null && route.screen === 'topology'" class="about faint small-text">
       {{ texts.labIsBackWith }} <code>{{ texts.startWithLab }}</code>
     </p>
     <Button size="s" class="keys" @click="showShortcuts()">{{ texts.keyboardShortcuts }} <kbd>?</kbd></Button>
@@ -79,16 +79,6 @@ a {
   align-items: center;
   gap: var(--gap-1);
   width: fit-content;
-}
-
-.outside {
-  width: 12px;
-  height: 12px;
-}
-
-.about {
-  color: var(--text-faint);
-  font: var(--type-s);
 }
 
 .keys {

@@ -68,13 +68,13 @@ const retry = (): Promise<boolean> => connectNow(host);
     <Menu opens="right-click" :entries="() => hostEntries(host)">
       <div class="head">
         <div class="about">
-          <p class="line">
+          <p class="row-2">
             <Name class="name" :text="host.host.name" />
             <Badge v-if="host.lab" tone="accent">{{ texts.lab }}</Badge>
           </p>
           <p class="address mono"><Name :text="hostAddress(host)" /></p>
         </div>
-        <p class="facts">{{ facts.join(' · ') }}</p>
+        <p class="muted fills">{{ facts.join(' · ') }}</p>
         <Badge :tone="words.tone" dot>{{ words.label }}</Badge>
         <Menu :entries="hostEntries(host)">
           <RowMenuButton :label="texts.actionsFor(host.host.name)" />
@@ -108,19 +108,19 @@ const retry = (): Promise<boolean> => connectNow(host);
         :reason="host.connection.reason"
       />
     </div>
-    <div v-else-if="host.connection.kind === 'login-refused'" class="next row">
-      <p class="grow">
+    <div v-else-if="host.connection.kind === 'login-refused'" class="next row-3">
+      <p class="fills breaks">
         {{ host.connection.reason }}
         <span class="muted">{{ texts.ringmasterTriesAgainWithinFive }}</span>
       </p>
       <Button size="s" :icon="RefreshCw" @click="retry()">{{ texts.tryNow }}</Button>
     </div>
-    <div v-else-if="host.connection.kind === 'sudo-refused'" class="next row">
-      <p class="grow">{{ host.connection.reason }}</p>
+    <div v-else-if="host.connection.kind === 'sudo-refused'" class="next row-3">
+      <p class="fills breaks">{{ host.connection.reason }}</p>
       <Button size="s" :icon="RefreshCw" @click="retry()">{{ everywhere.tryAgain }}</Button>
     </div>
-    <div v-else-if="host.connection.kind === 'unreachable'" class="next row">
-      <p class="grow">
+    <div v-else-if="host.connection.kind === 'unreachable'" class="next row-3">
+      <p class="fills breaks">
         {{ host.connection.reason }}
         <span class="muted">{{
           texts.unreachableForRingmasterKeepsTrying(duration(now - host.connection.sinceMs))
@@ -131,8 +131,8 @@ const retry = (): Promise<boolean> => connectNow(host);
     <div v-else-if="connected && host.agent.kind === 'refused'" class="next">
       <p>{{ host.agent.reason }}</p>
     </div>
-    <div v-else-if="connected && isAdopted(host)" class="next row" data-testid="adopted-host">
-      <p class="grow">
+    <div v-else-if="connected && isAdopted(host)" class="next row-3" data-testid="adopted-host">
+      <p class="fills breaks">
         {{ texts.ringmasterReadsThisHostsOwn }}
       </p>
     </div>
@@ -146,17 +146,17 @@ const retry = (): Promise<boolean> => connectNow(host);
       </p>
       <p class="muted">{{ texts.found(host.foreign.found.join(', ')) }}</p>
     </div>
-    <div v-else-if="connected && host.agent.kind === 'absent'" class="next row">
-      <p class="grow">{{ texts.agentIsNotInstalled }}</p>
+    <div v-else-if="connected && host.agent.kind === 'absent'" class="next row-3">
+      <p class="fills breaks">{{ texts.agentIsNotInstalled }}</p>
       <Button size="s" variant="primary" :icon="Download" @click="install()">{{ texts.installAgent }}</Button>
     </div>
-    <div v-else-if="connected && host.agent.kind === 'failed'" class="next row">
-      <p class="grow">{{ host.agent.reason }}</p>
+    <div v-else-if="connected && host.agent.kind === 'failed'" class="next row-3">
+      <p class="fills breaks">{{ host.agent.reason }}</p>
       <Button size="s" :icon="Download" @click="install()">{{ texts.reinstallAgent }}</Button>
     </div>
-    <div v-else-if="connected && host.agent.kind === 'installing'" class="next row">
+    <div v-else-if="connected && host.agent.kind === 'installing'" class="next row-3">
       <p>{{ host.agent.doing }}</p>
-      <progress class="bar grow" max="1" :value="host.agent.fraction" :aria-label="host.agent.doing"></progress>
+      <progress class="bar fills breaks" max="1" :value="host.agent.fraction" :aria-label="host.agent.doing"></progress>
     </div>
     <div v-for="service in failedServices" :key="service.name" class="next">
       <p><strong>{{ texts.failed(service.name) }}</strong> {{ service.reason ?? texts.noReasonGiven }}</p>
@@ -191,12 +191,6 @@ const retry = (): Promise<boolean> => connectNow(host);
   width: 220px;
 }
 
-.line {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
-}
-
 .name {
   font-weight: 600;
 }
@@ -205,27 +199,9 @@ const retry = (): Promise<boolean> => connectNow(host);
   color: var(--text-muted);
 }
 
-.facts {
-  flex: 1;
-  min-width: 0;
-  color: var(--text-muted);
-}
-
 .next {
   padding: var(--gap-3) var(--gap-4);
   border-top: 1px solid var(--line);
-}
-
-.row {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-3);
-}
-
-.grow {
-  flex: 1;
-  min-width: 0;
-  overflow-wrap: anywhere;
 }
 
 .bar {

@@ -33,13 +33,13 @@ const keyFile = (): string => {
 </script>
 
 <template>
-  <div class="key">
+  <div class="stack-2">
     <template v-if="knownHostsLine === null">
       <p>
         {{ texts.firstConnectionToCompare(server) }}
         <code>ssh-keygen -lf {{ keyFile() }}</code>
       </p>
-      <p class="print">
+      <p class="row-2 wraps">
         <span class="muted">{{ keyType }}</span> <code class="hash">{{ fingerprint }}</code>
         <CopyButton :text="fingerprint" :label="texts.copyFingerprint" />
       </p>
@@ -57,7 +57,7 @@ const keyFile = (): string => {
       <p>
         {{ texts.hostKeyOfHasChanged(server) }}
       </p>
-      <p class="print">
+      <p class="row-2 wraps">
         <span class="muted">{{ keyType }}</span> <code class="hash">{{ fingerprint }}</code>
         <CopyButton :text="fingerprint" :label="texts.copyFingerprint" />
       </p>
@@ -74,19 +74,6 @@ const keyFile = (): string => {
 </template>
 
 <style scoped>
-.key {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-
-.print {
-  display: flex;
-  flex-wrap: wrap;
-  align-items: center;
-  gap: var(--gap-2);
-}
-
 .hash {
   padding: 4px 8px;
   border: 1px solid var(--line);

@@ -71,7 +71,7 @@ onMounted(() =>
       {{ texts.fileNamesNoHosts }}
       <code>*.example.org</code> {{ texts.cannotBeImported }}
     </p>
-    <form v-else id="import" class="stack tight" @submit.prevent="add()">
+    <form v-else id="import" class="stack-3" @submit.prevent="add()">
       <TextInput
         v-if="hosts.length > MANY"
         v-model="search"

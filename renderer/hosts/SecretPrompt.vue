@@ -31,7 +31,7 @@ async function give(): Promise<void> {
 </script>
 
 <template>
-  <form class="prompt" @submit.prevent="give()">
+  <form class="stack-2" @submit.prevent="give()">
     <p>{{ reason }}</p>
     <div class="row">
       <Field
@@ -61,12 +61,6 @@ async function give(): Promise<void> {
   gap: var(--gap-2);
   width: fit-content;
   cursor: pointer;
-}
-
-.prompt {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
 }
 
 .row {

@@ -44,7 +44,7 @@ const shown = computed(() =>
             data-state="pass"
           >
             <p class="title">{{ check.title }}</p>
-            <p class="detail">{{ check.detail }}</p>
+            <p class="muted breaks small-text">{{ check.detail }}</p>
           </li>
         </ul>
       </Fold>
@@ -63,12 +63,6 @@ const shown = computed(() =>
 
 .title {
   font-weight: 500;
-  overflow-wrap: anywhere;
-}
-
-.detail {
-  color: var(--text-muted);
-  font: var(--type-s);
   overflow-wrap: anywhere;
 }
 </style>

@@ -170,7 +170,7 @@ const keyOf = ({ id }: HaRule): string => id;
         <Button size="s" :icon="HeartPulse" data-testid="ha-keep" @click="open('keep')">{{ texts.keepGuest }}</Button>
       </div>
     </div>
-    <aside class="side">
+    <aside class="side side-column">
       <OperationsPlace class="operations" />
       <section>
         <h2>{{ texts.nodes }}</h2>
@@ -281,14 +281,6 @@ td {
 .more {
   padding-block: var(--gap-1);
   text-align: right;
-}
-
-.side {
-  flex: none;
-  width: 304px;
-  overflow-y: auto;
-  border-left: 1px solid var(--line);
-  background: var(--surface);
 }
 
 .operations {

@@ -107,12 +107,12 @@ async function keep(): Promise<void> {
           />
         </Field>
         <template v-if="form.way === 'ipmi'">
-          <div class="pair">
+          <div class="field-pair">
             <TextField v-model="form.user" :label="texts.user" />
             <TextField v-model="form.password" :label="texts.password" type="password" />
           </div>
           <h3>{{ texts.addresses }}</h3>
-          <div class="pair">
+          <div class="field-pair">
             <TextField
               v-for="node in nodes"
               :key="node"
@@ -142,11 +142,3 @@ async function keep(): Promise<void> {
     </template>
   </ActionDialog>
 </template>
-
-<style scoped>
-.pair {
-  display: grid;
-  grid-template-columns: 1fr 1fr;
-  gap: var(--gap-3);
-}
-</style>

@@ -20,8 +20,8 @@ function allowChanges(): void {
 <template>
   <div v-if="fleet.mark.colour !== null" class="line" :class="`mark-${fleet.mark.colour}`" aria-hidden="true"></div>
   <div v-if="fleet.mark.readOnly" class="bar" role="status" data-testid="read-only-mode">
-    <Lock class="icon" aria-hidden="true" />
-    <p class="words">
+    <Lock class="icon icon-14" aria-hidden="true" />
+    <p class="words fills">
       <strong>{{ texts.isInReadOnlyMode(fleet.cluster?.name ?? '') }}</strong>{{ ' ' }}
       <span class="muted">{{ texts.ringmasterOnThisComputerRefuses }}</span>
     </p>
@@ -50,16 +50,5 @@ function allowChanges(): void {
   padding: 10px var(--gap-6) 6px;
   border-bottom: 1px solid var(--line);
   background: var(--surface);
-}
-
-.icon {
-  width: 14px;
-  height: 14px;
-  flex: none;
-}
-
-.words {
-  flex: 1;
-  min-width: 0;
 }
 </style>

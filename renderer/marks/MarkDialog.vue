@@ -52,7 +52,7 @@ async function save(): Promise<void> {
         >
           <input v-model="mark.colour" class="unseen" type="radio" name="colour" :value="colour" />
           <span class="unseen">{{ text }}</span>
-          <Check v-if="mark.colour === colour" class="icon" aria-hidden="true" />
+          <Check v-if="mark.colour === colour" class="icon icon-16" aria-hidden="true" />
         </label>
       </fieldset>
       <label class="tick">
@@ -109,11 +109,6 @@ async function save(): Promise<void> {
 .colour:has(:focus-visible) {
   outline: 2px solid var(--accent);
   outline-offset: 2px;
-}
-
-.icon {
-  width: 16px;
-  height: 16px;
 }
 
 .tick {

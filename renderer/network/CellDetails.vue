@@ -58,10 +58,10 @@ const facts = computed((): Fact[] => {
 </script>
 
 <template>
-  <section class="details" data-testid="cell-details">
-    <h2 class="title">
+  <section class="stack" data-testid="cell-details">
+    <h2 class="row-2 title-l">
       <Name :text="nameOf(cell.from)" />
-      <ArrowRight class="arrow" :aria-label="texts.to" />
+      <ArrowRight class="faint icon-14" :aria-label="texts.to" />
       <Name :text="nameOf(cell.to)" />
       <span class="space"></span>
       <IconButton :label="texts.closeDetails" :icon="X" @click="emit('close')" />
@@ -77,27 +77,6 @@ const facts = computed((): Fact[] => {
 </template>
 
 <style scoped>
-.details {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-4);
-}
-
-.title {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
-  font: var(--type-l);
-  font-weight: 600;
-}
-
-.arrow {
-  width: 14px;
-  height: 14px;
-  flex: none;
-  color: var(--text-faint);
-}
-
 .space {
   flex: 1;
 }

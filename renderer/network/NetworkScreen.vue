@@ -141,7 +141,7 @@ async function cancel(): Promise<void> {
     >
       {{ texts.agentMeasuresNetworkAndRuns(cluster.name) }}
     </EmptyState>
-    <div v-else class="network">
+    <div v-else class="stack-0 full-height">
       <TestOptions
         v-model:length="length"
         v-model:multicast="multicast"
@@ -207,12 +207,6 @@ async function cancel(): Promise<void> {
 </template>
 
 <style scoped>
-.network {
-  display: flex;
-  flex-direction: column;
-  height: 100%;
-}
-
 .progress {
   flex: none;
   height: 2px;

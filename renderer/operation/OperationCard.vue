@@ -90,9 +90,9 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
     <header class="head">
       <button type="button" class="name" :aria-expanded="open" @click="chosen = !open">
         <OperationIcon class="state" :state="operation.state" />
-        <span class="words">
+        <span class="words stack-0 fills breaks">
           <span class="title">{{ operation.title }}<span class="unseen">, {{ operation.state }}</span></span>
-          <span class="times">{{ times }}</span>
+          <span class="faint small-text">{{ times }}</span>
         </span>
         <ChevronDown class="chevron" :class="{ open }" aria-hidden="true" />
       </button>
@@ -194,21 +194,8 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
   margin-top: 2px;
 }
 
-.words {
-  display: flex;
-  flex: 1;
-  flex-direction: column;
-  min-width: 0;
-  overflow-wrap: anywhere;
-}
-
 .title {
   font-weight: 600;
-}
-
-.times {
-  color: var(--text-faint);
-  font: var(--type-s);
 }
 
 .chevron {

@@ -6,16 +6,10 @@ const { state } = defineProps<{ state: OperationView['state'] }>();
 </script>
 
 <template>
-  <component :is="STATE_ICONS[state]" class="icon" :class="state" aria-hidden="true" />
+  <component :is="STATE_ICONS[state]" class="icon icon-16" :class="state" aria-hidden="true" />
 </template>
 
 <style scoped>
-.icon {
-  width: 16px;
-  height: 16px;
-  flex: none;
-}
-
 .running {
   color: var(--accent);
   animation: turn 0.9s linear infinite;

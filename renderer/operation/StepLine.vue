@@ -41,7 +41,7 @@ const open = computed(() => hasMore.value && (chosen.value ?? isUrgent.value));
       :aria-expanded="hasMore ? open : undefined"
       @click="chosen = hasMore ? !open : null"
     >
-      <span class="disc" aria-hidden="true"><component :is="icons[step.state]" class="icon" /></span>
+      <span class="disc" aria-hidden="true"><component :is="icons[step.state]" class="icon icon-14" /></span>
       <span class="about">
         <span class="title">{{ step.title }}<span class="unseen">, {{ words[step.state] }}</span></span>
         <span class="where"><span class="unseen">, </span>{{ texts.onWith(step.where) }}</span>
@@ -83,11 +83,6 @@ button.head {
   flex: none;
   border-radius: 50%;
   color: var(--text-faint);
-}
-
-.icon {
-  width: 14px;
-  height: 14px;
 }
 
 .waiting .icon {

@@ -39,8 +39,8 @@ const about = computed(() =>
 
 <template>
   <a class="card" :class="tone" :href="address" :data-testid="`cluster-${cluster.name}`">
-    <span class="head">
-      <Name class="name" :text="cluster.name" />
+    <span class="row-2 spread">
+      <Name class="name title-l" :text="cluster.name" />
       <Badge :tone="tone" dot>{{ LEVEL_WORDS[cluster.health.level] }}</Badge>
     </span>
     <span class="about truncate">{{ about }}</span>
@@ -85,18 +85,6 @@ const about = computed(() =>
 
 .card.bad {
   border-color: var(--bad-line);
-}
-
-.head {
-  display: flex;
-  align-items: center;
-  justify-content: space-between;
-  gap: var(--gap-2);
-}
-
-.name {
-  font: var(--type-l);
-  font-weight: 600;
 }
 
 .about,

@@ -177,7 +177,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
               @mousemove="chosen = rows.indexOf(row)"
               @click="open(row.entry)"
             >
-              <component :is="row.entry.icon" class="icon" aria-hidden="true" />
+              <component :is="row.entry.icon" class="icon muted icon-16" aria-hidden="true" />
               <Name class="text" :text="row.entry.text" :hits="row.ranges" />
               <span class="detail">
                 <Name v-if="placeOf(row.entry) !== ''" :text="placeOf(row.entry)" />
@@ -305,13 +305,6 @@ input::placeholder {
 
 .row[aria-selected='true'] {
   background: var(--surface-active);
-}
-
-.icon {
-  width: 16px;
-  height: 16px;
-  flex: none;
-  color: var(--text-muted);
 }
 
 .bad .icon,

@@ -55,7 +55,7 @@ const elsewhere = computed(() => {
         :class="elsewhere"
         :title="texts.anotherClusterNeedsAttention"
       ></span>
-      <ChevronsUpDown class="icon" aria-hidden="true" />
+      <ChevronsUpDown class="icon faint icon-14" aria-hidden="true" />
       <span class="state">{{ shown.state }}</span>
     </button>
   </Menu>
@@ -142,13 +142,6 @@ const elsewhere = computed(() => {
 
 .elsewhere.bad {
   background: var(--bad);
-}
-
-.icon {
-  width: 14px;
-  height: 14px;
-  flex: none;
-  color: var(--text-faint);
 }
 
 @media (max-width: 1150px) {

@@ -82,7 +82,7 @@ const screens = computed(() =>
         data-testid="open-palette"
         @click="openPalette()"
       >
-        <Search class="icon" aria-hidden="true" />
+        <Search class="icon icon-16" aria-hidden="true" />
         <span class="text wide">{{ texts.findOrDoMenu }}</span>
         <kbd class="wide">{{ keyCaps('Mod+K').join(' ') }}</kbd>
       </button>
@@ -102,7 +102,7 @@ const screens = computed(() =>
           :aria-current="route.screen === screen ? 'page' : undefined"
           :aria-label="narrow ? text : undefined"
         >
-          <component :is="icon" class="icon" aria-hidden="true" />
+          <component :is="icon" class="icon icon-16" aria-hidden="true" />
           <span class="text wide">{{ text }}</span>
           <span v-if="edited.has(screen)" class="edited" :title="texts.unsavedEdit" data-testid="unsaved-edit">
             <span class="unseen"> {{ texts.unsavedEditInside }}</span>
@@ -229,12 +229,6 @@ const screens = computed(() =>
 
 .link[aria-current='page'] .icon {
   color: var(--accent);
-}
-
-.icon {
-  width: 16px;
-  height: 16px;
-  flex: none;
 }
 
 .text {

@@ -90,7 +90,7 @@ const rejected = computed<Strip | null>(() => {
     :data-testid="id"
     :data-level="id === 'cluster-trouble' ? fleet.cluster?.health.level : undefined"
   >
-    <p class="words"><strong>{{ headline }}</strong> <span class="why">{{ why }}</span></p>
+    <p class="words fills breaks"><strong>{{ headline }}</strong> <span class="why">{{ why }}</span></p>
     <Button v-for="{ text, run } in actions" :key="text" size="s" @click="run()">{{ text }}</Button>
   </div>
 </template>
@@ -106,12 +106,6 @@ const rejected = computed<Strip | null>(() => {
   border-bottom: 1px solid var(--warn-line);
   background: var(--warn-soft);
   animation: appear var(--calm) var(--ease);
-}
-
-.words {
-  flex: 1;
-  min-width: 0;
-  overflow-wrap: anywhere;
 }
 
 .why {

@@ -13,7 +13,7 @@ const entries = computed(themeEntries);
 <template>
   <Menu :entries="entries" align="start" side="top">
     <button type="button" class="theme" :aria-label="texts.theme" data-testid="theme-menu">
-      <component :is="theme.dark ? Moon : Sun" class="icon" aria-hidden="true" />
+      <component :is="theme.dark ? Moon : Sun" class="icon icon-16" aria-hidden="true" />
     </button>
   </Menu>
 </template>
@@ -36,10 +36,5 @@ const entries = computed(themeEntries);
 .theme[data-state='open'] {
   background: var(--surface-active);
   color: var(--text);
-}
-
-.icon {
-  width: 16px;
-  height: 16px;
 }
 </style>

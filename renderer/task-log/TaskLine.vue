@@ -29,7 +29,7 @@ const took = computed(() => (task.endedMs === null ? null : duration(Math.max(0,
 </script>
 
 <template>
-  <h2 v-if="!sameDay" class="day">{{ dayOf(task.startedMs) }}</h2>
+  <h2 v-if="!sameDay" class="day-heading">{{ dayOf(task.startedMs) }}</h2>
   <article class="task" :data-outcome="task.outcome">
     <button type="button" class="head" :aria-expanded="open" @click="open = !open">
       <time class="time mono" :datetime="new Date(task.startedMs).toISOString()" :title="wholeTime(task.startedMs)">{{
@@ -57,13 +57,6 @@ const took = computed(() => (task.endedMs === null ? null : duration(Math.max(0,
 </template>
 
 <style scoped>
-.day {
-  padding: var(--gap-4) var(--gap-2) var(--gap-1);
-  color: var(--text-faint);
-  font: var(--type-s);
-  font-weight: 600;
-}
-
 .task {
   border-bottom: 1px solid var(--line);
 }

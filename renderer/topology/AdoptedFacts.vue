@@ -27,7 +27,7 @@ const links = computed(() =>
 </script>
 
 <template>
-  <div class="adopted" data-testid="adopted-facts">
+  <div class="stack-2 small-text" data-testid="adopted-facts">
     <p class="programs">{{ programWords(adopted) }}</p>
     <table v-if="links.length > 0">
       <caption>
@@ -54,13 +54,6 @@ const links = computed(() =>
 </template>
 
 <style scoped>
-.adopted {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-  font: var(--type-s);
-}
-
 table {
   border-collapse: collapse;
 }

@@ -24,7 +24,7 @@ const quiet = computed(() => cluster.reportedBy === null);
 </script>
 
 <template>
-  <section class="adopted" aria-labelledby="adopted-title" data-testid="adopted">
+  <section class="stack-3 side-section" aria-labelledby="adopted-title" data-testid="adopted">
     <header>
       <h2 id="adopted-title">{{ texts.readOverSsh }}</h2>
       <p class="badges">
@@ -39,8 +39,8 @@ const quiet = computed(() => cluster.reportedBy === null);
     <div v-if="adopted.offers.length > 0">
       <h3>{{ texts.moreNodesOfThisCluster }}</h3>
       <ul class="offers">
-        <li v-for="offer in adopted.offers" :key="offer.nodeId" class="offer">
-          <span class="about">
+        <li v-for="offer in adopted.offers" :key="offer.nodeId" class="row-2">
+          <span class="about stack-0 fills">
             <Name class="name" :text="offer.name" />
             <span class="truncate mono address">{{ offer.address }}</span>
           </span>
@@ -68,14 +68,6 @@ const quiet = computed(() => cluster.reportedBy === null);
 </template>
 
 <style scoped>
-.adopted {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-3);
-  padding: var(--gap-4);
-  border-bottom: 1px solid var(--line);
-}
-
 .badges {
   display: flex;
   flex-wrap: wrap;
@@ -95,19 +87,6 @@ const quiet = computed(() => cluster.reportedBy === null);
   flex-direction: column;
   gap: var(--gap-2);
   margin-top: var(--gap-2);
-}
-
-.offer {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
-}
-
-.about {
-  display: flex;
-  flex: 1;
-  flex-direction: column;
-  min-width: 0;
 }
 
 .name {

@@ -16,7 +16,12 @@ const troubled = computed(() => sorted(nodes, 'state', false).filter(({ tone }) 
 </script>
 
 <template>
-  <section v-if="troubled.length > 0" class="panel" aria-labelledby="attention-title" data-testid="attention">
+  <section
+    v-if="troubled.length > 0"
+    class="stack-2 side-section"
+    aria-labelledby="attention-title"
+    data-testid="attention"
+  >
     <h2 id="attention-title">{{ texts.needsAttention }}</h2>
     <button
       v-for="node in troubled.slice(0, MOST)"
@@ -33,19 +38,13 @@ const troubled = computed(() => sorted(nodes, 'state', false).filter(({ tone }) 
         {{ node.words }}</span
       >
     </button>
-    <p v-if="troubled.length > MOST" class="rest">{{ texts.and(count(troubled.length - MOST, texts.moreNode)) }}</p>
+    <p v-if="troubled.length > MOST" class="rest muted small-text">
+      {{ texts.and(count(troubled.length - MOST, texts.moreNode)) }}
+    </p>
   </section>
 </template>
 
 <style scoped>
-.panel {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-  padding: var(--gap-4);
-  border-bottom: 1px solid var(--line);
-}
-
 .node {
   display: flex;
   flex-direction: column;
@@ -77,10 +76,5 @@ const troubled = computed(() => sorted(nodes, 'state', false).filter(({ tone }) 
 
 .bad .words {
   color: var(--bad);
-}
-
-.rest {
-  color: var(--text-muted);
-  font: var(--type-s);
 }
 </style>

@@ -27,9 +27,9 @@ const entries = computed<MenuEntry[]>(() => [
 </script>
 
 <template>
-  <section class="panel" :aria-label="texts.engine">
+  <section class="side-section" :aria-label="texts.engine">
     <header class="head">
-      <h3 class="heading">{{ texts.engine }}</h3>
+      <h3 class="title-m">{{ texts.engine }}</h3>
       <Menu :entries="entries">
         <IconButton :label="texts.moreActionsFor(cluster.name)" :icon="EllipsisVertical" />
       </Menu>
@@ -52,21 +52,11 @@ const entries = computed<MenuEntry[]>(() => [
 </template>
 
 <style scoped>
-.panel {
-  padding: var(--gap-4);
-  border-bottom: 1px solid var(--line);
-}
-
 .head {
   display: flex;
   align-items: center;
   justify-content: space-between;
   margin-bottom: var(--gap-1);
-}
-
-.heading {
-  font: var(--type-m);
-  font-weight: 600;
 }
 
 .name::first-letter {

@@ -49,7 +49,7 @@ const outcome = computed(() => {
       <h2 id="what-if-title">{{ texts.whatIfTheseFailed }}</h2>
       <IconButton :label="everywhere.close" :icon="X" @click="whatIf = null" />
     </header>
-    <p class="hint">{{ texts.clickNodesOrLinkNothing }}</p>
+    <p class="muted small-text">{{ texts.clickNodesOrLinkNothing }}</p>
     <p class="chips">
       <button
         v-for="{ nodeId, name } in chosen"
@@ -59,7 +59,7 @@ const outcome = computed(() => {
         :aria-label="texts.leaveOut(name)"
         @click="toggleFailed(nodeId)"
       >
-        <Name :text="name" /><X class="x" aria-hidden="true" />
+        <Name :text="name" /><X class="icon-12" aria-hidden="true" />
       </button>
       <button
         v-for="link in links"
@@ -128,11 +128,6 @@ const outcome = computed(() => {
   min-height: 28px;
 }
 
-.hint {
-  color: var(--text-muted);
-  font: var(--type-s);
-}
-
 .row {
   display: flex;
   justify-content: space-between;
@@ -179,12 +174,6 @@ const outcome = computed(() => {
 .chip.on {
   border: 1px dashed var(--bad);
   color: var(--bad);
-}
-
-.x {
-  width: 12px;
-  height: 12px;
-  flex: none;
 }
 
 .outcome {

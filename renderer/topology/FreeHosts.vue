@@ -108,7 +108,7 @@ async function standAlone(host: HostView): Promise<void> {
     <header class="head">
       <div class="words">
         <h2 id="free-title">{{ texts.notInCluster }}</h2>
-        <p v-if="fleet.freeHosts.length > 0" class="hint">{{ hint }}</p>
+        <p v-if="fleet.freeHosts.length > 0" class="muted small-text">{{ hint }}</p>
       </div>
       <IconButton :label="texts.addHost" :icon="Plus" @click="dialogs.open({ kind: 'add-host' })" />
     </header>
@@ -126,7 +126,7 @@ async function standAlone(host: HostView): Promise<void> {
         {{ texts.joinHosts(chosen.length) }}
       </Button>
     </div>
-    <ul v-if="fleet.freeHosts.length > 0" class="list">
+    <ul v-if="fleet.freeHosts.length > 0" class="list stack-2">
       <Menu v-for="host in fleet.freeHosts" :key="host.id" opens="right-click" :entries="() => entries(host)">
         <li
           class="host"
@@ -145,7 +145,7 @@ async function standAlone(host: HostView): Promise<void> {
           </label>
           <GripVertical v-else-if="cluster !== null" class="grip" aria-hidden="true" />
           <span v-else class="indent"></span>
-          <div class="about">
+          <div class="about fills">
             <p class="name"><Name :text="host.host.name" /></p>
             <p class="address mono"><Name :text="hostAddress(host)" /></p>
           </div>
@@ -189,8 +189,8 @@ async function standAlone(host: HostView): Promise<void> {
         </li>
       </Menu>
     </ul>
-    <p v-else-if="fleet.lab?.starting === true" class="none">{{ texts.hostsOfLabAppearOnce }}</p>
-    <p v-else class="none">{{ texts.allYourHosts }}</p>
+    <p v-else-if="fleet.lab?.starting === true" class="muted small-text">{{ texts.hostsOfLabAppearOnce }}</p>
+    <p v-else class="muted small-text">{{ texts.allYourHosts }}</p>
   </section>
 </template>
 
@@ -210,18 +210,6 @@ async function standAlone(host: HostView): Promise<void> {
 
 .words {
   flex: 1;
-}
-
-.hint,
-.none {
-  color: var(--text-muted);
-  font: var(--type-s);
-}
-
-.list {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
 }
 
 .host {
@@ -298,11 +286,6 @@ async function standAlone(host: HostView): Promise<void> {
 
 .busy :deep(.icon) {
   animation: turn 0.9s linear infinite;
-}
-
-.about {
-  flex: 1;
-  min-width: 0;
 }
 
 .name {

@@ -88,18 +88,13 @@ const entries = computed<MenuEntry[]>(() => [
   <Menu :entries="entries">
     <Button :icon="FlaskConical" data-testid="lab-menu">
       {{ texts.lab }}
-      <LoaderCircle v-if="busy > 0" class="chevron busy" :aria-label="texts.working" />
-      <ChevronDown v-else class="chevron" aria-hidden="true" />
+      <LoaderCircle v-if="busy > 0" class="busy icon-14" :aria-label="texts.working" />
+      <ChevronDown v-else class="icon-14" aria-hidden="true" />
     </Button>
   </Menu>
 </template>
 
 <style scoped>
-.chevron {
-  width: 14px;
-  height: 14px;
-}
-
 .busy {
   animation: turn 0.9s linear infinite;
 }

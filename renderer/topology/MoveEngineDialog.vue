@@ -38,7 +38,7 @@ const move = async (): Promise<void> => drawer.follow(await backend.moveEngine(c
   >
     <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
     <Loading v-else-if="plan === null" :text="texts.checkingCluster" />
-    <div v-else class="words" data-testid="move-plan">
+    <div v-else class="words stack-3" data-testid="move-plan">
       <p v-if="to === 'corosync'">{{ texts.onNodesWithoutCorosyncPackage }}</p>
       <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>
       <template v-if="plan.notes.length > 0">
@@ -52,12 +52,6 @@ const move = async (): Promise<void> => drawer.follow(await backend.moveEngine(c
 </template>
 
 <style scoped>
-.words {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-3);
-}
-
 .words p,
 .words ul {
   margin: 0;

@@ -61,7 +61,7 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
       <Name class="name" :text="node.name" :shown="density === 'full' ? node.shortName : node.briefName" />
       <Eye
         v-if="node.here && density === 'full' && hasRoom()"
-        class="icon"
+        class="icon faint icon-12"
         :aria-label="texts.viewedFromThisNodeTitle"
       />
       <span v-if="density === 'full'" class="address" :class="{ unseen: !hasRoom() }">{{ node.address }}</span>
@@ -69,7 +69,7 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
         latency(node.latencyUs)
       }}</span>
     </span>
-    <span v-if="isAway()" class="words">
+    <span v-if="isAway()" class="words muted small-text">
       <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" :label="node.label" />
       {{ density === 'full' || node.downSinceMs === null ? node.words : '' }}
       <template v-if="density === 'full' && node.downSinceMs !== null && (node.guests ?? 0) > 0">
@@ -87,7 +87,9 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
         ></span>
         <span class="amount">{{ percent(node.memory) }}</span>
       </span>
-      <span v-if="node.tone !== 'good'" class="words truncate" :title="node.words">{{ node.brief }}</span>
+      <span v-if="node.tone !== 'good'" class="words truncate muted small-text" :title="node.words">{{
+        node.brief
+      }}</span>
       <span v-else class="line foot">
         <span>{{ node.guests === null ? count(node.votes, 'vote') : count(node.guests, 'guest') }}</span>
         <GuestMarks v-if="guests.on(node.name).length > 0" :guests="guests.on(node.name)" />
@@ -95,7 +97,9 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
         <span v-if="node.linked && guests.on(node.name).length === 0">{{ texts.linksGood }}</span>
       </span>
     </template>
-    <span v-else-if="node.tone !== 'good'" class="words truncate" :title="node.words">{{ node.brief }}</span>
+    <span v-else-if="node.tone !== 'good'" class="words truncate muted small-text" :title="node.words">{{
+      node.brief
+    }}</span>
     <span v-else class="line foot">
       <span v-if="node.cpu !== null">{{ texts.cpuWith(percent(node.cpu)) }}</span>
       <span>{{ node.guests === null ? node.address : count(node.guests, 'guest') }}</span>
@@ -149,13 +153,6 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
   font-weight: 600;
 }
 
-.icon {
-  width: 12px;
-  height: 12px;
-  flex: none;
-  color: var(--text-faint);
-}
-
 .address {
   color: var(--text-muted);
   font: var(--type-xs);
@@ -199,11 +196,6 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
   color: var(--text-muted);
   font: var(--type-xs);
   white-space: nowrap;
-}
-
-.words {
-  color: var(--text-muted);
-  font: var(--type-s);
 }
 
 .quiet .dot {

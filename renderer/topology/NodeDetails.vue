@@ -73,9 +73,9 @@ const report = computed(() => fleet.reportOf(member.hostId));
 </script>
 
 <template>
-  <section ref="section" class="details" :aria-label="texts.detailsOf(member.name)">
+  <section ref="section" class="stack-3 side-section" :aria-label="texts.detailsOf(member.name)">
     <header class="head">
-      <h2 class="name"><Name :text="member.name" /></h2>
+      <h2 class="name title-l"><Name :text="member.name" /></h2>
       <Badge :tone="state.tone" dot>{{ state.words }}</Badge>
       <span class="space"></span>
       <Menu :entries="() => nodeEntries(cluster, member)">
@@ -140,7 +140,9 @@ const report = computed(() => fleet.reportOf(member.hostId));
         <dd :data-testid="`link-${link}`">
           <span class="mono">{{ address }}</span>
           <span v-for="{ peer, words, broken } in peers" :key="peer" class="sub peer" :class="{ bad: broken }">
-            <span class="who"><Unlink v-if="broken" class="icon" aria-hidden="true" /><Name :text="peer" /></span>
+            <span class="who"
+              ><Unlink v-if="broken" class="icon icon-12" aria-hidden="true" /><Name :text="peer"
+            /></span>
             <span class="words">{{ words }}</span>
           </span>
         </dd>
@@ -184,24 +186,11 @@ const report = computed(() => fleet.reportOf(member.hostId));
 </template>
 
 <style scoped>
-.details {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-3);
-  padding: var(--gap-4);
-  border-bottom: 1px solid var(--line);
-}
-
 .head {
   display: flex;
   align-items: center;
   gap: var(--gap-2);
   min-height: 28px;
-}
-
-.name {
-  font: var(--type-l);
-  font-weight: 600;
 }
 
 .space {
@@ -251,12 +240,6 @@ dd {
 .words {
   margin-left: auto;
   text-align: right;
-}
-
-.icon {
-  width: 12px;
-  height: 12px;
-  flex: none;
 }
 
 .actions {

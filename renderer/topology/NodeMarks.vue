@@ -25,7 +25,7 @@ const parts = computed(() =>
 </script>
 
 <template>
-  <div class="parts">
+  <div class="stack-3">
     <div v-for="part in parts" :key="part.nodeIds[0]" class="part">
       <p v-if="parts.length > 1" class="words" :class="{ lacking: !part.quorate }">
         {{ texts.ofVotes(part.votes, cluster.quorum.expectedVotes, part.quorate ? 'quorate' : texts.noQuorumInside) }}
@@ -49,12 +49,6 @@ const parts = computed(() =>
 </template>
 
 <style scoped>
-.parts {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-3);
-}
-
 .marks {
   display: grid;
   grid-template-columns: repeat(auto-fill, minmax(max(46px, calc(var(--text) + 6px)), 1fr));

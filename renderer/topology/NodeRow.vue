@@ -32,7 +32,7 @@ const BADGE: Readonly<Record<Tone, string>> = {
     :data-state="node.state"
     @click="emit('select', $event)"
   >
-    <span role="cell" class="name">
+    <span role="cell" class="name stack-0">
       <button type="button" class="open"><Name :text="node.name" /></button>
       <span class="address truncate">{{ node.address }}</span>
     </span>
@@ -80,11 +80,6 @@ const BADGE: Readonly<Record<Tone, string>> = {
 
 .row > span {
   min-width: 0;
-}
-
-.name {
-  display: flex;
-  flex-direction: column;
 }
 
 .open {

@@ -7,7 +7,7 @@ const { plan, names } = defineProps<{ plan: RemovalPlan; names: string }>();
 </script>
 
 <template>
-  <table class="votes" data-testid="removal-votes">
+  <table class="votes full-table" data-testid="removal-votes">
     <thead>
       <tr>
         <td></td>
@@ -31,11 +31,6 @@ const { plan, names } = defineProps<{ plan: RemovalPlan; names: string }>();
 </template>
 
 <style scoped>
-.votes {
-  border-collapse: collapse;
-  width: 100%;
-}
-
 .votes th,
 .votes td {
   padding: 6px 0;

@@ -52,7 +52,7 @@ const effect = computed(() => {
           :class="{ present: bar.present, enough: bar.enough }"
         ></span>
       </span>
-      <span class="needed"
+      <span class="muted small-text"
         >{{ texts.needed(cluster.quorum.quorum) }}<template v-if="effect !== null"> · {{ effect }}</template></span
       >
     </div>
@@ -103,11 +103,6 @@ const effect = computed(() => {
 .bar.enough {
   outline: 1px solid var(--text-faint);
   outline-offset: 1px;
-}
-
-.needed {
-  color: var(--text-muted);
-  font: var(--type-s);
 }
 
 .drop {

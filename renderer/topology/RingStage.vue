@@ -183,7 +183,7 @@ const links = computed(() => linksOf(cluster));
             aria-haspopup="menu"
             @click="emit('more', $event)"
           >
-            <EllipsisVertical class="dots" aria-hidden="true" />
+            <EllipsisVertical class="icon-16" aria-hidden="true" />
           </button>
         </li>
         <li
@@ -297,11 +297,6 @@ const links = computed(() => linksOf(cluster));
 .place:hover .more,
 .more:focus-visible {
   opacity: 1;
-}
-
-.dots {
-  width: 16px;
-  height: 16px;
 }
 
 .new {

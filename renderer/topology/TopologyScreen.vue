@@ -195,7 +195,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <NodeList v-else :nodes="nodes" :selected="selectedId" :failing="failing" @select="click" @more="openMenu" />
         </div>
       </Menu>
-      <aside v-if="fleet.hosts.length > 0" ref="side" class="side" :aria-label="texts.nodesAndHosts">
+      <aside v-if="fleet.hosts.length > 0" ref="side" class="side side-column" :aria-label="texts.nodesAndHosts">
         <p v-if="leaving.drag.value !== null" class="drop" :class="{ over: leaving.drag.value.over }">
           {{ texts.dropHereToRemove(leaving.drag.value.name, cluster?.name ?? '') }}
         </p>
@@ -206,7 +206,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <NodeDetails v-if="selected !== null" :cluster="cluster" :member="selected" @close="select(null)" />
           <Menu opens="right-click" :entries="() => aim()">
             <div @contextmenu.capture="takeAim">
-              <section v-if="view === 'list'" class="picture" :aria-label="texts.allNodes">
+              <section v-if="view === 'list'" class="stack-3 side-section" :aria-label="texts.allNodes">
                 <h2>{{ texts.allNodes }}</h2>
                 <NodeMarks
                   :cluster="cluster"
@@ -268,23 +268,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
   outline-offset: -8px;
 }
 
-.side {
-  flex: none;
-  width: 304px;
-  overflow-y: auto;
-  border-left: 1px solid var(--line);
-  background: var(--surface);
-}
-
 .operations {
-  border-bottom: 1px solid var(--line);
-}
-
-.picture {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-3);
-  padding: var(--gap-4);
   border-bottom: 1px solid var(--line);
 }
 

@@ -17,7 +17,7 @@ const {
 <template>
   <span class="badge" :class="tone">
     <span v-if="dot" class="dot" aria-hidden="true"></span>
-    <component :is="icon" v-if="icon !== null" class="icon" aria-hidden="true" />
+    <component :is="icon" v-if="icon !== null" class="icon icon-12" aria-hidden="true" />
     <slot />
   </span>
 </template>
@@ -44,11 +44,6 @@ const {
   height: 6px;
   border-radius: 50%;
   background: currentcolor;
-}
-
-.icon {
-  width: 12px;
-  height: 12px;
 }
 
 .good {

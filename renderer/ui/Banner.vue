@@ -12,7 +12,7 @@ const icon = computed(
 <template>
   <div class="banner" :class="tone" :role="tone === 'bad' || tone === 'warn' ? 'alert' : 'status'">
     <component :is="icon" class="icon" aria-hidden="true" />
-    <div class="words"><slot /></div>
+    <div class="words fills breaks"><slot /></div>
     <slot name="action" />
   </div>
 </template>
@@ -34,12 +34,6 @@ const icon = computed(
   margin-top: 2px;
   flex: none;
   color: var(--quiet);
-}
-
-.words {
-  flex: 1;
-  min-width: 0;
-  overflow-wrap: anywhere;
 }
 
 /* A button is higher than a line. The words stay beside the icon, and in the middle of the button. */

@@ -46,8 +46,8 @@ async function click(event: MouseEvent): Promise<void> {
 <template>
   <!-- It stays enabled while it runs, so that the keyboard's focus is not lost. -->
   <button :type="type" class="button" :class="[variant, size]" :disabled="disabled" :aria-busy="isBusy" @click="click">
-    <LoaderCircle v-if="isBusy" class="icon busy" aria-hidden="true" />
-    <component :is="icon" v-else-if="icon !== null" class="icon" aria-hidden="true" />
+    <LoaderCircle v-if="isBusy" class="icon busy icon-14" aria-hidden="true" />
+    <component :is="icon" v-else-if="icon !== null" class="icon icon-14" aria-hidden="true" />
     <slot />
   </button>
 </template>
@@ -77,12 +77,6 @@ async function click(event: MouseEvent): Promise<void> {
   padding: 0 10px;
   font: var(--type-s);
   font-weight: 500;
-}
-
-.icon {
-  width: 14px;
-  height: 14px;
-  flex: none;
 }
 
 .busy {

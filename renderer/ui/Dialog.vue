@@ -46,8 +46,8 @@ function focusFirst(event: Event): void {
         @open-auto-focus="focusFirst"
       >
         <header class="head">
-          <div class="words">
-            <DialogTitle class="title">{{ title }}</DialogTitle>
+          <div class="words fills">
+            <DialogTitle class="title-l">{{ title }}</DialogTitle>
             <DialogDescription v-if="description !== ''" class="description">{{ description }}</DialogDescription>
           </div>
           <DialogClose as-child>
@@ -100,16 +100,6 @@ function focusFirst(event: Event): void {
   align-items: flex-start;
   gap: var(--gap-3);
   padding: var(--gap-5) var(--gap-4) var(--gap-4) var(--gap-6);
-}
-
-.words {
-  flex: 1;
-  min-width: 0;
-}
-
-.title {
-  font: var(--type-l);
-  font-weight: 600;
 }
 
 .description {

@@ -8,7 +8,7 @@ const { tone = 'quiet' } = defineProps<{ icon: Component; title: string; tone?: 
 <template>
   <div class="empty" :role="tone === 'bad' ? 'alert' : undefined">
     <span class="disc" :class="tone"><component :is="icon" class="icon" aria-hidden="true" /></span>
-    <h2 class="title">{{ title }}</h2>
+    <h2 class="title-l">{{ title }}</h2>
     <div class="words"><slot /></div>
     <div v-if="$slots['action'] !== undefined" class="action"><slot name="action" /></div>
   </div>
@@ -48,11 +48,6 @@ const { tone = 'quiet' } = defineProps<{ icon: Component; title: string; tone?: 
 .icon {
   width: 20px;
   height: 20px;
-}
-
-.title {
-  font: var(--type-l);
-  font-weight: 600;
 }
 
 .words {

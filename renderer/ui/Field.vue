@@ -18,8 +18,8 @@ const id = useId();
   <div class="field" :class="{ wrong: error !== null }">
     <label class="label" :for="id">{{ label }}</label>
     <slot :id="id" :described-by="error !== null || hint !== '' ? `${id}-note` : undefined" :invalid="error !== null" />
-    <p v-if="error !== null" :id="`${id}-note`" class="note error">{{ error }}</p>
-    <p v-else-if="hint !== ''" :id="`${id}-note`" class="note">{{ hint }}</p>
+    <p v-if="error !== null" :id="`${id}-note`" class="error faint small-text">{{ error }}</p>
+    <p v-else-if="hint !== ''" :id="`${id}-note`" class="faint small-text">{{ hint }}</p>
   </div>
 </template>
 
@@ -34,11 +34,6 @@ const id = useId();
 .label {
   font: var(--type-s);
   font-weight: 500;
-}
-
-.note {
-  color: var(--text-faint);
-  font: var(--type-s);
 }
 
 .error {

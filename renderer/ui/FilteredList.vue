@@ -6,8 +6,8 @@ defineSlots<{ filters(): unknown; default(): unknown; older?(): unknown }>();
 </script>
 
 <template>
-  <div class="filtered">
-    <div class="filters" role="search" :aria-label="filterLabel"><slot name="filters" /></div>
+  <div class="stack-0 full-height">
+    <div class="filter-bar" role="search" :aria-label="filterLabel"><slot name="filters" /></div>
     <div class="list" tabindex="0" v-bind="$attrs">
       <slot />
       <div v-if="$slots['older']" class="older"><slot name="older" /></div>
@@ -16,21 +16,6 @@ defineSlots<{ filters(): unknown; default(): unknown; older?(): unknown }>();
 </template>
 
 <style scoped>
-.filtered {
-  display: flex;
-  flex-direction: column;
-  height: 100%;
-}
-
-.filters {
-  display: flex;
-  flex: none;
-  flex-wrap: wrap;
-  gap: var(--gap-2);
-  padding: var(--gap-3) var(--gap-6);
-  border-bottom: 1px solid var(--line);
-}
-
 .list {
   flex: 1;
   min-height: 0;

@@ -19,8 +19,8 @@ const open = ref(false);
 <template>
   <div class="fold">
     <button type="button" class="head" :aria-expanded="open" @click="open = !open">
-      <component :is="icon" class="icon" :class="tone" aria-hidden="true" />
-      <span class="text">{{ text }}</span>
+      <component :is="icon" class="icon icon-16" :class="tone" aria-hidden="true" />
+      <span class="fills">{{ text }}</span>
       <FoldMark :open="open" />
     </button>
     <slot v-if="open" />
@@ -47,22 +47,11 @@ const open = ref(false);
   color: var(--text);
 }
 
-.icon {
-  width: 16px;
-  height: 16px;
-  flex: none;
-}
-
 .good {
   color: var(--good);
 }
 
 .quiet {
   color: var(--quiet);
-}
-
-.text {
-  flex: 1;
-  min-width: 0;
 }
 </style>

@@ -18,7 +18,7 @@ const {
 <template>
   <Tooltip :text="label">
     <button type="button" class="icon-button" :aria-label="label" :disabled="disabled" v-bind="$attrs">
-      <component :is="icon" class="icon" aria-hidden="true" />
+      <component :is="icon" class="icon icon-16" aria-hidden="true" />
     </button>
   </Tooltip>
 </template>
@@ -48,10 +48,5 @@ const {
 .icon-button:disabled {
   cursor: not-allowed;
   opacity: 0.5;
-}
-
-.icon {
-  width: 16px;
-  height: 16px;
 }
 </style>

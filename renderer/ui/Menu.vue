@@ -99,10 +99,10 @@ const place = computed(() => (opens === 'click' ? { align, side, sideOffset: 4 }
             :data-testid="entry.testId"
             @select="runLater(entry)"
           >
-            <component :is="entry.icon" v-if="entry.icon !== undefined" class="icon" aria-hidden="true" />
+            <component :is="entry.icon" v-if="entry.icon !== undefined" class="icon icon-14" aria-hidden="true" />
             <span class="text">{{ entry.text }}</span>
-            <span v-if="entry.note !== undefined" class="note">{{ entry.note }}</span>
-            <Check v-if="entry.chosen === true" class="icon" :aria-label="texts.chosen" />
+            <span v-if="entry.note !== undefined" class="faint small-text">{{ entry.note }}</span>
+            <Check v-if="entry.chosen === true" class="icon icon-14" :aria-label="texts.chosen" />
           </component>
         </template>
       </component>
@@ -140,19 +140,8 @@ const place = computed(() => (opens === 'click' ? { align, side, sideOffset: 4 }
   color: var(--bad);
 }
 
-.icon {
-  width: 14px;
-  height: 14px;
-  flex: none;
-}
-
 .text {
   flex: 1;
-}
-
-.note {
-  color: var(--text-faint);
-  font: var(--type-s);
 }
 
 .label {

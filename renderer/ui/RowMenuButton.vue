@@ -7,7 +7,7 @@ defineProps<{ label: string }>();
 
 <template>
   <button type="button" class="more" :aria-label="label" aria-haspopup="menu">
-    <EllipsisVertical class="dots" aria-hidden="true" />
+    <EllipsisVertical class="icon-16" aria-hidden="true" />
   </button>
 </template>
 
@@ -29,10 +29,5 @@ defineProps<{ label: string }>();
 .more:hover,
 .more[data-state='open'] {
   background: var(--surface-active);
-}
-
-.dots {
-  width: 16px;
-  height: 16px;
 }
 </style>

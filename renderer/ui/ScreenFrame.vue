@@ -9,7 +9,7 @@ defineProps<{ title: string; subtitle?: string }>();
         <h1>{{ title }}</h1>
         <p v-if="subtitle !== undefined && subtitle !== ''" class="subtitle">{{ subtitle }}</p>
       </div>
-      <div v-if="$slots['actions'] !== undefined" class="actions"><slot name="actions" /></div>
+      <div v-if="$slots['actions'] !== undefined" class="row-2 wraps"><slot name="actions" /></div>
     </header>
     <div class="content"><slot /></div>
   </section>
@@ -47,13 +47,6 @@ defineProps<{ title: string; subtitle?: string }>();
   .subtitle {
     display: none;
   }
-}
-
-.actions {
-  display: flex;
-  flex-wrap: wrap;
-  align-items: center;
-  gap: var(--gap-2);
 }
 
 .content {

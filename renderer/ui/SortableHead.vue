@@ -40,8 +40,8 @@ const direction = (key: Key | null): 'ascending' | 'descending' | undefined =>
     >
       <button v-if="key !== null" type="button" class="sort" @click="sortBy(key, fromLargest)">
         {{ text }}
-        <ArrowUp v-if="direction(key) === 'ascending'" class="arrow" aria-hidden="true" />
-        <ArrowDown v-else-if="direction(key) === 'descending'" class="arrow" aria-hidden="true" />
+        <ArrowUp v-if="direction(key) === 'ascending'" class="icon-12" aria-hidden="true" />
+        <ArrowDown v-else-if="direction(key) === 'descending'" class="icon-12" aria-hidden="true" />
       </button>
     </span>
   </div>
@@ -79,10 +79,5 @@ const direction = (key: Key | null): 'ascending' | 'descending' | undefined =>
 
 .number {
   text-align: right;
-}
-
-.arrow {
-  width: 12px;
-  height: 12px;
 }
 </style>

@@ -19,7 +19,7 @@ const chosen = defineModel<Value>({ required: true });
   <TabsRoot v-model="chosen" class="tabs">
     <TabsList class="list" v-bind="{ 'aria-label': label }">
       <TabsTrigger v-for="tab in tabs" :key="tab.value" class="tab" :value="tab.value" :data-testid="tab.testId">
-        {{ tab.text }}<span v-if="tab.note !== undefined" class="note">{{ tab.note }}</span>
+        {{ tab.text }}<span v-if="tab.note !== undefined" class="faint small-text">{{ tab.note }}</span>
       </TabsTrigger>
     </TabsList>
     <TabsContent
@@ -71,11 +71,6 @@ const chosen = defineModel<Value>({ required: true });
 .tab[data-state='active'] {
   border-bottom-color: var(--accent);
   color: var(--text);
-}
-
-.note {
-  color: var(--text-faint);
-  font: var(--type-s);
 }
 
 .content {

@@ -30,12 +30,12 @@ const toasts = useToasts();
         :class="message.tone"
         aria-hidden="true"
       />
-      <div class="words">
+      <div class="words fills breaks">
         <ToastTitle class="title">{{ message.title }}</ToastTitle>
         <ToastDescription v-if="message.detail !== null" class="muted">{{ message.detail }}</ToastDescription>
       </div>
       <ToastClose class="close" v-bind="{ 'aria-label': texts.dismiss }"
-        ><X class="cross" aria-hidden="true"
+        ><X class="icon-14" aria-hidden="true"
       /></ToastClose>
     </ToastRoot>
     <ToastPortal>
@@ -64,12 +64,6 @@ const toasts = useToasts();
   color: var(--bad);
 }
 
-.words {
-  flex: 1;
-  min-width: 0;
-  overflow-wrap: anywhere;
-}
-
 .title {
   font-weight: 600;
 }
@@ -90,11 +84,6 @@ const toasts = useToasts();
 
 .close:hover {
   background: var(--surface-hover);
-}
-
-.cross {
-  width: 14px;
-  height: 14px;
 }
 </style>
 

@@ -21,7 +21,7 @@ const chosen = defineModel<Value>({ required: true });
       :data-testid="`view-${value}`"
       @click="chosen = value"
     >
-      <component :is="icon" class="icon" aria-hidden="true" />{{ text }}
+      <component :is="icon" class="icon icon-14" aria-hidden="true" />{{ text }}
     </button>
   </div>
 </template>
@@ -52,10 +52,5 @@ const chosen = defineModel<Value>({ required: true });
   background: var(--surface-raised);
   color: var(--text);
   box-shadow: var(--shadow-1);
-}
-
-.icon {
-  width: 14px;
-  height: 14px;
 }
 </style>

@@ -47,7 +47,7 @@ const upgrade = (): Promise<boolean> =>
 
 <template>
   <section v-if="older.length > 0" class="panel" :aria-label="texts.upgrade" data-testid="upgrade">
-    <h3 class="heading">{{ texts.upgrade }}</h3>
+    <h3 class="title-m">{{ texts.upgrade }}</h3>
     <p>{{ texts.newerAgentFor(older.map(({ name }) => name).join(', ')) }} {{ texts.oneAfterOther }}</p>
     <p v-if="hasFirstRelease" class="muted">{{ texts.waitForUpgrade }}</p>
     <template v-if="obstacle !== undefined && !isRunning">
@@ -70,10 +70,5 @@ const upgrade = (): Promise<boolean> =>
 
 .panel p {
   margin: 0;
-}
-
-.heading {
-  font: var(--type-m);
-  font-weight: 600;
 }
 </style>

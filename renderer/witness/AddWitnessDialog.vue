@@ -83,7 +83,7 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
       <Loading v-else-if="plan === null" :text="texts.checkingCluster" />
       <template v-else>
-        <div class="words" data-testid="witness-plan">
+        <div class="words stack-2" data-testid="witness-plan">
           <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>
         </div>
         <PlannedSteps :steps="plan.steps" :aria-label="texts.steps" />
@@ -91,11 +91,3 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
     </div>
   </ActionDialog>
 </template>
-
-<style scoped>
-.words {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-</style>

@@ -52,7 +52,7 @@ const place = computed(() => {
       <Scale class="icon" aria-hidden="true" />
       <span class="about">
         <Name class="name" :text="words.name" />
-        <span class="state truncate">{{
+        <span class="state truncate muted small-text">{{
           words.tone === 'good' ? `witness, ${count(votes, 'vote')}` : words.label
         }}</span>
       </span>
@@ -104,11 +104,6 @@ const place = computed(() => {
 
 .name {
   font-weight: 600;
-}
-
-.state {
-  color: var(--text-muted);
-  font: var(--type-s);
 }
 
 .witness.warn,

@@ -19,7 +19,12 @@ const blocked = computed(() => cluster.writability !== 'writable' || cluster.app
 </script>
 
 <template>
-  <section v-if="words !== null || why !== null" class="panel" :aria-label="texts.witness" data-testid="witness-panel">
+  <section
+    v-if="words !== null || why !== null"
+    class="side-section"
+    :aria-label="texts.witness"
+    data-testid="witness-panel"
+  >
     <h3 class="heading">{{ texts.witness }}</h3>
     <template v-if="words !== null">
       <p class="line">
@@ -55,11 +60,6 @@ const blocked = computed(() => cluster.writability !== 'writable' || cluster.app
 </template>
 
 <style scoped>
-.panel {
-  padding: var(--gap-4);
-  border-bottom: 1px solid var(--line);
-}
-
 .heading {
   margin: 0 0 var(--gap-2);
   font: var(--type-m);

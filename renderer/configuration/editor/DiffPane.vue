@@ -88,7 +88,7 @@ watch(
     <p v-if="names !== null" class="names" aria-hidden="true">
       <span v-for="name in names" :key="name">{{ name }}</span>
     </p>
-    <div ref="place" class="editors"></div>
+    <div ref="place" class="fills-down"></div>
   </div>
 </template>
 
@@ -112,10 +112,5 @@ watch(
 
 .names span {
   padding: var(--gap-1) var(--gap-3) var(--gap-1) var(--gap-6);
-}
-
-.editors {
-  flex: 1;
-  min-height: 0;
 }
 </style>

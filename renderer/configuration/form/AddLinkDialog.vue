@@ -50,7 +50,7 @@ function add(): void {
     data-testid="add-link"
     @close="emit('close')"
   >
-    <div class="stack tight">
+    <div class="stack-3">
       <Banner v-if="without.length > 0" tone="warn" data-testid="no-second-network">
         {{
           texts.noFreeAddressOtherLinks(

@@ -163,7 +163,7 @@ defineExpose({ show, showProblem });
 
 <template>
   <div ref="form" class="form" data-testid="conf-form" @keydown="undoByKey">
-    <div class="tools">
+    <div class="row-1">
       <TextInput
         v-model="search"
         type="search"
@@ -307,12 +307,6 @@ defineExpose({ show, showProblem });
   flex: none;
   width: 100%;
   max-width: 960px;
-}
-
-.tools {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-1);
 }
 
 .search {

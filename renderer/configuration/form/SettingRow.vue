@@ -42,7 +42,7 @@ const invalid = computed(() => problems.some(({ severity }) => severity === 'err
     :data-setting="setting.id"
   >
     <template #origin>
-      <p class="origin">
+      <p class="origin faint breaks small-text">
         <code>{{ setting.name }}</code>
         <template v-if="setting.line !== null"
           >{{ texts.setIn }}
@@ -84,12 +84,6 @@ const invalid = computed(() => problems.some(({ severity }) => severity === 'err
 </template>
 
 <style scoped>
-.origin {
-  color: var(--text-faint);
-  font: var(--type-s);
-  overflow-wrap: anywhere;
-}
-
 .origin code {
   margin-right: var(--gap-2);
 }

@@ -145,7 +145,7 @@ async function create(): Promise<void> {
       <Loading v-if="found === null" />
       <template v-else>
         <Field v-slot="{ id, describedBy }" :label="texts.image" :hint="imageHint">
-          <div class="image">
+          <div class="row-2">
             <SelectInput
               v-if="images.length > 0"
               :id="id"
@@ -195,12 +195,6 @@ async function create(): Promise<void> {
 </template>
 
 <style scoped>
-.image {
-  display: flex;
-  align-items: center;
-  gap: var(--gap-2);
-}
-
 .grows {
   flex: 1;
   min-width: 0;
