@@ -9,7 +9,7 @@ import EventsScreen from './events/EventsScreen.vue';
 import FilesScreen from './files/FilesScreen.vue';
 import FirewallTrial from './firewall/FirewallTrial.vue';
 import GuestsScreen from './guests/GuestsScreen.vue';
-import HelpPanel from './help/HelpPanel.vue';
+import { helpOpen } from './help/help.ts';
 import HostsScreen from './hosts/HostsScreen.vue';
 import MarkBar from './marks/MarkBar.vue';
 import NetworkScreen from './network/NetworkScreen.vue';
@@ -19,6 +19,7 @@ import { useDrawer } from './operation/drawer.ts';
 import OperationsDrawer from './operation/OperationsDrawer.vue';
 import EndedLine from './operation/EndedLine.vue';
 import RunningLine from './operation/RunningLine.vue';
+import { lazyScreen } from './routing/lazy-screen.ts';
 import { route } from './routing/route.ts';
 import type { Screen } from './routing/route.ts';
 import { useAlarm } from './shell/alarm.ts';
@@ -31,13 +32,14 @@ import { useFleet } from './stores/fleet.ts';
 import TaskLogScreen from './task-log/TaskLogScreen.vue';
 import { useTheme } from './stores/theme.ts';
 import TopologyScreen from './topology/TopologyScreen.vue';
-import Loading from './ui/Loading.vue';
 import Toasts from './ui/Toasts.vue';
 
 const fleet = useFleet();
 const consoles = useConsoles();
 /** Holds the terminal emulator, so it is loaded with the first console. */
 const ConsolePanel = defineAsyncComponent(() => import('./console/ConsolePanel.vue'));
+/** Holds the manual, so it is loaded when somebody opens the help. */
+const HelpPanel = defineAsyncComponent(() => import('./help/HelpPanel.vue'));
 const drawer = useDrawer();
 useTheme();
 
@@ -45,17 +47,9 @@ const screens: Record<Screen, Component> = {
   overview: OverviewScreen,
   topology: TopologyScreen,
   // The editor is large, so it is loaded when its screen is first opened.
-  configuration: defineAsyncComponent({
-    loader: () => import('./configuration/ConfigurationScreen.vue'),
-    loadingComponent: Loading,
-    delay: 0,
-  }),
+  configuration: lazyScreen(() => import('./configuration/ConfigurationScreen.vue')),
   guests: GuestsScreen,
-  firewall: defineAsyncComponent({
-    loader: () => import('./firewall/FirewallScreen.vue'),
-    loadingComponent: Loading,
-    delay: 0,
-  }),
+  firewall: lazyScreen(() => import('./firewall/FirewallScreen.vue')),
   network: NetworkScreen,
   files: FilesScreen,
   events: EventsScreen,
@@ -99,7 +93,7 @@ const isOld = computed(
           <RunningLine />
         </div>
       </main>
-      <HelpPanel />
+      <HelpPanel v-if="helpOpen" />
       <aside v-if="drawer.isOpen && drawer.place === null" class="operations">
         <OperationsDrawer />
       </aside>

@@ -12,15 +12,16 @@ import { planOfNode } from '../changes/firewall/plan-of-node.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
 import type { FirewallState, FirewallText, GuestFirewall, NodeFirewall } from '../changes/firewall/state.ts';
 import type { Diagnostic } from '../conf/index.ts';
-import { diagnoseFirewall, guestFile, guestOfFile, kindOfFile, MOST_RULES } from '../firewall/conf/index.ts';
+import { diagnoseFirewall, guestFile, guestOfFile, kindOfFile } from '../firewall/conf/index.ts';
+import { finding } from '../firewall/conf/finding.ts';
 import { rulesInForce, type RuleInForce } from '../firewall/rules/in-force.ts';
 import { firewallFiles } from '../guests/firewall/firewall-texts.ts';
 import { refusalWords } from '../guests/firewall/guest-firewalls.ts';
+import { heldRefusal, isHeld } from '../guests/firewall/held-files.ts';
 import { nodeLayout } from '../node/layout.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { readOrNull } from '../this-node/tree/tree-files.ts';
 import { visibleLine } from '../visible-text.ts';
-import { manual } from './manual.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatDate } from './pvecm-output.ts';
 import { complain } from './terminal.ts';
@@ -42,7 +43,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
   const firewall = program.command('firewall').description('one firewall for all nodes: change it safely, ask it');
   const ofNode = new Option('--node <node>', 'the file is the host.fw of this node, whatever its name');
 
-  const status = firewall
+  firewall
     .command('status')
     .description('show on which nodes the firewall is on, and why a node does not follow the files')
     .addOption(jsonOption)
@@ -52,14 +53,8 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       answer(options, state, formatFirewall(state));
       if ([...state.nodes, ...(state.guests ?? [])].some(({ refusal }) => refusal !== null)) context.exitCode = 1;
     });
-  manual(status, {
-    'Exit codes': [
-      ['0', 'Every node follows the files.'],
-      ['1', 'A node has refused them, and keeps the rules that it has.'],
-    ],
-  });
 
-  const rules = firewall
+  firewall
     .command('rules [node]')
     .description('list every rule of a node in its order, the given ones too, each with its reason')
     .addOption(jsonOption)
@@ -75,24 +70,17 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       complain(`warning: ${name} has older rules than these: ${visibleLine(refusal.reason)}\n`);
       context.exitCode = 1;
     });
-  manual(rules, {
-    Notes: ['Without a name it lists the rules of this node. Groups, macros, aliases and sets are written out.'],
-    'Exit codes': [
-      ['0', 'The node has these rules.'],
-      ['1', 'It keeps older ones, or the files have an error. "nft list table inet ringmaster" there shows them.'],
-    ],
-  });
 
-  const check = firewall
+  firewall
     .command('check [file]')
     .description('check a cluster.fw, host.fw or VMID.fw; without a file, those in /etc/pve')
     .addOption(ofNode)
     .addOption(jsonOption)
     .action(async (file: string | undefined, options: FileOption) => {
       const texts = file === undefined ? await presentTexts(node) : [givenText(node, file, options)];
-      const found = await problemsOf(node, texts);
-      const words = found.map(problemLine);
       const guests = file === undefined ? texts.flatMap(({ path }) => guestOfFile(path) ?? []) : [];
+      const found = [...(await problemsOf(node, texts)), ...(await heldFiles(node, guests))];
+      const words = found.map(problemLine);
       const checked = guests.length === 0 ? '' : `The files of these guests were checked too: ${guests.join(', ')}\n`;
       answer(
         options,
@@ -101,18 +89,8 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       );
       if (found.some(({ severity }) => severity === 'error')) context.exitCode = 1;
     });
-  manual(check, {
-    Notes: [
-      'It warns of SSH that is open to all although the rules seem to restrict it, and of a rule whose packets one earlier rule decides. After about a thousand rules it only looks for earlier ones that match everything.',
-      `A file may have ${MOST_RULES} rules. A group or a macro counts with all of its rules at each use. A set counts nothing, however many addresses it has.`,
-    ],
-    'Exit codes': [
-      ['0', 'There is no error.'],
-      ['1', 'There is one.'],
-    ],
-  });
 
-  const apply = firewall
+  firewall
     .command('apply <file...>')
     .description('give files to every node, on trial: all go back unless it is confirmed')
     .addOption(ofNode)
@@ -144,14 +122,8 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
         `Every node has the new rules. Connect to a node anew, and run "pvecm firewall confirm" there within ${confirmWithin} s, or every node goes back.\n`,
       );
     });
-  manual(apply, {
-    Notes: [
-      'Files are known by their names: cluster.fw, VMID.fw, and host.fw of this node, or below /etc/pve of any node.',
-      'Every node first checks the rules. Then all load them, and each goes back by its own clock.',
-    ],
-  });
 
-  const confirm = firewall
+  firewall
     .command('confirm')
     .description('keep the new rules; from an SSH connection that is newer than they are')
     .addOption(jsonOption)
@@ -160,11 +132,6 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       const words = await confirmFirewall(node, authorOf(node), trial);
       answer(options, { outcome: 'confirmed', words }, `${words}\n`);
     });
-  manual(confirm, {
-    Notes: [
-      'A connection from before goes on working whatever the rules say. A new one shows that there is still a way in.',
-    ],
-  });
 
   firewall
     .command('undo')
@@ -176,7 +143,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       answer(options, { outcome: 'reverted', words }, `${words}\n`);
     });
 
-  const reaches = firewall
+  firewall
     .command('reaches <source> <node> <port>')
     .description('say whether an address would reach a port of a node or guest, and which line decides')
     .addOption(jsonOption)
@@ -186,16 +153,6 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       answer(options, found, `${found.sentence}\n`);
       if (found.action !== 'ACCEPT') context.exitCode = 1;
     });
-  manual(reaches, {
-    Notes: [
-      'The port is a number or a name, with a protocol unless that is tcp: 8006, ssh, 53/udp. Or it is "ping".',
-      'For a guest, write its number in place of the node.',
-    ],
-    'Exit codes': [
-      ['0', 'It would.'],
-      ['1', 'It would not, or the question has no answer.'],
-    ],
-  });
 }
 
 interface Text {
@@ -212,6 +169,18 @@ async function problemsOf(node: Node, texts: readonly Text[]): Promise<Problem[]
     const file = kindOfFile(path);
     return diagnoseFirewall(text, { file, cluster, sshPorts }).map((one) => ({ path, ...one }));
   });
+}
+
+async function heldFiles({ tree }: Node, guests: readonly number[]): Promise<Problem[]> {
+  const found: Problem[] = [];
+  const start = { line: 1, column: 1, endLine: 1, endColumn: 1 };
+  for (const vmid of guests) {
+    if (!(await isHeld(tree, vmid))) continue;
+    const path = guestFile(vmid);
+    const how = `Run "pvecm firewall apply /etc/pve/${path}".`;
+    found.push({ path, ...finding('warning', 'not-in-force', start, heldRefusal(vmid).reason, how) });
+  }
+  return found;
 }
 
 const problemLine = ({ column, line, message, path, severity, why }: Problem): string =>
