@@ -264,16 +264,17 @@ IN ACCEPT -p tcp -dport 9104`);
       const seen = createHash('sha256').update(present).digest('hex');
       await done(await app.api.applyFirewall(id, { files: [{ path, text, seen }], confirmWithinMs: 60_000 }));
       await until('the trial in the app', 10_000, () => cluster()?.firewallChange?.phase === 'confirm');
-      const shown = cluster() ?? assert.fail('no cluster');
-      const known = {
-        cluster: shown,
-        guests: (await app.api.guests(id)).guests,
-        operations: [],
-        details: await app.api.askBeforeStop(id, 2),
+      const { guests } = await app.api.guests(id);
+      let [inApp, onNode] = ['', ''];
+      const isSame = async (): Promise<boolean> => {
+        const details = await app.api.askBeforeStop(id, 2);
+        const known = { cluster: cluster() ?? assert.fail('no cluster'), guests, operations: [], details };
+        [inApp, onNode] = [answerText(mayStop(factsOf(known, 2, 'off'))), lab.on('pve1', 'pvecm may-stop pve2').out];
+        return inApp === onNode;
       };
-      const inApp = answerText(mayStop(factsOf(known, 2, 'off')));
+      // The command knows of the other nodes by their measurements, and these come ten seconds after the power cut above.
+      await until('the same answer in the app and on the node', 25_000, isSame, () => inApp + onNode);
       assert.match(inApp, /^No: a change of the cluster is under way\.\n.* is changing the firewall/);
-      assert.equal(lab.on('pve1', 'pvecm may-stop pve2').out, inApp);
       assert.equal(await app.api.confirmFirewall(id), 'Every node keeps the new rules.');
       assert.equal((await app.api.firewall(id)).lastChange?.outcome, 'confirmed');
       assert.deepEqual((await app.api.firewall(id)).nodes[2]?.surroundings?.localNetwork, [`${state.network}.0/24`]);
