@@ -9,7 +9,7 @@ import EventsScreen from './events/EventsScreen.vue';
 import FilesScreen from './files/FilesScreen.vue';
 import FirewallTrial from './firewall/FirewallTrial.vue';
 import GuestsScreen from './guests/GuestsScreen.vue';
-import HelpPanel from './help/HelpPanel.vue';
+import { helpOpen } from './help/help.ts';
 import HostsScreen from './hosts/HostsScreen.vue';
 import MarkBar from './marks/MarkBar.vue';
 import NetworkScreen from './network/NetworkScreen.vue';
@@ -38,6 +38,8 @@ const fleet = useFleet();
 const consoles = useConsoles();
 /** Holds the terminal emulator, so it is loaded with the first console. */
 const ConsolePanel = defineAsyncComponent(() => import('./console/ConsolePanel.vue'));
+/** Holds the manual, so it is loaded when somebody opens the help. */
+const HelpPanel = defineAsyncComponent(() => import('./help/HelpPanel.vue'));
 const drawer = useDrawer();
 useTheme();
 
@@ -71,7 +73,7 @@ const isOld = computed(
     <StartScreen v-if="fleet.snapshot === null" />
     <div v-else class="app">
       <Sidebar class="sidebar" />
-      <main class="main" tabindex="-1">
+      <main class="main stack-0 fills" tabindex="-1">
         <MarkBar />
         <StateBanner />
         <template v-for="one in fleet.clusters" :key="one.id">
@@ -91,7 +93,7 @@ const isOld = computed(
           <RunningLine />
         </div>
       </main>
-      <HelpPanel />
+      <HelpPanel v-if="helpOpen" />
       <aside v-if="drawer.isOpen && drawer.place === null" class="operations">
         <OperationsDrawer />
       </aside>
@@ -106,13 +108,6 @@ const isOld = computed(
 .app {
   display: flex;
   height: 100%;
-}
-
-.main {
-  display: flex;
-  flex: 1;
-  flex-direction: column;
-  min-width: 0;
 }
 
 .main:focus {
