@@ -20,7 +20,7 @@ const STATES = {
 </script>
 
 <template>
-  <ul class="nodes" data-testid="firewall-nodes">
+  <ul class="stack-2" data-testid="firewall-nodes">
     <li v-for="{ isHeld, node, refusal, state } in sorted" :key="node" :data-testid="`firewall-node-${node}`">
       <NameWithState
         v-if="refusal !== null"
@@ -45,12 +45,6 @@ const STATES = {
 </template>
 
 <style scoped>
-.nodes {
-  display: flex;
-  flex-direction: column;
-  gap: var(--gap-2);
-}
-
 .why {
   margin-top: var(--gap-1);
   color: var(--text-muted);

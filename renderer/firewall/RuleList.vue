@@ -104,15 +104,15 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
 </script>
 
 <template>
-  <ol class="rules" data-testid="rule-list">
+  <ol class="stack-0" data-testid="rule-list">
     <li
       v-for="({ isOff, note, remark, rest, rule, tone, verb }, index) in rows"
       :key="`${index} ${rule?.line}`"
       class="rule"
       :class="{ off: isOff }"
     >
-      <component :is="ICONS[tone]" class="icon" :class="tone" aria-hidden="true" />
-      <div class="words">
+      <component :is="ICONS[tone]" class="icon icon-16" :class="tone" aria-hidden="true" />
+      <div class="words fills breaks">
         <p>
           <strong>{{ verb }}</strong> {{ rest }}
           <span v-if="note !== ''" class="note">({{ note }})</span>
@@ -134,11 +134,6 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
 </template>
 
 <style scoped>
-.rules {
-  display: flex;
-  flex-direction: column;
-}
-
 .rule {
   display: flex;
   align-items: center;
@@ -146,12 +141,6 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
   min-height: 40px;
   padding: var(--gap-1) 0 var(--gap-1) var(--gap-1);
   border-top: 1px solid var(--line);
-}
-
-.icon {
-  flex: none;
-  width: 16px;
-  height: 16px;
 }
 
 .allow {
@@ -164,12 +153,6 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
 
 .use {
   color: var(--quiet);
-}
-
-.words {
-  flex: 1;
-  min-width: 0;
-  overflow-wrap: anywhere;
 }
 
 .off .words {

@@ -84,7 +84,7 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
         <RuleList :given="given.first" data-testid="given-list" />
       </Fold>
       <p v-else class="given">
-        <LockOpen class="icon" aria-hidden="true" />
+        <LockOpen class="icon icon-16" aria-hidden="true" />
         <span>{{ texts.givenToGuest(isAllowed('dhcp'), isAllowed('ndp')) }}</span>
       </p>
       <RuleList
@@ -172,12 +172,6 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
 
 .else {
   min-width: 200px;
-}
-
-.icon {
-  flex: none;
-  width: 16px;
-  height: 16px;
 }
 
 h2 {

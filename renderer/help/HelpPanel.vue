@@ -28,7 +28,7 @@ const fleet = useFleet();
       <IconButton :label="texts.closeHelp" :icon="X" @click="helpOpen = false" />
     </header>
     <ManualText class="text" :html="help?.body ?? ''" :page="SCREENS_PAGE" @follow="opened = $event" />
-    <p v-if="fleet.lab === null && route.screen === 'topology'" class="about">
+    <p v-if="fleet.lab === null && route.screen === 'topology'" class="about faint small-text">
       {{ texts.labIsBackWith }} <code>{{ texts.startWithLab }}</code>
     </p>
     <div class="more">
@@ -67,11 +67,6 @@ const fleet = useFleet();
 
 .text :deep(li + li) {
   margin-top: var(--gap-2);
-}
-
-.about {
-  color: var(--text-faint);
-  font: var(--type-s);
 }
 
 .more {
