@@ -98,7 +98,7 @@ module.exports = {
           '^agent/probe/(checks|plan|report|result)\\.ts$',
           // The app keeps tasks of hosts without our agent in the same format.
           '^agent/this-node/task-log/(task|task-files)\\.ts$',
-          '^agent/engine/(engine|kept-settings|read-back)\\.ts$',
+          '^agent/engine/(allowance|engine|kept-settings|read-back)\\.ts$',
           '^agent/pmxcfs/control\\.ts$',
           // The app saves its settings as the agent saves its files.
           '^agent/node/durable-file\\.ts$',

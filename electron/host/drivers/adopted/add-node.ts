@@ -24,7 +24,7 @@ import { joinProxmox, loginCheck } from './proxmox/join.ts';
 import { expectedAt, reachCheck } from './reach-members.ts';
 import { PACEMAKER_STOP_S } from './stop-shell.ts';
 import { absentOf, digestOf, survey, whyNotChanged, type Ground } from './survey.ts';
-import { confirmTrial, takeBack, type RunningTrial } from './trial/trial-end.ts';
+import { confirmTrial, takeBack } from './trial/trial-end.ts';
 import { TrialHost } from './trial/trial-host.ts';
 import { holdTrial, runTrial, trialSteps } from './trial/trial.ts';
 import { until, notSeen } from './wait.ts';
