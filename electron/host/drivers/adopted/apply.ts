@@ -10,14 +10,14 @@ import type { Fleet } from '../../fleet/fleet.ts';
 import type { TrialMeta } from '../../inspect/trial-state.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory, BegunApply } from '../../task-log/adopted-history.ts';
-import { askFencing, withSbd, type Fencing } from './fencing.ts';
-import { askSbd, judgeReset, stepOf } from './pacemaker/self-reset.ts';
+import type { Fencing } from './fencing-state.ts';
+import { askFencing, withSbd } from './fencing.ts';
 import { planAdopted } from './plan.ts';
+import { askSbd, judgeReset, stepOf, whyNotWhileArmed } from './self-reset.ts';
 import { digestOf, survey, whyNotChanged, type Ground, type GroundNode } from './survey.ts';
 import type { TrialTexts } from './trial/file-state.ts';
 import { confirmTrial, revertTrial } from './trial/trial-end.ts';
 import { awaitConfirmation, runTrial, trialSteps } from './trial/trial.ts';
-import { whyNotWhileArmed } from './pacemaker/self-reset.ts';
 import { until } from './wait.ts';
 
 const fileOf = (text: string): ConfFile => ({ text, digest: digestOf(text), configVersion: versionOf(text) });
@@ -196,7 +196,7 @@ export async function confirmAdopted(
 /** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
 const ARMED_MS = 60_000;
 
-/** The watchdogs arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
+/** The rollback timers arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
 const untilArmed = (ground: Ground): Promise<string> =>
   until(ARMED_MS, async () => ((await askFencing(ground)) === null ? words.haNotArmedYet : null)).then(
     () => words.haArmedAgain,
