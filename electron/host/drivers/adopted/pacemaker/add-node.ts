@@ -17,7 +17,7 @@ import { planAdopted } from '../plan.ts';
 import { resetChecks, stepOf } from '../self-reset.ts';
 import { digestOf, type Ground } from '../survey.ts';
 import { confirmTrial, takeBack } from '../trial/trial-end.ts';
-import { TrialHost } from '../trial/trial-host.ts';
+import type { TrialHost } from '../trial/trial-host.ts';
 import { holdTrial, runTrial, trialSteps } from '../trial/trial.ts';
 import { notSeen, until } from '../wait.ts';
 import type { Watch } from '../watch.ts';
