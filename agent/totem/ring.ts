@@ -3,10 +3,9 @@
  * `step(input, now)` returns the effects to carry out, in order. It has no clock, socket or randomness.
  * This file is the membership protocol (gather, commit, recovery, operational); token-holder.ts passes the token.
  */
-import { slowdownFor } from './crowd.ts';
 import { Delivery } from './delivery.ts';
 import { nextSequence, sameRing, type NodeId, type RingId } from './ids.ts';
-import { JoinSender } from './gathering.ts';
+import { JoinSender } from './join-sender.ts';
 import { MessageLog, MOST_LOGGED } from './message-log.ts';
 import {
   decode,
@@ -18,6 +17,7 @@ import {
   type OldRing,
   type TokenPacket,
 } from './packet.ts';
+import { Patience } from './patience.ts';
 import { planRecovery, type RecoveryPlan } from './recovery.ts';
 import { causeOfJoin, type Absence, type RingCause } from './ring-change.ts';
 import type { RingConfig, RingEffect, RingInput } from './ring-types.ts';
@@ -48,11 +48,9 @@ export class Ring {
   private readonly absentNodes = new AbsentNodes();
   private readonly versions: Versions;
   private readonly joins: JoinSender;
+  private readonly patience: Patience;
   /** The time at which the last look at the sockets ends. */
   private lastLookEnds = NaN;
-
-  /** Until then this node does not give up on these nodes, though the consensus timeout is over. */
-  private spared: { readonly nodes: readonly NodeId[]; readonly until: number } = { nodes: [], until: 0 };
 
   private ring: RingId;
   private members: readonly NodeId[] = [];
@@ -71,6 +69,7 @@ export class Ring {
     // members of its last ring, even where it was that ring's representative.
     this.ring = { representative: config.self, sequence: config.sequence + 1 };
     this.joins = new JoinSender(this.context);
+    this.patience = new Patience(this.context);
     this.delivery = new Delivery(config.self, (effect) => this.context.effects.push(effect));
     this.token = new TokenHolder(this.context, this.delivery, this.ring);
     this.versions = new Versions(this.context, this.absentNodes);
@@ -322,7 +321,7 @@ export class Ring {
   private gather(cause: RingCause, more: readonly NodeId[] = [], gone: readonly NodeId[] = []): void {
     const { context } = this;
     context.ringEnded(cause);
-    if (context.phase === 'operational' || this.isLarge()) this.spare();
+    this.patience.gatherBegins(this.members);
     this.forming = null;
     this.token.stop();
     context.timers.stop('merge');
@@ -330,25 +329,6 @@ export class Ring {
     const known = [...this.members, ...more].filter((node) => context.known.has(node));
     context.enter('gather');
     this.joins.begin(known, gone, { kind: cause.kind === 'stopped' ? 'stopped' : 'removed' });
-  }
-
-  /**
-   * A member loses its place after the token timeout and the consensus timeout, also when a join or a leave has ended the ring. In a
-   * large cluster every node gets as long again when a newcomer appears, because meeting it keeps all of them busy.
-   */
-  private spare(): void {
-    const { config, now, phase, timeouts, timers } = this.context;
-    const hadToken = phase === 'operational' && this.members.length > 1;
-    const tokenEnds = hadToken ? timers.at('token') : now + timeouts.token;
-    const isLost = hadToken ? timers.at('token') === Infinity : !this.isLarge();
-    this.spared = {
-      nodes: this.isLarge() ? config.peers : this.members,
-      until: (isLost ? now : tokenEnds) + timeouts.consensus,
-    };
-  }
-
-  private isLarge(): boolean {
-    return slowdownFor(this.context.config.peers.length - 1) > 1;
   }
 
   private onJoin(join: JoinPacket): void {
@@ -365,12 +345,10 @@ export class Ring {
       if (context.phase === 'gather') this.exclude(join.sender, { kind: 'other-version' });
       return;
     }
-    const isNewcomer =
-      !this.joins.gathering.knows(join.sender) ||
-      join.proc.some((node) => context.known.has(node) && !this.joins.gathering.knows(node));
+    const isNewcomer = this.joins.gathering.meetsNewcomerIn(join, context.known);
     const verdict = this.joins.gathering.hear(join, context, this.members);
     if (verdict === 'ignored') return;
-    if (verdict === 'learned' && isNewcomer && this.isLarge()) this.spare();
+    if (verdict === 'learned' && isNewcomer) this.patience.newcomerAppears();
     // Not persisted: the sequence of the ring that is formed next is higher, and is persisted.
     context.sequence = Math.max(context.sequence, join.sequence);
     if (verdict === 'learned') this.joins.changed();
@@ -418,17 +396,15 @@ export class Ring {
     const { context } = this;
     const { gathering } = this.joins;
     if (context.phase !== 'gather') return;
-    const [consensus, { token }] = [this.joins.consensusMs(), context.timeouts];
-    if (!gathering.consensus()) gathering.giveUp(context.now < this.spared.until ? this.spared.nodes : []);
+    const consensusMs = this.joins.consensusMs();
+    if (!gathering.consensus()) gathering.giveUp(this.patience.spared());
     else if (gathering.candidates()[0] !== context.self) {
-      // All agree, but no commit packet came: the representative may be dead, so ask everyone again. The packet may also be stuck at
-      // a slow node. The nodes before that one answer no join until their token timeout ends.
+      // All agree, but no commit packet came: the representative may be dead, so ask everyone again.
       gathering.disagree();
-      this.spared = { nodes: gathering.candidates(), until: context.now + token + consensus };
+      this.patience.commitIsLate(gathering.candidates(), consensusMs);
     }
     this.joins.send();
-    const left = this.spared.until - context.now;
-    context.after('consensus', left > 0 ? Math.min(left, consensus) : consensus);
+    context.after('consensus', this.patience.nextVerdictMs(consensusMs));
     this.tryCommit(true);
   }
 
