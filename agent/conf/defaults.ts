@@ -37,8 +37,8 @@ export interface BundledTimers {
  * 1.5 s (token + consensus), and a process that stands still for 500 ms stays a member.
  */
 const TOKEN = 800;
-/** The token visits every node, and on busy nodes it waits at each. 32 nodes get 1.7 s, and can write 3 s after one of them has died. */
-const TOKEN_COEFFICIENT = 30;
+/** The token visits every node, and on busy nodes it waits at each. 32 nodes get 1.4 s, and can write 3 s after one of them has died. */
+const TOKEN_COEFFICIENT = 20;
 const CONSENSUS_PART = 0.4;
 /**
  * An idle token rests for 192 ms, and each rotation wakes every node. So the token comes once within the last fifth of the second between

@@ -13,7 +13,9 @@ export class JoinSender {
   private readonly context: RingContext;
   /** The present round, or the last one. */
   gathering: Gathering;
+  /** When the last join went out, and the last one to all nodes. */
   private sent = -Infinity;
+  private sentToAll = -Infinity;
   /** The sets have changed since the last join, so that the next one goes to all. */
   private isNews = false;
   /** Nodes that have agreed, and still lack the join of this node. */
@@ -52,6 +54,7 @@ export class JoinSender {
     context.send(to, this.packet(false));
     // A large cluster probes its links seldom, so that a broken one may be unknown yet.
     if (!this.isNews && this.slowdown() > 1) context.effects.push({ kind: 'doubt', nodes: gathering.unheard() });
+    if (this.isNews) this.sentToAll = context.now;
     this.isNews = false;
     this.asking.clear();
     this.lastReceivers = to;
@@ -76,7 +79,7 @@ export class JoinSender {
   /** Sends a join when the pause after the last one is over: one join answers all that came meanwhile. */
   soon(): void {
     const { context } = this;
-    const due = this.sent + this.pause();
+    const due = (this.isNews ? this.sentToAll : this.sent) + this.pause();
     if (due <= context.now) this.repeat();
     else context.timers.set('join', due);
   }

@@ -34,10 +34,10 @@ export class Patience {
     this.spare(this.isLarge() ? config.peers : members, tokenEnds + timeouts.consensus);
   }
 
-  /** In a large cluster every node gets both timeouts again, because meeting a newcomer keeps all of them busy. */
+  /** In a large cluster every node gets two more token timeouts, because meeting a newcomer keeps all of them busy. */
   newcomerAppears(): void {
     const { config, now, timeouts } = this.context;
-    if (this.isLarge()) this.spare(config.peers, now + timeouts.token + timeouts.consensus);
+    if (this.isLarge()) this.spare(config.peers, now + 2 * timeouts.token);
   }
 
   /** The commit packet may be stuck at a slow node. The nodes before that one answer no join until their token timeout ends. */

@@ -128,7 +128,7 @@ describe('timeouts', () => {
   });
 
   test('the token grows with the nodelist', () => {
-    assert.equal(read({ nodes: 9 }).timeouts.token, 800 + 7 * 30);
+    assert.equal(read({ nodes: 9 }).timeouts.token, 800 + 7 * 20);
     assert.equal(read({ nodes: 4, totem: ['token: 5000', 'token_coefficient: 100'] }).timeouts.token, 5_200);
   });
 
@@ -259,7 +259,7 @@ describe('a reload', () => {
       { totem: ['transport: udpu', 'token: 2000', 'netmtu: 9000'] },
     );
     assert.deepEqual(needsRestart, []);
-    assert.ok(live.includes('the token timeout is 2030 ms') && live.includes('the largest packet is 9000 bytes'));
+    assert.ok(live.includes('the token timeout is 2020 ms') && live.includes('the largest packet is 9000 bytes'));
     assert.equal(effective.timeouts.token, 2_005);
   });
 
