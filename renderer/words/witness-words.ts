@@ -52,8 +52,8 @@ export function witnessWords(
 }
 
 /** Why this cluster should have a witness; null when it has one, or an odd number of nodes. */
-export function whyWitness({ adopted, members, quorum }: ClusterView): string | null {
-  if (adopted !== null || quorum.witness !== undefined || members.length % 2 === 1) return null;
+export function whyWitness({ capabilities, members, quorum }: ClusterView): string | null {
+  if (!capabilities.changeWitness || quorum.witness !== undefined || members.length % 2 === 1) return null;
   return members.length === 2
     ? 'When one of the two nodes fails, the other becomes read-only.'
     : `When half of the ${members.length} nodes fail, the others become read-only.`;

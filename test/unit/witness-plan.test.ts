@@ -84,7 +84,12 @@ test('one witness does not give quorum to two groups with different versions of 
 
 describe('the app', () => {
   const view = (count: number, witness?: object): ClusterView =>
-    ({ ...status(count), adopted: null, reportedBy: 'a', quorum: { ...status(count).quorum, witness } }) as never;
+    ({
+      ...status(count),
+      capabilities: { changeWitness: true },
+      reportedBy: 'a',
+      quorum: { ...status(count).quorum, witness },
+    }) as never;
 
   test('offers a witness to an even number of nodes that have none', () => {
     assert.equal(whyWitness(view(2)), 'When one of the two nodes fails, the other becomes read-only.');
