@@ -53,7 +53,7 @@ const LOCAL_RULES = {
   'no-own-sleep': forbidden(
     "NewExpression[callee.name='Promise'] > ArrowFunctionExpression > CallExpression.body" +
       ":matches([callee.name='setTimeout'], [callee.object.callee.name='setTimeout'])",
-    'Sleep with node:timers/promises, and wait with agent/node/wait.ts.',
+    'Sleep with node:timers/promises, and wait with agent/os/wait.ts.',
   ),
 };
 
@@ -166,21 +166,21 @@ const config: Linter.Config[] = [
         'error',
         {
           selector: `BinaryExpression[operator=/^([-+]|[<>]=?)$/] > CallExpression[callee.property.name='now']:matches(${WALL_CLOCKS})`,
-          message: 'The wall clock jumps. Measure with clock.monotonic(), or with node/stored-deadline.ts on disk.',
+          message: 'The wall clock jumps. Measure with clock.monotonic(), or with os/stored-deadline.ts on disk.',
         },
       ],
     },
   },
   {
     files: ['agent/**/*.ts', 'electron/**/*.ts'],
-    ignores: ['agent/node/run-program.ts', ...RUN_WITHOUT_LIMIT],
+    ignores: ['agent/os/run-program.ts', ...RUN_WITHOUT_LIMIT],
     rules: {
       '@typescript-eslint/no-restricted-imports': [
         'error',
         {
           name: 'node:child_process',
           allowTypeImports: true,
-          message: 'Run a program with agent/node/run-program.ts, which has a time limit.',
+          message: 'Run a program with agent/os/run-program.ts, which has a time limit.',
         },
       ],
     },

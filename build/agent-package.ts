@@ -6,7 +6,7 @@ import { chmod, mkdir, mkdtemp, readFile, readdir, rename, rm, symlink, writeFil
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { runProgram } from '../agent/node/run-program.ts';
+import { runProgram } from '../agent/os/run-program.ts';
 import type { AgentManifest, Arch } from './agent-bundle.ts';
 import { maintainerScripts } from './maintainer-scripts.ts';
 
@@ -67,7 +67,7 @@ async function placeSystemFiles(root: string, program: string): Promise<void> {
     if (name.endsWith('.service')) await write(join(root, 'usr/lib/systemd/system', name), data);
     if (name === 'generator.sh') await write(join(root, 'usr/lib/systemd/system-generators/ringmaster'), data, 0o755);
   }
-  // A pmxcfs in /usr/bin is the sign of Proxmox VE (agent/node/foreign-software.ts).
+  // A pmxcfs in /usr/bin is the sign of Proxmox VE (agent/os/foreign-software.ts).
   for (const command of ['bin/pvecm', 'sbin/pmxcfs', 'sbin/qm', 'sbin/pct', 'bin/vzdump', 'sbin/qmrestore']) {
     const text = `#!/bin/sh\nexec /var/lib/ringmaster/current/ringmaster-agent ${basename(command)} "$@"\n`;
     await write(join(root, 'usr', command), text, 0o755);

@@ -7,7 +7,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { runProgram } from '../agent/node/run-program.ts';
+import { runProgram } from '../agent/os/run-program.ts';
 import { messageOf } from '../agent/result.ts';
 import { hashOf, writeArchive, type Archive } from './archive.ts';
 import { installedPackage, project } from './project.ts';

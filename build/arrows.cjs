@@ -15,7 +15,7 @@ const floors = [
   'this-node',
   'pmxcfs',
   'engine',
-  'node',
+  'os',
 ];
 
 /** The folders of the desktop's back end. Each may import those after it. */
@@ -101,9 +101,9 @@ module.exports = {
           '^agent/engine/(allowance|engine|kept-settings|read-back)\\.ts$',
           '^agent/pmxcfs/control\\.ts$',
           // The app saves its settings as the agent saves its files.
-          '^agent/node/durable-file\\.ts$',
+          '^agent/os/durable-file\\.ts$',
           // The app runs programs and waits as the agent does.
-          '^agent/node/(run-program|wait)\\.ts$',
+          '^agent/os/(run-program|wait)\\.ts$',
           // The app reads Pacemaker on hosts without our agent too.
           '^agent/pacemaker/(configuration|monitor|fencing/(newcomer|quorum-risk|sbd|self-reset|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
@@ -115,7 +115,7 @@ module.exports = {
           // The order of a folder's entries, for hosts without our agent too.
           '^agent/tree/folder-order\\.ts$',
           // The desktop inspects a host before it uploads the agent.
-          '^agent/node/(engine-preference|foreign-software|json-lines|process-state|sudo|witness-host)\\.ts$',
+          '^agent/os/(engine-preference|foreign-software|json-lines|process-state|sudo|witness-host)\\.ts$',
           '^agent/(inferred|procedure|result|shell-word|visible-text)\\.ts$',
         ],
       },

@@ -8,7 +8,7 @@ import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as ElectronGet from '@electron/get';
-import { runProgram, stderrOf } from '../agent/node/run-program.ts';
+import { runProgram, stderrOf } from '../agent/os/run-program.ts';
 import { err, messageOf, ok, type Result } from '../agent/result.ts';
 
 export interface DownloadTimes {

@@ -8,7 +8,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
-import { until } from '../agent/node/wait.ts';
+import { until } from '../agent/os/wait.ts';
 import { messageOf } from '../agent/result.ts';
 import { HostApp } from '../electron/host/app.ts';
 import { serveBrowser } from '../electron/host/web/server.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { replaceFile } from '../agent/node/durable-file.ts';
+import { replaceFile } from '../agent/os/durable-file.ts';
 
 const rectangle = {
   x: z.number().int(),

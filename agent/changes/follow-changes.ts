@@ -4,21 +4,21 @@ import { existsSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { messageOf } from '../result.ts';
 import { taskFolder } from '../this-node/task-log/task-files.ts';
-import { openAddressText } from '../node/address-text.ts';
+import { openAddressText } from '../os/address-text.ts';
 import type { EngineStatus, ReloadReport } from '../engine/engine.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import type { SwitchableEngine } from '../engine/switchable-engine.ts';
 import { witnessKeyFile } from '../engine/witness/wire.ts';
-import { Calm } from '../node/calm.ts';
-import { readFileOrNull, replaceFile } from '../node/durable-file.ts';
-import { preferEngine, preferredEngine, type EngineKind } from '../node/engine-preference.ts';
-import { hostNameOf } from '../node/host-name.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { localConf } from '../node/local-conf.ts';
-import { networkAddresses } from '../node/network-addresses.ts';
-import { agentVersion } from '../node/program.ts';
-import { regularly } from '../node/regularly.ts';
-import { openServices } from '../node/services.ts';
+import { Calm } from '../os/calm.ts';
+import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
+import { preferEngine, preferredEngine, type EngineKind } from '../os/engine-preference.ts';
+import { hostNameOf } from '../os/host-name.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { localConf } from '../os/local-conf.ts';
+import { networkAddresses } from '../os/network-addresses.ts';
+import { agentVersion } from '../os/program.ts';
+import { regularly } from '../os/regularly.ts';
+import { openServices } from '../os/services.ts';
 import { hasGivenUp, isConfirmed, prove, triesAgain, whyNotAgain } from '../rollout/last-good/choose-conf.ts';
 import { keptRecord } from '../this-node/conf-record.ts';
 import { keepLastGood } from '../rollout/last-good/keep-last-good.ts';
@@ -54,14 +54,14 @@ import { allFacts } from '../rollout/store.ts';
 import { trialDisk, trialOn } from '../rollout/trial-disk.ts';
 import { FirstVotes } from './join/first-votes.ts';
 import { lookAfterJoin, noteTold } from './join/watch-join.ts';
-import { instantOn } from '../node/boot-id.ts';
-import type { Instant } from '../node/stored-deadline.ts';
+import { instantOn } from '../os/boot-id.ts';
+import type { Instant } from '../os/stored-deadline.ts';
 
 /** How often a node that leaves asks the others, and how long it waits for them. Milliseconds. */
 const ASK_MS = 1_000;
 
 export interface OpenFollower {
-  /** For jobs that need not run often while nothing happens on this node (node/calm.ts). */
+  /** For jobs that need not run often while nothing happens on this node (os/calm.ts). */
   readonly regularly: Calm['regularly'];
   /** The tree's corosync.conf may have changed. */
   confChanged(): void;

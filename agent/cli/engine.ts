@@ -8,8 +8,8 @@ import { startRing } from '../rollout/last-good/start-ring.ts';
 import { AddressNotLocal } from '../engine/totem/udp/udp-socket.ts';
 import { ConfRefused } from '../engine/totem/engine-files.ts';
 import type { TotemEngine } from '../engine/totem/totem-engine.ts';
-import { eventLog } from '../node/event-log.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { eventLog } from '../os/event-log.ts';
+import type { NodeLayout } from '../os/layout.ts';
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const log = eventLog(layout, 'engine');

@@ -5,7 +5,7 @@
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
 import { pipeline } from 'node:stream/promises';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { serialSocket, vncSocket } from '../guests/vm/domain-xml.ts';
 import { socketFolder } from '../guests/vm/vm-runner.ts';
 import { complain } from './terminal.ts';

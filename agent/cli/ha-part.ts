@@ -5,8 +5,8 @@
 import { createBirpc } from 'birpc';
 import { nodePart } from '../changes/keep-running/node-part.ts';
 import type { HaLeader } from '../changes/keep-running/reach-nodes.ts';
-import { jsonLines } from '../node/json-lines.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { jsonLines } from '../os/json-lines.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { openContext } from './pvecm-context.ts';
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runProgram } from '../node/run-program.ts';
+import { runProgram } from '../os/run-program.ts';
 import { messageOf } from '../result.ts';
 
 const ANSWER_S = 10;

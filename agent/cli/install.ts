@@ -13,17 +13,17 @@ import {
   symlinkSync,
 } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
-import { agentVersion, isPackaged, programFolder } from '../node/program.ts';
-import { overrideCorosyncUnit, systemctl, underSystemd } from '../node/services.ts';
-import { replaceFile } from '../node/durable-file.ts';
-import { noteRestart } from '../node/planned-restart.ts';
-import { connectSocket } from '../node/socket-client.ts';
-import type { SupervisorControl } from '../node/supervisor-control.ts';
-import { preferredEngine } from '../node/engine-preference.ts';
-import { eventLog } from '../node/event-log.ts';
-import { whyForeign } from '../node/look.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { until } from '../node/wait.ts';
+import { agentVersion, isPackaged, programFolder } from '../os/program.ts';
+import { overrideCorosyncUnit, systemctl, underSystemd } from '../os/services.ts';
+import { replaceFile } from '../os/durable-file.ts';
+import { noteRestart } from '../os/planned-restart.ts';
+import { connectSocket } from '../os/socket-client.ts';
+import type { SupervisorControl } from '../os/supervisor-control.ts';
+import { preferredEngine } from '../os/engine-preference.ts';
+import { eventLog } from '../os/event-log.ts';
+import { whyForeign } from '../os/look.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { until } from '../os/wait.ts';
 import { messageOf } from '../result.ts';
 import { UNWATCHED } from '../procedure.ts';
 import { ownTaskLog } from '../this-node/task-log/record-task.ts';

@@ -4,9 +4,9 @@
  */
 import { existsSync, readdirSync, readFileSync, rmdirSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { replaceFile } from '../node/durable-file.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { programFolder } from '../node/program.ts';
+import { replaceFile } from '../os/durable-file.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { programFolder } from '../os/program.ts';
 import { MARK } from './installed-mark.ts';
 
 const COMMANDS = ['pvecm', 'pmxcfs', 'qm', 'pct', 'vzdump', 'qmrestore'] as const;

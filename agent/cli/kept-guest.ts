@@ -3,7 +3,7 @@ import { openGuests } from '../guests/open-guests.ts';
 import { receiveKept, sendKept, startKept, stopKept, type KeptPorts } from '../guests/kept/resource-actions.ts';
 import { CannotRunHere } from '../guests/kept/take-over.ts';
 import { ensureGuestService } from '../guests/service/ensure-service.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { lookAtPacemaker } from '../pacemaker/pacemaker.ts';
 import { messageOf } from '../result.ts';
 import { openTrial } from '../rollout/trial-disk.ts';

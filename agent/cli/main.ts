@@ -1,9 +1,9 @@
 /** The entry point of the agent, `ringmaster-agent COMMAND [ARGUMENTS]`. All commands are in one bundled file. */
-import { type NodeLayout, nodeLayout } from '../node/layout.ts';
-import { agentVersion } from '../node/program.ts';
+import { type NodeLayout, nodeLayout } from '../os/layout.ts';
+import { agentVersion } from '../os/program.ts';
 import { messageOf } from '../result.ts';
 import { complain } from './terminal.ts';
-import { ignoreWriteErrors } from '../node/daemon-output.ts';
+import { ignoreWriteErrors } from '../os/daemon-output.ts';
 
 interface Command {
   /** Runs the command and resolves to its exit code. */

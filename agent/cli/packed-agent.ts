@@ -1,8 +1,8 @@
 /** Packs the agent of this node, so that it can be sent to another host. */
 import { machine as machineName } from 'node:os';
 import { basename, dirname } from 'node:path';
-import { agentVersion, programFolder } from '../node/program.ts';
-import { failureOf, outputOf, startProgram } from '../node/run-program.ts';
+import { agentVersion, programFolder } from '../os/program.ts';
+import { failureOf, outputOf, startProgram } from '../os/run-program.ts';
 
 export interface AgentParts {
   readonly version: string;

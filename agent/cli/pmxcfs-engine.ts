@@ -2,10 +2,10 @@
 import { openCorosync } from '../engine/corosync/corosync-engine.ts';
 import { OwnEngine } from '../engine/totem/own-engine.ts';
 import { SwitchableEngine } from '../engine/switchable-engine.ts';
-import { preferredEngine } from '../node/engine-preference.ts';
-import type { EngineInPmxcfs } from '../node/engine-in-pmxcfs.ts';
-import { eventLog } from '../node/event-log.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { preferredEngine } from '../os/engine-preference.ts';
+import type { EngineInPmxcfs } from '../os/engine-in-pmxcfs.ts';
+import { eventLog } from '../os/event-log.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { startRing } from '../rollout/last-good/start-ring.ts';
 
 export interface PmxcfsEngine extends EngineInPmxcfs {

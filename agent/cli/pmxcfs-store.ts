@@ -1,11 +1,11 @@
 /** `pmxcfs check` and `pmxcfs restore`, for the database of a node whose pmxcfs is stopped. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { eventLog } from '../node/event-log.ts';
+import { eventLog } from '../os/event-log.ts';
 import { backupsIn, DATABASE } from '../pmxcfs/store/backups.ts';
 import { restoreFrom } from '../pmxcfs/store/restore.ts';
 import { checkDatabase, holderOf, type CheckReport } from '../pmxcfs/store/store-check.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { UNWATCHED } from '../procedure.ts';
 import { ownTaskLog } from '../this-node/task-log/record-task.ts';
 import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER, type RestoreOptions } from './pmxcfs-program.ts';

@@ -6,9 +6,9 @@
 import { messageOf } from '../result.ts';
 import { joinWithoutVersion } from '../rollout/last-good/outdated-conf.ts';
 import { prepareEngine } from '../rollout/last-good/prepare-engine.ts';
-import { systemctl } from '../node/services.ts';
-import { eventLog } from '../node/event-log.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { systemctl } from '../os/services.ts';
+import { eventLog } from '../os/event-log.ts';
+import type { NodeLayout } from '../os/layout.ts';
 
 const LEFT = 1;
 

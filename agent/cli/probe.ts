@@ -3,7 +3,7 @@
  * (probe/door.ts) with the plan on standard input.
  */
 import { text } from 'node:stream/consumers';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { NodeEngine } from '../this-node/node-engine.ts';
 import { testKeyOf } from '../probe/packet.ts';
 import { readPlan } from '../probe/plan.ts';

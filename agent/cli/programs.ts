@@ -1,6 +1,6 @@
 /** The definitions of all programs that people run on a node, for the manual and the completions. */
 import type { Command } from 'commander';
-import { nodeLayout } from '../node/layout.ts';
+import { nodeLayout } from '../os/layout.ts';
 import { openGuestContext } from './guest-context.ts';
 import { pctProgram } from './pct.ts';
 import { pmxcfsProgram } from './pmxcfs-program.ts';

@@ -1,5 +1,5 @@
 /** `pvecm add`: runs `pvecm addnode` on a member through the system's ssh, and joins with the ticket that it prints. */
-import type { EngineKind } from '../node/engine-preference.ts';
+import type { EngineKind } from '../os/engine-preference.ts';
 import { isMemberAsWanted } from '../changes/join/already-member.ts';
 import { modelOf } from '../this-node/conf-write.ts';
 import { addressOfHostname, refuseForeign } from '../changes/create/create.ts';

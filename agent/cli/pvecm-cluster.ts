@@ -1,7 +1,7 @@
 /** The commands of pvecm that show the cluster, its votes and its engine, and change them. */
 import { Argument, type Command } from 'commander';
 import { allFindings } from '../health/cluster/rules.ts';
-import type { EngineKind } from '../node/engine-preference.ts';
+import type { EngineKind } from '../os/engine-preference.ts';
 import { authorOf } from '../this-node/node.ts';
 import { moveEngine, planMove } from '../changes/move-engine/move.ts';
 import { expectVotes } from '../changes/engine/expect-votes.ts';

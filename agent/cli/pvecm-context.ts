@@ -1,7 +1,7 @@
 /** Shared by the commands of pvecm: the node they act on, their output, and the parsing of numbers. */
 import { InvalidArgumentError, Option } from 'commander';
 import type { EngineStatus } from '../engine/engine.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { guestsWaiting } from '../guests/start/boot-starts.ts';
 import { NodeEngine } from '../this-node/node-engine.ts';
 import type { Node } from '../this-node/node.ts';

@@ -18,7 +18,7 @@ import { rulesInForce, type RuleInForce } from '../firewall/rules/in-force.ts';
 import { firewallFiles } from '../guests/firewall/firewall-texts.ts';
 import { refusalWords } from '../guests/firewall/guest-firewalls.ts';
 import { heldRefusal, isHeld } from '../guests/firewall/held-files.ts';
-import { nodeLayout } from '../node/layout.ts';
+import { nodeLayout } from '../os/layout.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { readOrNull } from '../this-node/tree/tree-files.ts';
 import { visibleLine } from '../visible-text.ts';

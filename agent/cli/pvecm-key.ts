@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { Command } from 'commander';
-import { writeNewFile } from '../node/durable-file.ts';
+import { writeNewFile } from '../os/durable-file.ts';
 import { cancelKey, replaceKey } from '../changes/replace-key/replace-key.ts';
 import { enterKeys } from '../this-node/ssh/introduce.ts';
 import { authorOf } from '../this-node/node.ts';

@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { deviceOf, restingHost } from '../conf/index.ts';
 import type { EngineStatus } from '../engine/engine.ts';
-import { FIND_AGENT, unpackAgent, witnessRecipe } from '../node/witness-host.ts';
+import { FIND_AGENT, unpackAgent, witnessRecipe } from '../os/witness-host.ts';
 import { readTreeConf } from '../this-node/conf-write.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { Procedure, type Say, type Watcher } from '../procedure.ts';

@@ -1,7 +1,7 @@
 /** `pvecm upgrade`: gives the other nodes the agent of this one, one after the other. */
 import type { Command } from 'commander';
 import type { EngineStatus, MemberStatus } from '../engine/engine.ts';
-import { agentVersion } from '../node/program.ts';
+import { agentVersion } from '../os/program.ts';
 import { authorOf, type Node } from '../this-node/node.ts';
 import { fullSentence, Procedure, type PlannedStep, type Watcher } from '../procedure.ts';
 import { engineStatus, waitFor, whyNotWritable, type Look } from '../this-node/wait-for.ts';

@@ -1,6 +1,6 @@
 /** `pvecm`: forms, shows and changes a cluster. Commands and options are those of Proxmox VE's pvecm(1), and some more. */
 import { Argument, Command, CommanderError } from 'commander';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { messageOf } from '../result.ts';
 import { completionScript, type Shell } from './completion.ts';
 import { addManualHelp } from './manual/add-help.ts';

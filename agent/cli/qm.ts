@@ -7,7 +7,7 @@ import { nameOf } from '../guests/start/start-guest.ts';
 import { domainName, serialSocket } from '../guests/vm/domain-xml.ts';
 import { virsh } from '../guests/vm/virsh.ts';
 import { socketFolder } from '../guests/vm/vm-runner.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { addGuestOptions, addChangingCommands, addUnsupported, typedIn } from './guest-changing.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';

@@ -8,8 +8,8 @@ import { installGuestPrograms } from '../guests/install-programs.ts';
 import { receiver } from '../guests/move/receive-guest.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { ensureGuestService } from '../guests/service/ensure-service.ts';
-import { jsonLines } from '../node/json-lines.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { jsonLines } from '../os/json-lines.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { openContext } from './pvecm-context.ts';
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {

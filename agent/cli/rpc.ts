@@ -3,8 +3,8 @@
  * input ends.
  */
 import { createBirpc } from 'birpc';
-import { jsonLines } from '../node/json-lines.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { jsonLines } from '../os/json-lines.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import type { AgentApi, AgentEvents } from '../rpc/api.ts';
 import { agentServer } from '../rpc/server.ts';
 

@@ -1,8 +1,8 @@
 /** Keeps one child process running. It is restarted after each end, with growing delays while it keeps failing. */
 import { type ChildProcess, spawn } from 'node:child_process';
-import type { EventSeverity } from '../node/event-log.ts';
+import type { EventSeverity } from '../os/event-log.ts';
 import type { ServiceState } from '../rpc/api.ts';
-import { monotonicMs } from '../node/monotonic.ts';
+import { monotonicMs } from '../os/monotonic.ts';
 import { messageOf } from '../result.ts';
 
 /** The command to run, or why there is none. */

@@ -3,11 +3,11 @@
  * other program. Works with systemd and without.
  */
 import { openEngine } from '../engine/open-engine.ts';
-import { preferredEngine } from '../node/engine-preference.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { openServices } from '../node/services.ts';
-import type { ServiceName } from '../node/supervisor-control.ts';
-import { until } from '../node/wait.ts';
+import { preferredEngine } from '../os/engine-preference.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { openServices } from '../os/services.ts';
+import type { ServiceName } from '../os/supervisor-control.ts';
+import { until } from '../os/wait.ts';
 
 const VERBS = ['start', 'stop', 'restart'] as const;
 const NAMES: readonly ServiceName[] = ['engine', 'pmxcfs', 'qdevice', 'witness', 'guests', 'pacemaker'];

@@ -1,6 +1,6 @@
 /** Runs scripts as root on another host through the system's ssh, and through sudo for other accounts. */
 import { spawn } from 'node:child_process';
-import { asRootAfterGreeting, becomeRoot, refusalWords, skipGreeting } from '../node/sudo.ts';
+import { asRootAfterGreeting, becomeRoot, refusalWords, skipGreeting } from '../os/sudo.ts';
 import { askPassword } from './terminal.ts';
 
 export interface SshAccess {

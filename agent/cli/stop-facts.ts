@@ -3,7 +3,7 @@ import type { MemberStatus } from '../engine/engine.ts';
 import { guestFiles, storagesOf } from '../guests/guest-files.ts';
 import { ownStorages } from '../guests/own-storages.ts';
 import { settingsOf } from '../guests/report-guests.ts';
-import { runProgram } from '../node/run-program.ts';
+import { runProgram } from '../os/run-program.ts';
 import { toldBy } from '../guests/told-guests.ts';
 import { stopFacts, type ListedGuest } from '../may-stop/collect.ts';
 import type { StopFacts } from '../may-stop/facts.ts';

@@ -4,8 +4,8 @@
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { removeCorosyncOverride, systemctl, underSystemd } from '../node/services.ts';
-import { preferredEngine, hasEnginePreference } from '../node/engine-preference.ts';
+import { removeCorosyncOverride, systemctl, underSystemd } from '../os/services.ts';
+import { preferredEngine, hasEnginePreference } from '../os/engine-preference.ts';
 import { witnessKeyFile } from '../engine/witness/wire.ts';
 import { forgetCertificates } from '../this-node/witness/certificates.ts';
 import { removeFirewall } from '../changes/firewall/open-firewall.ts';
@@ -16,9 +16,9 @@ import { removeMigrationRule } from '../guests/vm/apparmor.ts';
 import { removeStartHook } from '../guests/vm/start-hook.ts';
 import { removeFormer } from '../pmxcfs/store/take-over.ts';
 import { restoreSshFiles } from '../this-node/ssh/own-ssh.ts';
-import { isPackaged } from '../node/program.ts';
-import { whyForeign } from '../node/look.ts';
-import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../node/layout.ts';
+import { isPackaged } from '../os/program.ts';
+import { whyForeign } from '../os/look.ts';
+import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../os/layout.ts';
 import { endSupervisor, GENERATOR, removeUnit, UNITS } from './install.ts';
 import { removeIfEmpty, removeInstalledFiles } from './installed-files.ts';
 import { greet } from './supervise.ts';

@@ -5,14 +5,14 @@
 import { spawn } from 'node:child_process';
 import { closeSync, constants, existsSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NodeLayout } from '../node/layout.ts';
-import { isLiving, processMark } from '../node/process-state.ts';
-import { agentVersion, programFolder } from '../node/program.ts';
-import { systemctl, systemdRun, underSystemd } from '../node/services.ts';
-import { connectSocket } from '../node/socket-client.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { isLiving, processMark } from '../os/process-state.ts';
+import { agentVersion, programFolder } from '../os/program.ts';
+import { systemctl, systemdRun, underSystemd } from '../os/services.ts';
+import { connectSocket } from '../os/socket-client.ts';
 import type { FileSystemControl } from '../pmxcfs/control.ts';
 import { messageOf } from '../result.ts';
-import { withSupervisorLog } from '../node/daemon-output.ts';
+import { withSupervisorLog } from '../os/daemon-output.ts';
 
 const UNIT = 'ringmaster-upgrade-guard.service';
 const ANSWER_MS = 2_000;

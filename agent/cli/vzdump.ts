@@ -4,7 +4,7 @@ import { runBackupJob } from '../changes/guests/backup-job.ts';
 import { isOn } from '../guests/conf/properties.ts';
 import { onOff, wordsOf } from '../guests/conf/tables/checks.ts';
 import { VZDUMP_TABLE } from '../guests/conf/tables/job-table.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { guestNumber, guestProgram, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { addManualHelp } from './manual/add-help.ts';
 import { complain, print } from './terminal.ts';

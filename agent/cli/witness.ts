@@ -6,11 +6,11 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { acceptCluster, forgetCluster, PORT, serveWitness, witnessedClusters } from '../engine/witness/server.ts';
-import { eventLog } from '../node/event-log.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { openServices } from '../node/services.ts';
-import { preferredEngine } from '../node/engine-preference.ts';
-import { monotonicMs } from '../node/monotonic.ts';
+import { eventLog } from '../os/event-log.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { openServices } from '../os/services.ts';
+import { preferredEngine } from '../os/engine-preference.ts';
+import { monotonicMs } from '../os/monotonic.ts';
 
 const START_MS = 10_000;
 const USAGE = 'usage: ringmaster-agent witness serve | accept | forget CLUSTER\n';

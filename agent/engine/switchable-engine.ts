@@ -15,7 +15,7 @@ import {
 import type { NodeId, RingId } from '../totem/ids.ts';
 import type { KeptSettings } from './kept-settings.ts';
 import { Listeners } from './listeners.ts';
-import type { EngineKind } from '../node/engine-preference.ts';
+import type { EngineKind } from '../os/engine-preference.ts';
 
 export class SwitchableEngine implements GroupEngine {
   readonly #open: (kind: EngineKind) => GroupEngine;

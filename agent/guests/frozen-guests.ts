@@ -5,8 +5,8 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { readFileOrNull, replaceFile } from '../node/durable-file.ts';
-import { isLiving, processMark } from '../node/process-state.ts';
+import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
+import { isLiving, processMark } from '../os/process-state.ts';
 import type { GuestFile } from './guest-files.ts';
 import { nameOf, type GuestPorts } from './start/start-guest.ts';
 import { thawFileSystems } from './vm/guest-agent.ts';

@@ -1,5 +1,5 @@
 /** Reads the mounts of this node, and the loop devices behind them. */
-import { readFileOrNull } from '../node/durable-file.ts';
+import { readFileOrNull } from '../os/durable-file.ts';
 
 export interface Mount {
   readonly at: string;

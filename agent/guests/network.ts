@@ -3,8 +3,8 @@
  * bridge itself keeps VLANs apart.
  */
 import { existsSync, readdirSync } from 'node:fs';
-import { readFileOrNull } from '../node/durable-file.ts';
-import { runProgram } from '../node/run-program.ts';
+import { readFileOrNull } from '../os/durable-file.ts';
+import { runProgram } from '../os/run-program.ts';
 
 export interface GuestLink {
   /** net0 */

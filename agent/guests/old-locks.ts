@@ -2,7 +2,7 @@
  * Removes the `lock:` lines of operations that were interrupted. Each operation writes its process into told-guests.ts before
  * it locks a guest. A lock that a person has set has no such entry, and stays.
  */
-import { isLiving } from '../node/process-state.ts';
+import { isLiving } from '../os/process-state.ts';
 import { toBase64 } from '../this-node/tree/tree-files.ts';
 import { changeGuest } from './conf/guest-conf.ts';
 import { guestFiles } from './guest-files.ts';

@@ -1,7 +1,7 @@
 /** Opens the guests of this node for the commands, the app and the service. */
 import { join } from 'node:path';
 import type { MemberStatus } from '../engine/engine.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import type { Node } from '../this-node/node.ts';
 import { containerRunner } from './container/container-runner.ts';
 import { behindFirewall, openFirewalls } from './firewall/open-firewalls.ts';

@@ -4,7 +4,7 @@
  */
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { monotonicMs } from '../node/monotonic.ts';
+import { monotonicMs } from '../os/monotonic.ts';
 
 export type Unlock = () => Promise<void>;
 

@@ -1,6 +1,6 @@
 /** Reports the guests to the desktop: their settings from the tree, and whether they run. */
 import { availableParallelism } from 'node:os';
-import { processAgeMs } from '../node/process-state.ts';
+import { processAgeMs } from '../os/process-state.ts';
 import { messageOf } from '../result.ts';
 import { containerSettings } from './conf/container-settings.ts';
 import { isOn } from './conf/properties.ts';

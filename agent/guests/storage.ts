@@ -1,6 +1,6 @@
 /** Makes the storage of the cluster usable on this node. */
 import { existsSync, mkdirSync, realpathSync } from 'node:fs';
-import { runProgram } from '../node/run-program.ts';
+import { runProgram } from '../os/run-program.ts';
 import { messageOf } from '../result.ts';
 import { findVolume, type Storage } from './conf/storage-conf.ts';
 import { isMounted } from './mounts.ts';

@@ -22,7 +22,7 @@ const lock = z.object({
   vmid: z.number(),
   /** The word after `lock:` in the guest's file: backup. */
   word: z.string(),
-  /** The process that carries the operation out (node/process-state.ts). */
+  /** The process that carries the operation out (os/process-state.ts). */
   process: z.string(),
 });
 

@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
-import { withinOr } from '../node/wait.ts';
+import { withinOr } from '../os/wait.ts';
 import { messageOf } from '../result.ts';
 import {
   folderOf,

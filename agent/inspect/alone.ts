@@ -3,7 +3,7 @@ import type { EngineStatus, MemberStatus } from '../engine/engine.ts';
 import type { EndpointFacts, PeerAnswer } from '../health/node/facts.ts';
 import { fault, type NodeFinding } from '../health/node/fault.ts';
 import { endpointFault, peerFault } from '../health/node/ring.ts';
-import { ownerOfUdpPort } from '../node/port-owner.ts';
+import { ownerOfUdpPort } from '../os/port-owner.ts';
 import { greet, proofOf, proofWithoutKey, type Greeting } from '../rollout/news/exchange.ts';
 import type { Node } from '../this-node/node.ts';
 

@@ -5,9 +5,9 @@ import { dirname } from 'node:path';
 import { diagnose, type Diagnostic } from '../conf/index.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import type { DiskFacts, MachineFacts } from '../health/node/facts.ts';
-import { preferredEngine } from '../node/engine-preference.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { withinOr } from '../node/wait.ts';
+import { preferredEngine } from '../os/engine-preference.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { withinOr } from '../os/wait.ts';
 import { localAddresses, localNetwork } from '../this-node/network.ts';
 import { ownEnvironment } from '../this-node/own-environment.ts';
 

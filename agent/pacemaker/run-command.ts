@@ -1,5 +1,5 @@
 /** Runs Pacemaker's own tools, which print times in the zone of their environment. */
-import { runProgram, tryProgram, type ProgramOptions, type Ran } from '../node/run-program.ts';
+import { runProgram, tryProgram, type ProgramOptions, type Ran } from '../os/run-program.ts';
 
 const env = { TZ: 'UTC' };
 

@@ -17,7 +17,7 @@ import {
   type Operation,
   type TreeNode,
 } from '../tree/types.ts';
-import { loginOf, programOf, type Login } from '../node/login.ts';
+import { loginOf, programOf, type Login } from '../os/login.ts';
 import type { Withdraw } from './tree-service.ts';
 
 export const CONF = 'corosync.conf';

@@ -1,5 +1,5 @@
 /** Tells from the times of a job that runs every second what has happened to this process, or to the clock of its machine. */
-import { regularly } from '../node/regularly.ts';
+import { regularly } from '../os/regularly.ts';
 
 const TURN_MS = 1_000;
 /** A busy machine delays a turn by less than this. A longer delay is a pause of the process. Milliseconds. */

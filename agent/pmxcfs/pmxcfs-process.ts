@@ -1,12 +1,12 @@
 /** A running pmxcfs: connects store, replica, mount and control socket. */
 import { setFlagsFromString } from 'node:v8';
 import type { EngineStatus, GroupEngine } from '../engine/engine.ts';
-import { tellReady } from '../node/service-ready.ts';
-import type { EngineInPmxcfs } from '../node/engine-in-pmxcfs.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { takeRestart } from '../node/planned-restart.ts';
-import { processorShare } from '../node/processor-share.ts';
-import { regularly } from '../node/regularly.ts';
+import { tellReady } from '../os/service-ready.ts';
+import type { EngineInPmxcfs } from '../os/engine-in-pmxcfs.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { takeRestart } from '../os/planned-restart.ts';
+import { processorShare } from '../os/processor-share.ts';
+import { regularly } from '../os/regularly.ts';
 import type { ReplicaImage, ReplicaStatus } from '../replica/types.ts';
 import type { NodeId } from '../totem/ids.ts';
 import type { Tree } from '../tree/tree.ts';

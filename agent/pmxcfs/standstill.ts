@@ -5,8 +5,8 @@
  *
  * The main thread counts up a number once a second. The thread of the store, which has little else to do, checks that it grows.
  */
-import { regularly } from '../node/regularly.ts';
-import { runProgram } from '../node/run-program.ts';
+import { regularly } from '../os/regularly.ts';
+import { runProgram } from '../os/run-program.ts';
 
 const COUNT_EVERY_MS = 1_000;
 const CHECK_EVERY_MS = 3_000;

@@ -4,7 +4,7 @@
  * cluster has no quorum before the arrival, so that nothing but this clock can decide there. Pure.
  */
 import { setConfigVersion } from '../conf/index.ts';
-import type { EngineKind } from '../node/engine-preference.ts';
+import type { EngineKind } from '../os/engine-preference.ts';
 import { isOpen, joiningOf, type Rollout, type Stage } from './record.ts';
 import type { ConfChange } from './kinds/conf-change.ts';
 

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { allowanceOf } from '../engine/allowance.ts';
 import type { EngineStatus } from '../engine/engine.ts';
-import type { Login } from '../node/login.ts';
+import type { Login } from '../os/login.ts';
 import { messageOf } from '../result.ts';
 import type { Node } from '../this-node/node.ts';
 import { Cancelled, throwIfCancelled, type PlannedStep, type Procedure, type Say } from '../procedure.ts';

@@ -4,15 +4,15 @@
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { moveFile, readFileOrNull, replaceFile } from '../node/durable-file.ts';
-import { preferEngine, preferredEngine } from '../node/engine-preference.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { localConf } from '../node/local-conf.ts';
+import { moveFile, readFileOrNull, replaceFile } from '../os/durable-file.ts';
+import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { localConf } from '../os/local-conf.ts';
 import { isConfirmed } from './last-good/choose-conf.ts';
 import { readConfRecord } from '../this-node/conf-record.ts';
 import { readTrial, type Trial } from './record.ts';
-import { instantOn } from '../node/boot-id.ts';
-import { timeLeft } from '../node/stored-deadline.ts';
+import { instantOn } from '../os/boot-id.ts';
+import { timeLeft } from '../os/stored-deadline.ts';
 
 /** Each write is on stable storage when the call returns. */
 export interface TrialDisk {

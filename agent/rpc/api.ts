@@ -4,7 +4,7 @@
  */
 import type { EngineStatus } from '../engine/engine.ts';
 import { type GuestMaterial, type GuestReport } from '../guests/report-schemas.ts';
-import type { LoggedEvent } from '../node/event-log.ts';
+import type { LoggedEvent } from '../os/event-log.ts';
 import type { FileSystemStatus, TreeEntry } from '../pmxcfs/control.ts';
 import type { Page, PageQuery } from '../tree/folder-order.ts';
 import type { Step, Check } from '../procedure.ts';
@@ -23,12 +23,12 @@ import type { HostReport } from '../probe/report.ts';
 import type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts';
 import type { FileHistory } from '../changes/edit-files/file-history.ts';
 import type { KeptVersion } from '../pmxcfs/history/version.ts';
-import type { EngineKind } from '../node/engine-preference.ts';
+import type { EngineKind } from '../os/engine-preference.ts';
 import type { LeftCluster } from '../this-node/left-cluster/left-cluster.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';
 import type { RemovalOrder } from '../changes/remove/remove-node.ts';
-import type { MachineLoad } from '../node/load.ts';
-import type { NetworkAddress } from '../node/network-addresses.ts';
+import type { MachineLoad } from '../os/load.ts';
+import type { NetworkAddress } from '../os/network-addresses.ts';
 import type { NodeFinding } from '../health/node/fault.ts';
 import type { NodeTrouble } from '../health/node/reported.ts';
 import type { NodeGuests } from '../guests/guests.ts';
@@ -42,15 +42,15 @@ import type {
 } from '../changes/firewall/state.ts';
 import type { HaApi } from '../changes/keep-running/ha-orders.ts';
 import type { Task, TaskQuery } from '../this-node/task-log/task.ts';
-import type { ServiceState } from '../node/supervisor-control.ts';
+import type { ServiceState } from '../os/supervisor-control.ts';
 
 export type { LeftCluster } from '../this-node/left-cluster/left-cluster.ts';
 export type { RemovalPlan } from '../changes/remove/plan.ts';
 export type { RemovalOrder } from '../changes/remove/remove-node.ts';
 export type { NodeTrouble } from '../health/node/reported.ts';
-export type { MachineLoad } from '../node/load.ts';
-export type { NetworkAddress, OwnAddress } from '../node/network-addresses.ts';
-export type { ServiceState } from '../node/supervisor-control.ts';
+export type { MachineLoad } from '../os/load.ts';
+export type { NetworkAddress, OwnAddress } from '../os/network-addresses.ts';
+export type { ServiceState } from '../os/supervisor-control.ts';
 export type { StepState, Step, Check, Cause } from '../procedure.ts';
 export type { CreateRequest } from '../changes/create/create.ts';
 export type { JoinTicket } from '../changes/join/add-node.ts';

@@ -1,7 +1,7 @@
 /** Follows the node's event file, also when it is rotated. */
 import { closeSync, openSync, readSync, statSync } from 'node:fs';
-import { eventFile, eventFiles, type LoggedEvent } from '../node/event-log.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { eventFile, eventFiles, type LoggedEvent } from '../os/event-log.ts';
+import type { NodeLayout } from '../os/layout.ts';
 
 const LOOK_EVERY_MS = 200;
 

@@ -16,7 +16,7 @@ import { fileHistory, fileVersion } from '../changes/edit-files/file-history.ts'
 import { FolderPages } from '../changes/edit-files/folder-pages.ts';
 import { createCluster } from '../changes/create/create.ts';
 import { NodeEngine } from '../this-node/node-engine.ts';
-import { agentVersion } from '../node/program.ts';
+import { agentVersion } from '../os/program.ts';
 import { installProcedure } from '../this-node/packages/install.ts';
 import { carryOut } from '../changes/guests/carry-out.ts';
 import { haCalls } from '../changes/keep-running/calls.ts';
@@ -43,15 +43,15 @@ import { preflightAdd, preflightJoin } from '../changes/join/preflight.ts';
 import type { Watcher } from '../procedure.ts';
 import { nodeInspector } from '../inspect/inspect-node.ts';
 import { TreeClient } from '../this-node/tree/tree-client.ts';
-import { readEvents } from '../node/event-log.ts';
-import { LoadMeter } from '../node/load.ts';
+import { readEvents } from '../os/event-log.ts';
+import { LoadMeter } from '../os/load.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { slowdownFor } from '../totem/crowd.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
 import { tailEvents } from './event-tail.ts';
 import { composeReport, confFile } from './report.ts';
-import { monotonicMs } from '../node/monotonic.ts';
+import { monotonicMs } from '../os/monotonic.ts';
 
 /** Changes within this time make one report: a membership change alone causes several. */
 const COALESCE_MS = 50;

@@ -1,6 +1,6 @@
 /** The machine's clock. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { monotonicMs } from '../node/monotonic.ts';
+import { monotonicMs } from '../os/monotonic.ts';
 import type { Clock } from './node.ts';
 
 export const nodeClock: Clock = {

@@ -6,9 +6,9 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { remembered } from '../conf/index.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, replaceFileLater } from '../node/durable-file.ts';
-import { steadyDeadline } from '../node/stored-deadline.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, replaceFileLater } from '../os/durable-file.ts';
+import { steadyDeadline } from '../os/stored-deadline.ts';
 
 const proven = z.object({
   text: z.string(),

@@ -10,7 +10,7 @@ import type { Node } from './node.ts';
 import { Failure, type Say } from '../procedure.ts';
 import { readOrNull, toBase64 } from './tree/tree-files.ts';
 import { waitFor } from './wait-for.ts';
-import type { EngineKind } from '../node/engine-preference.ts';
+import type { EngineKind } from '../os/engine-preference.ts';
 
 export const TREE_CONF = 'corosync.conf';
 

@@ -5,13 +5,13 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { readFileOrNull, replaceFile } from '../node/durable-file.ts';
-import type { EngineKind } from '../node/engine-preference.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
+import type { EngineKind } from '../os/engine-preference.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { modelOf } from './conf-write.ts';
 import type { EngineControl, NodeFiles } from './node.ts';
 import { isExampleConf } from './packages/install.ts';
-import { steadyDeadline } from '../node/stored-deadline.ts';
+import { steadyDeadline } from '../os/stored-deadline.ts';
 
 /** How long the host has for its join, in milliseconds. The members wait a little less for it (joining.ts). */
 export const COME_MS = 30_000;
@@ -25,7 +25,7 @@ const note = z.object({
   deadlineWallMs: z.number(),
   steady: z.optional(steadyDeadline),
   hasTold: z.boolean(),
-  /** The process that joins (node/process-state.ts). While it lives nobody else decides. */
+  /** The process that joins (os/process-state.ts). While it lives nobody else decides. */
   process: z.string(),
   /** The host has decided to become what it was before the join. An interrupted way back goes on. */
   isGoingBack: z.boolean(),

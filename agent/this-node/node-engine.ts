@@ -1,10 +1,10 @@
 /** The engine that this node uses. Connected only while the node is in a cluster. */
 import { existsSync } from 'node:fs';
-import { preferEngine, preferredEngine, type EngineKind } from '../node/engine-preference.ts';
+import { preferEngine, preferredEngine, type EngineKind } from '../os/engine-preference.ts';
 import type { Engine, EngineStatus, Unsubscribe } from '../engine/engine.ts';
 import { openEngine } from '../engine/open-engine.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { until } from '../node/wait.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { until } from '../os/wait.ts';
 import type { EngineControl } from './node.ts';
 import { readLeftCluster } from './left-cluster/left-cluster.ts';
 

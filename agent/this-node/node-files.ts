@@ -1,11 +1,11 @@
 /** The files of this node outside the tree. */
 import { existsSync, renameSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { readFileOrNull, replaceFile } from '../node/durable-file.ts';
-import { preferEngine, preferredEngine } from '../node/engine-preference.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { localConf } from '../node/local-conf.ts';
-import { processMark } from '../node/process-state.ts';
+import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
+import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { localConf } from '../os/local-conf.ts';
+import { processMark } from '../os/process-state.ts';
 import { backupsIn, DATABASE, moveAside } from '../pmxcfs/store/backups.ts';
 import { forgetConfRecord } from './conf-record.ts';
 import type { NodeFiles } from './node.ts';
@@ -13,8 +13,8 @@ import { forgetLeftCluster, readLeftCluster, writeLeftCluster } from './left-clu
 import { setClusterFilesAside } from './left-cluster/separate.ts';
 import { withdrawNotice } from './left-cluster/take-notice.ts';
 import { BEFORE_JOIN, COME_MS, joinDisk, noteJoin, undoJoin } from './join-note.ts';
-import { instantOn } from '../node/boot-id.ts';
-import { deadlineIn } from '../node/stored-deadline.ts';
+import { instantOn } from '../os/boot-id.ts';
+import { deadlineIn } from '../os/stored-deadline.ts';
 
 /** Suffixes of the files that SQLite keeps for one database. */
 const DATABASE_PARTS = ['', '-wal', '-shm', '-journal'];

@@ -6,11 +6,11 @@ import type { EngineStatus } from '../engine/engine.ts';
 import type { FileSystemControl, FileSystemStatus } from '../pmxcfs/control.ts';
 import type { RefusedConf } from './conf-record.ts';
 import type { LeftCluster } from './left-cluster/left-cluster.ts';
-import type { EngineKind } from '../node/engine-preference.ts';
-import type { OwnAddress } from '../node/network-addresses.ts';
-import type { Services } from '../node/services.ts';
+import type { EngineKind } from '../os/engine-preference.ts';
+import type { OwnAddress } from '../os/network-addresses.ts';
+import type { Services } from '../os/services.ts';
 import type { Say } from '../procedure.ts';
-import type { Login } from '../node/login.ts';
+import type { Login } from '../os/login.ts';
 import type { TaskLog } from './task-log/record-task.ts';
 
 /** The parts of a machine that the installation of Corosync uses. */

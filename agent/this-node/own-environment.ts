@@ -3,7 +3,7 @@ import { stat } from 'node:fs/promises';
 import { networkInterfaces } from 'node:os';
 import { join } from 'node:path';
 import { namesToResolve, parse, pathsToLookAt, type Environment, type PathFact } from '../conf/index.ts';
-import type { NodeLayout } from '../node/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { localNetwork } from './network.ts';
 
 /** Resolves all names at the same time: a resolver that does not answer takes seconds for each. */

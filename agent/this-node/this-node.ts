@@ -1,10 +1,10 @@
 /** The node that this process runs on. */
 import { createHash } from 'node:crypto';
-import { eventLog } from '../node/event-log.ts';
-import type { NodeLayout } from '../node/layout.ts';
-import { loginOf } from '../node/login.ts';
-import { whyForeign } from '../node/look.ts';
-import { openServices } from '../node/services.ts';
+import { eventLog } from '../os/event-log.ts';
+import type { NodeLayout } from '../os/layout.ts';
+import { loginOf } from '../os/login.ts';
+import { whyForeign } from '../os/look.ts';
+import { openServices } from '../os/services.ts';
 import { nodeClock } from './clock.ts';
 import { newAuthkey } from './key-files.ts';
 import { readConfRecord } from './conf-record.ts';

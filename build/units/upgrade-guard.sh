@@ -37,7 +37,7 @@ lacks_only_votes() {
     [ -n "$(find "$run/pmxcfs.sock" -mmin -1 2> /dev/null)" ]
 }
 
-# Adds to the events of the node (agent/node/event-log.ts).
+# Adds to the events of the node (agent/os/event-log.ts).
 note() {
   echo "upgrade guard: $2" >&2
   printf '{"timeMs":%s000,"severity":"%s","source":"supervisor","message":"%s"}\n' "$(date +%s)" "$1" "$2" >> "$log/events.jsonl"

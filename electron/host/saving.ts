@@ -3,7 +3,7 @@
  */
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { appendLine } from '../../agent/node/durable-file.ts';
+import { appendLine } from '../../agent/os/durable-file.ts';
 import { messageOf } from '../../agent/result.ts';
 import { words } from '../words/index.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
 import type { Inferred } from '../../agent/inferred.ts';
-import { readFileOrNull, replaceFile } from '../../agent/node/durable-file.ts';
+import { readFileOrNull, replaceFile } from '../../agent/os/durable-file.ts';
 import { CLUSTER_COLOURS, type SavedMark } from './cluster-marks.ts';
 import type { HostAddress } from './api.ts';
 import { oneAtATime, reasonOf, saving } from './saving.ts';

@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { rm, rmdir } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { extname, join } from 'node:path';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import type { Lab, LabOptions, LabStatus, LabBackend } from './lab.ts';
 import { form, membersOf } from './form-cluster.ts';
 import { startGuests } from './guests/start-guests.ts';

@@ -5,7 +5,7 @@ import {
   tryProgram,
   type ProgramOptions,
   type Ran as Ended,
-} from '../../agent/node/run-program.ts';
+} from '../../agent/os/run-program.ts';
 
 /** The longest command installs a Debian. */
 const COMMAND_MS = 2 * 3_600_000;

@@ -22,7 +22,7 @@ import type { Steady } from './fs-work.ts';
 import { processorUs } from './node-load.ts';
 import type { Rates } from './rates.ts';
 import { median } from './ring-measures.ts';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 const parts = ['write', 'parallel', 'large', 'read', 'propagation', 'join', 'idle', 'memory'] as const;
 type Part = (typeof parts)[number];

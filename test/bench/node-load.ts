@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { FrameReader, frameOf, type EngineEvent } from '../../agent/engine/totem/client-protocol.ts';
 import type { PacketCounts } from '../../agent/engine/totem/traffic.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import { labPaths } from '../../electron/lab/state.ts';
 import { rootOf } from '../node/membership.ts';
 

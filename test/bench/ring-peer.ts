@@ -4,8 +4,8 @@
  */
 import { engineOfPmxcfs, type PmxcfsEngine } from '../../agent/cli/pmxcfs-engine.ts';
 import { CS, csError, loadCorosync, type Corosync } from '../../agent/engine/corosync/libraries.ts';
-import { preferredEngine } from '../../agent/node/engine-preference.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { preferredEngine } from '../../agent/os/engine-preference.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import { takeOrders } from '../node/engine-orders.ts';
 
 export type PeerOrder =

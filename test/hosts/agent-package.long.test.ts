@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { buildAgentPackage } from '../../build/agent-package.ts';
 import { must } from '../../electron/lab/run.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { buildAgentPackage } from '../../build/agent-package.ts';
 import { removeAgent } from '../../electron/host/agent/bootstrap.ts';

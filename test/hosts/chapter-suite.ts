@@ -6,8 +6,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
-import { until } from '../../agent/node/wait.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
+import { until } from '../../agent/os/wait.ts';
 import { whyNotInTurn } from '../node/engine-turns.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';

@@ -1,7 +1,7 @@
 /** Installs Corosync on a Debian host with real apt, dpkg and systemd, and forms a cluster on it. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import { NODE_SHELL } from '../../electron/host/inspect/node-shell.ts';
 import { PACEMAKER_STOP_S, STOP_SHELL } from '../../electron/host/drivers/adopted/pacemaker/stop-shell.ts';
 import { HostApp } from '../../electron/host/app.ts';

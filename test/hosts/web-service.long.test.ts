@@ -11,7 +11,7 @@ import { after, before, describe, test } from 'node:test';
 import { TLSSocket } from 'node:tls';
 import { createBirpc } from 'birpc';
 import { WebSocket } from 'ws';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { buildBrowserFolder } from '../../build/browser-folder.ts';
 import { buildPage } from '../../build/page.ts';

@@ -1,7 +1,7 @@
 /** A witness on a real host with systemd that has no agent, for two nodes on either engine. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import { connect, installAgent } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';

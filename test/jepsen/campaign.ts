@@ -11,7 +11,7 @@ import type { ClientSettings } from './client/main.ts';
 import { operationsOf, type Event, type FaultEvent, type Final, type History, type NetworkEvent } from './history.ts';
 import { Nemesis, now } from './nemesis.ts';
 import { Nodes } from './nodes.ts';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 export interface CampaignOptions {
   readonly minutes: number;

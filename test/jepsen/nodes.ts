@@ -13,7 +13,7 @@ import { must } from '../../electron/lab/run.ts';
 import { labPaths } from '../../electron/lab/state.ts';
 import type { Part } from './plan.ts';
 import { COMMANDS, processesIn } from './processes.ts';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 const TRIPLET = process.arch === 'arm64' ? 'aarch64-linux-gnu' : 'x86_64-linux-gnu';
 const FAKETIME = `/usr/lib/${TRIPLET}/faketime/libfaketimeMT.so.1`;

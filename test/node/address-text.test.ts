@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { whyNoNamespaces } from './namespaces.ts';
 
-const MODULE = JSON.stringify(new URL('../../agent/node/address-text.ts', import.meta.url).href);
+const MODULE = JSON.stringify(new URL('../../agent/os/address-text.ts', import.meta.url).href);
 
 /** Prints the addresses after each step, and how often they were listed until then. */
 const PROGRAM = `

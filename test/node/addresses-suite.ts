@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import { whyNotInTurn } from './engine-turns.ts';
 import { until } from './lab-nodes.ts';
 import { MovingCluster, NODES } from './moving.ts';

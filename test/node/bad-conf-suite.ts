@@ -9,7 +9,7 @@ import type { ConfRecord } from '../../agent/this-node/conf-record.ts';
 import { removeKey, setConfigVersion, setValue } from '../../agent/conf/index.ts';
 import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab, type Outcome } from './lab-nodes.ts';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;
 /** The cluster must be whole this long after the power returns. */

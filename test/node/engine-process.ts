@@ -6,8 +6,8 @@ import type { ChildProcess, SpawnOptions } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { preferEngine, type EngineKind } from '../../agent/node/engine-preference.ts';
-import { nodeLayout, type NodeLayout } from '../../agent/node/layout.ts';
+import { preferEngine, type EngineKind } from '../../agent/os/engine-preference.ts';
+import { nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';
 import type { Answer, NumberedOrder } from './engine-orders.ts';
 import type { Host } from './namespaces.ts';
 

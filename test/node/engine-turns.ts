@@ -1,6 +1,6 @@
 /** A suite that runs on both engines takes one of them in a run of all tests. The commit chooses which. */
 import { createHash } from 'node:crypto';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import { ENGINE_TURN, LEFT_OUT } from '../../build/test-run/environment.ts';
 
 /** The name of the suite is part of the choice, so that each run has suites on either engine. Pure. */

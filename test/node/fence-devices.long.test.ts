@@ -11,7 +11,7 @@ import { after, before, describe, test } from 'node:test';
 import { storeDevices, tryDevices } from '../../agent/changes/keep-running/set-up-fencing.ts';
 import { readFencing } from '../../agent/changes/keep-running/typed-fencing.ts';
 import { lengthenWait, setWait } from '../../agent/changes/keep-running/watchdog-wait.ts';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import { askDevice } from '../../agent/pacemaker/fencing/ask-device.ts';
 import { fencingTimes } from '../../agent/pacemaker/fencing/times.ts';
 import { presentConfiguration, putIntoConfiguration } from '../../agent/pacemaker/pacemaker.ts';

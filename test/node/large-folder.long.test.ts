@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createBirpc } from 'birpc';
-import { jsonLines } from '../../agent/node/json-lines.ts';
+import { jsonLines } from '../../agent/os/json-lines.ts';
 import type { AgentApi, AgentEvents } from '../../agent/rpc/api.ts';
 import { AGENT_HOME } from '../../electron/host/agent/bootstrap.ts';
 import { labPaths } from '../../electron/lab/state.ts';

@@ -4,7 +4,7 @@
  */
 import { join } from 'node:path';
 import { MessageChannel, receiveMessageOnPort, Worker } from 'node:worker_threads';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import { runningInit } from '../../electron/lab/namespace/boot.ts';
 import { labPaths, readState } from '../../electron/lab/state.ts';
 import type { Membership, Question } from './membership-thread.ts';

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { closeSync, openSync, read, writeSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import koffi from 'koffi';
-import { prioritizeSession } from '../../agent/node/session-priority.ts';
+import { prioritizeSession } from '../../agent/os/session-priority.ts';
 import { PERFECT, type Cable, type Change, type Impairment, type RelayOrder } from './namespaces-impairment.ts';
 
 /** linux/if_tun.h */

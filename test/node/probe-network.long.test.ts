@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import { must } from '../../electron/lab/run.ts';
 import { address4, TestNetwork, whyNoNamespaces, type Host } from './namespaces.ts';
 import { until } from './lab-nodes.ts';

@@ -25,8 +25,8 @@ import { TreeClient } from '../../agent/this-node/tree/tree-client.ts';
 import { newConf } from '../../agent/conf/index.ts';
 import type { Engine } from '../../agent/engine/engine.ts';
 import { openEngine } from '../../agent/engine/open-engine.ts';
-import { readEvents } from '../../agent/node/event-log.ts';
-import { acceptedKeyFile, nodeLayout, type NodeLayout } from '../../agent/node/layout.ts';
+import { readEvents } from '../../agent/os/event-log.ts';
+import { acceptedKeyFile, nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';
 import { until } from './lab-nodes.ts';
 
 const main = join(import.meta.dirname, '../../agent/cli/main.ts');

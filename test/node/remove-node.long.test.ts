@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { RemovedNode } from '../../agent/rollout/news/removed-nodes.ts';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import { whyNotInTurn } from './engine-turns.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 

@@ -1,8 +1,8 @@
 /** A program that uses the node's engine as pmxcfs does, for ring-node.ts. It tells the test what the engine tells it. */
 import { engineOfPmxcfs } from '../../agent/cli/pmxcfs-engine.ts';
 import type { EngineStatus, Group, View } from '../../agent/engine/engine.ts';
-import type { ServiceVerb } from '../../agent/node/engine-in-pmxcfs.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import type { ServiceVerb } from '../../agent/os/engine-in-pmxcfs.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import { takeOrders } from './engine-orders.ts';
 import { History } from './ring-history.ts';
 

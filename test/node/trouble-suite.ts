@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import type { NodeTrouble } from '../../agent/rpc/api.ts';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';

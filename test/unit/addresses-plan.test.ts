@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { linksOf, model, newConf, parse, plannedChanges, setValue, type CorosyncConf } from '../../agent/conf/index.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import {
   planAddresses,
   proposedIn,

@@ -82,7 +82,7 @@ fails('a package imported by a pure room is an edge too', 'pure-rooms-have-no-ed
   'agent/tree/tree.ts': "import { z } from 'zod';\nexport const tree = z;\n",
 });
 fails('two files may not import each other, not even types', 'no-circles', {
-  'agent/node/layout.ts': "import type { Log } from './log.ts';\nexport type Layout = Log | null;\n",
+  'agent/os/layout.ts': "import type { Log } from './log.ts';\nexport type Layout = Log | null;\n",
   'agent/node/log.ts': "import type { Layout } from './layout.ts';\nexport type Log = Layout | null;\n",
 });
 fails('a driver may not import the other one', 'drivers-do-not-know-each-other', {

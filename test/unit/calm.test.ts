@@ -4,8 +4,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { Calm, CALM_AFTER_S } from '../../agent/node/calm.ts';
-import { RegularJobs } from '../../agent/node/regularly.ts';
+import { Calm, CALM_AFTER_S } from '../../agent/os/calm.ts';
+import { RegularJobs } from '../../agent/os/regularly.ts';
 
 function openNode(t: TestContext, { isSettled = true, hasFolder = true } = {}) {
   const jobs = new RegularJobs();

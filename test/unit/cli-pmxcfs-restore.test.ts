@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { after, describe, test } from 'node:test';
 import { Store } from '../../agent/pmxcfs/store/store.ts';
-import { nodeLayout, type NodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';
 import { Tree } from '../../agent/tree/tree.ts';
 import { changed } from './mount-store-changes.ts';
 

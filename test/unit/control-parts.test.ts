@@ -8,8 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TreeClient } from '../../agent/this-node/tree/tree-client.ts';
 import type { FileSystemControl, FileSystemStatus } from '../../agent/pmxcfs/control.ts';
 import { ControlServer } from '../../agent/pmxcfs/control-server.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
-import { connectSocket } from '../../agent/node/socket-client.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
+import { connectSocket } from '../../agent/os/socket-client.ts';
 import { Tree } from '../../agent/tree/tree.ts';
 import type { TreeNode } from '../../agent/tree/types.ts';
 

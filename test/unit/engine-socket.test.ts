@@ -15,7 +15,7 @@ import {
 } from '../../agent/engine/totem/client-protocol.ts';
 import { downStatus } from '../../agent/engine/totem/down-status.ts';
 import { EngineServer, type ServedEngine } from '../../agent/engine/totem/server.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 
 describe('the socket of the engine', () => {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-engine-'));

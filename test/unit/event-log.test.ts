@@ -3,8 +3,8 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { eventLog, readEvents, setAside } from '../../agent/node/event-log.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { eventLog, readEvents, setAside } from '../../agent/os/event-log.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 
 describe('the event log of a node', () => {
   const root = mkdtempSync(join(tmpdir(), 'ringmaster-events-'));

@@ -8,9 +8,9 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { greet } from '../../agent/cli/supervise.ts';
-import { supervisorLog } from '../../agent/node/daemon-output.ts';
-import { eventFile } from '../../agent/node/event-log.ts';
-import { nodeLayout, type NodeLayout } from '../../agent/node/layout.ts';
+import { supervisorLog } from '../../agent/os/daemon-output.ts';
+import { eventFile } from '../../agent/os/event-log.ts';
+import { nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';
 import { project } from '../../build/project.ts';
 
 const FAULTS: Readonly<Record<string, (layout: NodeLayout) => void>> = {

@@ -29,7 +29,7 @@ import { Tree } from '../../agent/tree/tree.ts';
 import type { Operation } from '../../agent/tree/types.ts';
 import type { HistoryEntry } from '../../electron/host/api.ts';
 import { mergeHistories } from '../../electron/host/drivers/agent/file-history.ts';
-import { fileStamp } from '../../agent/node/durable-file.ts';
+import { fileStamp } from '../../agent/os/durable-file.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));
 after(() => rmSync(home, { recursive: true, force: true }));

@@ -2,14 +2,8 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, test } from 'node:test';
-import { APPLICATION_ID, databaseOwner } from '../../agent/node/database-mark.ts';
-import {
-  foreignSoftware,
-  readSigns,
-  refusal,
-  SIGNS_SCRIPT,
-  type HostSigns,
-} from '../../agent/node/foreign-software.ts';
+import { APPLICATION_ID, databaseOwner } from '../../agent/os/database-mark.ts';
+import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT, type HostSigns } from '../../agent/os/foreign-software.ts';
 import { whyNotRemove } from '../../electron/host/agent/bootstrap.ts';
 
 const FREE: HostSigns = { packages: [], files: [], process: null, database: false, mount: null };

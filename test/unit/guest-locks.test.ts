@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { removeOldLocks, withLock, withoutLock } from '../../agent/guests/old-locks.ts';
 import { tell } from '../../agent/guests/told-guests.ts';
-import { processMark } from '../../agent/node/process-state.ts';
+import { processMark } from '../../agent/os/process-state.ts';
 import { memoryNode } from './memory-node.ts';
 
 void test('a lock is removed when its process is gone', async () => {

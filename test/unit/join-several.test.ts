@@ -3,7 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { agentVersion } from '../../agent/node/program.ts';
+import { agentVersion } from '../../agent/os/program.ts';
 import { addNodeToCluster } from '../../agent/changes/join/add-node.ts';
 import { modelOf } from '../../agent/this-node/conf-write.ts';
 import { createCluster } from '../../agent/changes/create/create.ts';

@@ -6,8 +6,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { createBirpc } from 'birpc';
-import { jsonLines } from '../../agent/node/json-lines.ts';
-import { connectSocket } from '../../agent/node/socket-client.ts';
+import { jsonLines } from '../../agent/os/json-lines.ts';
+import { connectSocket } from '../../agent/os/socket-client.ts';
 
 interface Greeter {
   greet(name: string): string;

@@ -18,11 +18,11 @@ import { readConfRecord, writeConfRecord, type ConfRecord } from '../../agent/th
 import { prepareEngine } from '../../agent/rollout/last-good/prepare-engine.ts';
 import { trialDisk } from '../../agent/rollout/trial-disk.ts';
 import { model, newConf, parse, setConfigVersion, setValue } from '../../agent/conf/index.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
-import { localConf } from '../../agent/node/local-conf.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
+import { localConf } from '../../agent/os/local-conf.ts';
 import { couldBothHaveQuorum } from '../../agent/quorum/two-quorums.ts';
 import { instantAt } from './instants.ts';
-import { preferEngine } from '../../agent/node/engine-preference.ts';
+import { preferEngine } from '../../agent/os/engine-preference.ts';
 
 const conf = (version: number, names = ['pve1', 'pve2', 'pve3'], votes = 1): string =>
   setConfigVersion(

@@ -1,7 +1,7 @@
 /** Another name for a node: its line in /etc/hosts, and its files in the tree. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { withHostName } from '../../agent/node/host-name.ts';
+import { withHostName } from '../../agent/os/host-name.ts';
 import { newsFor } from '../../agent/rollout/news/news.ts';
 import { newConf } from '../../agent/conf/index.ts';
 

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import type { DiskFacts, MachineFacts } from '../../agent/health/node/facts.ts';
 import { fault } from '../../agent/health/node/fault.ts';
 import { nodeFindings } from '../../agent/health/node/machine.ts';

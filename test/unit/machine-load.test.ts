@@ -1,7 +1,7 @@
 /** The numbers on the cards of the ring: measured rarely, and changed only when it matters. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LoadMeter } from '../../agent/node/load.ts';
+import { LoadMeter } from '../../agent/os/load.ts';
 import { countGuests } from '../../agent/guests/guests.ts';
 
 test('load is measured every 5 s, and small changes are not reported', () => {

@@ -1,7 +1,7 @@
 /** A node in memory for the tests of procedures. Files, services, engine, tree and clock are simulated. */
 import { createHash } from 'node:crypto';
 import { basename, dirname } from 'node:path';
-import type { ServiceName } from '../../agent/node/supervisor-control.ts';
+import type { ServiceName } from '../../agent/os/supervisor-control.ts';
 import type { Node } from '../../agent/this-node/node.ts';
 import type { Watcher } from '../../agent/procedure.ts';
 import { noteJoin, undoJoin, type JoinDisk, type JoinNote } from '../../agent/this-node/join-note.ts';
@@ -11,7 +11,7 @@ import type { EngineStatus, MemberStatus } from '../../agent/engine/engine.ts';
 import type { FileSystemStatus } from '../../agent/pmxcfs/control.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 export interface MemoryNode {
   readonly ports: Node;

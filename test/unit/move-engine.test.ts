@@ -8,7 +8,7 @@ import { SwitchableEngine } from '../../agent/engine/switchable-engine.ts';
 import type { Delivery, EngineStatus, GroupEngine, View } from '../../agent/engine/engine.ts';
 import { Listeners } from '../../agent/engine/listeners.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
-import type { EngineKind } from '../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 const conf = (transport: string, secauth: 'on' | 'off', extraTotem: Record<string, string> = {}): string =>
   newConf({

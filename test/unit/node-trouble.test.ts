@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
-import type { ownerOfUdpPort } from '../../agent/node/port-owner.ts';
-import { socketsOn } from '../../agent/node/port-owner.ts';
-import type { ServiceState } from '../../agent/node/supervisor-control.ts';
+import type { ownerOfUdpPort } from '../../agent/os/port-owner.ts';
+import { socketsOn } from '../../agent/os/port-owner.ts';
+import type { ServiceState } from '../../agent/os/supervisor-control.ts';
 import { whyAlone } from '../../agent/inspect/alone.ts';
 import type { Greeting } from '../../agent/rollout/news/exchange.ts';
 import type { ProgramFacts } from '../../agent/health/node/facts.ts';

@@ -4,7 +4,7 @@ import { closeSync, mkdtempSync, openSync, readSync, rmSync, writeFileSync } fro
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { DescriptorInbox, passDescriptor } from '../../agent/node/passed-descriptor.ts';
+import { DescriptorInbox, passDescriptor } from '../../agent/os/passed-descriptor.ts';
 
 test(
   'an open file reaches whoever has an inbox, even when its sender has closed it',

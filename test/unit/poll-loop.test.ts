@@ -6,10 +6,10 @@ import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
-import { openDoorbell, ringDoorbell, type Doorbell } from '../../agent/node/doorbell.ts';
-import { openAlarm } from '../../agent/node/poll-loop.ts';
+import { openDoorbell, ringDoorbell, type Doorbell } from '../../agent/os/doorbell.ts';
+import { openAlarm } from '../../agent/os/poll-loop.ts';
 
-const MODULE = JSON.stringify(new URL('../../agent/node/poll-loop.ts', import.meta.url).href);
+const MODULE = JSON.stringify(new URL('../../agent/os/poll-loop.ts', import.meta.url).href);
 
 function doorbell(rung: (self: Doorbell) => void): Doorbell {
   const opened: Doorbell | null = openDoorbell(() => opened && rung(opened));

@@ -10,7 +10,7 @@ import { describe, test } from 'node:test';
 import { openContext } from '../../agent/cli/pvecm-context.ts';
 import { pvecmProgram } from '../../agent/cli/pvecm.ts';
 import { pmxcfsProgram } from '../../agent/cli/pmxcfs-program.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import { brokenCommands, listCommands, type CommandList } from './command-lists.ts';
 
 const project = join(import.meta.dirname, '../..');

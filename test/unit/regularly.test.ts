@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { RegularJobs, regularly } from '../../agent/node/regularly.ts';
+import { RegularJobs, regularly } from '../../agent/os/regularly.ts';
 
 test('jobs that began at different times run at the same ticks, until they end', () => {
   const jobs = new RegularJobs();

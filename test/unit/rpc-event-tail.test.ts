@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { eventFile, eventLog } from '../../agent/node/event-log.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { eventFile, eventLog } from '../../agent/os/event-log.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import { tailEvents } from '../../agent/rpc/event-tail.ts';
 
 const settle = (): Promise<void> => sleep(450);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
-import { runProgram, runProgramSync, startProgram, SYSTEM_PATH, tryProgram } from '../../agent/node/run-program.ts';
+import { runProgram, runProgramSync, startProgram, SYSTEM_PATH, tryProgram } from '../../agent/os/run-program.ts';
 import { Cancelled } from '../../agent/procedure.ts';
 
 const FAILS = ['-c', 'echo half; echo first >&2; echo "error: last" >&2; exit 3'];

@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, afterEach, beforeEach, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { appendLine, replaceFile, writeNewFile } from '../../agent/node/durable-file.ts';
+import { appendLine, replaceFile, writeNewFile } from '../../agent/os/durable-file.ts';
 import { readConfRecord, writeConfRecord } from '../../agent/this-node/conf-record.ts';
 import { AdoptedHistory } from '../../electron/host/task-log/adopted-history.ts';
 import { HostApp } from '../../electron/host/app.ts';

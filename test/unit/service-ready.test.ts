@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import koffi from 'koffi';
-import { tellReady } from '../../agent/node/service-ready.ts';
+import { tellReady } from '../../agent/os/service-ready.ts';
 
 const [AF_UNIX, SOCK_DGRAM, MSG_DONTWAIT] = [1, 2, 0x40];
 

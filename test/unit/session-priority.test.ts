@@ -1,4 +1,4 @@
-/** Tests the priority of a service against other services (agent/node/session-priority.ts). */
+/** Tests the priority of a service against other services (agent/os/session-priority.ts). */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -9,7 +9,7 @@ const mayRaise = spawnSync('nice', ['-n', '-15', 'nice'], { encoding: 'utf8' }).
 const skip = mayRaise && existsSync('/proc/self/autogroup') ? false : 'this needs root, and groups of sessions';
 
 test('a service with a nice value gives it to its session, and leaves a session that it shares alone', { skip }, () => {
-  const module = join(import.meta.dirname, '../../agent/node/session-priority.ts');
+  const module = join(import.meta.dirname, '../../agent/os/session-priority.ts');
   const code = `import(${JSON.stringify(module)}).then((it) => {
     it.prioritizeSession();
     process.stdout.write(require('node:fs').readFileSync('/proc/self/autogroup'));

@@ -17,7 +17,7 @@ import {
   recordedTypes,
 } from '../../electron/host/ssh/known-hosts.ts';
 import { openSession } from '../../electron/host/ssh/log-in.ts';
-import { forAnyShell } from '../../agent/node/sudo.ts';
+import { forAnyShell } from '../../agent/os/sudo.ts';
 import { quote } from '../../agent/shell-word.ts';
 
 function keyBlob(type: string, body: Buffer = randomBytes(32)): Buffer {

@@ -10,7 +10,7 @@ import { after, describe, test } from 'node:test';
 import { keptFirewall } from '../../agent/changes/firewall/kept-rules.ts';
 import { readJobMemory } from '../../agent/changes/guests/scheduled-backups.ts';
 import { toldBy } from '../../agent/guests/told-guests.ts';
-import { readGuestsNote } from '../../agent/node/guests-note.ts';
+import { readGuestsNote } from '../../agent/os/guests-note.ts';
 import { Store } from '../../agent/pmxcfs/store/store.ts';
 import { readConfRecord } from '../../agent/this-node/conf-record.ts';
 import { AdoptedHistory } from '../../electron/host/task-log/adopted-history.ts';

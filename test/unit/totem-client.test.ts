@@ -7,7 +7,7 @@ import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TotemClient } from '../../agent/engine/totem/client.ts';
 import { EngineServer, type ServedEngine } from '../../agent/engine/totem/server.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-client-'));
 after(() => rmSync(root, { recursive: true, force: true }));

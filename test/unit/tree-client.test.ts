@@ -9,7 +9,7 @@ import { TreeClient } from '../../agent/this-node/tree/tree-client.ts';
 import type { FileSystemStatus } from '../../agent/pmxcfs/control.ts';
 import { ControlServer } from '../../agent/pmxcfs/control-server.ts';
 import { applyOperation } from '../../agent/tree/apply.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
 import { Tree } from '../../agent/tree/tree.ts';
 
 test('a status event that arrives with an older answer wins', async () => {

@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { endGuard, tellGuard } from '../../agent/cli/upgrade-guard.ts';
-import type { LoggedEvent } from '../../agent/node/event-log.ts';
-import { nodeLayout } from '../../agent/node/layout.ts';
-import { processMark } from '../../agent/node/process-state.ts';
+import type { LoggedEvent } from '../../agent/os/event-log.ts';
+import { nodeLayout } from '../../agent/os/layout.ts';
+import { processMark } from '../../agent/os/process-state.ts';
 import { withTimes } from '../node/broken-agent.ts';
 
 const guard = readFileSync(join(import.meta.dirname, '../../build/units/upgrade-guard.sh'), 'utf8');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until, within, withinOr } from '../../agent/node/wait.ts';
+import { until, within, withinOr } from '../../agent/os/wait.ts';
 
 const NEVER = new Promise<never>(() => undefined);
 

@@ -8,7 +8,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { WebSocket } from 'ws';
-import { until } from '../../agent/node/wait.ts';
+import { until } from '../../agent/os/wait.ts';
 import { author } from '../../electron/host/author.ts';
 import { Logins } from '../../electron/host/web/login.ts';
 import { serveBrowser } from '../../electron/host/web/server.ts';

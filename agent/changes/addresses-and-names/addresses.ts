@@ -20,7 +20,7 @@ import {
   type ConfNode,
 } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import { engineCommand, type EngineKind } from '../../node/engine-preference.ts';
+import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { confStages } from '../edit-conf/apply.ts';
 import { whyNoReload } from '../edit-conf/waiting-edits.ts';

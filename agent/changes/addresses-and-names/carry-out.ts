@@ -3,7 +3,7 @@
  * done on every node or undone on every node.
  */
 import { listedNodes } from '../../engine/settings.ts';
-import { agentVersion } from '../../node/program.ts';
+import { agentVersion } from '../../os/program.ts';
 import { err } from '../../result.ts';
 import { changeableConf, endedApplies } from '../edit-conf/apply.ts';
 import type { Node } from '../../this-node/node.ts';

@@ -1,5 +1,5 @@
 /** Plans another name for a node or for the cluster. Pure. */
-import { engineCommand } from '../../node/engine-preference.ts';
+import { engineCommand } from '../../os/engine-preference.ts';
 import { diagnose, model, parse, setNodeKey, setValue } from '../../conf/index.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { confStages } from '../edit-conf/apply.ts';

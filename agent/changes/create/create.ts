@@ -18,7 +18,7 @@ import { checkClusterName, checkNodeId, checkNodeName, checkVotes, isLoopback } 
 import { FOLDER, removeAll, toBase64 } from '../../this-node/tree/tree-files.ts';
 import { introduce, trustSteps } from '../../this-node/ssh/introduce.ts';
 import { waitFor, whyNotWritable } from '../../this-node/wait-for.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 
 export interface NewLink extends LinkAddress {
   /** The working link with the highest priority is used. Null leaves it to the engine. */

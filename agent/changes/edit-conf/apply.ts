@@ -3,7 +3,7 @@
  * and ends it as the person wants.
  */
 import type { EngineStatus } from '../../engine/engine.ts';
-import { engineCommand, type EngineKind } from '../../node/engine-preference.ts';
+import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
 import { readTreeConf, TREE_CONF } from '../../this-node/conf-write.ts';
 import type { Node } from '../../this-node/node.ts';
 import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';

@@ -1,6 +1,6 @@
 /** The functions of a node that a change of corosync.conf uses. Types only. */
 import type { EngineStatus, ReloadReport } from '../../engine/engine.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Fault } from '../../rollout/last-good/choose-conf.ts';
 import type { RefusedConf } from '../../this-node/conf-record.ts';
 import type { Clock, TreeAccess } from '../../this-node/node.ts';
@@ -8,7 +8,7 @@ import type { WitnessClient } from '../witness/client.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import type { RenamingPorts } from '../addresses-and-names/renaming.ts';
 import type { TrialDisk } from '../../rollout/trial-disk.ts';
-import type { Instant } from '../../node/stored-deadline.ts';
+import type { Instant } from '../../os/stored-deadline.ts';
 import type { ConfStep } from '../../pacemaker/fencing/quorum-risk.ts';
 
 export interface ConfPartPorts {

@@ -1,12 +1,12 @@
 /** The corosync.conf that is on trial on this node: what the node goes back to, and when. */
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
 import { versionOf } from '../../this-node/conf-write.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { awaitsNode } from './hand-written.ts';
 import { patienceMs } from '../../rollout/decide.ts';
 import { isByHand, type ConfRollout, type Rollout, type Trial } from '../../rollout/record.ts';
-import { deadlineIn, timeLeft } from '../../node/stored-deadline.ts';
+import { deadlineIn, timeLeft } from '../../os/stored-deadline.ts';
 
 type Ports = Pick<ConfPartPorts, 'confirmed' | 'disk' | 'engine' | 'instant' | 'log' | 'monotonic'>;
 

@@ -6,8 +6,8 @@ import { setPriority } from 'node:os';
 import { nftText } from '../../firewall/rules/nft-text.ts';
 import { newMeaningOf, planFirewall, type FirewallTexts, type Mistake } from '../../firewall/rules/plan.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
-import { ownCommand } from '../../node/program.ts';
-import { outputOf, startProgram } from '../../node/run-program.ts';
+import { ownCommand } from '../../os/program.ts';
+import { outputOf, startProgram } from '../../os/run-program.ts';
 import { ok, type Result } from '../../result.ts';
 
 export type Around = Omit<Surroundings, 'loggedIn'>;

@@ -5,8 +5,8 @@
 import { bundledLinks, model, networkOf, parse, remembered, restingHost, cmapOf } from '../../conf/index.ts';
 import { readRange, type PortRange } from '../../firewall/conf/index.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
-import type { OwnAddress } from '../../node/network-addresses.ts';
-import { runProgram } from '../../node/run-program.ts';
+import type { OwnAddress } from '../../os/network-addresses.ts';
+import { runProgram } from '../../os/run-program.ts';
 import { err, ok, type Result } from '../../result.ts';
 
 export interface FoundPorts {

@@ -4,7 +4,7 @@
  */
 import { CLUSTER_FILE, hostFile } from '../../firewall/conf/paths.ts';
 import type { FirewallTexts } from '../../firewall/rules/plan.ts';
-import type { NetworkAddress } from '../../node/network-addresses.ts';
+import type { NetworkAddress } from '../../os/network-addresses.ts';
 import { messageOf } from '../../result.ts';
 import { patienceMs } from '../../rollout/decide.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';

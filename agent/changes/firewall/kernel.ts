@@ -2,7 +2,7 @@
 import * as z from 'zod/mini';
 import { loggedInSetName, nftText, TABLE } from '../../firewall/rules/nft-text.ts';
 import type { Login } from '../../firewall/rules/surroundings.ts';
-import { tryProgram } from '../../node/run-program.ts';
+import { tryProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 
 export interface Kernel {

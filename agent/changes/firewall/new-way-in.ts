@@ -4,7 +4,7 @@
  * always let them in. A person at the machine itself needs no network.
  */
 import { readFileSync } from 'node:fs';
-import { loginOf, type ReadFile } from '../../node/login.ts';
+import { loginOf, type ReadFile } from '../../os/login.ts';
 
 /** sshd has one process for each connection; since OpenSSH 9.8 that process is called sshd-session. */
 const SERVERS = ['sshd', 'sshd-session', 'dropbear'];

@@ -2,12 +2,12 @@
 import { existsSync } from 'node:fs';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { witnessedClusters } from '../../engine/witness/server.ts';
-import { bootId } from '../../node/boot-id.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { localConf } from '../../node/local-conf.ts';
-import { networkAddresses } from '../../node/network-addresses.ts';
-import type { Calm } from '../../node/calm.ts';
-import { runProgram } from '../../node/run-program.ts';
+import { bootId } from '../../os/boot-id.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { localConf } from '../../os/local-conf.ts';
+import { networkAddresses } from '../../os/network-addresses.ts';
+import type { Calm } from '../../os/calm.ts';
+import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { requestUndo } from '../../rollout/run-rollout.ts';
 import { TREE_CONF } from '../../this-node/conf-write.ts';
@@ -24,7 +24,7 @@ import { nftKernel, noKernel } from './kernel.ts';
 import { NodeRules } from './node-rules.ts';
 import { startTimeIn } from './new-way-in.ts';
 import { sshSessions } from './ssh-sessions.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 
 const TICK_MS = 1_000;
 /** Exists on a host that is the witness of a cluster on Corosync (corosync-qnetd-certutil(8)). */

@@ -12,7 +12,7 @@ import { mapOf, piecesOf } from '../../guests/disks/read-image.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
 import { pathsOf } from '../../guests/storage.ts';
 import { copyRunning } from '../../guests/vm/copy-running.ts';
-import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
+import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import type { ArchiveWork } from './archive-work.ts';
 import { whileStopped } from './while-stopped.ts';
 

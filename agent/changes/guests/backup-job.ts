@@ -10,7 +10,7 @@ import { Reading } from '../../guests/conf/tables/table.ts';
 import { guestFiles, ownGuest, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
 import { tryLock, type Unlock } from '../../guests/process-lock.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
-import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
+import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { throwIfCancelled, UNWATCHED, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../this-node/node.ts';

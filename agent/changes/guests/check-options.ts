@@ -1,5 +1,5 @@
 /** Checks options before they are written: what `create` and `set` accept, `start` can run. */
-import { readFileOrNull } from '../../node/durable-file.ts';
+import { readFileOrNull } from '../../os/durable-file.ts';
 import { containerSettings } from '../../guests/conf/container-settings.ts';
 import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { optionOf, whyNotSet } from '../../guests/conf/guest-options.ts';

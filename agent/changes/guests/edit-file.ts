@@ -4,7 +4,7 @@ import { findGuest, ownGuest, type GuestFile, type GuestKind } from '../../guest
 import { withLock, withoutLock } from '../../guests/old-locks.ts';
 import { nameOf, startGuest, whyReadOnly, type GuestPorts, type StartOptions } from '../../guests/start/start-guest.ts';
 import { tell } from '../../guests/told-guests.ts';
-import { processMark } from '../../node/process-state.ts';
+import { processMark } from '../../os/process-state.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { errnoOf, makeFoldersAbove, readOrNull, toBase64, unless } from '../../this-node/tree/tree-files.ts';
 

@@ -7,8 +7,8 @@ import { readSections } from '../../guests/conf/sections.ts';
 import { storageNotes } from '../../guests/conf/storage-conf.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
-import { ownCommand } from '../../node/program.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
+import { ownCommand } from '../../os/program.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import { readOrNull } from '../../this-node/tree/tree-files.ts';
 

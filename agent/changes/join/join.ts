@@ -8,7 +8,7 @@ import { isEncrypted, modelOf } from '../../this-node/conf-write.ts';
 import { refuseForeign, refuseMembers } from '../create/create.ts';
 import { installCorosync, installStep } from '../../this-node/packages/install.ts';
 import type { Node } from '../../this-node/node.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 import { fullSentence, type PlannedStep, Procedure, type Watcher } from '../../procedure.ts';
 import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';

@@ -5,7 +5,7 @@
  * sockets and files: it calls both sides through ports.
  */
 import { allowanceMs } from '../../engine/allowance.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
 import type { JoinTicket } from './add-node.ts';
 import { listed } from '../../conf/named-node.ts';

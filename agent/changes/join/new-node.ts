@@ -2,7 +2,7 @@
 import { BlockList, isIP } from 'node:net';
 import { specialOf } from '../../conf/address.ts';
 import type { CorosyncConf } from '../../conf/index.ts';
-import type { OwnAddress } from '../../node/network-addresses.ts';
+import type { OwnAddress } from '../../os/network-addresses.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { checkNodeAddress, checkNodeId, checkNodeName, checkVotes, isLoopback } from '../../conf/valid-names.ts';
 

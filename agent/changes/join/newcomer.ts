@@ -7,7 +7,7 @@ import type { News } from '../../rollout/news/news.ts';
 import { COME_MS } from '../../this-node/join-note.ts';
 import { SYNC_MS } from '../../rollout/joining.ts';
 import { isOpen, joiningOf, type Rollout } from '../../rollout/record.ts';
-import { timeLeft, type Instant, type StoredDeadline } from '../../node/stored-deadline.ts';
+import { timeLeft, type Instant, type StoredDeadline } from '../../os/stored-deadline.ts';
 
 /** The host goes back at the deadline, unless it has told the cluster before that it arrived. */
 export interface JoinUnderWay extends StoredDeadline {

@@ -10,7 +10,7 @@ import {
   withoutDevice,
 } from '../../conf/index.ts';
 import { listedNodes } from '../../engine/settings.ts';
-import { agentVersion } from '../../node/program.ts';
+import { agentVersion } from '../../os/program.ts';
 import { ok, type Result } from '../../result.ts';
 import { modelOf } from '../../this-node/conf-write.ts';
 import { listed } from '../../conf/named-node.ts';

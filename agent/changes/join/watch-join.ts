@@ -4,7 +4,7 @@
  */
 import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import { isLiving } from '../../node/process-state.ts';
+import { isLiving } from '../../os/process-state.ts';
 import { TREE_CONF } from '../../this-node/conf-write.ts';
 import type { News } from '../../rollout/news/news.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
@@ -12,7 +12,7 @@ import { readOrNull } from '../../this-node/tree/tree-files.ts';
 import type { JoinDisk } from '../../this-node/join-note.ts';
 import { lateBy, newcomersStep } from './newcomer.ts';
 import { lastRollout } from '../../rollout/store.ts';
-import type { Instant } from '../../node/stored-deadline.ts';
+import type { Instant } from '../../os/stored-deadline.ts';
 
 export interface JoinWatchPorts {
   readonly disk: JoinDisk;

@@ -2,8 +2,8 @@
 import { createBirpc } from 'birpc';
 import { boundProgram } from '../../guests/move/bound-program.ts';
 import { sshTo } from '../../guests/move/reach-target.ts';
-import { jsonLines } from '../../node/json-lines.ts';
-import { AGENT_PROGRAM } from '../../node/engine-preference.ts';
+import { jsonLines } from '../../os/json-lines.ts';
+import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../this-node/node.ts';

@@ -1,5 +1,5 @@
 /** Gives the cluster a way to reset a failed node (fencing), and tests everything about it that resets no node. */
-import { until as poll } from '../../node/wait.ts';
+import { until as poll } from '../../os/wait.ts';
 import { isTrue, type Configuration } from '../../pacemaker/configuration.ts';
 import { givenOptions, layered, storedOptions } from '../../pacemaker/fencing/device-options.ts';
 import { judgeDevice, sharedDevice, type TriedDevice } from '../../pacemaker/fencing/judge-device.ts';

@@ -2,7 +2,7 @@
 import { bundledTransport, diagnose, isOldDialect, model, parse, rrpToKnet, setValue } from '../../conf/index.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { isEncrypted } from '../../this-node/conf-write.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 
 export interface Expressed {
   readonly text: string;

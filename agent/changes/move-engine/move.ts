@@ -4,8 +4,8 @@
  */
 import { deviceOf, raiseConfigVersion, restingHost } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
-import { agentVersion } from '../../node/program.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
+import { agentVersion } from '../../os/program.ts';
 import { refuseUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseWithoutCorosync } from '../../pacemaker/restart-guard.ts';
 import { err, ok, type Result } from '../../result.ts';

@@ -1,8 +1,8 @@
 /** Finds out whether a host is switched off, by trying to reach it for some seconds. */
 import { connect } from 'node:net';
-import { runProgram } from '../../node/run-program.ts';
+import { runProgram } from '../../os/run-program.ts';
 import { throwIfCancelled, type Say } from '../../procedure.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 
 /** Watch a host for this long: one that reboots answers again within this time. Milliseconds. */
 const WATCH_MS = 8_000;

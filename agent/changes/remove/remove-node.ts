@@ -2,7 +2,7 @@
  * `pvecm delnode`, `pvecm leave` and `pvecm dissolve`. A removal is a rollout: the node leaves the ring, the others run a
  * corosync.conf without it, and then remove its traces and change their key. The commands begin it and watch.
  */
-import { engineCommand, type EngineKind } from '../../node/engine-preference.ts';
+import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';

@@ -6,7 +6,7 @@
  * Corosync knows one key. All its nodes change to the new file together with one reload, and the ring stays (measured on
  * 3.1.7). So every node first has the new file on its disk.
  */
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { digestOfKey, fingerprint, type KeyDisk, type KeysOnDisk } from '../../this-node/key-files.ts';

@@ -1,7 +1,7 @@
 /** `pvecm rekey`: a rollout that replaces the cluster's key while the cluster runs. */
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 import { whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
 import { isRefusedForSbd } from '../../pacemaker/fencing/self-reset.ts';
 import { isEncrypted } from '../../this-node/conf-write.ts';

@@ -5,8 +5,8 @@
 import { connect } from 'node:net';
 import { deviceOf, type QuorumDevice } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
-import type { Services } from '../../node/services.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
+import type { Services } from '../../os/services.ts';
 import { messageOf } from '../../result.ts';
 import type { Packages, TreeAccess } from '../../this-node/node.ts';
 import { installQdevice } from '../../this-node/packages/install.ts';

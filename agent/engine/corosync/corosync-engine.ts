@@ -5,8 +5,8 @@
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { NodeLayout } from '../../node/layout.ts';
-import { withinOr } from '../../node/wait.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { withinOr } from '../../os/wait.ts';
 import { messageOf } from '../../result.ts';
 import { nodeId, sameRing, type NodeId, type RingId } from '../../totem/ids.ts';
 import {
@@ -36,7 +36,7 @@ import { VOTE_FLAG, type QuorumRing, type VoteInfo } from './library-quorum.ts';
 import { reloadReport } from './reload-report.ts';
 import { tieNodeOf, votesByConf } from './votes-by-conf.ts';
 import { witnessStatus } from './witness.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 
 /** Milliseconds between attempts to connect. Corosync's sockets have abstract names, so no file shows that it started. */
 const RETRY_MS = 250;

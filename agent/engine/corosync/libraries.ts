@@ -2,7 +2,7 @@
  * Corosync's own client libraries (libcpg 4, libvotequorum 8, libquorum 5, libcmap 4, libcfg 7), called through koffi.
  * Signatures and constants from corosync's public headers (cpg.h, quorum.h, votequorum.h, cmap.h, cfg.h).
  */
-import { loadKoffi, loadLibc, type Koffi } from '../../node/native-calls.ts';
+import { loadKoffi, loadLibc, type Koffi } from '../../os/native-calls.ts';
 import { CS, type Handle, type Library, onThread } from './corosync-calls.ts';
 import { type Cmap, cmapOf } from './library-cmap.ts';
 import { type Cpg, cpgOf } from './library-cpg.ts';

@@ -9,7 +9,7 @@ import {
   type KeyObject,
 } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../node/layout.ts';
+import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import type { NodeId } from '../../totem/ids.ts';
 import { TAG_BYTES, type ClusterKey, type SessionKey } from '../../totem/security/cluster-key.ts';

@@ -1,5 +1,5 @@
 /** Announces this node's version of corosync.conf, and fetches a newer one from other nodes. */
-import type { LocalConf } from '../../node/local-conf.ts';
+import type { LocalConf } from '../../os/local-conf.ts';
 import { messageOf } from '../../result.ts';
 import type { NodeId } from '../../totem/ids.ts';
 import { engineSettings, type EngineSettings } from '../settings.ts';

@@ -1,6 +1,6 @@
 /** The status of the bundled engine while it does not run: the nodes of corosync.conf, all absent. */
 import { readFileSync } from 'node:fs';
-import type { NodeLayout } from '../../node/layout.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { quorumSettingsOf, quorumStatus, startQuorum } from '../../quorum/quorum.ts';
 import { nodeId } from '../../totem/ids.ts';
 import type { EngineStatus } from '../engine.ts';

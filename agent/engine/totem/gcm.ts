@@ -3,7 +3,7 @@
  * again: that takes three to five times as long (measured).
  */
 import { createCipheriv, type CipherGCMTypes } from 'node:crypto';
-import { loadKoffi } from '../../node/native-calls.ts';
+import { loadKoffi } from '../../os/native-calls.ts';
 import { briefBytes } from '../../totem/brief-bytes.ts';
 import { TAG_BYTES } from '../../totem/security/cluster-key.ts';
 

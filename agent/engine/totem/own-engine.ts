@@ -3,8 +3,8 @@
  * again whenever that fails. Groups outlive a restart.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { EventSeverity } from '../../node/event-log.ts';
-import type { NodeLayout } from '../../node/layout.ts';
+import type { EventSeverity } from '../../os/event-log.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { messageOf } from '../../result.ts';
 import type { NodeId, RingId } from '../../totem/ids.ts';
 import {

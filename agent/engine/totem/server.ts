@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { dirname } from 'node:path';
 import * as z from 'zod/mini';
-import { regularly } from '../../node/regularly.ts';
+import { regularly } from '../../os/regularly.ts';
 import { messageOf } from '../../result.ts';
 import type { EngineStatus, ReloadReport } from '../engine.ts';
 import { ALIVE_INTERVAL, type EngineEvent, FrameReader, frameOf } from './client-protocol.ts';

@@ -1,5 +1,5 @@
 /** Composes the engine's status from its configuration and the state of ring, links and votes. */
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 import type { QuorumStatus } from '../../quorum/quorum.ts';
 import type { NodeId, RingId } from '../../totem/ids.ts';
 import type { PathStatus } from '../../totem/links/link-types.ts';

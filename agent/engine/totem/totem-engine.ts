@@ -1,11 +1,11 @@
 /** The bundled engine: connects ring, groups, votes and sockets with the clock, the disk and the clients. */
 import { performance } from 'node:perf_hooks';
 import { randomBytes } from 'node:crypto';
-import { openAlarm, type Alarm } from '../../node/poll-loop.ts';
+import { openAlarm, type Alarm } from '../../os/poll-loop.ts';
 import { briefBytes } from '../../totem/brief-bytes.ts';
-import { localConf } from '../../node/local-conf.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { regularly } from '../../node/regularly.ts';
+import { localConf } from '../../os/local-conf.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { regularly } from '../../os/regularly.ts';
 import type { PathStatus } from '../../totem/links/link-types.ts';
 import { formatRingId, type NodeId, type RingId } from '../../totem/ids.ts';
 import { clusterTag } from '../../totem/packet.ts';

@@ -1,6 +1,6 @@
 /** The bundled engine's side of the witness: what a node asks it, and what the members of the ring are told of its answer. */
-import { readFileOrNull } from '../../node/durable-file.ts';
-import type { NodeLayout } from '../../node/layout.ts';
+import { readFileOrNull } from '../../os/durable-file.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { sameRing, type NodeId, type RingId } from '../../totem/ids.ts';
 import type { WitnessContact, WitnessStatus } from '../engine.ts';
 import type { EngineSettings } from '../settings.ts';

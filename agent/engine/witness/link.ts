@@ -1,7 +1,7 @@
 /** A node's connection to the witness: asks again whenever the matter changes, and connects again after each loss. */
 import { connect, type TLSSocket } from 'node:tls';
-import { jsonLines } from '../../node/json-lines.ts';
-import { regularly } from '../../node/regularly.ts';
+import { jsonLines } from '../../os/json-lines.ts';
+import { regularly } from '../../os/regularly.ts';
 import type { WitnessQuestion } from '../../quorum/witness.ts';
 import { readAnswer, TLS, type RingAnswer } from './wire.ts';
 

@@ -5,9 +5,9 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
-import { jsonLines } from '../../node/json-lines.ts';
-import type { NodeLayout } from '../../node/layout.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
+import { jsonLines } from '../../os/json-lines.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { askWitness, startWitness, type WitnessState } from '../../quorum/witness.ts';
 import { messageOf } from '../../result.ts';
 import { readMemory, readQuestion, TLS, type RingAnswer } from './wire.ts';

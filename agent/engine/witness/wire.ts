@@ -5,7 +5,7 @@
 import { dirname, join } from 'node:path';
 import type { SecureContextOptions } from 'node:tls';
 import * as z from 'zod/mini';
-import type { NodeLayout } from '../../node/layout.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import type { WitnessAnswer, WitnessMemory, WitnessQuestion } from '../../quorum/witness.ts';
 import { nodeId, type RingId } from '../../totem/ids.ts';
 

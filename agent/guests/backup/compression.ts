@@ -4,7 +4,7 @@
 import { createReadStream, openSync, readSync, closeSync } from 'node:fs';
 import type { Duplex, Readable } from 'node:stream';
 import { constants, createGunzip, createGzip, createZstdCompress, createZstdDecompress } from 'node:zlib';
-import { DISK_JOB_MS, startProgram } from '../../node/run-program.ts';
+import { DISK_JOB_MS, startProgram } from '../../os/run-program.ts';
 
 export const COMPRESSIONS = ['none', 'gzip', 'zstd'] as const;
 export type Compression = (typeof COMPRESSIONS)[number];

@@ -1,9 +1,9 @@
 /** Mounts the images of a container on this node, and takes them away until the kernel has closed them. */
 import { lchownSync, lstatSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readFileOrNull } from '../../node/durable-file.ts';
-import { runProgram } from '../../node/run-program.ts';
-import { until } from '../../node/wait.ts';
+import { readFileOrNull } from '../../os/durable-file.ts';
+import { runProgram } from '../../os/run-program.ts';
+import { until } from '../../os/wait.ts';
 import { backingFile, isWithin, mounts } from '../mounts.ts';
 
 /** Unmounting writes all that is left in memory, and a file system on shared storage is mounted only after its guard (mmp). */

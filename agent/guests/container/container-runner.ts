@@ -1,9 +1,9 @@
 /** Runs containers with lxc's own tools, in a folder of our own. Containers of other people are never touched. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readFileOrNull } from '../../node/durable-file.ts';
-import { runProgram } from '../../node/run-program.ts';
-import { until } from '../../node/wait.ts';
+import { readFileOrNull } from '../../os/durable-file.ts';
+import { runProgram } from '../../os/run-program.ts';
+import { until } from '../../os/wait.ts';
 import { messageOf } from '../../result.ts';
 import { containerSettings, type MountPoint } from '../conf/container-settings.ts';
 import type { GuestFile } from '../guest-files.ts';

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { DISK_JOB_MS, failureOf, outputOf, startProgram, type Started } from '../../node/run-program.ts';
+import { DISK_JOB_MS, failureOf, outputOf, startProgram, type Started } from '../../os/run-program.ts';
 import type { IdMap } from '../conf/id-map.ts';
 import { allowIds } from './subordinate-ids.ts';
 

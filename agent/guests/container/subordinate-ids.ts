@@ -3,7 +3,7 @@
  * refuses ranges that /etc/subuid does not give to its caller, also to root.
  */
 import { existsSync } from 'node:fs';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import type { IdMap, IdRange } from '../conf/id-map.ts';
 
 /** The text of subuid(5) or subgid(5) with the ranges that root lacks there. Pure. */

@@ -1,7 +1,7 @@
 /** The only module that deletes volumes and backups of guests. It logs each file. A lint rule keeps others from it. */
 import { existsSync, lstatSync, readdirSync, realpathSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
+import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { backupStem, readBackupName, type BackupName } from '../conf/backup-names.ts';

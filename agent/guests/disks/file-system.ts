@@ -1,6 +1,6 @@
 /** Makes and enlarges the file systems of containers: a folder, or an image with ext4. */
 import { chownSync, truncateSync } from 'node:fs';
-import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
+import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { rootIn, type IdMap } from '../conf/id-map.ts';
 
 export interface NewFileSystem {

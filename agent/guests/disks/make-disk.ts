@@ -1,7 +1,7 @@
 /** Makes and enlarges the disks of guests in folder storages, with the names that Proxmox VE gives them. */
 import { closeSync, copyFileSync, existsSync, mkdirSync, openSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { DISK_JOB_MS, runProgram, type ProgramOptions } from '../../node/run-program.ts';
+import { DISK_JOB_MS, runProgram, type ProgramOptions } from '../../os/run-program.ts';
 import { folderOf, usableStorage, wrongContent, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
 import type { DiskFormat } from '../conf/new-disk.ts';
 import { activate } from '../storage.ts';

@@ -1,6 +1,6 @@
 /** Reads a disk as its guest sees it, and skips the parts that have no data. */
 import { open } from 'node:fs/promises';
-import { DISK_JOB_MS, runProgram } from '../../node/run-program.ts';
+import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import type { ImageFormat } from '../conf/vm-disks.ts';
 
 interface Extent {

@@ -5,8 +5,8 @@ import { createConnection, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { monotonicMs } from '../../node/monotonic.ts';
-import { DISK_JOB_MS, startProgram } from '../../node/run-program.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
+import { DISK_JOB_MS, startProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { formatOf } from '../conf/vm-disks.ts';
 

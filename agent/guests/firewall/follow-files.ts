@@ -1,5 +1,5 @@
 /** Keeps the firewalls of this node's guests as their files say, and reports them to the other nodes. Part of the service for guests. */
-import { monotonicMs } from '../../node/monotonic.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 import { RECORD_FILE } from '../../rollout/record.ts';
 import { guestFiles, type GuestFile } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { GUEST_TABLES, guestTables, PROBED_CHAIN, type GuestRules } from '../../firewall/guests/tables.ts';
 import type { Inferred } from '../../inferred.ts';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
-import { ProgramError, runProgram, stderrOf } from '../../node/run-program.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
+import { ProgramError, runProgram, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 
 const loadedGuest = z.object({

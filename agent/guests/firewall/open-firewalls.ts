@@ -1,7 +1,7 @@
 /** Opens the firewalls of this node's guests. */
 import { networkOf } from '../../conf/index.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { networkAddresses } from '../../node/network-addresses.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { networkAddresses } from '../../os/network-addresses.ts';
 import type { Node } from '../../this-node/node.ts';
 import type { GuestRunner } from '../guest-runner.ts';
 import { withProcessLock } from '../process-lock.ts';

@@ -1,5 +1,5 @@
 /** Finds the guests that Pacemaker keeps running, in the copy of its configuration on the disk of every node. */
-import { readFileOrNull } from '../../node/durable-file.ts';
+import { readFileOrNull } from '../../os/durable-file.ts';
 import { guestOf, readConfiguration, type Primitive } from '../../pacemaker/configuration.ts';
 import { CONFIGURATION_FILE, isInstalled } from '../../pacemaker/pacemaker.ts';
 

@@ -4,8 +4,8 @@
  */
 import { existsSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { AGENT_PROGRAM } from '../../node/engine-preference.ts';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
+import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 
 const FILE = '/usr/lib/ocf/resource.d/ringmaster/guest';
 

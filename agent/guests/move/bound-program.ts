@@ -3,7 +3,7 @@
  * guest.
  */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-import { DISK_JOB_MS, failureOf, startProgram } from '../../node/run-program.ts';
+import { DISK_JOB_MS, failureOf, startProgram } from '../../os/run-program.ts';
 
 export interface BoundProgram {
   readonly child: ChildProcessWithoutNullStreams;

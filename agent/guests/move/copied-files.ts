@@ -6,7 +6,7 @@
 import { lstatSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { runProgram } from '../../node/run-program.ts';
+import { runProgram } from '../../os/run-program.ts';
 import { throwIfCancelled } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';

@@ -1,7 +1,7 @@
 /** Ends a move on this node by the rules of move-steps.ts, after the copy or after any interruption. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { bootId } from '../../node/boot-id.ts';
+import { bootId } from '../../os/boot-id.ts';
 import { messageOf } from '../../result.ts';
 import { makeFoldersAbove, toBase64 } from '../../this-node/tree/tree-files.ts';
 import { readGuest } from '../conf/guest-conf.ts';

@@ -3,7 +3,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
-import { bootId } from '../../node/boot-id.ts';
+import { bootId } from '../../os/boot-id.ts';
 import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { toBase64 } from '../../this-node/tree/tree-files.ts';

@@ -1,7 +1,7 @@
 /** Calls the agent of another node through SSH. The nodes of a cluster trust each other's keys. */
 import { createBirpc } from 'birpc';
-import { jsonLines } from '../../node/json-lines.ts';
-import { AGENT_PROGRAM } from '../../node/engine-preference.ts';
+import { jsonLines } from '../../os/json-lines.ts';
+import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
 import type { Receiver } from './arrival.ts';
 import { boundProgram } from './bound-program.ts';

@@ -3,9 +3,9 @@
  */
 import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { bootId } from '../../node/boot-id.ts';
-import { syncDirectory, syncLater } from '../../node/durable-file.ts';
-import { runProgram } from '../../node/run-program.ts';
+import { bootId } from '../../os/boot-id.ts';
+import { syncDirectory, syncLater } from '../../os/durable-file.ts';
+import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { vmSettings } from '../conf/vm-settings.ts';

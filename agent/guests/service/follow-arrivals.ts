@@ -2,7 +2,7 @@
  * Starts the service for guests when the file of a guest arrives in the folder of this node, in whatever way. Runs inside
  * pmxcfs. Does nothing where the programs for such a guest are not installed.
  */
-import type { NodeLayout } from '../../node/layout.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { guestsOf, isOfGuests } from '../guests.ts';

@@ -1,6 +1,6 @@
 /** Carries out the regular work of a node's service for guests. */
 import type { EngineStatus } from '../../engine/engine.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 import type { FileSystemStatus } from '../../pmxcfs/control.ts';
 import { guestOwners, isOfGuests } from '../guests.ts';
 import type { GuestKind } from '../guest-files.ts';

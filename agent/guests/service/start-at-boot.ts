@@ -3,7 +3,7 @@
  * (start/start-order.ts).
  */
 import { messageOf } from '../../result.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 import { isOn } from '../conf/properties.ts';
 import { readStartup } from '../conf/startup.ts';
 import { guestFiles, type GuestFile } from '../guest-files.ts';

@@ -4,9 +4,9 @@
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import type { EngineStatus } from '../../engine/engine.ts';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 import { waitingForQuorum } from './waiting-words.ts';
 
 /** Raised when another agent version would misread the file during the same boot. */

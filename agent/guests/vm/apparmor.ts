@@ -3,7 +3,7 @@
  * (qemu_migration.c), so the target needs a rule of its own. libvirt reads the rule whenever a machine starts or arrives.
  */
 import { existsSync, rmSync } from 'node:fs';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 
 const ABSTRACTION = 'abstractions/libvirt-qemu';
 const LOCAL = `local/${ABSTRACTION}`;

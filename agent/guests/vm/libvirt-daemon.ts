@@ -1,11 +1,11 @@
 /** Starts and stops the daemon of libvirt where systemd does not. systemd starts it when a program connects. */
 import { existsSync, readdirSync } from 'node:fs';
 import { createConnection } from 'node:net';
-import { readFileOrNull } from '../../node/durable-file.ts';
-import { processState } from '../../node/process-state.ts';
-import { runProgram } from '../../node/run-program.ts';
-import { systemctl } from '../../node/services.ts';
-import { until } from '../../node/wait.ts';
+import { readFileOrNull } from '../../os/durable-file.ts';
+import { processState } from '../../os/process-state.ts';
+import { runProgram } from '../../os/run-program.ts';
+import { systemctl } from '../../os/services.ts';
+import { until } from '../../os/wait.ts';
 import { withProcessLock } from '../process-lock.ts';
 import { canRun } from '../programs.ts';
 import { allowMigrations } from './apparmor.ts';

@@ -4,7 +4,7 @@
  * while the daemon restarts, libvirt would end the running guest.
  */
 import { rmSync } from 'node:fs';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 
 const FILE = '/etc/libvirt/hooks/qemu.d/ringmaster';
 

@@ -1,5 +1,5 @@
 /** Calls libvirt through virsh(1). */
-import { runProgram } from '../../node/run-program.ts';
+import { runProgram } from '../../os/run-program.ts';
 import { ensureLibvirt } from './libvirt-daemon.ts';
 
 export const VIRSH_OPTIONS = ['-c', 'qemu:///system', '-q'] as const;

@@ -1,7 +1,7 @@
 /** Facts from /proc about the process that made a request. Nothing here accesses the mount. */
 import { closeSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
-import { loadLibc } from '../../node/native-calls.ts';
+import { loadLibc } from '../../os/native-calls.ts';
 
 const { signals } = constants;
 

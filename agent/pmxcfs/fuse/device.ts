@@ -4,8 +4,8 @@
  * The system calls are made through koffi: Node throws for each error, and the kernel mostly does not know the file when it is
  * notified of a change made elsewhere (measured: the exceptions were a tenth of the cost of another node's write).
  */
-import { loadKoffi, loadLibc, type Koffi } from '../../node/native-calls.ts';
-import { watchDescriptor, type DescriptorWatch } from '../../node/poll-loop.ts';
+import { loadKoffi, loadLibc, type Koffi } from '../../os/native-calls.ts';
+import { watchDescriptor, type DescriptorWatch } from '../../os/poll-loop.ts';
 import { READ_BUFFER } from './init.ts';
 import { ERRNO } from './protocol.ts';
 

@@ -6,7 +6,7 @@
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deserialize, serialize } from 'node:v8';
-import type { NodeLayout } from '../../node/layout.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import type { Handle, OpenFiles } from './handles.ts';
 import type { KernelFeatures } from './init.ts';
 import type { DeviceNumber } from './mountpoint.ts';

@@ -8,15 +8,15 @@
 import { closeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { NodeLayout } from '../../node/layout.ts';
-import { DescriptorInbox, passDescriptor } from '../../node/passed-descriptor.ts';
-import { connectSocket } from '../../node/socket-client.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { DescriptorInbox, passDescriptor } from '../../os/passed-descriptor.ts';
+import { connectSocket } from '../../os/socket-client.ts';
 import type { FileSystemControl } from '../control.ts';
 import { hasOpenFiles } from './callers.ts';
 import { wasUnmounted } from './device.ts';
 import { FORMAT, removeHandedOver, writeHandedOver } from './handover.ts';
 import { mountAbove, type MountedDevice } from './mountpoint.ts';
-import { monotonicMs } from '../../node/monotonic.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 
 type Run = Pick<NodeLayout, 'run'>;
 

@@ -23,9 +23,9 @@ import {
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { getSystemErrorMessage } from 'node:util';
-import { loadKoffi, loadLibc } from '../../node/native-calls.ts';
-import { fileStamp } from '../../node/durable-file.ts';
-import { MOUNT_SOURCE } from '../../node/foreign-software.ts';
+import { loadKoffi, loadLibc } from '../../os/native-calls.ts';
+import { fileStamp } from '../../os/durable-file.ts';
+import { MOUNT_SOURCE } from '../../os/foreign-software.ts';
 import { messageOf } from '../../result.ts';
 
 export interface MountedDevice {

@@ -6,7 +6,7 @@ import { constants, gunzip, gzip } from 'node:zlib';
 import { promisify } from 'node:util';
 import { appendFile, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import { isMissing, nextFileStamp } from '../../node/durable-file.ts';
+import { isMissing, nextFileStamp } from '../../os/durable-file.ts';
 import type { FormerVersion, KeptVersion } from './version.ts';
 
 const [pack, unpack] = [promisify(gzip), promisify(gunzip)];

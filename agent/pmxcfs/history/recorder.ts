@@ -4,7 +4,7 @@
  * this node only.
  */
 import { createHash } from 'node:crypto';
-import { withinOr } from '../../node/wait.ts';
+import { withinOr } from '../../os/wait.ts';
 import { messageOf } from '../../result.ts';
 import { historyRule } from '../../tree/history-rule.ts';
 import type { Tree } from '../../tree/tree.ts';

@@ -6,7 +6,7 @@
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { backup, type DatabaseSync } from 'node:sqlite';
-import { moveFile, nextFileStamp, syncDirectory, syncFile } from '../../node/durable-file.ts';
+import { moveFile, nextFileStamp, syncDirectory, syncFile } from '../../os/durable-file.ts';
 
 export const DATABASE = 'config.db';
 

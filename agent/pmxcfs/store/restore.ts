@@ -1,7 +1,7 @@
 /** Replaces the database by a backup, and keeps the former one beside it. */
 import { copyFileSync, existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { moveFile, syncDirectory, syncFile } from '../../node/durable-file.ts';
+import { moveFile, syncDirectory, syncFile } from '../../os/durable-file.ts';
 import { DATABASE, moveAside } from './backups.ts';
 import { markLostWrites, UNFINISHED_RESTORE } from './store.ts';
 

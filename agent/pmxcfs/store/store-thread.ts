@@ -5,12 +5,12 @@
 import { openSync, closeSync, rmSync, writeSync, fsyncSync } from 'node:fs';
 import { join } from 'node:path';
 import { parentPort, Worker } from 'node:worker_threads';
-import { withinOr } from '../../node/wait.ts';
+import { withinOr } from '../../os/wait.ts';
 import { BriefMap } from '../../totem/brief-map.ts';
 import type { ReplicaImage, StoreRecord } from '../../replica/types.ts';
 import { unmountAtStandstill, type SharedCount } from '../standstill.ts';
 import { makeBackup, removeOldestAside } from './backups.ts';
-import { openDoorbell, ringDoorbell } from '../../node/doorbell.ts';
+import { openDoorbell, ringDoorbell } from '../../os/doorbell.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { changedRows, type ChangedRows, type OperationRecord } from './changed-rows.ts';
 import { SharedRows, type GivenRows } from './shared-rows.ts';

@@ -27,8 +27,8 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
-import { APPLICATION_ID } from '../../node/database-mark.ts';
-import { ownerOf } from '../../node/look.ts';
+import { APPLICATION_ID } from '../../os/database-mark.ts';
+import { ownerOf } from '../../os/look.ts';
 import { nodeId } from '../../totem/ids.ts';
 import { decodeName, encodeName } from '../../tree/names.ts';
 import {
@@ -41,7 +41,7 @@ import {
 import type { TreeNode } from '../../tree/types.ts';
 import { asideName, copyLive, DATABASE } from './backups.ts';
 import { changedRows, ENTRY_COLUMNS, entryColumns, type ChangedRows, type OperationRecord } from './changed-rows.ts';
-import { moveFile, syncDirectory, syncFile, syncLater } from '../../node/durable-file.ts';
+import { moveFile, syncDirectory, syncFile, syncLater } from '../../os/durable-file.ts';
 import { messageOf } from '../../result.ts';
 
 /** Exists beside the database while `pmxcfs restore` replaces it. */

@@ -4,9 +4,9 @@
  */
 import { copyFileSync, existsSync, linkSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { NodeLayout } from '../../node/layout.ts';
-import { ownerOf } from '../../node/look.ts';
-import { moveFile, syncDirectory, syncFile } from '../../node/durable-file.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { ownerOf } from '../../os/look.ts';
+import { moveFile, syncDirectory, syncFile } from '../../os/durable-file.ts';
 import { DATABASE } from './backups.ts';
 import { holderOf } from './store-check.ts';
 import { StoreHeld } from './store.ts';

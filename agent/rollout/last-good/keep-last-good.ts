@@ -3,16 +3,16 @@
  * one forms no ring, and restores a file that somebody removed. The rule is in choose-conf.ts.
  */
 import type { EngineStatus } from '../../engine/engine.ts';
-import type { EventSeverity } from '../../node/event-log.ts';
+import type { EventSeverity } from '../../os/event-log.ts';
 import { messageOf } from '../../result.ts';
 import { versionOf } from '../../this-node/conf-write.ts';
 import type { News } from '../news/news.ts';
 import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.ts';
 import type { KeptRecord } from '../../this-node/conf-record.ts';
 import { fruitlessConf, whyReturn, type Fruitless } from './fruitless.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
-import type { Calm } from '../../node/calm.ts';
-import type { Instant } from '../../node/stored-deadline.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
+import type { Calm } from '../../os/calm.ts';
+import type { Instant } from '../../os/stored-deadline.ts';
 
 const LOOK_MS = 1_000;
 /** A file counts as proven after this time with quorum: at a reload the old ring may still have quorum for a moment. */

@@ -4,9 +4,9 @@
  * join (measured on 3.1.7); pmxcfs then installs the present file from the tree.
  */
 import { removeKey } from '../../conf/index.ts';
-import type { EventSeverity } from '../../node/event-log.ts';
-import { localConf } from '../../node/local-conf.ts';
-import type { NodeLayout } from '../../node/layout.ts';
+import type { EventSeverity } from '../../os/event-log.ts';
+import { localConf } from '../../os/local-conf.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 
 export const withoutVersion = (text: string): string => removeKey(text, 'totem', 'config_version');
 

@@ -6,11 +6,11 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { logFolderOf, parse } from '../../conf/index.ts';
-import { preferredEngine } from '../../node/engine-preference.ts';
-import type { EventSeverity } from '../../node/event-log.ts';
-import { readFileOrNull } from '../../node/durable-file.ts';
-import { localConf } from '../../node/local-conf.ts';
-import type { NodeLayout } from '../../node/layout.ts';
+import { preferredEngine } from '../../os/engine-preference.ts';
+import type { EventSeverity } from '../../os/event-log.ts';
+import { readFileOrNull } from '../../os/durable-file.ts';
+import { localConf } from '../../os/local-conf.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { askMembers } from '../news/watch-news.ts';
 import { readLeftCluster } from '../../this-node/left-cluster/left-cluster.ts';
 import { takeNotice } from '../../this-node/left-cluster/take-notice.ts';

@@ -4,7 +4,7 @@
  * prove its file.
  */
 import type { EngineStatus } from '../../engine/engine.ts';
-import type { EventSeverity } from '../../node/event-log.ts';
+import type { EventSeverity } from '../../os/event-log.ts';
 import { versionOf } from '../../this-node/conf-write.ts';
 import type { NodeFacts } from '../record.ts';
 import type { ConfRecord } from '../../this-node/conf-record.ts';

@@ -8,13 +8,13 @@ import { join } from 'node:path';
 import { diagnose } from '../../conf/index.ts';
 import { engineSettings } from '../../engine/settings.ts';
 import { clusterKeysOf } from '../../engine/totem/engine-files.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { runProgram, stderrOf } from '../../node/run-program.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { runProgram, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { nodePackages } from '../../this-node/packages/node-packages.ts';
 import { ownEnvironment } from '../../this-node/own-environment.ts';
 import type { Fault } from './choose-conf.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 
 /** Corosync reads a file within milliseconds, but may need seconds for names that do not resolve. */
 const TRIAL_RUN_MS = 10_000;

@@ -1,14 +1,14 @@
 /** Starts the bundled engine with a corosync.conf that works on this node. */
 import { TotemEngine } from '../../engine/totem/totem-engine.ts';
-import type { EventSeverity } from '../../node/event-log.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { prioritizeSession } from '../../node/session-priority.ts';
+import type { EventSeverity } from '../../os/event-log.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { prioritizeSession } from '../../os/session-priority.ts';
 import { openTrial } from '../trial-disk.ts';
 import { faultWords, whyNotAgain } from './choose-conf.ts';
 import { readConfRecord, writeConfRecord } from '../../this-node/conf-record.ts';
 import { prepareEngine } from './prepare-engine.ts';
 import { startFault } from './start-check.ts';
-import { instantOn } from '../../node/boot-id.ts';
+import { instantOn } from '../../os/boot-id.ts';
 
 /** Null when this node has left its cluster. Rejects with ConfRefused, AddressNotLocal or a sentence. */
 export async function startRing(

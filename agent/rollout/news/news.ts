@@ -4,7 +4,7 @@
  */
 import * as z from 'zod/mini';
 import { listedNodes } from '../../engine/settings.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
 import { isOpen, leavingOf, type Rollout } from '../record.ts';
 import type { RemovedNode } from './removed-nodes.ts';
 

@@ -2,8 +2,8 @@
 import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
-import type { EngineKind } from '../../node/engine-preference.ts';
-import type { Calm } from '../../node/calm.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
+import type { Calm } from '../../os/calm.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { slowdownFor } from '../../totem/crowd.ts';
 import { mayReturn, readRemoved, removalAmong } from './removed-nodes.ts';

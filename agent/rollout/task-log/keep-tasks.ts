@@ -2,7 +2,7 @@
  * Runs in pmxcfs: has every node of a cluster keep the tasks of all. A node puts its own tasks into the tree, where each other node
  * takes them from and writes them to its disk. Those that are rollouts each node reads from their records.
  */
-import type { regularly } from '../../node/regularly.ts';
+import type { regularly } from '../../os/regularly.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../this-node/node.ts';
 import { HISTORY, RECORD_FILE, TASKS } from '../record.ts';

@@ -1,8 +1,8 @@
 /** The log of tasks inside pmxcfs, on a real node. */
 import type { Engine } from '../../engine/engine.ts';
-import { preferredEngine } from '../../node/engine-preference.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { isLiving, processMark } from '../../node/process-state.ts';
+import { preferredEngine } from '../../os/engine-preference.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { isLiving, processMark } from '../../os/process-state.ts';
 import type { ConfAttempt } from '../../pmxcfs/checked-tree.ts';
 import { nodeClock } from '../../this-node/clock.ts';
 import { noteRefusedEdit } from './hand-edit.ts';

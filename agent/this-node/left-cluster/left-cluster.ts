@@ -5,8 +5,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
-import type { NodeLayout } from '../../node/layout.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 
 const note = z.object({
   /**

@@ -5,9 +5,9 @@
  */
 import { copyFileSync, existsSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { moveFile, syncDirectory } from '../../node/durable-file.ts';
+import { moveFile, syncDirectory } from '../../os/durable-file.ts';
 import { witnessKeyFile } from '../../engine/witness/wire.ts';
-import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../node/layout.ts';
+import { acceptedKeyFile, previousKeyFile, type NodeLayout } from '../../os/layout.ts';
 import { asideName, DATABASE, removeOldestAside } from '../../pmxcfs/store/backups.ts';
 import { TREE_CONF } from '../conf-write.ts';
 import { forgetTookPart } from '../../pmxcfs/store/restore.ts';

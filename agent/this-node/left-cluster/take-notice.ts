@@ -1,8 +1,8 @@
 /** This node learns that its cluster has removed it while it was away. */
-import { consoleNotice } from '../../node/console-notice.ts';
-import type { EventSeverity } from '../../node/event-log.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { runProgram } from '../../node/run-program.ts';
+import { consoleNotice } from '../../os/console-notice.ts';
+import type { EventSeverity } from '../../os/event-log.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { runProgram } from '../../os/run-program.ts';
 import { removedWords, WAYS_ON, writeLeftCluster } from './left-cluster.ts';
 
 const NOTICE = 'ringmaster';

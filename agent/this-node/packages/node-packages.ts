@@ -3,9 +3,9 @@ import { accessSync, constants, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { loadCorosync } from '../../engine/corosync/libraries.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { runProgram, startProgram, SYSTEM_PATH } from '../../node/run-program.ts';
-import { systemctl, underSystemd } from '../../node/services.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { runProgram, startProgram, SYSTEM_PATH } from '../../os/run-program.ts';
+import { systemctl, underSystemd } from '../../os/services.ts';
 import type { Packages } from '../node.ts';
 
 const UNIT = 'corosync.service';

@@ -1,5 +1,5 @@
 /** Keeps the copies of the cluster's SSH keys on this node up to date. Runs inside pmxcfs, also in local mode. */
-import type { NodeLayout } from '../../node/layout.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../node.ts';
 import { copyKeys, isCopied } from './own-ssh.ts';

@@ -7,9 +7,9 @@
  */
 import { mkdirSync, readdirSync, readlinkSync, rmdirSync, rmSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { isMissing, readFileOrNull, replaceFile, writeNewFile } from '../../node/durable-file.ts';
-import type { NodeLayout } from '../../node/layout.ts';
-import { runProgram } from '../../node/run-program.ts';
+import { isMissing, readFileOrNull, replaceFile, writeNewFile } from '../../os/durable-file.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { withCopy, withoutCopy } from './copied-lines.ts';
 import type { SshKeys, TreeAccess } from '../node.ts';

@@ -1,8 +1,8 @@
 /** Writes down a task while it is done: first that it began, then how it ended. */
 import { randomUUID } from 'node:crypto';
-import type { NodeLayout } from '../../node/layout.ts';
-import { loginOf, type Login } from '../../node/login.ts';
-import { processMark } from '../../node/process-state.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { loginOf, type Login } from '../../os/login.ts';
+import { processMark } from '../../os/process-state.ts';
 import { Cancelled, type Step, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { latest, matching, shortSteps, TASK_FORMAT, type Task, type TaskQuery } from './task.ts';

@@ -4,8 +4,8 @@
  */
 import { mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { appendLine } from '../../node/durable-file.ts';
-import type { NodeLayout } from '../../node/layout.ts';
+import { appendLine } from '../../os/durable-file.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { messageOf } from '../../result.ts';
 import { isNewerTask, readTask, type Task } from './task.ts';
 

@@ -6,10 +6,10 @@ import type {
   ListedPart,
   TreeEntry,
 } from '../../pmxcfs/control.ts';
-import type { NodeLayout } from '../../node/layout.ts';
+import type { NodeLayout } from '../../os/layout.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../node.ts';
-import { connectSocket, type SocketClient } from '../../node/socket-client.ts';
+import { connectSocket, type SocketClient } from '../../os/socket-client.ts';
 
 const RETRY_MS = 250;
 

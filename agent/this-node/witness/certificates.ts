@@ -3,8 +3,8 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readFileOrNull, replaceFile } from '../../node/durable-file.ts';
-import { runProgram, stderrOf } from '../../node/run-program.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
+import { runProgram, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import type { WitnessCertificate } from './credentials.ts';
 

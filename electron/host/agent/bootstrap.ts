@@ -4,8 +4,8 @@
  * directory, and parts are renamed into place.
  */
 import { randomBytes } from 'node:crypto';
-import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from '../../../agent/node/foreign-software.ts';
-import type { ForeignSoftware } from '../../../agent/node/foreign-software.ts';
+import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from '../../../agent/os/foreign-software.ts';
+import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
 import { messageOf, err, ok } from '../../../agent/result.ts';
 import type { Result } from '../../../agent/result.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';

@@ -1,7 +1,7 @@
 /** The agent of one node, called over the standard input and output of `ringmaster-agent rpc`. */
 import { createBirpc } from 'birpc';
-import { jsonLines } from '../../../agent/node/json-lines.ts';
-import { within } from '../../../agent/node/wait.ts';
+import { jsonLines } from '../../../agent/os/json-lines.ts';
+import { within } from '../../../agent/os/wait.ts';
 import { carriedMessage } from '../../../agent/result.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type AgentHello } from '../../../agent/rpc/api.ts';
 import { visibleText } from '../../../agent/visible-text.ts';

@@ -3,7 +3,7 @@ import type { ClusterFacts } from '../../../agent/health/cluster/facts.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
 import type { OpenFirewallChange, RejectedConf, OpenApply } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
-import type { EngineKind } from '../../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import type { Capabilities } from './capabilities.ts';
 import type { AdoptedCluster } from './hosts.ts';
 

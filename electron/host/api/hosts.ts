@@ -1,6 +1,6 @@
 /** Types for hosts on the page: connection, agent, and clusters that run without our agent. */
 import type { NodeReport } from '../../../agent/rpc/api.ts';
-import type { ForeignSoftware } from '../../../agent/node/foreign-software.ts';
+import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
 
 /** How to reach a host. Stored in the settings file, so it never holds a secret. */
 export interface HostAddress {

@@ -1,5 +1,5 @@
 /** One host: keeps its SSH connection and its agent connected, and holds its last report. */
-import { until } from '../../../agent/node/wait.ts';
+import { until } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { EventEntry, NodeReport, Step } from '../../../agent/rpc/api.ts';
 import type { AdoptedNode, AgentState, ConnectionState, ForeignSoftware, HostAddress, SecretQuestion } from '../api.ts';

@@ -1,5 +1,5 @@
 /** Asks a cluster over SSH: one member after the other, until one answers. */
-import { within } from '../../../agent/node/wait.ts';
+import { within } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/result.ts';
 import { words } from '../../words/index.ts';
 import type { SshConnection } from '../ssh/connection.ts';

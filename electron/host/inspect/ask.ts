@@ -1,6 +1,6 @@
 /** Asks a host without an agent, over SSH. What comes in time counts; the rest is known to be missing. */
 import { randomBytes } from 'node:crypto';
-import { withinOr } from '../../../agent/node/wait.ts';
+import { withinOr } from '../../../agent/os/wait.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import { readFacts, readStanding } from './facts.ts';
 import type { AdoptedFacts, Standing } from './facts.ts';

@@ -2,7 +2,7 @@
 import type { Client } from 'ssh2';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
-import { withinOr } from '../../../agent/node/wait.ts';
+import { withinOr } from '../../../agent/os/wait.ts';
 import { words } from '../../words/index.ts';
 
 export interface Executed {

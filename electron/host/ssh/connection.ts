@@ -8,7 +8,7 @@ import {
   type RootRefusal,
   skipGreeting,
   skipGreetings,
-} from '../../../agent/node/sudo.ts';
+} from '../../../agent/os/sudo.ts';
 import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
 import type { SecretQuestion, TerminalSize } from '../api.ts';
 import { type Executed, finish, lossOf, type OpenedCommand, start } from './command.ts';

@@ -1,7 +1,7 @@
 /** Runs a command whose input and output are the connection to an SSH server (ssh_config(5), ProxyCommand). */
 import { spawn } from 'node:child_process';
 import { Duplex } from 'node:stream';
-import { withinOr } from '../../../agent/node/wait.ts';
+import { withinOr } from '../../../agent/os/wait.ts';
 
 export interface ProxyCommand {
   /** Closing the stream ends the command, and the end of the command closes the stream. */

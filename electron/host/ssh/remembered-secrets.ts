@@ -5,7 +5,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { withinOr } from '../../../agent/node/wait.ts';
+import { withinOr } from '../../../agent/os/wait.ts';
 import type { SecretQuestion } from '../api.ts';
 import { SECRETS_VERSION, writeSettings } from '../settings.ts';
 import { sameQuestion } from './credentials.ts';

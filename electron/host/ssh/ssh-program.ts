@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { ProgramError, runProgram, stderrOf } from '../../../agent/node/run-program.ts';
+import { ProgramError, runProgram, stderrOf } from '../../../agent/os/run-program.ts';
 import { messageOf } from '../../../agent/result.ts';
 import { type ConfigFile, stateOf } from './config-file.ts';
 import { systemKnownHosts } from './known-hosts.ts';

@@ -1,7 +1,7 @@
 /** Shells on a terminal of a host, for the consoles of the page. */
 import type { Client, ClientChannel } from 'ssh2';
 import type { Readable } from 'node:stream';
-import { forAnyShell } from '../../../agent/node/sudo.ts';
+import { forAnyShell } from '../../../agent/os/sudo.ts';
 import type { TerminalSize } from '../api.ts';
 import { chooseLocale, localeOf } from './locale.ts';
 import { words } from '../../words/index.ts';

@@ -3,7 +3,7 @@
  * works with the service's SSH keys.
  */
 import { existsSync } from 'node:fs';
-import { runProgram } from '../../../agent/node/run-program.ts';
+import { runProgram } from '../../../agent/os/run-program.ts';
 import { words } from '../../words/index.ts';
 
 export type LoginOutcome = 'accepted' | 'refused' | 'too-many';

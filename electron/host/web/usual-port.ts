@@ -4,7 +4,7 @@
  */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { replaceFile } from '../../../agent/node/durable-file.ts';
+import { replaceFile } from '../../../agent/os/durable-file.ts';
 import type { BrowserServer } from './server.ts';
 
 /**

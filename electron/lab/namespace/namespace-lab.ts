@@ -1,6 +1,6 @@
 /** The lab as root on Linux: each node is a set of namespaces with a real sshd. */
 import { mkdir, writeFile } from 'node:fs/promises';
-import { SYSTEM_PATH } from '../../../agent/node/run-program.ts';
+import { SYSTEM_PATH } from '../../../agent/os/run-program.ts';
 import type { LabBackend } from '../lab.ts';
 import type { LabPaths, LabState, NodeState } from '../state.ts';
 import { ensureKey } from '../keys.ts';

@@ -2,8 +2,8 @@
 import { spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
-import { SYSTEM_PATH } from '../../../agent/node/run-program.ts';
-import { until } from '../../../agent/node/wait.ts';
+import { SYSTEM_PATH } from '../../../agent/os/run-program.ts';
+import { until } from '../../../agent/os/wait.ts';
 import { isRunning, readIdentity, killAllOf } from '../processes.ts';
 import { ensureKey, knownHostsLine } from '../keys.ts';
 import type { LabBackend } from '../lab.ts';

@@ -6,7 +6,7 @@ import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Connection, ParsedKey, PublicKeyAuthContext, ServerChannel, Session, WindowChangeInfo } from 'ssh2';
-import { withinOr } from '../../../agent/node/wait.ts';
+import { withinOr } from '../../../agent/os/wait.ts';
 
 interface NodeServerOptions {
   readonly address: string;

@@ -12,7 +12,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { Socket } from 'node:net';
-import { SYSTEM_PATH } from '../../../agent/node/run-program.ts';
+import { SYSTEM_PATH } from '../../../agent/os/run-program.ts';
 import { withLock } from '../../../electron/lab/lock.ts';
 import { freeSubnet } from '../../../electron/lab/namespace/network.ts';
 import { must } from '../../../electron/lab/run.ts';

@@ -15,7 +15,7 @@ import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
 import type { Chance } from '../chance.ts';
-import type { EngineKind } from '../../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import { instantAt } from '../../unit/instants.ts';
 
 /** The fault of the newer file. */

@@ -5,7 +5,7 @@
 import { setConfigVersion } from '../../../agent/conf/index.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { listedNodes } from '../../../agent/engine/settings.ts';
-import type { EngineKind } from '../../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import type { Follower } from '../../../agent/rollout/follower.ts';
 import { isConfirmed } from '../../../agent/rollout/last-good/choose-conf.ts';
 import type { LastGood } from '../../../agent/rollout/last-good/keep-last-good.ts';

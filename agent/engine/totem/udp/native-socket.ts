@@ -14,7 +14,7 @@ import {
   SOL_UDP,
   type SystemCalls,
 } from './socket-calls.ts';
-import type { DescriptorWatch } from '../../../node/poll-loop.ts';
+import type { DescriptorWatch } from '../../../os/poll-loop.ts';
 import { cannotListen, type Destination, type SocketPlan, type UdpSocket } from './udp-socket.ts';
 
 /** The kernel takes at most 64 segments, and 64 KiB with headers, in one call (UDP_MAX_SEGMENTS). */

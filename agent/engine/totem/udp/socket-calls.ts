@@ -5,8 +5,8 @@
  * dgram asks for 64 KiB twice, and frees them again.
  */
 import { isIP, SocketAddress } from 'node:net';
-import { loadKoffi, loadLibc, type Koffi } from '../../../node/native-calls.ts';
-import { watchDescriptor, type DescriptorWatch } from '../../../node/poll-loop.ts';
+import { loadKoffi, loadLibc, type Koffi } from '../../../os/native-calls.ts';
+import { watchDescriptor, type DescriptorWatch } from '../../../os/poll-loop.ts';
 
 export interface SystemCalls {
   /** A bound, non-blocking socket's descriptor, or the error number. */

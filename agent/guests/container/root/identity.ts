@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { runProgramSync } from '../../../node/run-program.ts';
+import { runProgramSync } from '../../../os/run-program.ts';
 import { err, messageOf, ok, type Result } from '../../../result.ts';
 import { failuresOf, writeUnlessIgnored, type RootFiles } from './root-files.ts';
 

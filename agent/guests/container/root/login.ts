@@ -1,7 +1,7 @@
 /** Lets people log in to a container as root. A failure here throws, because a person asked for this way in. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { runProgramSync } from '../../../node/run-program.ts';
+import { runProgramSync } from '../../../os/run-program.ts';
 import type { Result } from '../../../result.ts';
 import { linesOf, textOf } from './marks.ts';
 import { RootFiles } from './root-files.ts';

@@ -1,5 +1,5 @@
 /** Writes the name of a container and its name servers: /etc/hostname, hosts(5) and resolv.conf(5). */
-import { readFileOrNull } from '../../../node/durable-file.ts';
+import { readFileOrNull } from '../../../os/durable-file.ts';
 import type { ContainerSettings } from '../../conf/container-settings.ts';
 import { readCards, staticsOf } from './cards.ts';
 import { hasSection, linesOf, MARK, section, textOf, withoutSections } from './marks.ts';

@@ -1,6 +1,6 @@
 /** Looks at the nodes of an adopted cluster until something is as it should be. */
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
-import { until as poll } from '../../../../agent/node/wait.ts';
+import { until as poll } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';

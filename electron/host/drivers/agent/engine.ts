@@ -1,5 +1,5 @@
 /** Changes the engine of a cluster, and restarts that of one node. */
-import type { EngineKind } from '../../../../agent/node/engine-preference.ts';
+import type { EngineKind } from '../../../../agent/os/engine-preference.ts';
 import type { MovePlan } from '../../../../agent/rpc/api.ts';
 import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';

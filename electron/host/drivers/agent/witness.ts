@@ -1,6 +1,6 @@
 /** A host outside of a cluster becomes its witness, over the app's own connections. */
 import { BlockList, isIP } from 'node:net';
-import { forgetScript, witnessRecipe, type HostStep } from '../../../../agent/node/witness-host.ts';
+import { forgetScript, witnessRecipe, type HostStep } from '../../../../agent/os/witness-host.ts';
 import type { NodeReport, WitnessPlan } from '../../../../agent/rpc/api.ts';
 import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';

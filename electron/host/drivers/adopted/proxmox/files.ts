@@ -4,7 +4,7 @@
  */
 import { createHash, randomBytes } from 'node:crypto';
 import type { FileEntryWithStats } from 'ssh2';
-import { within } from '../../../../../agent/node/wait.ts';
+import { within } from '../../../../../agent/os/wait.ts';
 import type { FileOutcome, SeenFile, TreeEntry } from '../../../api.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { openSftp, SftpError, type Sftp } from '../../../ssh/sftp.ts';

@@ -1,6 +1,6 @@
 /** One node's part of a trial, over SSH: its rollback timer is armed before anything is changed there. */
 import { createHash } from 'node:crypto';
-import { within } from '../../../../../agent/node/wait.ts';
+import { within } from '../../../../../agent/os/wait.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { FENCING_SHELL } from '../fencing-shell.ts';
