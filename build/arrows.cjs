@@ -7,16 +7,7 @@ const pureAndShared =
   '^agent/((conf|firewall|health|may-stop|quorum|totem|tree|replica)/|(result|secret-path|shell-word|visible-text)\\.ts$)';
 
 /** The folders of the agent that do I/O. Each may import those after it. */
-const floors = [
-  'cli|rpc',
-  'changes',
-  'probe|inspect|guests|pacemaker',
-  'rollout',
-  'this-node',
-  'pmxcfs',
-  'engine',
-  'os',
-];
+const floors = ['cli|rpc', 'changes', 'probe|inspect|guests|pacemaker', 'rollout', 'node', 'pmxcfs', 'engine', 'os'];
 
 /** The folders of the desktop's back end. Each may import those after it. */
 const hostFloors = ['calls', 'drivers', 'network|task-log|guests', 'fleet', 'inspect', 'agent', 'ssh'];
@@ -97,7 +88,7 @@ module.exports = {
           // A network test is planned and judged in the desktop: its hosts may not reach one another.
           '^agent/probe/(checks|plan|report|result)\\.ts$',
           // The app keeps tasks of hosts without our agent in the same format.
-          '^agent/this-node/task-log/(task|task-files)\\.ts$',
+          '^agent/node/task-log/(task|task-files)\\.ts$',
           '^agent/engine/(allowance|engine|kept-settings|read-back)\\.ts$',
           '^agent/pmxcfs/control\\.ts$',
           // The app saves its settings as the agent saves its files.

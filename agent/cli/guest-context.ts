@@ -8,10 +8,10 @@ import type { NodeLayout } from '../os/layout.ts';
 import type { Watcher } from '../procedure.ts';
 import { messageOf } from '../result.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
-import { NodeEngine } from '../this-node/node-engine.ts';
-import type { Node } from '../this-node/node.ts';
-import { thisNode } from '../this-node/this-node.ts';
-import { TreeClient } from '../this-node/tree/tree-client.ts';
+import { NodeEngine } from '../node/node-engine.ts';
+import type { Node } from '../node/node.ts';
+import { thisNode } from '../node/this-node.ts';
+import { TreeClient } from '../node/tree/tree-client.ts';
 import { complain, print } from './terminal.ts';
 
 /** Proxmox VE's tools end with 2 when the configuration file does not exist, and with 255 for every other failure. */

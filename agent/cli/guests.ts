@@ -23,11 +23,11 @@ import { returnSpareMemory } from '../os/spare-memory.ts';
 import { systemctl, underSystemd } from '../os/services.ts';
 import { messageOf } from '../result.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
-import { joinDisk } from '../this-node/join-note.ts';
-import { readLeftCluster } from '../this-node/left-cluster/left-cluster.ts';
-import { NodeEngine } from '../this-node/node-engine.ts';
-import { thisNode } from '../this-node/this-node.ts';
-import { TreeClient } from '../this-node/tree/tree-client.ts';
+import { joinDisk } from '../node/join-note.ts';
+import { readLeftCluster } from '../node/left-cluster/left-cluster.ts';
+import { NodeEngine } from '../node/node-engine.ts';
+import { thisNode } from '../node/this-node.ts';
+import { TreeClient } from '../node/tree/tree-client.ts';
 import type { GuestPorts } from '../guests/start/start-guest.ts';
 
 const EVERY_MS = 1_000;

@@ -26,7 +26,7 @@ import type { NodeLayout } from '../os/layout.ts';
 import { until } from '../os/wait.ts';
 import { messageOf } from '../result.ts';
 import { UNWATCHED } from '../procedure.ts';
-import { ownTaskLog } from '../this-node/task-log/record-task.ts';
+import { ownTaskLog } from '../node/task-log/record-task.ts';
 import { MountKeeper } from '../pmxcfs/fuse/mount-keeper.ts';
 import { whyNoMount } from '../pmxcfs/fuse/mountpoint.ts';
 import { installFiles } from './installed-files.ts';

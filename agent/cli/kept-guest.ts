@@ -7,9 +7,9 @@ import type { NodeLayout } from '../os/layout.ts';
 import { lookAtPacemaker } from '../pacemaker/pacemaker.ts';
 import { messageOf } from '../result.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
-import { NodeEngine } from '../this-node/node-engine.ts';
-import { thisNode } from '../this-node/this-node.ts';
-import { TreeClient } from '../this-node/tree/tree-client.ts';
+import { NodeEngine } from '../node/node-engine.ts';
+import { thisNode } from '../node/this-node.ts';
+import { TreeClient } from '../node/tree/tree-client.ts';
 
 const FAILED = 1;
 /** OCF_ERR_INSTALLED: Pacemaker then tries the other nodes, and does not return to this one. */

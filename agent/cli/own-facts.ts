@@ -1,7 +1,7 @@
 /** The facts of the cluster as a command has them: from the report of one node, where the app has those of all. */
 import { collectFacts } from '../health/cluster/collect.ts';
 import type { Facts } from '../health/cluster/facts.ts';
-import type { Node } from '../this-node/node.ts';
+import type { Node } from '../node/node.ts';
 import { diskVersionOf } from '../rpc/report.ts';
 import type { NodeState } from './pvecm-context.ts';
 

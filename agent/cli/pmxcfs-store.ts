@@ -7,7 +7,7 @@ import { restoreFrom } from '../pmxcfs/store/restore.ts';
 import { checkDatabase, holderOf, type CheckReport } from '../pmxcfs/store/store-check.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { UNWATCHED } from '../procedure.ts';
-import { ownTaskLog } from '../this-node/task-log/record-task.ts';
+import { ownTaskLog } from '../node/task-log/record-task.ts';
 import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER, type RestoreOptions } from './pmxcfs-program.ts';
 import * as terminal from './terminal.ts';
 

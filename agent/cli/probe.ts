@@ -4,13 +4,13 @@
  */
 import { text } from 'node:stream/consumers';
 import type { NodeLayout } from '../os/layout.ts';
-import { NodeEngine } from '../this-node/node-engine.ts';
+import { NodeEngine } from '../node/node-engine.ts';
 import { testKeyOf } from '../probe/packet.ts';
 import { readPlan } from '../probe/plan.ts';
 import { takePart } from '../probe/take-part.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
-import { localAddresses } from '../this-node/network.ts';
-import { nodeFiles } from '../this-node/node-files.ts';
+import { localAddresses } from '../node/network.ts';
+import { nodeFiles } from '../node/node-files.ts';
 
 export async function run(_args: string[], layout: NodeLayout): Promise<number> {
   const plan = readPlan(JSON.parse(await text(process.stdin)));

@@ -1,13 +1,13 @@
 /** `pvecm add`: runs `pvecm addnode` on a member through the system's ssh, and joins with the ticket that it prints. */
 import type { EngineKind } from '../os/engine-preference.ts';
 import { isMemberAsWanted } from '../changes/join/already-member.ts';
-import { modelOf } from '../this-node/conf-write.ts';
+import { modelOf } from '../node/conf-write.ts';
 import { addressOfHostname, refuseForeign } from '../changes/create/create.ts';
 import { joinCluster, joinSteps } from '../changes/join/join.ts';
 import { leadJoin } from '../changes/join/lead-join.ts';
 import { offer, type AddNodeRequest, type LinkAddress } from '../changes/join/new-node.ts';
-import type { Node } from '../this-node/node.ts';
-import { installProcedure } from '../this-node/packages/install.ts';
+import type { Node } from '../node/node.ts';
+import { installProcedure } from '../node/packages/install.ts';
 import { preflightJoin, type AddPreflight } from '../changes/join/preflight.ts';
 import { checkBeforeJoin } from '../probe/test-cluster.ts';
 import { Procedure, type Check, type PlannedStep, type Watcher } from '../procedure.ts';

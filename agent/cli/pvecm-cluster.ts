@@ -2,10 +2,10 @@
 import { Argument, type Command } from 'commander';
 import { allFindings } from '../health/cluster/rules.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
-import { authorOf } from '../this-node/node.ts';
+import { authorOf } from '../node/node.ts';
 import { moveEngine, planMove } from '../changes/move-engine/move.ts';
 import { expectVotes } from '../changes/engine/expect-votes.ts';
-import { installProcedure } from '../this-node/packages/install.ts';
+import { installProcedure } from '../node/packages/install.ts';
 import { rejectedConf } from '../rpc/report.ts';
 import { ownFacts } from './own-facts.ts';
 import { dryRun } from './pvecm-members.ts';

@@ -22,8 +22,8 @@ import {
 } from '../changes/edit-conf/apply.ts';
 import { messageOf } from '../result.ts';
 import { allFacts, unreadRecords } from '../rollout/store.ts';
-import { readTreeConf, versionOf } from '../this-node/conf-write.ts';
-import { authorOf, type Node } from '../this-node/node.ts';
+import { readTreeConf, versionOf } from '../node/conf-write.ts';
+import { authorOf, type Node } from '../node/node.ts';
 import type { ApplyPlan, PlanRequest } from '../rpc/api.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatHistory, formatOpen, formatPlan } from './pvecm-output.ts';

@@ -7,7 +7,7 @@ import { setHaRule } from '../changes/keep-running/rules.ts';
 import { standbyHa } from '../changes/keep-running/standby.ts';
 import { haState, pauseHa } from '../changes/keep-running/state.ts';
 import { readFencing } from '../changes/keep-running/typed-fencing.ts';
-import { authorOf } from '../this-node/node.ts';
+import { authorOf } from '../node/node.ts';
 import { haText } from './ha-output.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatChecks, formatSteps } from './pvecm-output.ts';

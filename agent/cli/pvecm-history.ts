@@ -3,7 +3,7 @@ import { relative, resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { FormerVersion } from '../pmxcfs/history/version.ts';
 import { fileHistory, fileVersion, restoreVersion, type HistoryEntry } from '../changes/edit-files/file-history.ts';
-import type { Node } from '../this-node/node.ts';
+import type { Node } from '../node/node.ts';
 import type { HistoryRule } from '../tree/history-rule.ts';
 import { followLinks } from '../tree/presentation.ts';
 import { inLines, visibleLine } from '../visible-text.ts';

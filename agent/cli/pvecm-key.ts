@@ -4,8 +4,8 @@ import { dirname } from 'node:path';
 import type { Command } from 'commander';
 import { writeNewFile } from '../os/durable-file.ts';
 import { cancelKey, replaceKey } from '../changes/replace-key/replace-key.ts';
-import { enterKeys } from '../this-node/ssh/introduce.ts';
-import { authorOf } from '../this-node/node.ts';
+import { enterKeys } from '../node/ssh/introduce.ts';
+import { authorOf } from '../node/node.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 
 interface RekeyOptions extends JsonOption {

@@ -5,7 +5,7 @@
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { NewLink } from '../changes/create/create.ts';
 import { isWithin } from '../changes/join/new-node.ts';
-import type { Node } from '../this-node/node.ts';
+import type { Node } from '../node/node.ts';
 
 const LINKS = [0, 1, 2, 3, 4, 5, 6, 7] as const;
 /** Corosync 2 had two rings. */

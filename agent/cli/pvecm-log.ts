@@ -1,6 +1,6 @@
 /** `pvecm log`: lists the changes of the cluster and its hosts, with their authors and results. */
 import { InvalidArgumentError, type Command } from 'commander';
-import { TASK_FORMAT, type Task } from '../this-node/task-log/task.ts';
+import { TASK_FORMAT, type Task } from '../node/task-log/task.ts';
 import { inLines, visibleLine } from '../visible-text.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { time } from './pvecm-output.ts';

@@ -13,7 +13,7 @@ import {
   type LiveOrder,
   type LivePlan,
 } from '../changes/addresses-and-names/carry-out.ts';
-import { authorOf } from '../this-node/node.ts';
+import { authorOf } from '../node/node.ts';
 import { agreed } from './terminal.ts';
 import { answer, ANSWER_MS, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { complain, print } from './terminal.ts';

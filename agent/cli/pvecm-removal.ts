@@ -7,7 +7,7 @@ import { restoreFormerTree } from '../changes/remove/former-tree.ts';
 import { removedNodes } from '../rollout/news/removed-nodes.ts';
 import { archivedNodes, restoreFiles } from '../changes/remove/traces.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';
-import { authorOf } from '../this-node/node.ts';
+import { authorOf } from '../node/node.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatDate } from './pvecm-output.ts';
 import { quote, quoteAll } from '../shell-word.ts';

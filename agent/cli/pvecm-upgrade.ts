@@ -2,9 +2,9 @@
 import type { Command } from 'commander';
 import type { EngineStatus, MemberStatus } from '../engine/engine.ts';
 import { agentVersion } from '../os/program.ts';
-import { authorOf, type Node } from '../this-node/node.ts';
+import { authorOf, type Node } from '../node/node.ts';
 import { fullSentence, Procedure, type PlannedStep, type Watcher } from '../procedure.ts';
-import { engineStatus, waitFor, whyNotWritable, type Look } from '../this-node/wait-for.ts';
+import { engineStatus, waitFor, whyNotWritable, type Look } from '../node/wait-for.ts';
 import { afterFailures, decidingOn } from '../quorum/failures.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';

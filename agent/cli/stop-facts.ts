@@ -11,8 +11,8 @@ import { forecastScript, readForecast } from '../may-stop/forecast.ts';
 import { measuredByPmxcfs } from '../may-stop/measured.ts';
 import { messageOf } from '../result.ts';
 import { changeUnderWay } from '../rollout/store.ts';
-import type { Node, TreeAccess } from '../this-node/node.ts';
-import { readOrNull } from '../this-node/tree/tree-files.ts';
+import type { Node, TreeAccess } from '../node/node.ts';
+import { readOrNull } from '../node/tree/tree-files.ts';
 import { ownFacts } from './own-facts.ts';
 import type { NodeState } from './pvecm-context.ts';
 

@@ -1,7 +1,7 @@
 /** Finds and reads the files of guests in the tree. */
 import { err, ok, type Result } from '../result.ts';
-import type { TreeAccess } from '../this-node/node.ts';
-import { readOrNull } from '../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../node/node.ts';
+import { readOrNull } from '../node/tree/tree-files.ts';
 import { readGuest, type GuestConf } from './conf/guest-conf.ts';
 import { readStorages, type Storage } from './conf/storage-conf.ts';
 import { allGuests, guestsOf, type Guest } from './guests.ts';

@@ -1,6 +1,6 @@
 /** The guests (virtual machines and containers) whose definitions lie in the tree. */
-import type { TreeAccess } from '../this-node/node.ts';
-import { fromBase64, namesIn } from '../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../node/node.ts';
+import { fromBase64, namesIn } from '../node/tree/tree-files.ts';
 
 /** Folders of a node's guests. */
 export const GUEST_FOLDERS = ['qemu-server', 'lxc', 'openvz'] as const;

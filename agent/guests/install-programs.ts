@@ -1,7 +1,7 @@
 /** Installs what a guest needs on this node, with the packages of the distribution. */
 import type { Say } from '../procedure.ts';
-import { installByApt } from '../this-node/packages/apt-get.ts';
-import type { Node } from '../this-node/node.ts';
+import { installByApt } from '../node/packages/apt-get.ts';
+import type { Node } from '../node/node.ts';
 import { storagesOf } from './guest-files.ts';
 import { missingPackages, type GuestNeeds } from './needs.ts';
 import { prepareLibvirt } from './vm/libvirt-daemon.ts';

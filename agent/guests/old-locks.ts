@@ -3,7 +3,7 @@
  * it locks a guest. A lock that a person has set has no such entry, and stays.
  */
 import { isLiving } from '../os/process-state.ts';
-import { toBase64 } from '../this-node/tree/tree-files.ts';
+import { toBase64 } from '../node/tree/tree-files.ts';
 import { changeGuest } from './conf/guest-conf.ts';
 import { guestFiles } from './guest-files.ts';
 import { nameOf, type GuestPorts } from './start/start-guest.ts';

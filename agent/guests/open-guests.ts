@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import type { MemberStatus } from '../engine/engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
-import type { Node } from '../this-node/node.ts';
+import type { Node } from '../node/node.ts';
 import { containerRunner } from './container/container-runner.ts';
 import { behindFirewall, openFirewalls } from './firewall/open-firewalls.ts';
 import { storagesOf } from './guest-files.ts';

@@ -4,8 +4,8 @@
  */
 import * as z from 'zod/mini';
 import { firewallRefusal } from '../rollout/kinds/firewall-change.ts';
-import type { TreeAccess } from '../this-node/node.ts';
-import { FOLDER, makeFolder, namesIn, readOrNull, toBase64 } from '../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../node/node.ts';
+import { FOLDER, makeFolder, namesIn, readOrNull, toBase64 } from '../node/tree/tree-files.ts';
 
 /** Raised when an older agent would misread the file. */
 const FORMAT = 1;

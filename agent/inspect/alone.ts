@@ -5,7 +5,7 @@ import { fault, type NodeFinding } from '../health/node/fault.ts';
 import { endpointFault, peerFault } from '../health/node/ring.ts';
 import { ownerOfUdpPort } from '../os/port-owner.ts';
 import { greet, proofOf, proofWithoutKey, type Greeting } from '../rollout/news/exchange.ts';
-import type { Node } from '../this-node/node.ts';
+import type { Node } from '../node/node.ts';
 
 /** A member on the same network answers within some milliseconds. */
 const ANSWER_MS = 1_000;

@@ -15,7 +15,7 @@ import type { ServiceState } from '../os/supervisor-control.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import { startFault } from '../rollout/last-good/start-check.ts';
 import { messageOf } from '../result.ts';
-import type { Node } from '../this-node/node.ts';
+import type { Node } from '../node/node.ts';
 import { endpointFacts, whyAlone } from './alone.ts';
 import { machineFacts } from './machine.ts';
 

@@ -8,8 +8,8 @@ import type { DiskFacts, MachineFacts } from '../health/node/facts.ts';
 import { preferredEngine } from '../os/engine-preference.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { withinOr } from '../os/wait.ts';
-import { localAddresses, localNetwork } from '../this-node/network.ts';
-import { ownEnvironment } from '../this-node/own-environment.ts';
+import { localAddresses, localNetwork } from '../node/network.ts';
+import { ownEnvironment } from '../node/own-environment.ts';
 
 /** A resolver or a disk that hangs must not hold up the status. Milliseconds. */
 const ANSWER_MS = 1_500;

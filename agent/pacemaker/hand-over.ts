@@ -2,7 +2,7 @@
  * Moves everything that Pacemaker runs on a node to other nodes, live where possible. Pacemaker by itself would stop and
  * restart it.
  */
-import type { Clock } from '../this-node/node.ts';
+import type { Clock } from '../node/node.ts';
 import { lookAtPacemaker, setStandby } from './pacemaker.ts';
 
 /** Guests with much memory take a while to move. Milliseconds. */

@@ -7,7 +7,7 @@ import { multicastGroup } from '../conf/index.ts';
 import type { LinkStatus } from '../engine/engine.ts';
 import { sockaddr } from '../engine/totem/udp/socket-calls.ts';
 import { messageOf } from '../result.ts';
-import { localNetwork } from '../this-node/network.ts';
+import { localNetwork } from '../node/network.ts';
 import { Measurement, type MeasurementOptions, type Moment, type Outgoing } from './measurement.ts';
 import { DOOR_PORT, pathsFrom, TEST_PORT, type ProbeAddress, type ProbeHost } from './plan.ts';
 import type { HostReport } from './report.ts';

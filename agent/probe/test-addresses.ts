@@ -3,7 +3,7 @@
  * addresses of all.
  */
 import { createHash } from 'node:crypto';
-import { localAddresses, localNetwork } from '../this-node/network.ts';
+import { localAddresses, localNetwork } from '../node/network.ts';
 import { resultOf } from './result.ts';
 import { testKeyOf } from './packet.ts';
 import { enginePorts, leastInterval, type ProbePlan } from './plan.ts';

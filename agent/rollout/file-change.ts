@@ -4,8 +4,8 @@
  */
 import { randomUUID } from 'node:crypto';
 import { plannedChanges, setConfigVersion } from '../conf/index.ts';
-import { versionOf } from '../this-node/conf-write.ts';
-import type { Node } from '../this-node/node.ts';
+import { versionOf } from '../node/conf-write.ts';
+import type { Node } from '../node/node.ts';
 import type { Outcome, Rollout } from './record.ts';
 import { fileEnded } from './store.ts';
 

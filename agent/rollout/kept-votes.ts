@@ -4,7 +4,7 @@
  */
 import { listedNodes } from '../engine/settings.ts';
 import { type CountedVotes, loweredVotes } from './harm-to-ring.ts';
-import type { Clock } from '../this-node/node.ts';
+import type { Clock } from '../node/node.ts';
 
 interface Ports {
   readonly clock: Clock;

@@ -4,7 +4,7 @@ import { allowanceOf } from '../engine/allowance.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { Login } from '../os/login.ts';
 import { messageOf } from '../result.ts';
-import type { Node } from '../this-node/node.ts';
+import type { Node } from '../node/node.ts';
 import { Cancelled, throwIfCancelled, type PlannedStep, type Procedure, type Say } from '../procedure.ts';
 import { steered } from './decide.ts';
 import { isOpen, stageOf, type Outcome, wordsOf, type Rollout, type Stage } from './record.ts';

@@ -3,17 +3,9 @@
  * succeeds only if the record has not changed since it was read.
  */
 import type { ExpectedFile } from '../pmxcfs/control.ts';
-import { ConfChanged, TREE_CONF } from '../this-node/conf-write.ts';
-import type { TreeAccess } from '../this-node/node.ts';
-import {
-  FOLDER,
-  errnoOf,
-  fromBase64,
-  makeFolder,
-  namesIn,
-  readOrNull,
-  toBase64,
-} from '../this-node/tree/tree-files.ts';
+import { ConfChanged, TREE_CONF } from '../node/conf-write.ts';
+import type { TreeAccess } from '../node/node.ts';
+import { FOLDER, errnoOf, fromBase64, makeFolder, namesIn, readOrNull, toBase64 } from '../node/tree/tree-files.ts';
 import {
   FACTS,
   HISTORY,

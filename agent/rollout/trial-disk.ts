@@ -9,7 +9,7 @@ import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { localConf } from '../os/local-conf.ts';
 import { isConfirmed } from './last-good/choose-conf.ts';
-import { readConfRecord } from '../this-node/conf-record.ts';
+import { readConfRecord } from '../node/conf-record.ts';
 import { readTrial, type Trial } from './record.ts';
 import { instantOn } from '../os/boot-id.ts';
 import { timeLeft } from '../os/stored-deadline.ts';

@@ -24,7 +24,7 @@ import type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts'
 import type { FileHistory } from '../changes/edit-files/file-history.ts';
 import type { KeptVersion } from '../pmxcfs/history/version.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
-import type { LeftCluster } from '../this-node/left-cluster/left-cluster.ts';
+import type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';
 import type { RemovalOrder } from '../changes/remove/remove-node.ts';
 import type { MachineLoad } from '../os/load.ts';
@@ -41,10 +41,10 @@ import type {
   ReachQuestion,
 } from '../changes/firewall/state.ts';
 import type { HaApi } from '../changes/keep-running/ha-orders.ts';
-import type { Task, TaskQuery } from '../this-node/task-log/task.ts';
+import type { Task, TaskQuery } from '../node/task-log/task.ts';
 import type { ServiceState } from '../os/supervisor-control.ts';
 
-export type { LeftCluster } from '../this-node/left-cluster/left-cluster.ts';
+export type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
 export type { RemovalPlan } from '../changes/remove/plan.ts';
 export type { RemovalOrder } from '../changes/remove/remove-node.ts';
 export type { NodeTrouble } from '../health/node/reported.ts';
@@ -64,7 +64,7 @@ export type { MovePlan } from '../changes/move-engine/move.ts';
 export type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts';
 export type { FileHistory, HistoryEntry } from '../changes/edit-files/file-history.ts';
 export type { KeptVersion } from '../pmxcfs/history/version.ts';
-export type { Task, TaskOutcome, TaskQuery, TaskStep } from '../this-node/task-log/task.ts';
+export type { Task, TaskOutcome, TaskQuery, TaskStep } from '../node/task-log/task.ts';
 export type { GuestReport } from '../guests/report-schemas.ts';
 export type { FoundStorage, FoundVolume, GuestMaterial } from '../guests/report-schemas.ts';
 export type { GuestOrder } from '../changes/guests/carry-out.ts';

@@ -7,7 +7,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { diagnose, format, mergeConf, newConf, plannedChanges } from '../../agent/conf/index.ts';
-import { latest, matching, type Task } from '../../agent/this-node/task-log/task.ts';
+import { latest, matching, type Task } from '../../agent/node/task-log/task.ts';
 
 const RUNS = 7;
 const NODES = 32;

@@ -9,7 +9,7 @@ import { HistoryRecorder } from '../../agent/pmxcfs/history/recorder.ts';
 import { FolderPages } from '../../agent/changes/edit-files/folder-pages.ts';
 import { makeNewFolder, removeFile, renameFile, writeFile } from '../../agent/changes/edit-files/edit-files.ts';
 import { fileHistory, fileVersion } from '../../agent/changes/edit-files/file-history.ts';
-import type { TreeAccess } from '../../agent/this-node/node.ts';
+import type { TreeAccess } from '../../agent/node/node.ts';
 import { applyOperation } from '../../agent/tree/apply.ts';
 import { Tree } from '../../agent/tree/tree.ts';
 import type { AnyOperation, Errno } from '../../agent/tree/types.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import { raiseConfigVersion, removeNode, setConfigVersion, setValue } from '../../agent/conf/index.ts';
-import { versionOf } from '../../agent/this-node/conf-write.ts';
+import { versionOf } from '../../agent/node/conf-write.ts';
 import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 

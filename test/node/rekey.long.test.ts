@@ -21,7 +21,7 @@ import { dirname, join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { KEY_FOLDER } from '../../agent/rollout/kinds/key-change.ts';
 import { lastRollout } from '../../agent/rollout/store.ts';
-import { TreeClient } from '../../agent/this-node/tree/tree-client.ts';
+import { TreeClient } from '../../agent/node/tree/tree-client.ts';
 import { newConf } from '../../agent/conf/index.ts';
 import type { Engine } from '../../agent/engine/engine.ts';
 import { openEngine } from '../../agent/engine/open-engine.ts';

@@ -14,10 +14,10 @@ import { giveUp, prove, whyNotAgain } from '../../agent/rollout/last-good/choose
 import type { Rollout } from '../../agent/rollout/record.ts';
 import { endedRollouts, fileEnded } from '../../agent/rollout/store.ts';
 import { openTrial, putBackOverdue, trialDisk } from '../../agent/rollout/trial-disk.ts';
-import { readConfRecord, writeConfRecord } from '../../agent/this-node/conf-record.ts';
-import { COME_MS, joinDisk } from '../../agent/this-node/join-note.ts';
-import { nodeFiles } from '../../agent/this-node/node-files.ts';
-import { waitFor } from '../../agent/this-node/wait-for.ts';
+import { readConfRecord, writeConfRecord } from '../../agent/node/conf-record.ts';
+import { COME_MS, joinDisk } from '../../agent/node/join-note.ts';
+import { nodeFiles } from '../../agent/node/node-files.ts';
+import { waitFor } from '../../agent/node/wait-for.ts';
 import { instantAt } from './instants.ts';
 import { memoryNode } from './memory-node.ts';
 

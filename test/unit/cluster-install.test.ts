@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { createCluster } from '../../agent/changes/create/create.ts';
 import { joinCluster } from '../../agent/changes/join/join.ts';
-import { whyFailed } from '../../agent/this-node/packages/apt-get.ts';
-import { installCorosync, installStep, isExampleConf } from '../../agent/this-node/packages/install.ts';
-import { modelOf } from '../../agent/this-node/conf-write.ts';
+import { whyFailed } from '../../agent/node/packages/apt-get.ts';
+import { installCorosync, installStep, isExampleConf } from '../../agent/node/packages/install.ts';
+import { modelOf } from '../../agent/node/conf-write.ts';
 import { memoryNode, stepWatcher } from './memory-node.ts';
 
 describe('where Corosync cannot be installed automatically', () => {

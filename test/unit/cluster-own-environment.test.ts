@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { ownEnvironment } from '../../agent/this-node/own-environment.ts';
+import { ownEnvironment } from '../../agent/node/own-environment.ts';
 import { diagnose, newConf } from '../../agent/conf/index.ts';
 
 test('a key file, an own address and a host name that this node lacks are problems of the file', async () => {

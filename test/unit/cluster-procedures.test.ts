@@ -5,7 +5,7 @@ import { requestUndo } from '../../agent/rollout/run-rollout.ts';
 import { lastRollout } from '../../agent/rollout/store.ts';
 import { setConfigVersion } from '../../agent/conf/index.ts';
 import { addNodeToCluster, undoAddNode } from '../../agent/changes/join/add-node.ts';
-import { modelOf } from '../../agent/this-node/conf-write.ts';
+import { modelOf } from '../../agent/node/conf-write.ts';
 import { createCluster } from '../../agent/changes/create/create.ts';
 import { joinCluster } from '../../agent/changes/join/join.ts';
 import { preflightAdd, preflightJoin } from '../../agent/changes/join/preflight.ts';

@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, w
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
-import { digestOfKey, keyDisk } from '../../agent/this-node/key-files.ts';
+import { digestOfKey, keyDisk } from '../../agent/node/key-files.ts';
 import { keyStep } from '../../agent/changes/replace-key/key-part.ts';
 import { readKeys } from '../../agent/engine/totem/cipher.ts';
 

@@ -10,7 +10,7 @@ import { NodeRules } from '../../agent/changes/firewall/node-rules.ts';
 import { sshSessions } from '../../agent/changes/firewall/ssh-sessions.ts';
 import type { Outcome, Rollout } from '../../agent/rollout/record.ts';
 import { ok } from '../../agent/result.ts';
-import { toBase64 } from '../../agent/this-node/tree/tree-files.ts';
+import { toBase64 } from '../../agent/node/tree/tree-files.ts';
 
 const FILE = 'firewall/cluster.fw';
 const rules = (port: number): string => `[OPTIONS]\nenable: 1\n[RULES]\nIN ACCEPT -p tcp -dport ${port}\n`;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { newConf, setConfigVersion } from '../../agent/conf/index.ts';
 import { prove } from '../../agent/rollout/last-good/choose-conf.ts';
-import type { ConfRecord } from '../../agent/this-node/conf-record.ts';
+import type { ConfRecord } from '../../agent/node/conf-record.ts';
 import { FRUITLESS_MS, fruitlessConf, whyReturn } from '../../agent/rollout/last-good/fruitless.ts';
 import type { News } from '../../agent/rollout/news/news.ts';
 

@@ -11,8 +11,8 @@ import { faultIn, faultWords } from '../../agent/rollout/last-good/choose-conf.t
 import { rolloutByHand } from '../../agent/changes/edit-conf/hand-written.ts';
 import { isByHand, readRollout, type Rollout } from '../../agent/rollout/record.ts';
 import { noteRefusedEdit } from '../../agent/rollout/task-log/hand-edit.ts';
-import type { Task } from '../../agent/this-node/task-log/task.ts';
-import type { TreeAccess } from '../../agent/this-node/node.ts';
+import type { Task } from '../../agent/node/task-log/task.ts';
+import type { TreeAccess } from '../../agent/node/node.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 import { memoryNode } from './memory-node.ts';
 

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { agentVersion } from '../../agent/os/program.ts';
 import { addNodeToCluster } from '../../agent/changes/join/add-node.ts';
-import { modelOf } from '../../agent/this-node/conf-write.ts';
+import { modelOf } from '../../agent/node/conf-write.ts';
 import { createCluster } from '../../agent/changes/create/create.ts';
 import type { AddNodeRequest } from '../../agent/changes/join/new-node.ts';
 import { preflightAdd } from '../../agent/changes/join/preflight.ts';

@@ -14,7 +14,7 @@ import {
   prove,
   whyNotAgain,
 } from '../../agent/rollout/last-good/choose-conf.ts';
-import { readConfRecord, writeConfRecord, type ConfRecord } from '../../agent/this-node/conf-record.ts';
+import { readConfRecord, writeConfRecord, type ConfRecord } from '../../agent/node/conf-record.ts';
 import { prepareEngine } from '../../agent/rollout/last-good/prepare-engine.ts';
 import { trialDisk } from '../../agent/rollout/trial-disk.ts';
 import { model, newConf, parse, setConfigVersion, setValue } from '../../agent/conf/index.ts';

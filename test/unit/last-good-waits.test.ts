@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { newConf, setConfigVersion } from '../../agent/conf/index.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { LastGood } from '../../agent/rollout/last-good/keep-last-good.ts';
-import type { ConfRecord } from '../../agent/this-node/conf-record.ts';
+import type { ConfRecord } from '../../agent/node/conf-record.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 import { instantAt } from './instants.ts';
 

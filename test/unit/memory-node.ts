@@ -2,11 +2,11 @@
 import { createHash } from 'node:crypto';
 import { basename, dirname } from 'node:path';
 import type { ServiceName } from '../../agent/os/supervisor-control.ts';
-import type { Node } from '../../agent/this-node/node.ts';
+import type { Node } from '../../agent/node/node.ts';
 import type { Watcher } from '../../agent/procedure.ts';
-import { noteJoin, undoJoin, type JoinDisk, type JoinNote } from '../../agent/this-node/join-note.ts';
+import { noteJoin, undoJoin, type JoinDisk, type JoinNote } from '../../agent/node/join-note.ts';
 import { isOpen, readRollout, RECORD_FILE } from '../../agent/rollout/record.ts';
-import { modelOf } from '../../agent/this-node/conf-write.ts';
+import { modelOf } from '../../agent/node/conf-write.ts';
 import type { EngineStatus, MemberStatus } from '../../agent/engine/engine.ts';
 import type { FileSystemStatus } from '../../agent/pmxcfs/control.ts';
 import type { Step } from '../../agent/rpc/api.ts';

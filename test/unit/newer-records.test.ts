@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Rollout } from '../../agent/rollout/record.ts';
 import { beginRollout, endedRollouts, unreadRecords } from '../../agent/rollout/store.ts';
-import { countNewer, readTasks } from '../../agent/this-node/task-log/task-files.ts';
+import { countNewer, readTasks } from '../../agent/node/task-log/task-files.ts';
 import { memoryNode } from './memory-node.ts';
 
 const RECORD = 'ringmaster/rollout.json';

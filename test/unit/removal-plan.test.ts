@@ -7,7 +7,7 @@ import { newConf } from '../../agent/conf/index.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { planRemoval, type RemovalKnown } from '../../agent/changes/remove/plan.ts';
 import { dissolvingWarnings } from '../../agent/changes/firewall/leaving-words.ts';
-import { modelOf } from '../../agent/this-node/conf-write.ts';
+import { modelOf } from '../../agent/node/conf-write.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 
 /** `alive`: how many of the nodes are in the ring. `expected`: the votes that "pvecm expected" has set. */

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { after, afterEach, beforeEach, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { appendLine, replaceFile, writeNewFile } from '../../agent/os/durable-file.ts';
-import { readConfRecord, writeConfRecord } from '../../agent/this-node/conf-record.ts';
+import { readConfRecord, writeConfRecord } from '../../agent/node/conf-record.ts';
 import { AdoptedHistory } from '../../electron/host/task-log/adopted-history.ts';
 import { HostApp } from '../../electron/host/app.ts';
 import { saveLine } from '../../electron/host/saving.ts';

@@ -12,7 +12,7 @@ import { readJobMemory } from '../../agent/changes/guests/scheduled-backups.ts';
 import { toldBy } from '../../agent/guests/told-guests.ts';
 import { readGuestsNote } from '../../agent/os/guests-note.ts';
 import { Store } from '../../agent/pmxcfs/store/store.ts';
-import { readConfRecord } from '../../agent/this-node/conf-record.ts';
+import { readConfRecord } from '../../agent/node/conf-record.ts';
 import { AdoptedHistory } from '../../electron/host/task-log/adopted-history.ts';
 import { loadSettings } from '../../electron/host/settings.ts';
 import { readKnownHosts, recordedTypes } from '../../electron/host/ssh/known-hosts.ts';

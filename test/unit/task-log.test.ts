@@ -10,9 +10,9 @@ import { Cancelled, Procedure, UNWATCHED } from '../../agent/procedure.ts';
 import type { Rollout } from '../../agent/rollout/record.ts';
 import { fileEnded } from '../../agent/rollout/store.ts';
 import { keepTasks, type TaskKeeper } from '../../agent/rollout/task-log/keep-tasks.ts';
-import { taskLog, type TaskLog } from '../../agent/this-node/task-log/record-task.ts';
-import { appendTo, readTasks, sizeOfTasks } from '../../agent/this-node/task-log/task-files.ts';
-import { latest, matching, type Task } from '../../agent/this-node/task-log/task.ts';
+import { taskLog, type TaskLog } from '../../agent/node/task-log/record-task.ts';
+import { appendTo, readTasks, sizeOfTasks } from '../../agent/node/task-log/task-files.ts';
+import { latest, matching, type Task } from '../../agent/node/task-log/task.ts';
 import { memoryNode, type MemoryNode } from './memory-node.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-tasks-'));

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TreeClient } from '../../agent/this-node/tree/tree-client.ts';
+import { TreeClient } from '../../agent/node/tree/tree-client.ts';
 import type { FileSystemStatus } from '../../agent/pmxcfs/control.ts';
 import { ControlServer } from '../../agent/pmxcfs/control-server.ts';
 import { applyOperation } from '../../agent/tree/apply.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { listedNodes } from '../../agent/engine/settings.ts';
-import { forgetNodeKeys, HOSTS, LOGINS, publishNodeKeys, renameNodeKeys } from '../../agent/this-node/ssh/node-keys.ts';
+import { forgetNodeKeys, HOSTS, LOGINS, publishNodeKeys, renameNodeKeys } from '../../agent/node/ssh/node-keys.ts';
 import { memoryNode } from './memory-node.ts';
 
 const hp1 = { name: 'hp1', addresses: ['10.0.0.1', '10.10.10.1'] };

@@ -16,9 +16,9 @@ import { join } from 'node:path';
 import { after, beforeEach, describe, test } from 'node:test';
 import fc from 'fast-check';
 import { nodeLayout } from '../../agent/os/layout.ts';
-import { withCopy, withoutCopy } from '../../agent/this-node/ssh/copied-lines.ts';
-import { HOSTS, LOGINS } from '../../agent/this-node/ssh/node-keys.ts';
-import { copyKeys, ownSshKeys, restoreSshFiles } from '../../agent/this-node/ssh/own-ssh.ts';
+import { withCopy, withoutCopy } from '../../agent/node/ssh/copied-lines.ts';
+import { HOSTS, LOGINS } from '../../agent/node/ssh/node-keys.ts';
+import { copyKeys, ownSshKeys, restoreSshFiles } from '../../agent/node/ssh/own-ssh.ts';
 
 const SOURCE = '/etc/pve/priv/authorized_keys';
 

@@ -6,7 +6,7 @@ import { listedNodes } from '../../engine/settings.ts';
 import { agentVersion } from '../../os/program.ts';
 import { err } from '../../result.ts';
 import { changeableConf, endedApplies } from '../edit-conf/apply.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { checkAddresses, type NewAddress } from '../../probe/test-cluster.ts';
 import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
 import type { Rollout } from '../../rollout/record.ts';

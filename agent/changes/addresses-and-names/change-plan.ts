@@ -5,7 +5,7 @@
 import { setConfigVersion } from '../../conf/index.ts';
 import type { MemberStatus } from '../../engine/engine.ts';
 import { highestVersion, type Known as KnownConf } from '../edit-conf/plan.ts';
-import { versionOf } from '../../this-node/conf-write.ts';
+import { versionOf } from '../../node/conf-write.ts';
 import type { PlannedStep } from '../../procedure.ts';
 import type { Stage } from '../../rollout/record.ts';
 import type { ConfChange } from '../../rollout/kinds/conf-change.ts';

@@ -1,6 +1,6 @@
 /** The folder of a node in the tree, nodes/NAME: finds its files, and moves them when the node gets another name. */
-import type { TreeAccess } from '../../this-node/node.ts';
-import { errnoOf, makeFolder, readOrNull } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { errnoOf, makeFolder, readOrNull } from '../../node/tree/tree-files.ts';
 
 /** Paths of all files below a folder, relative to it. Empty where there is no such folder. */
 export async function filesBelow(tree: TreeAccess, folder: string): Promise<string[]> {

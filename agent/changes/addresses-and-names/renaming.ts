@@ -1,7 +1,7 @@
 /** A node's part in its new name: the host is called so, pmxcfs starts anew with it, and the node's files move in the tree. */
 import type { HostName } from '../../os/host-name.ts';
 import { moveNodeFolder } from './node-folder.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
 import type { Said } from '../../rollout/follower.ts';
 import type { ConfRollout, Rollout } from '../../rollout/record.ts';
 import type { ConfChange } from '../../rollout/kinds/conf-change.ts';

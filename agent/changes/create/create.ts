@@ -2,22 +2,15 @@
 import { diagnose, newConf } from '../../conf/index.ts';
 import { messageOf } from '../../result.ts';
 import { formatRingId } from '../../totem/ids.ts';
-import {
-  ConfChanged,
-  modelOf,
-  readTreeConf,
-  replaceTreeConf,
-  TREE_CONF,
-  versionOf,
-} from '../../this-node/conf-write.ts';
+import { ConfChanged, modelOf, readTreeConf, replaceTreeConf, TREE_CONF, versionOf } from '../../node/conf-write.ts';
 import type { LinkAddress } from '../join/new-node.ts';
-import { installCorosync, installStep, isExampleConf } from '../../this-node/packages/install.ts';
-import type { Node } from '../../this-node/node.ts';
+import { installCorosync, installStep, isExampleConf } from '../../node/packages/install.ts';
+import type { Node } from '../../node/node.ts';
 import { type PlannedStep, Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { checkClusterName, checkNodeId, checkNodeName, checkVotes, isLoopback } from '../../conf/valid-names.ts';
-import { FOLDER, removeAll, toBase64 } from '../../this-node/tree/tree-files.ts';
-import { introduce, trustSteps } from '../../this-node/ssh/introduce.ts';
-import { waitFor, whyNotWritable } from '../../this-node/wait-for.ts';
+import { FOLDER, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
+import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
+import { waitFor, whyNotWritable } from '../../node/wait-for.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 
 export interface NewLink extends LinkAddress {

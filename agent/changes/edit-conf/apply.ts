@@ -4,8 +4,8 @@
  */
 import type { EngineStatus } from '../../engine/engine.ts';
 import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
-import { readTreeConf, TREE_CONF } from '../../this-node/conf-write.ts';
-import type { Node } from '../../this-node/node.ts';
+import { readTreeConf, TREE_CONF } from '../../node/conf-write.ts';
+import type { Node } from '../../node/node.ts';
 import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
@@ -31,8 +31,8 @@ import {
   lastRollout,
   readRecord,
 } from '../../rollout/store.ts';
-import { toBase64 } from '../../this-node/tree/tree-files.ts';
-import { engineStatus, whyNotWritable } from '../../this-node/wait-for.ts';
+import { toBase64 } from '../../node/tree/tree-files.ts';
+import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
 import { planApply, type ApplyPlan, type PlanRequest } from './plan.ts';
 
 export interface ApplyRequest {

@@ -1,9 +1,9 @@
 /** Begins a rollout when the tree has a corosync.conf that somebody has written there by hand. */
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
-import { ConfChanged, TREE_CONF, versionOf } from '../../this-node/conf-write.ts';
+import { ConfChanged, TREE_CONF, versionOf } from '../../node/conf-write.ts';
 import { whyNotNewer } from './conf-refusal.ts';
 import { wasCommonConf } from '../../rollout/last-good/common-conf.ts';
-import { toBase64 } from '../../this-node/tree/tree-files.ts';
+import { toBase64 } from '../../node/tree/tree-files.ts';
 import { REFUSED_CONF } from './conf-in-tree.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { Look } from '../../rollout/follower.ts';

@@ -3,7 +3,7 @@
  * have confirmed.
  */
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
-import { versionOf } from '../../this-node/conf-write.ts';
+import { versionOf } from '../../node/conf-write.ts';
 import { faultIn, faultWords } from '../../rollout/last-good/choose-conf.ts';
 import { isCommonConf, isRunInRing, wasCommonConf } from '../../rollout/last-good/common-conf.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';

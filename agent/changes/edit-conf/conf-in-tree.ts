@@ -1,10 +1,10 @@
 /** The tree's corosync.conf follows the record of a rollout. The node that takes the record on calls this before each change of it. */
 import { listedNodes } from '../../engine/settings.ts';
 import type { ExpectedFile } from '../../pmxcfs/control.ts';
-import { TREE_CONF } from '../../this-node/conf-write.ts';
+import { TREE_CONF } from '../../node/conf-write.ts';
 import { writeRemoved } from '../../rollout/news/removed-nodes.ts';
-import { toBase64 } from '../../this-node/tree/tree-files.ts';
-import { renameNodeKeys } from '../../this-node/ssh/node-keys.ts';
+import { toBase64 } from '../../node/tree/tree-files.ts';
+import { renameNodeKeys } from '../../node/ssh/node-keys.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import { isByHand, type ConfRollout } from '../../rollout/record.ts';
 import type { Renaming } from '../addresses-and-names/renaming.ts';

@@ -2,7 +2,7 @@
 import { plannedChanges } from '../../conf/index.ts';
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
-import { versionOf } from '../../this-node/conf-write.ts';
+import { versionOf } from '../../node/conf-write.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
 import type { Said } from '../../rollout/follower.ts';

@@ -5,7 +5,7 @@
 import { messageOf } from '../../result.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
 import type { ExpectedFile } from '../../pmxcfs/control.ts';
-import { versionOf } from '../../this-node/conf-write.ts';
+import { versionOf } from '../../node/conf-write.ts';
 import type { MemberNews } from '../../rollout/news/news.ts';
 import { ConfAtRest } from './conf-at-rest.ts';
 import { checkConf, othersLeave } from './conf-check.ts';

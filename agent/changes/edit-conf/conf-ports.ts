@@ -2,8 +2,8 @@
 import type { EngineStatus, ReloadReport } from '../../engine/engine.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Fault } from '../../rollout/last-good/choose-conf.ts';
-import type { RefusedConf } from '../../this-node/conf-record.ts';
-import type { Clock, TreeAccess } from '../../this-node/node.ts';
+import type { RefusedConf } from '../../node/conf-record.ts';
+import type { Clock, TreeAccess } from '../../node/node.ts';
 import type { WitnessClient } from '../witness/client.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import type { RenamingPorts } from '../addresses-and-names/renaming.ts';

@@ -1,7 +1,7 @@
 /** Why a corosync.conf must not be written into the tree. Pure. */
 import { diagnose } from '../../conf/index.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
-import { versionOf } from '../../this-node/conf-write.ts';
+import { versionOf } from '../../node/conf-write.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';
 
 /**

@@ -4,13 +4,13 @@
  */
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
-import { ConfChanged, readTreeConf, replaceTreeConf, versionOf } from '../../this-node/conf-write.ts';
+import { ConfChanged, readTreeConf, replaceTreeConf, versionOf } from '../../node/conf-write.ts';
 import { refuseErrors } from '../join/add-node.ts';
-import { authorOf, type Node } from '../../this-node/node.ts';
+import { authorOf, type Node } from '../../node/node.ts';
 import { Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { fileChange } from '../../rollout/file-change.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';
-import { engineStatus, waitFor, whyNotWritable } from '../../this-node/wait-for.ts';
+import { engineStatus, waitFor, whyNotWritable } from '../../node/wait-for.ts';
 
 /** A ring of Corosync with nine nodes forms in 8 s (measured). */
 const RING_MS = 30_000;

@@ -10,7 +10,7 @@ import type { Writer } from '../../rollout/task-log/hand-edit.ts';
 import { plannedChanges, setConfigVersion } from '../../conf/index.ts';
 import { confStages } from './apply.ts';
 import { changesAbsentNode, harmToRing } from '../../rollout/harm-to-ring.ts';
-import { modelOf, versionOf } from '../../this-node/conf-write.ts';
+import { modelOf, versionOf } from '../../node/conf-write.ts';
 import { BY_HAND, isByHand, type Rollout } from '../../rollout/record.ts';
 import { addedBy } from '../../rollout/kinds/conf-change.ts';
 import { newRollout, type Begun } from '../../rollout/run-rollout.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../conf/index.ts';
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { modelOf, versionOf } from '../../this-node/conf-write.ts';
+import { modelOf, versionOf } from '../../node/conf-write.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';

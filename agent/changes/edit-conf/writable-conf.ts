@@ -1,11 +1,11 @@
 /** Waits until corosync.conf can be changed. */
 import { allowanceOf } from '../../engine/allowance.ts';
-import { readTreeConf } from '../../this-node/conf-write.ts';
-import type { Node } from '../../this-node/node.ts';
+import { readTreeConf } from '../../node/conf-write.ts';
+import type { Node } from '../../node/node.ts';
 import { Failure, throwIfCancelled, type Say } from '../../procedure.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';
 import { lastRollout, openRolloutText, readRecord, refuseNewer } from '../../rollout/store.ts';
-import { whyNotWritable } from '../../this-node/wait-for.ts';
+import { whyNotWritable } from '../../node/wait-for.ts';
 
 /**
  * How long to wait for another change: an apply, or the join of a node whose vote is already expected, takes some

@@ -3,8 +3,8 @@
  * seen.
  */
 import { createHash } from 'node:crypto';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { errnoOf, makeFoldersAbove, moveFolder, unless } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { errnoOf, makeFoldersAbove, moveFolder, unless } from '../../node/tree/tree-files.ts';
 
 export type FileOutcome =
   | { readonly kind: 'done' }

@@ -9,8 +9,8 @@ import {
 } from '../../pmxcfs/history/archive.ts';
 import type { FormerVersion, KeptVersion } from '../../pmxcfs/history/version.ts';
 import { historyRule, type HistoryRule } from '../../tree/history-rule.ts';
-import type { Node } from '../../this-node/node.ts';
-import { makeFoldersAbove, unless } from '../../this-node/tree/tree-files.ts';
+import type { Node } from '../../node/node.ts';
+import { makeFoldersAbove, unless } from '../../node/tree/tree-files.ts';
 
 export interface ChangedLines {
   readonly removed: readonly string[];

@@ -5,8 +5,8 @@
 import type { TreeEntry } from '../../pmxcfs/control.ts';
 import { inOrder, pageOf, placeOf, type Page, type PageQuery } from '../../tree/folder-order.ts';
 import { LINKS } from '../../tree/presentation.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { errnoOf } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { errnoOf } from '../../node/tree/tree-files.ts';
 
 /** Folders that are kept; the oldest is dropped first. */
 const MOST_FOLDERS = 32;

@@ -1,5 +1,5 @@
 /** Tells the cluster to expect other votes than corosync.conf does, until the missing nodes are back. */
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { UNWATCHED } from '../../procedure.ts';
 
 /** `author`: the person, where the caller knows more than this node. */

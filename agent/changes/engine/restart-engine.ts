@@ -1,11 +1,11 @@
 /** Restarts the engine of this node alone, and waits until it takes part again. */
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { refuseRestartUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import { engineStatus, waitFor } from '../../this-node/wait-for.ts';
+import { engineStatus, waitFor } from '../../node/wait-for.ts';
 
 /** A ring of Corosync with nine nodes forms in 8 s (measured). */
 const RING_MS = 30_000;

@@ -4,7 +4,7 @@
  */
 import { networkOf } from '../../conf/index.ts';
 import { reached } from '../../firewall/rules/reaches.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from './firewall-part.ts';
 import { answerOfGuest } from './of-guests.ts';

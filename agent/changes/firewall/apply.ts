@@ -1,13 +1,13 @@
 /** A change of the firewall: a rollout that goes back unless a person confirms it through a new way in. */
 import { guestOfFile } from '../../firewall/conf/index.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import { steered } from '../../rollout/decide.ts';
 import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
 import { isOpen, stageOf, type Rollout, type Stage } from '../../rollout/record.ts';
 import { newRollout, requestUndo, runRollout, untilUndone } from '../../rollout/run-rollout.ts';
 import { allFacts, changeRecord, lastRollout, readRecord } from '../../rollout/store.ts';
-import { makeFoldersAbove, readOrNull, toBase64 } from '../../this-node/tree/tree-files.ts';
+import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
 import { CLUSTER_FILE } from './firewall-part.ts';
 import type { FirewallTrial } from './kept-rules.ts';

@@ -10,8 +10,8 @@ import { patienceMs } from '../../rollout/decide.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
 import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
 import { isOpen, type NodeFacts, type Rollout, type Stage } from '../../rollout/record.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { readOrNull } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { readOrNull } from '../../node/tree/tree-files.ts';
 import { isSame, refusedWords, type NodeRules } from './node-rules.ts';
 
 export interface FirewallPartPorts {

@@ -11,7 +11,7 @@ import { heldRefusal } from '../../guests/firewall/held-files.ts';
 import { findGuest, guestFiles } from '../../guests/guest-files.ts';
 import { allTold, toldBy } from '../../guests/told-guests.ts';
 import { allFacts } from '../../rollout/store.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import type { FirewallText, GuestFirewall, ReachAnswer, ReachQuestion } from './state.ts';
 
 type Cluster = Pick<Node, 'engine' | 'tree'>;

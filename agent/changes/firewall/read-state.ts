@@ -2,8 +2,8 @@
 import type { EngineStatus } from '../../engine/engine.ts';
 import { isOpen, stageOf, type NodeFacts, type Rollout } from '../../rollout/record.ts';
 import { allFacts, lastRollout } from '../../rollout/store.ts';
-import type { Node } from '../../this-node/node.ts';
-import { engineStatus } from '../../this-node/wait-for.ts';
+import type { Node } from '../../node/node.ts';
+import { engineStatus } from '../../node/wait-for.ts';
 import { isOfFirewall } from './apply.ts';
 import type { Around } from './compile.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';

@@ -13,8 +13,8 @@ import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { throwIfCancelled, UNWATCHED, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
-import type { Node } from '../../this-node/node.ts';
-import { readOrNull } from '../../this-node/tree/tree-files.ts';
+import type { Node } from '../../node/node.ts';
+import { readOrNull } from '../../node/tree/tree-files.ts';
 import { backUpGuest, type BackupOrder } from './back-up-guest.ts';
 
 export interface JobOutput {

@@ -4,7 +4,7 @@ import { moveAsAsked, startAsAsked, stopAsAsked } from '../../guests/kept/as-ask
 import type { MoveOrder } from '../../guests/move/move-guest.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { backUpGuest, type BackupOrder } from './back-up-guest.ts';
 import { changeGuestOptions, type OptionChange } from './change-options.ts';
 import { createGuest, type NewGuest } from './create-guest.ts';

@@ -16,7 +16,7 @@ import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { activate } from '../../guests/storage.ts';
 import { changeDiscs } from '../../guests/vm/change-disc.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { checkVolumes } from './check-volumes.ts';
 import { checkOptions, nodeFacts } from './check-options.ts';
 import { editGuest, needWrites, refuseLocked } from './edit-file.ts';

@@ -7,7 +7,7 @@ import { guestPath, storagesOf, type GuestKind } from '../../guests/guest-files.
 import { allGuests } from '../../guests/guests.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
-import type { Node, TreeAccess } from '../../this-node/node.ts';
+import type { Node, TreeAccess } from '../../node/node.ts';
 import { checkOptions, nodeFacts } from './check-options.ts';
 import { needWrites, putNewGuest, startPresent } from './edit-file.ts';
 import { fillRoot, findTemplate } from './new-container.ts';

@@ -14,8 +14,8 @@ import { stopGuest } from '../../guests/start/stop-guest.ts';
 import { activate } from '../../guests/storage.ts';
 import { tell } from '../../guests/told-guests.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
-import { readOrNull, unless } from '../../this-node/tree/tree-files.ts';
+import type { Node } from '../../node/node.ts';
+import { readOrNull, unless } from '../../node/tree/tree-files.ts';
 import { runs } from './change-options.ts';
 import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
 

@@ -5,8 +5,8 @@ import { withLock, withoutLock } from '../../guests/old-locks.ts';
 import { nameOf, startGuest, whyReadOnly, type GuestPorts, type StartOptions } from '../../guests/start/start-guest.ts';
 import { tell } from '../../guests/told-guests.ts';
 import { processMark } from '../../os/process-state.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { errnoOf, makeFoldersAbove, readOrNull, toBase64, unless } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { errnoOf, makeFoldersAbove, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
 
 /**
  * Rejects with a sentence while the tree is read-only. Called first, because everything after it would have to be undone.

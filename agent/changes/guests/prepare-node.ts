@@ -4,7 +4,7 @@ import type { GuestNeeds } from '../../guests/needs.ts';
 import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import type { Say } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 
 export async function prepareNode(
   self: Node,

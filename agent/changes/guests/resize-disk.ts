@@ -14,7 +14,7 @@ import { pathsOf } from '../../guests/storage.ts';
 import { domainName } from '../../guests/vm/domain-xml.ts';
 import { virsh } from '../../guests/vm/virsh.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { runs } from './change-options.ts';
 import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
 import { isDiskSlot } from './new-disks.ts';

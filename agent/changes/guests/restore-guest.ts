@@ -13,8 +13,8 @@ import { findGuest, guestPath, storagesOf, type GuestFile, type GuestKind } from
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { activate } from '../../guests/storage.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
-import { makeFoldersAbove, toBase64 } from '../../this-node/tree/tree-files.ts';
+import type { Node } from '../../node/node.ts';
+import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
 import { runs } from './change-options.ts';
 import { isGuestNumber, nextNumber, type MadeGuest } from './create-guest.ts';
 import { needWrites, putNewGuest, refuseLocked, startPresent } from './edit-file.ts';

@@ -10,7 +10,7 @@ import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { ownCommand } from '../../os/program.ts';
 import { UNWATCHED } from '../../procedure.ts';
-import { readOrNull } from '../../this-node/tree/tree-files.ts';
+import { readOrNull } from '../../node/tree/tree-files.ts';
 
 /** Raised when an older agent would misread the file. */
 const FORMAT = 1;

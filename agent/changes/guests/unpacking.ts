@@ -2,7 +2,7 @@
 import type { Restored } from '../../guests/conf/unused-disks.ts';
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import type { Say } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import type { DiskPlace } from './new-disks.ts';
 
 export interface RestoreOrder {

@@ -14,10 +14,10 @@ import {
   readTreeConf,
   versionOf,
   waitForRunningVersion,
-} from '../../this-node/conf-write.ts';
+} from '../../node/conf-write.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { AddNodeRequest, KnownNodes } from './new-node.ts';
-import { authorOf, type Node } from '../../this-node/node.ts';
+import { authorOf, type Node } from '../../node/node.ts';
 import { knownNodes, refuseApart, withNodes } from './places.ts';
 import { Failure, fullSentence, Procedure, type Say, type Watcher, throwIfCancelled } from '../../procedure.ts';
 import { owedVotes } from './first-votes.ts';
@@ -26,9 +26,9 @@ import { FACTS, isOpen, joiningOf, type ConfRollout, type Rollout } from '../../
 import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
 import { newRollout, requestUndo, untilUndone } from '../../rollout/run-rollout.ts';
 import { beginRollout, endedRollouts, findRollout, lastRollout, RolloutOpen } from '../../rollout/store.ts';
-import { removeAll } from '../../this-node/tree/tree-files.ts';
+import { removeAll } from '../../node/tree/tree-files.ts';
 import { takeOut } from './take-out.ts';
-import { engineStatus, waitFor, whyNotWritable } from '../../this-node/wait-for.ts';
+import { engineStatus, waitFor, whyNotWritable } from '../../node/wait-for.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
 import { watchdogTerms, type WatchdogTerms } from '../../pacemaker/fencing/joining-node.ts';
 import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';

@@ -1,9 +1,9 @@
 /** Recognises a repeated `pvecm create` or `pvecm add`, so that scripts can run them again. */
 import type { EngineKind } from '../../os/engine-preference.ts';
-import { modelOf } from '../../this-node/conf-write.ts';
+import { modelOf } from '../../node/conf-write.ts';
 import type { LinkAddress } from './new-node.ts';
-import type { Node } from '../../this-node/node.ts';
-import { isExampleConf } from '../../this-node/packages/install.ts';
+import type { Node } from '../../node/node.ts';
+import { isExampleConf } from '../../node/packages/install.ts';
 
 /** The settings that the command asks for. A null, or a link that is left out, accepts any setting. */
 export interface WantedMembership {

@@ -4,8 +4,8 @@
  */
 import { guestFile, guestOfFile } from '../../firewall/conf/paths.ts';
 import { GUEST_FOLDERS } from '../../guests/guests.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { errnoOf, makeFolder } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { errnoOf, makeFolder } from '../../node/tree/tree-files.ts';
 
 export interface OwnFile {
   /** Relative to the mount. */

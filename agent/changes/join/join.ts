@@ -4,17 +4,17 @@ import { allowanceMs } from '../../engine/allowance.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import type { JoinTicket } from './add-node.ts';
 import { bringBelongings, readBelongings } from './belongings.ts';
-import { isEncrypted, modelOf } from '../../this-node/conf-write.ts';
+import { isEncrypted, modelOf } from '../../node/conf-write.ts';
 import { refuseForeign, refuseMembers } from '../create/create.ts';
-import { installCorosync, installStep } from '../../this-node/packages/install.ts';
-import type { Node } from '../../this-node/node.ts';
+import { installCorosync, installStep } from '../../node/packages/install.ts';
+import type { Node } from '../../node/node.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { fullSentence, type PlannedStep, Procedure, type Watcher } from '../../procedure.ts';
 import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
-import { introduce, trustSteps } from '../../this-node/ssh/introduce.ts';
-import { waitFor, type Look } from '../../this-node/wait-for.ts';
+import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
+import { waitFor, type Look } from '../../node/wait-for.ts';
 
 /** Real Corosync needs 3.8 s from a restart until all nodes are online (measured); the transfer of the tree comes on top. */
 const JOIN_DEADLINE_MS = 60_000;

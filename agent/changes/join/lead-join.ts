@@ -10,7 +10,7 @@ import { messageOf } from '../../result.ts';
 import type { JoinTicket } from './add-node.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { AddNodeRequest } from './new-node.ts';
-import type { Clock } from '../../this-node/node.ts';
+import type { Clock } from '../../node/node.ts';
 import { fullSentence, throwIfCancelled, type Check, type Step } from '../../procedure.ts';
 
 export interface JoiningHost {

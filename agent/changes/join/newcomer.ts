@@ -4,7 +4,7 @@
  */
 import { listedNodes } from '../../engine/settings.ts';
 import type { News } from '../../rollout/news/news.ts';
-import { COME_MS } from '../../this-node/join-note.ts';
+import { COME_MS } from '../../node/join-note.ts';
 import { SYNC_MS } from '../../rollout/joining.ts';
 import { isOpen, joiningOf, type Rollout } from '../../rollout/record.ts';
 import { timeLeft, type Instant, type StoredDeadline } from '../../os/stored-deadline.ts';

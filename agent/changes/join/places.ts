@@ -12,13 +12,13 @@ import {
 import { listedNodes } from '../../engine/settings.ts';
 import { agentVersion } from '../../os/program.ts';
 import { ok, type Result } from '../../result.ts';
-import { modelOf } from '../../this-node/conf-write.ts';
+import { modelOf } from '../../node/conf-write.ts';
 import { listed } from '../../conf/named-node.ts';
 import { placeFor, type AddNodeRequest, type KnownNodes, type NewPlace } from './new-node.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { REMOVED } from '../../rollout/news/removed-nodes.ts';
 import { allFacts } from '../../rollout/store.ts';
-import { namesIn } from '../../this-node/tree/tree-files.ts';
+import { namesIn } from '../../node/tree/tree-files.ts';
 
 /** Looks up what `placeFor` needs besides the file. */
 export async function knownNodes(node: Pick<Node, 'network' | 'tree'>, text: string): Promise<KnownNodes> {

@@ -3,15 +3,15 @@ import { messageOf } from '../../result.ts';
 import { formatRingId } from '../../totem/ids.ts';
 import type { AddNodeRequest, NewPlace } from './new-node.ts';
 import { type Cause, causeOf, type Check } from '../../procedure.ts';
-import { modelOf, readTreeConf } from '../../this-node/conf-write.ts';
+import { modelOf, readTreeConf } from '../../node/conf-write.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { toldBy } from '../../guests/told-guests.ts';
-import { isExampleConf } from '../../this-node/packages/install.ts';
-import type { Node } from '../../this-node/node.ts';
+import { isExampleConf } from '../../node/packages/install.ts';
+import type { Node } from '../../node/node.ts';
 import { knownNodes, whyApart, withNodes } from './places.ts';
-import { removedWords } from '../../this-node/left-cluster/left-cluster.ts';
+import { removedWords } from '../../node/left-cluster/left-cluster.ts';
 import { checkNodeName, isLoopback } from '../../conf/valid-names.ts';
-import { whyNotWritable } from '../../this-node/wait-for.ts';
+import { whyNotWritable } from '../../node/wait-for.ts';
 
 const TOTEM_PORT = 5405;
 

@@ -1,12 +1,12 @@
 /** Takes a node that has not joined out of corosync.conf. */
 import { fitDevice, raiseConfigVersion, removeNode } from '../../conf/index.ts';
 import { confStages } from '../edit-conf/apply.ts';
-import { ConfChanged, modelOf } from '../../this-node/conf-write.ts';
-import { authorOf, type Node } from '../../this-node/node.ts';
+import { ConfChanged, modelOf } from '../../node/conf-write.ts';
+import { authorOf, type Node } from '../../node/node.ts';
 import type { Say } from '../../procedure.ts';
 import { newRollout, untilEnded } from '../../rollout/run-rollout.ts';
 import { beginRollout, RolloutOpen } from '../../rollout/store.ts';
-import { engineStatus } from '../../this-node/wait-for.ts';
+import { engineStatus } from '../../node/wait-for.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
 
 /** Resolves to the version that every node runs afterwards, or to null when the node was not in the file. */

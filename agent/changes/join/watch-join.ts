@@ -5,11 +5,11 @@
 import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { isLiving } from '../../os/process-state.ts';
-import { TREE_CONF } from '../../this-node/conf-write.ts';
+import { TREE_CONF } from '../../node/conf-write.ts';
 import type { News } from '../../rollout/news/news.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { readOrNull } from '../../this-node/tree/tree-files.ts';
-import type { JoinDisk } from '../../this-node/join-note.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { readOrNull } from '../../node/tree/tree-files.ts';
+import type { JoinDisk } from '../../node/join-note.ts';
 import { lateBy, newcomersStep } from './newcomer.ts';
 import { lastRollout } from '../../rollout/store.ts';
 import type { Instant } from '../../os/stored-deadline.ts';

@@ -9,7 +9,7 @@ import { isInstalled, lookAtPacemaker, presentConfiguration, putIntoConfiguratio
 import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../pacemaker/written.ts';
 import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { moveEngine, planMove } from '../move-engine/move.ts';
 import type { HaOrder, HaPlan } from './ha-orders.ts';
 import { readNames, type KeptName } from './names.ts';

@@ -1,6 +1,6 @@
 /** High availability as the app calls it. */
 import type { Watcher } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { addToHa, planHa } from './add.ts';
 import type { HaApi } from './ha-orders.ts';
 import { removeFromHa } from './remove.ts';

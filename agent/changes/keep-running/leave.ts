@@ -4,7 +4,7 @@
 import { handOver } from '../../pacemaker/hand-over.ts';
 import { forgetNode, isInstalled, lookAtPacemaker, type Seen } from '../../pacemaker/pacemaker.ts';
 import type { Say } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { reachNodes } from './reach-nodes.ts';
 
 const look = async (): Promise<Seen | null> => (isInstalled() ? lookAtPacemaker().catch(() => null) : null);

@@ -17,9 +17,9 @@ import { SBD_FILE, watchdogSettings, type Sbd } from '../../pacemaker/fencing/sb
 import type { FencingTimes } from '../../pacemaker/fencing/times.ts';
 import { forgetCluster, isInstalled, lookAtPacemaker } from '../../pacemaker/pacemaker.ts';
 import { UNWATCHED, type Say } from '../../procedure.ts';
-import { installByApt } from '../../this-node/packages/apt-get.ts';
-import { installCorosync } from '../../this-node/packages/install.ts';
-import type { Node } from '../../this-node/node.ts';
+import { installByApt } from '../../node/packages/apt-get.ts';
+import { installCorosync } from '../../node/packages/install.ts';
+import type { Node } from '../../node/node.ts';
 import { lengthenWait } from './watchdog-wait.ts';
 
 export interface HaNodeFacts {

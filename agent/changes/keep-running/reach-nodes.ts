@@ -6,7 +6,7 @@ import { jsonLines } from '../../os/json-lines.ts';
 import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { nodePart, type HaNodePart } from './node-part.ts';
 
 /** The functions that another node may call on this one. */

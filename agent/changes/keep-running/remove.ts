@@ -8,7 +8,7 @@ import {
   storedHistory,
 } from '../../pacemaker/pacemaker.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { findResource } from './find-resource.ts';
 
 const FORGOTTEN_MS = 30_000;

@@ -3,7 +3,7 @@ import { findResource } from './find-resource.ts';
 import { nameOfResource, type Configuration, type Primitive } from '../../pacemaker/configuration.ts';
 import { lookAtPacemaker, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { pairXml, preferXml } from '../../pacemaker/written.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import type { HaRuleOrder } from './ha-orders.ts';
 import { removeRule } from './remove.ts';
 

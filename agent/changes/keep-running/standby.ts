@@ -3,7 +3,7 @@
  */
 import { handOver } from '../../pacemaker/hand-over.ts';
 import { lookAtPacemaker, setStandby } from '../../pacemaker/pacemaker.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 
 interface Standby {
   /** The name of any node. */

@@ -3,7 +3,7 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import type { HaState } from '../../pacemaker/ha-state.ts';
 import { isInstalled, lookAtPacemaker, setProperty, type Seen } from '../../pacemaker/pacemaker.ts';
 import { messageOf } from '../../result.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { checkEngine, checkFencing, checkVotes } from './plan.ts';
 
 const EMPTY = {

@@ -1,7 +1,7 @@
 /** Rewrites corosync.conf for the other engine. Pure. */
 import { bundledTransport, diagnose, isOldDialect, model, parse, rrpToKnet, setValue } from '../../conf/index.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { isEncrypted } from '../../this-node/conf-write.ts';
+import { isEncrypted } from '../../node/conf-write.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 
 export interface Expressed {

@@ -4,9 +4,9 @@
  * (rollout/news/).
  */
 import { messageOf } from '../../result.ts';
-import type { Clock } from '../../this-node/node.ts';
+import type { Clock } from '../../node/node.ts';
 import type { News } from '../../rollout/news/news.ts';
-import type { LeftCluster } from '../../this-node/left-cluster/left-cluster.ts';
+import type { LeftCluster } from '../../node/left-cluster/left-cluster.ts';
 
 /**
  * The node waits this long before it stops its engine: the others must first read that it leaves, and only this engine can tell

@@ -1,7 +1,7 @@
 /** `pvecm restore-tree`: gives a host that has left its cluster the tree from before it joined. */
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import { waitFor } from '../../this-node/wait-for.ts';
+import { waitFor } from '../../node/wait-for.ts';
 
 const START_MS = 20_000;
 

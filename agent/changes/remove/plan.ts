@@ -6,7 +6,7 @@ import { loweredVotes, mayGoOnElsewhere } from '../../rollout/harm-to-ring.ts';
 import { waitingEdits, waitingWarning } from '../edit-conf/waiting-edits.ts';
 import { planApply, type ApplyPlan, type Known } from '../edit-conf/plan.ts';
 import { leavingWarnings } from '../firewall/leaving-words.ts';
-import { modelOf } from '../../this-node/conf-write.ts';
+import { modelOf } from '../../node/conf-write.ts';
 import { quote } from '../../shell-word.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
 

@@ -4,11 +4,11 @@
  * do not run (pvecm manual: "If the command failed, because the remaining node in the cluster lost quorum").
  */
 import type { EngineStatus } from '../../engine/engine.ts';
-import { readTreeConf } from '../../this-node/conf-write.ts';
+import { readTreeConf } from '../../node/conf-write.ts';
 import { listed } from '../../conf/named-node.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import type { Say } from '../../procedure.ts';
-import { engineStatus } from '../../this-node/wait-for.ts';
+import { engineStatus } from '../../node/wait-for.ts';
 import type { RemovalPlan } from './plan.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';

@@ -3,17 +3,17 @@
  * others a new key, so that the removed node cannot return even if it is switched on. Every step may be repeated, and no
  * command has to keep running for it.
  */
-import { isEncrypted, readTreeConf } from '../../this-node/conf-write.ts';
+import { isEncrypted, readTreeConf } from '../../node/conf-write.ts';
 import { isKeyRefusedForSbd, newKeyRollout } from '../replace-key/replace-key.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes } from '../../engine/settings.ts';
 import { offerOf } from '../../conf/named-node.ts';
-import type { Clock, TreeAccess } from '../../this-node/node.ts';
+import type { Clock, TreeAccess } from '../../node/node.ts';
 import { FACTS } from '../../rollout/record.ts';
 import type { Look } from '../../rollout/follower.ts';
 import { beginRollout } from '../../rollout/store.ts';
-import { makeFolder, moveFolder, namesIn, removeAll } from '../../this-node/tree/tree-files.ts';
-import { forgetNodeKeys } from '../../this-node/ssh/node-keys.ts';
+import { makeFolder, moveFolder, namesIn, removeAll } from '../../node/tree/tree-files.ts';
+import { forgetNodeKeys } from '../../node/ssh/node-keys.ts';
 import { quote } from '../../shell-word.ts';
 import { forgetRemoved, removedNodes, writeRemoved, type RemovedNode } from '../../rollout/news/removed-nodes.ts';
 

@@ -8,9 +8,9 @@
  */
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { digestOfKey, fingerprint, type KeyDisk, type KeysOnDisk } from '../../this-node/key-files.ts';
-import { errnoOf } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { digestOfKey, fingerprint, type KeyDisk, type KeysOnDisk } from '../../node/key-files.ts';
+import { errnoOf } from '../../node/tree/tree-files.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
 import type { NodeFacts, Rollout, Stage } from '../../rollout/record.ts';
 import { keyFile, type KeyChange } from '../../rollout/kinds/key-change.ts';

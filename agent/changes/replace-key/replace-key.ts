@@ -4,18 +4,18 @@ import { changeableConf } from '../edit-conf/apply.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
 import { isRefusedForSbd } from '../../pacemaker/fencing/self-reset.ts';
-import { isEncrypted } from '../../this-node/conf-write.ts';
+import { isEncrypted } from '../../node/conf-write.ts';
 import { proofOf } from '../../rollout/news/exchange.ts';
 import { keepProof } from '../../rollout/news/former-keys.ts';
-import type { Node, TreeAccess } from '../../this-node/node.ts';
+import type { Node, TreeAccess } from '../../node/node.ts';
 import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
-import { digestOfKey, fingerprint } from '../../this-node/key-files.ts';
+import { digestOfKey, fingerprint } from '../../node/key-files.ts';
 import { FACTS, isOpen, type Rollout, type Stage } from '../../rollout/record.ts';
 import { KEY_FOLDER, keyFile } from '../../rollout/kinds/key-change.ts';
 import { newRollout, requestUndo, runRollout, untilUndone, type Begun } from '../../rollout/run-rollout.ts';
 import { allFacts, lastRollout, RolloutOpen } from '../../rollout/store.ts';
-import { errnoOf, makeFolder } from '../../this-node/tree/tree-files.ts';
-import { waitFor } from '../../this-node/wait-for.ts';
+import { errnoOf, makeFolder } from '../../node/tree/tree-files.ts';
+import { waitFor } from '../../node/wait-for.ts';
 
 export interface RekeyRequest {
   /** Names or ids of nodes that are away: they need the key by hand. */

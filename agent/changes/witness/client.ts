@@ -8,10 +8,10 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Services } from '../../os/services.ts';
 import { messageOf } from '../../result.ts';
-import type { Packages, TreeAccess } from '../../this-node/node.ts';
-import { installQdevice } from '../../this-node/packages/install.ts';
-import { forgetCertificates, importCertificates } from '../../this-node/witness/certificates.ts';
-import { readCredentials } from '../../this-node/witness/credentials.ts';
+import type { Packages, TreeAccess } from '../../node/node.ts';
+import { installQdevice } from '../../node/packages/install.ts';
+import { forgetCertificates, importCertificates } from '../../node/witness/certificates.ts';
+import { readCredentials } from '../../node/witness/credentials.ts';
 
 export interface WitnessClient {
   /**

@@ -14,7 +14,7 @@ import { DATABASE_FORMAT } from '../../pmxcfs/store/store.ts';
 import { GENERATION } from '../../replica/messages.ts';
 import { ROLLOUT_FORMAT } from '../../rollout/record.ts';
 import { AGENT_PROTOCOL } from '../../rpc/api.ts';
-import { TASK_FORMAT } from '../../this-node/task-log/task.ts';
+import { TASK_FORMAT } from '../../node/task-log/task.ts';
 import { PACKET_FORMAT } from '../../totem/packet.ts';
 import { LIMITS as TREE_LIMITS } from '../../tree/types.ts';
 import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER } from '../pmxcfs-program.ts';

@@ -3,8 +3,8 @@ import { CLUSTER_FILE, guestFile, guestOfFile, hostFile } from '../../firewall/c
 import type { GuestTexts } from '../../firewall/guests/plan.ts';
 import { isOpen } from '../../rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { namesIn, readOrNull } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';
 import { isHeld } from './held-files.ts';
 
 /** Null stands for a file that is removed. */

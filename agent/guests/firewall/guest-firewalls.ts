@@ -3,7 +3,7 @@ import { CLUSTER_FILE, guestFile } from '../../firewall/conf/index.ts';
 import { isGuestFirewallOn, planGuest, type GuestTexts } from '../../firewall/guests/plan.ts';
 import { guestRules } from '../../firewall/guests/card-chains.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
 import { readGuest } from '../conf/guest-conf.ts';
 import type { GuestFile } from '../guest-files.ts';
 import type { ToldRefusal } from '../told-guests.ts';

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { guestFile, guestOfFile } from '../../firewall/conf/index.ts';
 import { replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import type { Node, TreeAccess } from '../../this-node/node.ts';
-import { makeFoldersAbove, namesIn, readOrNull, toBase64, unless } from '../../this-node/tree/tree-files.ts';
+import type { Node, TreeAccess } from '../../node/node.ts';
+import { makeFoldersAbove, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
 import { allTold, type ToldRefusal } from '../told-guests.ts';
 import { digestOf } from './digest.ts';
 

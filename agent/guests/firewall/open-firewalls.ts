@@ -2,7 +2,7 @@
 import { networkOf } from '../../conf/index.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { networkAddresses } from '../../os/network-addresses.ts';
-import type { Node } from '../../this-node/node.ts';
+import type { Node } from '../../node/node.ts';
 import type { GuestRunner } from '../guest-runner.ts';
 import { withProcessLock } from '../process-lock.ts';
 import { protect, type FirewallHost } from './guest-firewalls.ts';

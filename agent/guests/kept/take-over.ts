@@ -5,7 +5,7 @@
  */
 import type { SeenState } from '../../pacemaker/monitor.ts';
 import { err, ok, type Result } from '../../result.ts';
-import { makeFoldersAbove, toBase64 } from '../../this-node/tree/tree-files.ts';
+import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
 import { changeGuest } from '../conf/guest-conf.ts';
 import { findGuest, guestPath, storagesOf, type GuestFile } from '../guest-files.ts';
 import { endMove } from '../move/end-move.ts';

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { bootId } from '../../os/boot-id.ts';
 import { messageOf } from '../../result.ts';
-import { makeFoldersAbove, toBase64 } from '../../this-node/tree/tree-files.ts';
+import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
 import { readGuest } from '../conf/guest-conf.ts';
 import { deleteArrival, deleteVolumes, removeIfEmpty } from '../deletion/delete.ts';
 import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';

@@ -5,7 +5,7 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
-import type { Clock } from '../../this-node/node.ts';
+import type { Clock } from '../../node/node.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
 import { attachedDisks, virsh, VIRSH_OPTIONS, type AttachedDisk } from '../vm/virsh.ts';

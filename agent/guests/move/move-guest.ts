@@ -6,7 +6,7 @@ import { statSync } from 'node:fs';
 import { bootId } from '../../os/boot-id.ts';
 import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
-import { toBase64 } from '../../this-node/tree/tree-files.ts';
+import { toBase64 } from '../../node/tree/tree-files.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { imageInfo } from '../disks/make-disk.ts';
 import { wantsFirewall } from '../firewall/guest-firewalls.ts';

@@ -3,8 +3,8 @@
  * end.
  */
 import * as z from 'zod/mini';
-import type { TreeAccess } from '../../this-node/node.ts';
-import { FOLDER, makeFolder, namesIn, readOrNull, toBase64, unless } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { FOLDER, makeFolder, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
 import type { GuestFile } from '../guest-files.ts';
 
 /** Raised when an older agent would misread a record. */

@@ -4,7 +4,7 @@
  */
 import type { NodeLayout } from '../../os/layout.ts';
 import { messageOf } from '../../result.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
 import { guestsOf, isOfGuests } from '../guests.ts';
 import { canRun } from '../programs.ts';
 

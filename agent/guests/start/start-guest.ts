@@ -1,7 +1,7 @@
 /** Starts a guest of this node, and makes sure that no other node runs it. */
-import { toBase64 } from '../../this-node/tree/tree-files.ts';
-import type { Clock, TreeAccess } from '../../this-node/node.ts';
-import type { TaskLog } from '../../this-node/task-log/record-task.ts';
+import { toBase64 } from '../../node/tree/tree-files.ts';
+import type { Clock, TreeAccess } from '../../node/node.ts';
+import type { TaskLog } from '../../node/task-log/record-task.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { isOn } from '../conf/properties.ts';
 import type { GuestFile, GuestKind } from '../guest-files.ts';

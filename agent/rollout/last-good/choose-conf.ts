@@ -13,7 +13,7 @@
  */
 import { model, parse, plannedChanges } from '../../conf/index.ts';
 import { couldBothHaveQuorum } from '../../quorum/two-quorums.ts';
-import type { ConfRecord, ProvenConf, RefusedConf } from '../../this-node/conf-record.ts';
+import type { ConfRecord, ProvenConf, RefusedConf } from '../../node/conf-record.ts';
 import { deadlineIn, timeLeft, type Instant } from '../../os/stored-deadline.ts';
 
 /** Why an engine cannot run with a file. */

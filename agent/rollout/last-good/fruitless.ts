@@ -8,7 +8,7 @@ import { model, parse } from '../../conf/index.ts';
 import { couldHaveQuorum } from '../../quorum/two-quorums.ts';
 import type { News } from '../news/news.ts';
 import { isConfirmed, mayReturnTo, olderThan, type Fault } from './choose-conf.ts';
-import type { ConfRecord } from '../../this-node/conf-record.ts';
+import type { ConfRecord } from '../../node/conf-record.ts';
 
 /** People who repair a network or start machines need minutes, in which a confirmed file must stay. */
 export const FRUITLESS_MS = 600_000;

@@ -5,10 +5,10 @@
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import { messageOf } from '../../result.ts';
-import { versionOf } from '../../this-node/conf-write.ts';
+import { versionOf } from '../../node/conf-write.ts';
 import type { News } from '../news/news.ts';
 import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.ts';
-import type { KeptRecord } from '../../this-node/conf-record.ts';
+import type { KeptRecord } from '../../node/conf-record.ts';
 import { fruitlessConf, whyReturn, type Fruitless } from './fruitless.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Calm } from '../../os/calm.ts';

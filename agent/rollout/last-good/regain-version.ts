@@ -5,9 +5,9 @@
  */
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
-import { versionOf } from '../../this-node/conf-write.ts';
+import { versionOf } from '../../node/conf-write.ts';
 import type { NodeFacts } from '../record.ts';
-import type { ConfRecord } from '../../this-node/conf-record.ts';
+import type { ConfRecord } from '../../node/conf-record.ts';
 import { withoutVersion } from './outdated-conf.ts';
 
 /** pmxcfs has installed the file of the tree by then, if it can be used. */

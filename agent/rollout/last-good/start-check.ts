@@ -11,8 +11,8 @@ import { clusterKeysOf } from '../../engine/totem/engine-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
-import { nodePackages } from '../../this-node/packages/node-packages.ts';
-import { ownEnvironment } from '../../this-node/own-environment.ts';
+import { nodePackages } from '../../node/packages/node-packages.ts';
+import { ownEnvironment } from '../../node/own-environment.ts';
 import type { Fault } from './choose-conf.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 

@@ -5,7 +5,7 @@ import type { NodeLayout } from '../../os/layout.ts';
 import { prioritizeSession } from '../../os/session-priority.ts';
 import { openTrial } from '../trial-disk.ts';
 import { faultWords, whyNotAgain } from './choose-conf.ts';
-import { readConfRecord, writeConfRecord } from '../../this-node/conf-record.ts';
+import { readConfRecord, writeConfRecord } from '../../node/conf-record.ts';
 import { prepareEngine } from './prepare-engine.ts';
 import { startFault } from './start-check.ts';
 import { instantOn } from '../../os/boot-id.ts';

@@ -2,8 +2,8 @@
  * The proofs of earlier cluster keys, in the part of the tree that only root reads. With them a node that has missed a new
  * key can still ask for news. A proof does not reveal its key.
  */
-import type { TreeAccess } from '../../this-node/node.ts';
-import { makeFolder, namesIn, readOrNull, toBase64 } from '../../this-node/tree/tree-files.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { makeFolder, namesIn, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import type { Proof } from './exchange.ts';
 
 const FOLDER = 'priv/ringmaster/former-keys';

@@ -4,9 +4,9 @@
  */
 import * as z from 'zod/mini';
 import { listedNodes } from '../../engine/settings.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
 import { FACTS, type Rollout } from '../record.ts';
-import { FOLDER, makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../this-node/tree/tree-files.ts';
+import { FOLDER, makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
 
 const record = z.object({
   nodeId: z.number(),

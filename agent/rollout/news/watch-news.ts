@@ -4,7 +4,7 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Calm } from '../../os/calm.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
 import { slowdownFor } from '../../totem/crowd.ts';
 import { mayReturn, readRemoved, removalAmong } from './removed-nodes.ts';
 import { endedRollouts, formerNames, lastRollout } from '../store.ts';

@@ -5,10 +5,10 @@
 import { randomUUID } from 'node:crypto';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import type { ConfAttempt } from '../../pmxcfs/checked-tree.ts';
-import { versionOf } from '../../this-node/conf-write.ts';
-import type { Clock, TreeAccess } from '../../this-node/node.ts';
+import { versionOf } from '../../node/conf-write.ts';
+import type { Clock, TreeAccess } from '../../node/node.ts';
 import { fileChange } from '../file-change.ts';
-import { TASK_FORMAT, type Task } from '../../this-node/task-log/task.ts';
+import { TASK_FORMAT, type Task } from '../../node/task-log/task.ts';
 
 export interface Writer {
   readonly author: string;

@@ -4,12 +4,12 @@
  */
 import type { regularly } from '../../os/regularly.ts';
 import { messageOf } from '../../result.ts';
-import type { TreeAccess } from '../../this-node/node.ts';
+import type { TreeAccess } from '../../node/node.ts';
 import { HISTORY, RECORD_FILE, TASKS } from '../record.ts';
 import { endedRollouts, lastRollout } from '../store.ts';
-import { FOLDER, errnoOf, makeFolder, namesIn, readOrNull, toBase64 } from '../../this-node/tree/tree-files.ts';
+import { FOLDER, errnoOf, makeFolder, namesIn, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { taskOfRollout } from './rollout-task.ts';
-import { isOver, latest, readTask, type Task } from '../../this-node/task-log/task.ts';
+import { isOver, latest, readTask, type Task } from '../../node/task-log/task.ts';
 import { idIn, nameAtEnd, nameByTime, oldestFirst } from '../record-names.ts';
 
 /** Tasks that stay in the tree: a node that was away takes them from there. */

@@ -4,10 +4,10 @@ import { preferredEngine } from '../../os/engine-preference.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { isLiving, processMark } from '../../os/process-state.ts';
 import type { ConfAttempt } from '../../pmxcfs/checked-tree.ts';
-import { nodeClock } from '../../this-node/clock.ts';
+import { nodeClock } from '../../node/clock.ts';
 import { noteRefusedEdit } from './hand-edit.ts';
 import { keepTasks, type TaskKeeper, type TaskKeeperPorts } from './keep-tasks.ts';
-import { appendTo, readTasks, sizeOfTasks, taskFolder } from '../../this-node/task-log/task-files.ts';
+import { appendTo, readTasks, sizeOfTasks, taskFolder } from '../../node/task-log/task-files.ts';
 
 export interface OpenTasks extends TaskKeeper {
   /** A program on this node has written corosync.conf, or tried to. */

@@ -7,7 +7,7 @@ import { SEVERITIES } from '../../../agent/health/finding.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import { z } from 'zod';
 import { readReport, type HostReport } from '../../../agent/probe/report.ts';
-import { parseTask } from '../../../agent/this-node/task-log/task.ts';
+import { parseTask } from '../../../agent/node/task-log/task.ts';
 import type { EventEntry, GuestMaterial, GuestReport, NodeReport, Step, Task } from '../../../agent/rpc/api.ts';
 import { words } from '../../words/index.ts';
 

@@ -9,7 +9,7 @@ import {
   type Candidate,
   type Fault,
 } from '../../../agent/rollout/last-good/choose-conf.ts';
-import type { ConfRecord } from '../../../agent/this-node/conf-record.ts';
+import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import { LastGood } from '../../../agent/rollout/last-good/keep-last-good.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';

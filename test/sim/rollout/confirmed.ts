@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { isConfirmed } from '../../../agent/rollout/last-good/choose-conf.ts';
-import { versionOf } from '../../../agent/this-node/conf-write.ts';
+import { versionOf } from '../../../agent/node/conf-write.ts';
 import type { RolloutCluster } from './cluster.ts';
 import type { Machine } from './machine.ts';
 import { BY_HAND } from './by-hand.ts';

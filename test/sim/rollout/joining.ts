@@ -1,9 +1,9 @@
 /** Simulates how a host joins, with the production code that decides whether it stays. */
 import { addNode, raiseConfigVersion, removeNode } from '../../../agent/conf/index.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { ConfRecord } from '../../../agent/this-node/conf-record.ts';
-import type { TreeAccess } from '../../../agent/this-node/node.ts';
-import { COME_MS } from '../../../agent/this-node/join-note.ts';
+import type { ConfRecord } from '../../../agent/node/conf-record.ts';
+import type { TreeAccess } from '../../../agent/node/node.ts';
+import { COME_MS } from '../../../agent/node/join-note.ts';
 import { lateBy, newcomersStep, type JoinUnderWay } from '../../../agent/changes/join/newcomer.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import { heardBy } from './leaving.ts';

@@ -1,6 +1,6 @@
 /** Simulates the key files of a node. */
 import { createHash } from 'node:crypto';
-import type { KeyDisk } from '../../../agent/this-node/key-files.ts';
+import type { KeyDisk } from '../../../agent/node/key-files.ts';
 
 interface Keys {
   sealing: string | null;

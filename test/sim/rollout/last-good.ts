@@ -12,7 +12,7 @@ import {
   type Candidate,
   type Fault,
 } from '../../../agent/rollout/last-good/choose-conf.ts';
-import type { ConfRecord } from '../../../agent/this-node/conf-record.ts';
+import type { ConfRecord } from '../../../agent/node/conf-record.ts';
 import { LastGood } from '../../../agent/rollout/last-good/keep-last-good.ts';
 import type { News } from '../../../agent/rollout/news/news.ts';
 import type { ConfPartPorts } from '../../../agent/changes/edit-conf/conf-ports.ts';

@@ -4,7 +4,7 @@ import { ConfPart } from '../../../agent/changes/edit-conf/conf-part.ts';
 import { Dissolution } from '../../../agent/changes/remove/dissolution.ts';
 import { KeyPart } from '../../../agent/changes/replace-key/key-part.ts';
 import { Follower } from '../../../agent/rollout/follower.ts';
-import type { Clock } from '../../../agent/this-node/node.ts';
+import type { Clock } from '../../../agent/node/node.ts';
 import { askWhenAlone } from './addresses.ts';
 import { watchJoin, noteTold } from './joining.ts';
 import { digest, keysOf } from './keys.ts';

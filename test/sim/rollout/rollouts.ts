@@ -8,7 +8,7 @@ import { planAddresses } from '../../../agent/changes/addresses-and-names/addres
 import { rolloutOf, type LiveOrder } from '../../../agent/changes/addresses-and-names/carry-out.ts';
 import { planNames } from '../../../agent/changes/addresses-and-names/names.ts';
 import { messageOf } from '../../../agent/result.ts';
-import type { Node } from '../../../agent/this-node/node.ts';
+import type { Node } from '../../../agent/node/node.ts';
 import { DEPART } from '../../../agent/changes/remove/remove-node.ts';
 import { Procedure } from '../../../agent/procedure.ts';
 import { isOfConf, type Rollout } from '../../../agent/rollout/record.ts';
@@ -17,7 +17,7 @@ import { keyFile, KEY_FOLDER } from '../../../agent/rollout/kinds/key-change.ts'
 import { newRollout, runRollout, stepOf } from '../../../agent/rollout/run-rollout.ts';
 import { beginRollout } from '../../../agent/rollout/store.ts';
 import { joinStages, newcomersConf } from '../../../agent/rollout/joining.ts';
-import { makeFolder } from '../../../agent/this-node/tree/tree-files.ts';
+import { makeFolder } from '../../../agent/node/tree/tree-files.ts';
 import { filesOfJoin, takeTicket } from './joining.ts';
 import { keptText } from './last-good.ts';
 import { RolloutCluster, type WatchedOptions } from './cluster.ts';
