@@ -144,7 +144,7 @@ const config: Linter.Config[] = [
     files: [
       'agent/changes/guests/**',
       'agent/guests/{backup,conf,disks}/**',
-      'agent/guests/move/{arrival,end-move,move-guest}.ts',
+      'agent/guests/migration/{arrival,end-migration,migrate-guest}.ts',
     ],
     // It removes the folder of its own socket.
     ignores: ['agent/guests/disks/write-image.ts'],

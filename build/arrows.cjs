@@ -89,14 +89,14 @@ module.exports = {
           '^agent/probe/(checks|plan|report|result)\\.ts$',
           // The app keeps tasks of hosts without our agent in the same format.
           '^agent/node/task-log/(task|task-files)\\.ts$',
-          '^agent/engine/(allowance|engine|kept-settings|read-back)\\.ts$',
+          '^agent/engine/(allowance|engine|startup-settings|read-back)\\.ts$',
           '^agent/pmxcfs/control\\.ts$',
           // The app saves its settings as the agent saves its files.
           '^agent/os/durable-file\\.ts$',
           // The app runs programs and waits as the agent does.
           '^agent/os/(run-program|wait)\\.ts$',
           // The app reads Pacemaker on hosts without our agent too.
-          '^agent/pacemaker/(configuration|monitor|fencing/(newcomer|quorum-risk|sbd|self-reset|times))\\.ts$',
+          '^agent/pacemaker/(configuration|monitor|fencing/(newcomer|quorum-risk|sbd|self-fencing|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
           '^agent/guests/own-storages\\.ts$',
           // The schemas of what a node reports.

@@ -20,7 +20,7 @@ import {
   rememberPlace,
   storeSoon,
   tellTrouble,
-} from './manners.ts';
+} from './window.ts';
 import { editItemsOf, menuOf } from './menu.ts';
 import {
   CHANNEL,

@@ -9,7 +9,7 @@ import type { EngineStatus, ReloadReport } from '../engine/engine.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import type { SwitchableEngine } from '../engine/switchable-engine.ts';
 import { witnessKeyFile } from '../engine/witness/wire.ts';
-import { Calm } from '../os/calm.ts';
+import { Calm } from '../os/idle.ts';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import { preferEngine, preferredEngine, type EngineKind } from '../os/engine-preference.ts';
 import { hostNameOf } from '../os/host-name.ts';
@@ -45,7 +45,7 @@ import type { ConfPartPorts } from './edit-conf/conf-ports.ts';
 import { Follower } from '../rollout/follower.ts';
 import { Dissolution } from './remove/dissolution.ts';
 import { joinDisk } from '../node/join-note.ts';
-import { keepingVotes } from '../rollout/kept-votes.ts';
+import { keepingVotes } from '../rollout/expected-votes.ts';
 import { digestOfKey, keyDisk, newAuthkey } from '../node/key-files.ts';
 import { KeyPart } from './replace-key/key-part.ts';
 import { FOLDER } from '../node/tree/tree-files.ts';
@@ -61,7 +61,7 @@ import type { Instant } from '../os/stored-deadline.ts';
 const ASK_MS = 1_000;
 
 export interface OpenFollower {
-  /** For jobs that need not run often while nothing happens on this node (os/calm.ts). */
+  /** For jobs that need not run often while nothing happens on this node (os/idle.ts). */
   readonly regularly: Calm['regularly'];
   /** The tree's corosync.conf may have changed. */
   confChanged(): void;

@@ -1,7 +1,7 @@
 /** The commands of qm and pct that start, stop and move guests. */
 import { Option, type Command } from 'commander';
 import type { GuestFile, GuestKind } from '../guests/guest-files.ts';
-import { moveAsAsked, startAsAsked, stopAsAsked } from '../guests/kept/as-asked.ts';
+import { moveAsAsked, startAsAsked, stopAsAsked } from '../guests/ha/ha-aware.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
 import { flag, notes, type GuestContext } from './guest-context.ts';
 import { localGuests, skipLock, vmidArgument, type LockOption } from './guest-reading.ts';

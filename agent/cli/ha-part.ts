@@ -3,8 +3,8 @@
  * standard input and output.
  */
 import { createBirpc } from 'birpc';
-import { nodePart } from '../changes/keep-running/node-part.ts';
-import type { HaLeader } from '../changes/keep-running/reach-nodes.ts';
+import { nodePart } from '../changes/ha/node-part.ts';
+import type { HaLeader } from '../changes/ha/reach-nodes.ts';
 import { jsonLines } from '../os/json-lines.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { openContext } from './pvecm-context.ts';

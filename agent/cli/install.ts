@@ -21,7 +21,7 @@ import { connectSocket } from '../os/socket-client.ts';
 import type { SupervisorControl } from '../os/supervisor-control.ts';
 import { preferredEngine } from '../os/engine-preference.ts';
 import { eventLog } from '../os/event-log.ts';
-import { whyForeign } from '../os/look.ts';
+import { whyForeign } from '../os/check-owner.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { until } from '../os/wait.ts';
 import { messageOf } from '../result.ts';

@@ -28,7 +28,7 @@ const commands: Readonly<Record<string, () => Promise<Command>>> = {
   guests: () => import('./guests.ts'),
   'receive-guest': () => import('./receive-guest.ts'),
   'firewall-rules': () => import('./firewall-rules.ts'),
-  'kept-guest': () => import('./kept-guest.ts'),
+  'kept-guest': () => import('./ha-guest.ts'),
   'ha-part': () => import('./ha-part.ts'),
   install: () => import('./install.ts'),
   uninstall: () => import('./uninstall.ts'),

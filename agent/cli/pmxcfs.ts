@@ -50,7 +50,7 @@ import type { FileSystemControl } from '../pmxcfs/control.ts';
 import { MountRefused, PmxcfsProcess } from '../pmxcfs/pmxcfs-process.ts';
 import { StoreDamaged, StoreHeld } from '../pmxcfs/store/store.ts';
 import { takeOverDatabase, unusedDatabase, unusedWords } from '../pmxcfs/store/take-over.ts';
-import { whyForeign } from '../os/look.ts';
+import { whyForeign } from '../os/check-owner.ts';
 import { DATABASE } from '../pmxcfs/store/backups.ts';
 import { holdNothing, holdWithQuorum } from '../guests/firewall/held-files.ts';
 import type { NodeLayout } from '../os/layout.ts';

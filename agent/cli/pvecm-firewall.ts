@@ -6,7 +6,7 @@ import { answerReach } from '../changes/firewall/answer-reach.ts';
 import { confirmFirewall, startFirewall, undoFirewall } from '../changes/firewall/apply.ts';
 import { sshdPorts } from '../changes/firewall/find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from '../changes/firewall/firewall-part.ts';
-import { keptFirewall, type FirewallTrial } from '../changes/firewall/kept-rules.ts';
+import { keptFirewall, type FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { planOfNode } from '../changes/firewall/plan-of-node.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';

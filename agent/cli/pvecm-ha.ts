@@ -1,19 +1,19 @@
 /** `pvecm ha`: keeps guests and services running when their node fails. */
 import type { Command } from 'commander';
-import { addToHa, planHa } from '../changes/keep-running/add.ts';
-import type { HaPlan, HaRuleOrder } from '../changes/keep-running/ha-orders.ts';
-import { removeFromHa } from '../changes/keep-running/remove.ts';
-import { setHaRule } from '../changes/keep-running/rules.ts';
-import { standbyHa } from '../changes/keep-running/standby.ts';
-import { haState, pauseHa } from '../changes/keep-running/state.ts';
-import { readFencing } from '../changes/keep-running/typed-fencing.ts';
+import { addToHa, planHa } from '../changes/ha/add.ts';
+import type { HaPlan, HaRuleOrder } from '../changes/ha/ha-requests.ts';
+import { removeFromHa } from '../changes/ha/remove.ts';
+import { setHaRule } from '../changes/ha/rules.ts';
+import { standbyHa } from '../changes/ha/standby.ts';
+import { haState, pauseHa } from '../changes/ha/state.ts';
+import { readFencing } from '../changes/ha/typed-fencing.ts';
 import { authorOf } from '../node/node.ts';
 import { haText } from './ha-output.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { formatChecks, formatSteps } from './pvecm-output.ts';
 import { askPassword } from './terminal.ts';
 import { ownSbd } from '../pacemaker/fencing/own-sbd.ts';
-import { cannotBeDisarmed, isArmed } from '../pacemaker/fencing/self-reset.ts';
+import { cannotBeDisarmed, isArmed } from '../pacemaker/fencing/self-fencing.ts';
 
 interface AddOptions extends JsonOption {
   readonly plan?: boolean;

@@ -4,7 +4,7 @@ import { guestFiles, storagesOf } from '../guests/guest-files.ts';
 import { ownStorages } from '../guests/own-storages.ts';
 import { settingsOf } from '../guests/report-guests.ts';
 import { runProgram } from '../os/run-program.ts';
-import { toldBy } from '../guests/told-guests.ts';
+import { toldBy } from '../guests/published-guests.ts';
 import { stopFacts, type ListedGuest } from '../may-stop/collect.ts';
 import type { StopFacts } from '../may-stop/facts.ts';
 import { forecastScript, readForecast } from '../may-stop/forecast.ts';

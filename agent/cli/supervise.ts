@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createBirpc } from 'birpc';
 import { deviceOf } from '../conf/index.ts';
-import { beforeShutdown } from '../guests/kept/before-shutdown.ts';
+import { beforeShutdown } from '../guests/ha/before-shutdown.ts';
 import { putBackOverdue } from '../rollout/trial-disk.ts';
 import { agentVersion, ownCommand } from '../os/program.ts';
 import { joinWithoutVersion } from '../rollout/last-good/outdated-conf.ts';

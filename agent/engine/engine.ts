@@ -5,7 +5,7 @@
 import type { QuorumStatus as CountedVotes } from '../quorum/quorum.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
-import type { KeptSettings } from './kept-settings.ts';
+import type { KeptSettings } from './startup-settings.ts';
 
 export type Unsubscribe = () => void;
 

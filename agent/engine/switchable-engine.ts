@@ -13,7 +13,7 @@ import {
   type View,
 } from './engine.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
-import type { KeptSettings } from './kept-settings.ts';
+import type { KeptSettings } from './startup-settings.ts';
 import { Listeners } from './listeners.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
 

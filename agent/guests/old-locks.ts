@@ -1,5 +1,5 @@
 /**
- * Removes the `lock:` lines of operations that were interrupted. Each operation writes its process into told-guests.ts before
+ * Removes the `lock:` lines of operations that were interrupted. Each operation writes its process into published-guests.ts before
  * it locks a guest. A lock that a person has set has no such entry, and stays.
  */
 import { isLiving } from '../os/process-state.ts';
@@ -7,7 +7,7 @@ import { toBase64 } from '../node/tree/tree-files.ts';
 import { changeGuest } from './conf/guest-conf.ts';
 import { guestFiles } from './guest-files.ts';
 import { nameOf, type GuestPorts } from './start/start-guest.ts';
-import { tell, toldBy, type ToldGuests, type ToldLock } from './told-guests.ts';
+import { tell, toldBy, type ToldGuests, type ToldLock } from './published-guests.ts';
 
 type Change = (present: ToldGuests) => ToldGuests;
 

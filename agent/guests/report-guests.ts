@@ -11,7 +11,7 @@ import type { GuestRunner, GuestUsage, LocalGuest } from './guest-runner.ts';
 import { ownStorages } from './own-storages.ts';
 import type { GuestReport } from './report-schemas.ts';
 import type { GuestPorts } from './start/start-guest.ts';
-import { allTold, type ToldGuest } from './told-guests.ts';
+import { allTold, type ToldGuest } from './published-guests.ts';
 
 type Settings = Pick<
   GuestReport,

@@ -1,7 +1,7 @@
 /** Puts the facts for the answer together. The app and `pvecm may-stop` both call it. Pure. */
 import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
 import type { StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
-import { withKeptGuests } from './kept-guests.ts';
+import { withKeptGuests } from './ha-guests.ts';
 
 export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory'> {
   readonly ownStorages?: readonly string[] | undefined;

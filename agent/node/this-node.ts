@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { eventLog } from '../os/event-log.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { loginOf } from '../os/login.ts';
-import { whyForeign } from '../os/look.ts';
+import { whyForeign } from '../os/check-owner.ts';
 import { openServices } from '../os/services.ts';
 import { nodeClock } from './clock.ts';
 import { newAuthkey } from './key-files.ts';

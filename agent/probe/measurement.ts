@@ -9,7 +9,7 @@ import { decodePacket, encodePacket, invitationTo, isComing, isInvitation, type 
 import { lastsMs, packetsBy, packetsOf, pathsFrom, type ProbeHost, type ProbePlan } from './plan.ts';
 import type { HostFacts, HostReport } from './report.ts';
 import { RoundTrips } from './round-trips.ts';
-import { ToldReports } from './told-reports.ts';
+import { ToldReports } from './published-reports.ts';
 
 /** Milliseconds between packets that are not counted. They find the others and carry reports. */
 const HELLO_MS = 100;

@@ -4,7 +4,7 @@
  * be rolled back.
  */
 import type { EngineStatus } from '../engine/engine.ts';
-import { CALM_LOOK_MS, type Calm } from '../os/calm.ts';
+import { CALM_LOOK_MS, type Calm } from '../os/idle.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
 import { messageOf } from '../result.ts';
 import type { Clock, TreeAccess } from '../node/node.ts';

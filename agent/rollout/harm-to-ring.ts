@@ -7,7 +7,7 @@ import { listed, nameOrId } from '../conf/named-node.ts';
 export interface HarmOptions {
   /** Nodes that the file adds and that start as soon as it runs: they count as present. */
   readonly joining: readonly number[];
-  /** The nodes have our agent: expected votes hold over a reload there (rollout/kept-votes.ts), and it has our pvecm. */
+  /** The nodes have our agent: expected votes hold over a reload there (rollout/expected-votes.ts), and it has our pvecm. */
   readonly isOurs: boolean;
   /** Engines restart with this change, and forget the votes that "pvecm expected" has set. */
   readonly restarts: boolean;

@@ -151,7 +151,7 @@ const facts = z.object({
   disk: z.nullable(version),
   /** config_version that its engine runs. */
   running: z.nullable(z.number()),
-  /** Settings that its Corosync keeps until it restarts, whatever corosync.conf says since (engine/kept-settings.ts). */
+  /** Settings that its Corosync keeps until it restarts, whatever corosync.conf says since (engine/startup-settings.ts). */
   kept: z.optional(z.record(z.string(), z.nullable(z.string()))),
   /** The corosync.conf with this digest is not installed on this node, because of this fault. */
   verdict: z.optional(

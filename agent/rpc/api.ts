@@ -40,7 +40,7 @@ import type {
   ReachAnswer,
   ReachQuestion,
 } from '../changes/firewall/state.ts';
-import type { HaApi } from '../changes/keep-running/ha-orders.ts';
+import type { HaApi } from '../changes/ha/ha-requests.ts';
 import type { Task, TaskQuery } from '../node/task-log/task.ts';
 import type { ServiceState } from '../os/supervisor-control.ts';
 
@@ -69,7 +69,7 @@ export type { GuestReport } from '../guests/report-schemas.ts';
 export type { FoundStorage, FoundVolume, GuestMaterial } from '../guests/report-schemas.ts';
 export type { GuestOrder } from '../changes/guests/carry-out.ts';
 export type * from '../changes/firewall/state.ts';
-export type { FenceOrder, HaApi, HaOrder, HaPlan, HaRuleOrder } from '../changes/keep-running/ha-orders.ts';
+export type { FenceOrder, HaApi, HaOrder, HaPlan, HaRuleOrder } from '../changes/ha/ha-requests.ts';
 export type * from '../pacemaker/ha-state.ts';
 export type { WitnessPlan } from '../changes/witness/set-up.ts';
 

@@ -1,7 +1,7 @@
 /** Composes a node's report from its services, its engine and its file system. */
 import { createHash } from 'node:crypto';
 import { openApply } from '../changes/edit-conf/apply.ts';
-import type { FirewallTrial } from '../changes/firewall/kept-rules.ts';
+import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
 import { messageOf } from '../result.ts';
 import { modelOf, versionOf } from '../node/conf-write.ts';

@@ -8,7 +8,7 @@ import { guests } from './guests.ts';
 import { health } from './health.ts';
 import { hosts } from './hosts.ts';
 import { inputs } from './inputs.ts';
-import { keepRunning } from './keep-running.ts';
+import { keepRunning } from './ha.ts';
 import { operations } from './operations.ts';
 import { results } from './results.ts';
 import { upgrade } from './upgrade.ts';

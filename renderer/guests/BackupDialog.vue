@@ -13,7 +13,7 @@ import { texts } from '../words/texts/guests.ts';
 import { namesOf, runs } from './guest-facts.ts';
 import { storagesFor } from './images.ts';
 import { useMaterial } from './material.ts';
-import { useOrder } from './order.ts';
+import { useOrder } from './request.ts';
 
 const { clusterId, guests } = defineProps<{ clusterId: string; guests: readonly GuestView[] }>();
 const emit = defineEmits<{ close: [] }>();

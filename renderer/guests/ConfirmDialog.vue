@@ -8,7 +8,7 @@ import TextField from '../ui/TextField.vue';
 import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/guests.ts';
 import { namesOf } from './guest-facts.ts';
-import { useOrder } from './order.ts';
+import { useOrder } from './request.ts';
 
 /** Asks before guests end, or are destroyed. */
 const { change, clusterId, guests } = defineProps<{

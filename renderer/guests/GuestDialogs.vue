@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import BackupDialog from './BackupDialog.vue';
 import ConfirmDialog from './ConfirmDialog.vue';
-import MoveDialog from './MoveDialog.vue';
+import MoveDialog from './MigrateDialog.vue';
 import OptionsDialog from './OptionsDialog.vue';
 import RestoreDialog from './RestoreDialog.vue';
 import CreateGuestDialog from './create/CreateGuestDialog.vue';

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { ArchiveRestore, Group, HeartPulse, Monitor, MonitorOff, Plus, SearchX, ServerCrash } from '@lucide/vue';
 import { computed, ref, watch } from 'vue';
-import HaPage from '../keep-running/HaPage.vue';
+import HaPage from '../ha/HaPage.vue';
 import { goTo, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
@@ -16,7 +16,7 @@ import Views from '../ui/Views.vue';
 import { count } from '../words/time.ts';
 import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/guests.ts';
-import { texts as haTexts } from '../words/texts/keep-running.ts';
+import { texts as haTexts } from '../words/texts/ha.ts';
 import GuestPage from './GuestPage.vue';
 import GuestTable from './GuestTable.vue';
 import SelectionBar from './SelectionBar.vue';

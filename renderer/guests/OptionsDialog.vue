@@ -10,7 +10,7 @@ import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/guests.ts';
 import { changedOptions, formOf } from './changed-options.ts';
 import { nameOf, runs } from './guest-facts.ts';
-import { useOrder } from './order.ts';
+import { useOrder } from './request.ts';
 import { nameProblem, numberProblem } from './typed.ts';
 
 const { clusterId, guest } = defineProps<{ clusterId: string; guest: GuestView }>();

@@ -16,7 +16,7 @@ import { useGuests } from './guests.ts';
 import { fileOf, volumesOf } from './images.ts';
 import { useMaterial } from './material.ts';
 import { nodesByRoom } from './node-room.ts';
-import { useOrder } from './order.ts';
+import { useOrder } from './request.ts';
 
 const { clusterId } = defineProps<{ clusterId: string }>();
 const emit = defineEmits<{ close: [] }>();

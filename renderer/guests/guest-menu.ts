@@ -23,7 +23,7 @@ import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { count } from '../words/time.ts';
 import { texts } from '../words/texts/guests.ts';
-import { texts as haTexts } from '../words/texts/keep-running.ts';
+import { texts as haTexts } from '../words/texts/ha.ts';
 import { nameOf, namesOf, runs } from './guest-facts.ts';
 
 export function startGuests(clusterId: string, guests: readonly GuestView[]): Promise<boolean> {

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import type { StopKind } from '../../agent/may-stop/facts.ts';
-import MoveAway from '../guests/MoveAway.vue';
+import MoveAway from '../guests/MigrateAway.vue';
 import FindingList from '../health/FindingList.vue';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';

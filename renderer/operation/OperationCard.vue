@@ -16,7 +16,7 @@ import Loading from '../ui/Loading.vue';
 import WitnessOffer from '../witness/WitnessOffer.vue';
 import { clockTime, count, duration } from '../words/time.ts';
 import { useDrawer } from './drawer.ts';
-import { mendsOf } from './mends.ts';
+import { mendsOf } from './remedies.ts';
 import OperationIcon from './OperationIcon.vue';
 import { runbook } from './runbook.ts';
 import { shownSteps } from './steps.ts';

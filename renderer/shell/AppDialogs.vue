@@ -2,7 +2,7 @@
 import AddressesDialog from '../addresses/AddressesDialog.vue';
 import RenameDialog from '../addresses/RenameDialog.vue';
 import GuestDialogs from '../guests/GuestDialogs.vue';
-import HaDialogs from '../keep-running/HaDialogs.vue';
+import HaDialogs from '../ha/HaDialogs.vue';
 import HostDialog from '../hosts/HostDialog.vue';
 import ImportHostsDialog from '../hosts/ImportHostsDialog.vue';
 import RemoveHostDialog from '../hosts/RemoveHostDialog.vue';
@@ -12,7 +12,7 @@ import JoinDialog from '../join/JoinDialog.vue';
 import MarkDialog from '../marks/MarkDialog.vue';
 import MayStopDialog from '../may-stop/MayStopDialog.vue';
 import DissolveDialog from '../topology/DissolveDialog.vue';
-import MaintenanceDialog from '../topology/MaintenanceDialog.vue';
+import MaintenanceDialog from '../topology/StandbyDialog.vue';
 import MoveEngineDialog from '../topology/MoveEngineDialog.vue';
 import RemoveNodeDialog from '../topology/RemoveNodeDialog.vue';
 import RestartEngineDialog from '../topology/RestartEngineDialog.vue';

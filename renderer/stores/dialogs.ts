@@ -3,7 +3,7 @@ import { defineStore } from 'pinia';
 import { shallowRef } from 'vue';
 import type { EngineKind } from '../../electron/host/api.ts';
 import type { GuestQuestion } from '../guests/questions.ts';
-import type { HaQuestion } from '../keep-running/questions.ts';
+import type { HaQuestion } from '../ha/questions.ts';
 import type { HostForm } from '../hosts/host-form.ts';
 
 type OpenDialog =

@@ -8,7 +8,7 @@ import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import MayStop from '../may-stop/MayStop.vue';
 import { useGuests } from '../guests/guests.ts';
-import { lastSpread } from '../guests/moving-away.ts';
+import { lastSpread } from '../guests/migrating-away.ts';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
 import { everywhere } from '../words/texts/everywhere.ts';

@@ -6,7 +6,7 @@ import { engineOfPmxcfs, type PmxcfsEngine } from '../../agent/cli/pmxcfs-engine
 import { CS, csError, loadCorosync, type Corosync } from '../../agent/engine/corosync/libraries.ts';
 import { preferredEngine } from '../../agent/os/engine-preference.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
-import { takeOrders } from '../node/engine-orders.ts';
+import { takeOrders } from '../node/engine-requests.ts';
 
 export type PeerOrder =
   /** Resolves when the group has this many members. */

@@ -5,7 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import { whyNotInTurn } from './engine-turns.ts';
 import { until } from './lab-nodes.ts';
-import { MovingCluster, NODES } from './moving.ts';
+import { MovingCluster, NODES } from './engine-move-cluster.ts';
 
 export function addressSuite(engine: EngineKind, skip: string | false): void {
   describe(`the addresses of a cluster on ${engine}`, { skip: skip || whyNotInTurn('addresses', engine) }, () => {

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { preferEngine, type EngineKind } from '../../agent/os/engine-preference.ts';
 import { nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';
-import type { Answer, NumberedOrder } from './engine-orders.ts';
+import type { Answer, NumberedOrder } from './engine-requests.ts';
 import type { Host } from './namespaces.ts';
 
 /** Milliseconds until an order must be carried out, on a machine that is busy with other tests. */
@@ -28,7 +28,7 @@ export interface EngineOptions {
   readonly engine: EngineKind;
   /** The folder of the node's files. */
   readonly root: string;
-  /** The file of the program that uses the engine. It takes the orders of engine-orders.ts. */
+  /** The file of the program that uses the engine. It takes the orders of engine-requests.ts. */
   readonly program: string;
   /** Arguments of Node for that program. */
   readonly nodeArguments?: readonly string[];

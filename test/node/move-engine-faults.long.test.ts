@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
-import { MovingCluster, NODES } from './moving.ts';
+import { MovingCluster, NODES } from './engine-move-cluster.ts';
 
 describe('a change of the engine', { skip: whyNoCorosyncLab }, () => {
   const lab = new MovingCluster();

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
-import { MovingCluster, NODES } from './moving.ts';
+import { MovingCluster, NODES } from './engine-move-cluster.ts';
 
 describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
   const lab = new MovingCluster();

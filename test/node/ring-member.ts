@@ -3,7 +3,7 @@ import { engineOfPmxcfs } from '../../agent/cli/pmxcfs-engine.ts';
 import type { EngineStatus, Group, View } from '../../agent/engine/engine.ts';
 import type { ServiceVerb } from '../../agent/os/engine-in-pmxcfs.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
-import { takeOrders } from './engine-orders.ts';
+import { takeOrders } from './engine-requests.ts';
 import { History } from './ring-history.ts';
 
 export type MemberOrder =

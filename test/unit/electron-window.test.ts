@@ -16,7 +16,7 @@ import {
 
 const project = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 const main = readFileSync(join(project, 'electron', 'main.ts'), 'utf8');
-const manners = readFileSync(join(project, 'electron', 'manners.ts'), 'utf8');
+const manners = readFileSync(join(project, 'electron', 'window.ts'), 'utf8');
 const preload = readFileSync(join(project, 'electron', 'preload.ts'), 'utf8');
 
 describe('the Electron window', () => {

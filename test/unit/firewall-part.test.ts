@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { compileHere } from '../../agent/changes/firewall/compile.ts';
 import { FirewallPart } from '../../agent/changes/firewall/firewall-part.ts';
-import { NO_FIREWALL, type KeptFirewall } from '../../agent/changes/firewall/kept-rules.ts';
+import { NO_FIREWALL, type KeptFirewall } from '../../agent/changes/firewall/stored-rules.ts';
 import { loginsIn } from '../../agent/changes/firewall/kernel.ts';
 import { startTimeIn, whyNoNewWayIn } from '../../agent/changes/firewall/new-way-in.ts';
 import { NodeRules } from '../../agent/changes/firewall/node-rules.ts';

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { LocalGuest } from '../../agent/guests/guest-runner.ts';
-import { retold, START_MS } from '../../agent/guests/service/retell.ts';
+import { retold, START_MS } from '../../agent/guests/service/republish.ts';
 import { waitingForQuorum } from '../../agent/guests/start/waiting-words.ts';
 import { guestSteps } from '../../agent/guests/steps.ts';
-import type { ToldGuests } from '../../agent/guests/told-guests.ts';
+import type { ToldGuests } from '../../agent/guests/published-guests.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 
 const local = (vmid: number, state: LocalGuest['state']) => ({ vmid, state, pid: null, kind: 'vm' }) as const;

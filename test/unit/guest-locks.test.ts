@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { removeOldLocks, withLock, withoutLock } from '../../agent/guests/old-locks.ts';
-import { tell } from '../../agent/guests/told-guests.ts';
+import { tell } from '../../agent/guests/published-guests.ts';
 import { processMark } from '../../agent/os/process-state.ts';
 import { memoryNode } from './memory-node.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import type { ToldGuests } from '../../agent/guests/told-guests.ts';
+import type { ToldGuests } from '../../agent/guests/published-guests.ts';
 import { begunMs } from '../../agent/guests/service/start-at-boot.ts';
 import { ABSENT_MS, nextToStart, stopGroups, type BootGuest } from '../../agent/guests/start/start-order.ts';
 

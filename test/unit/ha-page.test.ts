@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HaRule } from '../../electron/host/api.ts';
-import { EMPTY_FORM, fencingOf } from '../../renderer/keep-running/fencing-form.ts';
-import { orderOf, resourceWords, ruleWords, titleOf, worstFirst } from '../../renderer/keep-running/ha-words.ts';
+import { EMPTY_FORM, fencingOf } from '../../renderer/ha/fencing-form.ts';
+import { orderOf, resourceWords, ruleWords, titleOf, worstFirst } from '../../renderer/ha/ha-words.ts';
 import { inventedGuest } from '../e2e/invented-guests.ts';
 import { inventedResource as resource } from '../e2e/invented-ha.ts';
 

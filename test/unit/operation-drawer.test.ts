@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { HostView, OperationView } from '../../electron/host/api.ts';
-import { mendsOf } from '../../renderer/operation/mends.ts';
+import { mendsOf } from '../../renderer/operation/remedies.ts';
 import { shownSteps } from '../../renderer/operation/steps.ts';
 
 type Step = OperationView['steps'][number];

@@ -7,12 +7,12 @@ import { readResources, type ProxmoxOrder } from '../../electron/host/drivers/ad
 import { proxmoxBegins, proxmoxEnds } from '../../electron/host/drivers/adopted/proxmox/standby-progress.ts';
 import { queued, SEEN, untilSeen, type Clock, type Progress } from '../../electron/host/drivers/adopted/until-seen.ts';
 import { progressOf, taskError, whyRefused } from '../../electron/host/drivers/adopted/proxmox/guest-progress.ts';
-import { pauseProgress } from '../../electron/host/drivers/adopted/pause-ha.ts';
+import { pauseProgress } from '../../electron/host/drivers/adopted/maintenance-mode.ts';
 import { readState, type ProxmoxState } from '../../electron/host/drivers/adopted/proxmox/state.ts';
 import { proxmoxHaView } from '../../electron/host/drivers/adopted/proxmox/ha-view.ts';
 import { limitsOf } from '../../electron/host/drivers/adopted/proxmox/migration-limits.ts';
 import { stateOf } from '../../renderer/guests/guest-facts.ts';
-import { resourceWords, ruleWords } from '../../renderer/keep-running/ha-words.ts';
+import { resourceWords, ruleWords } from '../../renderer/ha/ha-words.ts';
 import { listedGuest, stateAt, statesOf, type Play } from './recorded-proxmox.ts';
 
 const TO_PVE2: ProxmoxOrder = { kind: 'move', target: 'pve2' };

@@ -6,7 +6,7 @@ import { newConf } from '../../agent/conf/index.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../agent/guests/conf/storage-conf.ts';
 import { ownStorages } from '../../agent/guests/own-storages.ts';
-import { tell } from '../../agent/guests/told-guests.ts';
+import { tell } from '../../agent/guests/published-guests.ts';
 import { answerText, mayStop } from '../../agent/may-stop/may-stop.ts';
 import { memoryNode } from './memory-node.ts';
 

@@ -6,7 +6,7 @@ import { versionOf } from '../../node/conf-write.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
 import type { Said } from '../../rollout/follower.ts';
-import { regainVotes } from '../../rollout/kept-votes.ts';
+import { regainVotes } from '../../rollout/expected-votes.ts';
 import { keepsAddresses, silentLinks } from '../../rollout/links.ts';
 import { isByHand, type ConfRollout, type Stage } from '../../rollout/record.ts';
 import { textOf, type ApplyMethod, type ConfChange } from '../../rollout/kinds/conf-change.ts';

@@ -3,7 +3,7 @@
  * compares the running settings with the whole file, and would roll back. Pure.
  */
 import { plannedChanges } from '../../conf/index.ts';
-import { waitingSettings, withKept } from '../../engine/kept-settings.ts';
+import { waitingSettings, withKept } from '../../engine/startup-settings.ts';
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { listed, nameOrId } from '../../conf/named-node.ts';
 import type { NodeFacts } from '../../rollout/record.ts';

@@ -10,7 +10,7 @@ import { allFacts, changeRecord, lastRollout, readRecord } from '../../rollout/s
 import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
 import { CLUSTER_FILE } from './firewall-part.ts';
-import type { FirewallTrial } from './kept-rules.ts';
+import type { FirewallTrial } from './stored-rules.ts';
 import { whyNoNewWayIn } from './new-way-in.ts';
 import { checkGuestFiles, whyGuestsLag } from './of-guests.ts';
 import type { FirewallOrder } from './state.ts';

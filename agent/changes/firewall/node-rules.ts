@@ -9,7 +9,7 @@ import { messageOf, err, type Result } from '../../result.ts';
 import type { FirewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 import type { Around, Compile, Compiled } from './compile.ts';
 import type { Kernel } from './kernel.ts';
-import { trialLeftMs, type FirewallTrial, type KeptFirewall, type RulesDisk } from './kept-rules.ts';
+import { trialLeftMs, type FirewallTrial, type KeptFirewall, type RulesDisk } from './stored-rules.ts';
 
 export interface RulesPorts {
   readonly kernel: Kernel;

@@ -9,7 +9,7 @@ import { engineStatus } from '../../node/wait-for.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from './firewall-part.ts';
 import type { ReachQuestion } from './state.ts';
-import { toldSurroundings } from './told-surroundings.ts';
+import { toldSurroundings } from './published-surroundings.ts';
 
 /** Rejects with a sentence when the node or its rules are not known. */
 export async function planOfNode(

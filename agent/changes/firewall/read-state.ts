@@ -7,10 +7,10 @@ import { engineStatus } from '../../node/wait-for.ts';
 import { isOfFirewall } from './apply.ts';
 import type { Around } from './compile.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
-import { trialLeftMs, type FirewallTrial } from './kept-rules.ts';
+import { trialLeftMs, type FirewallTrial } from './stored-rules.ts';
 import { guestFirewalls } from './of-guests.ts';
 import type { FirewallState, NodeFirewall, OpenFirewallChange } from './state.ts';
-import { toldSurroundings } from './told-surroundings.ts';
+import { toldSurroundings } from './published-surroundings.ts';
 
 export async function firewallState(
   node: Pick<Node, 'clock' | 'engine' | 'tree'>,

@@ -1,7 +1,7 @@
 /** The changes that the desktop asks for, each on one guest of this node, as procedures with steps. */
 import { findGuest, type GuestFile } from '../../guests/guest-files.ts';
-import { moveAsAsked, startAsAsked, stopAsAsked } from '../../guests/kept/as-asked.ts';
-import type { MoveOrder } from '../../guests/move/move-guest.ts';
+import { moveAsAsked, startAsAsked, stopAsAsked } from '../../guests/ha/ha-aware.ts';
+import type { MoveOrder } from '../../guests/migration/migrate-guest.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';

@@ -3,7 +3,7 @@ import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { findGuest, ownGuest, type GuestFile, type GuestKind } from '../../guests/guest-files.ts';
 import { withLock, withoutLock } from '../../guests/old-locks.ts';
 import { nameOf, startGuest, whyReadOnly, type GuestPorts, type StartOptions } from '../../guests/start/start-guest.ts';
-import { tell } from '../../guests/told-guests.ts';
+import { tell } from '../../guests/published-guests.ts';
 import { processMark } from '../../os/process-state.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { errnoOf, makeFoldersAbove, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';

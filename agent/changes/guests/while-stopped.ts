@@ -1,5 +1,5 @@
 /** Shuts a guest down for its backup, and starts it again whatever happens. */
-import { whileOff } from '../../guests/kept/as-asked.ts';
+import { whileOff } from '../../guests/ha/ha-aware.ts';
 import { stopGuest } from '../../guests/start/stop-guest.ts';
 import type { ArchiveWork } from './archive-work.ts';
 import { startPresent } from './edit-file.ts';

@@ -5,7 +5,7 @@ import type { AddNodeRequest, NewPlace } from './new-node.ts';
 import { type Cause, causeOf, type Check } from '../../procedure.ts';
 import { modelOf, readTreeConf } from '../../node/conf-write.ts';
 import { allGuests } from '../../guests/guests.ts';
-import { toldBy } from '../../guests/told-guests.ts';
+import { toldBy } from '../../guests/published-guests.ts';
 import { isExampleConf } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';
 import { knownNodes, whyApart, withNodes } from './places.ts';

@@ -7,7 +7,7 @@ import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts'
 import { allGuests } from '../../guests/guests.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
-import { forgetInHa, leaveHa } from '../keep-running/leave.ts';
+import { forgetInHa, leaveHa } from '../ha/leave.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Stage } from '../../rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';

@@ -3,7 +3,7 @@ import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
-import { isRefusedForSbd } from '../../pacemaker/fencing/self-reset.ts';
+import { isRefusedForSbd } from '../../pacemaker/fencing/self-fencing.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 import { proofOf } from '../../rollout/news/exchange.ts';
 import { keepProof } from '../../rollout/news/former-keys.ts';

@@ -23,7 +23,7 @@ import {
   type WitnessStatus,
 } from '../engine.ts';
 import type { QuorumFlag } from '../../quorum/quorum.ts';
-import { type KeptSettings, keptSettings } from '../kept-settings.ts';
+import { type KeptSettings, keptSettings } from '../startup-settings.ts';
 import { Listeners } from '../listeners.ts';
 import { readBackCorosync } from '../read-back.ts';
 import { listedNodes, localNode } from '../settings.ts';

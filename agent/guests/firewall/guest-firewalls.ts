@@ -6,7 +6,7 @@ import { err, messageOf, ok, type Result } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { readGuest } from '../conf/guest-conf.ts';
 import type { GuestFile } from '../guest-files.ts';
-import type { ToldRefusal } from '../told-guests.ts';
+import type { ToldRefusal } from '../published-guests.ts';
 import { protectedCards } from './cards.ts';
 import { digestOf } from './digest.ts';
 import { firewallFiles } from './firewall-texts.ts';

@@ -4,7 +4,7 @@ import type { GuestPorts } from '../start/start-guest.ts';
 import { nameOf, withGuest } from '../start/start-guest.ts';
 import { stopGuest } from '../start/stop-guest.ts';
 import type { GuestStep } from '../steps.ts';
-import { tell } from '../told-guests.ts';
+import { tell } from '../published-guests.ts';
 
 /**
  * Wait this long after a guest's file has vanished, because an editor may remove a file for a moment before it writes the new

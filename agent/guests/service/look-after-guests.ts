@@ -5,7 +5,7 @@ import type { FileSystemStatus } from '../../pmxcfs/control.ts';
 import { guestOwners, isOfGuests } from '../guests.ts';
 import type { GuestKind } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
-import { movingGuests } from '../move/move-journal.ts';
+import { movingGuests } from '../migration/migration-journal.ts';
 import { removeOldLocks } from '../old-locks.ts';
 import {
   changeBootStarts,
@@ -15,9 +15,9 @@ import {
   type BootStarts,
 } from '../start/boot-starts.ts';
 import { guestSteps } from '../steps.ts';
-import { tell } from '../told-guests.ts';
+import { tell } from '../published-guests.ts';
 import { strayGuests, type StrayGuests } from './end-strays.ts';
-import { retold } from './retell.ts';
+import { retold } from './republish.ts';
 import { BootStarter, guestsToStart } from './start-at-boot.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 

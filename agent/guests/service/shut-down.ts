@@ -2,7 +2,7 @@
 import { messageOf } from '../../result.ts';
 import { readStartup, type Startup } from '../conf/startup.ts';
 import { guestFiles, type GuestKind } from '../guest-files.ts';
-import { beforeShutdown } from '../kept/before-shutdown.ts';
+import { beforeShutdown } from '../ha/before-shutdown.ts';
 import { changeBootStarts } from '../start/boot-starts.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
 import { DOWN_S, stopGroups } from '../start/start-order.ts';

@@ -7,12 +7,12 @@ import { monotonicMs } from '../../os/monotonic.ts';
 import { isOn } from '../conf/properties.ts';
 import { readStartup } from '../conf/startup.ts';
 import { guestFiles, type GuestFile } from '../guest-files.ts';
-import { keptGuests } from '../kept/kept-guests.ts';
+import { keptGuests } from '../ha/ha-guests.ts';
 import { changeBootStarts, readBootStarts } from '../start/boot-starts.ts';
-import { movingGuests } from '../move/move-journal.ts';
+import { movingGuests } from '../migration/migration-journal.ts';
 import { nameOf, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
 import { nextToStart, type BootGuest } from '../start/start-order.ts';
-import { allTold, tell, type ToldGuests } from '../told-guests.ts';
+import { allTold, tell, type ToldGuests } from '../published-guests.ts';
 
 /**
  * Pauses after failed starts, because the storage or the bridge of a guest may come up later than this node. Milliseconds.

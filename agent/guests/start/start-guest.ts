@@ -6,7 +6,7 @@ import { err, messageOf, ok, type Result } from '../../result.ts';
 import { isOn } from '../conf/properties.ts';
 import type { GuestFile, GuestKind } from '../guest-files.ts';
 import type { GuestRunner } from '../guest-runner.ts';
-import { allTold, tell, type ToldGuest, type ToldGuests } from '../told-guests.ts';
+import { allTold, tell, type ToldGuest, type ToldGuests } from '../published-guests.ts';
 
 export interface GuestPorts {
   readonly node: string;

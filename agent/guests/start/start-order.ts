@@ -18,7 +18,7 @@ export interface StartView {
    * When a guest has started, or failed to start, since its node's last boot; null before that. By the clock of `nowMs`.
    */
   readonly begunMs: (guest: BootGuest) => number | null;
-  /** Names of the nodes that have reported their guests since the ring last changed (told-guests.ts). */
+  /** Names of the nodes that have reported their guests since the ring last changed (published-guests.ts). */
   readonly present: ReadonlySet<string>;
   /** How long there has been quorum. Milliseconds. */
   readonly quorateMs: number;

@@ -1,7 +1,7 @@
 /** Shuts a guest of this node down, or ends it at once. */
 import { throwIfCancelled } from '../../procedure.ts';
 import type { GuestFile } from '../guest-files.ts';
-import { tell } from '../told-guests.ts';
+import { tell } from '../published-guests.ts';
 import { DOWN_S } from './start-order.ts';
 import { nameOf, withGuest, type GuestPorts } from './start-guest.ts';
 

@@ -1,6 +1,6 @@
 /** Decides whether a node may join a cluster that fences with watchdogs. Pure. */
 import type { Sbd } from './sbd.ts';
-import type { Watchdogs } from './self-reset.ts';
+import type { Watchdogs } from './self-fencing.ts';
 import { fencingTimes } from './times.ts';
 
 export interface NewcomerSbd {

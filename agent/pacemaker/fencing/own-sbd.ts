@@ -5,7 +5,7 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import { runToolWell } from '../run-command.ts';
 import { restartRisk, type ConfStep, type Ring } from './quorum-risk.ts';
 import { readSbd, SBD_FILES, SBD_SHELL, type Sbd } from './sbd.ts';
-import { judgeSelfReset, whyNotBeside, type Verdict } from './self-reset.ts';
+import { judgeSelfReset, whyNotBeside, type Verdict } from './self-fencing.ts';
 
 export const ownSbd = async (): Promise<Sbd | null> =>
   SBD_FILES.some((file) => existsSync(file)) ? readSbd(await runToolWell('sh', ['-c', SBD_SHELL])) : null;

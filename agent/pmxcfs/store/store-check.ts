@@ -2,7 +2,7 @@
 import { copyFileSync, existsSync, mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { ownerOf } from '../../os/look.ts';
+import { ownerOf } from '../../os/check-owner.ts';
 import { treeOf } from '../../tree/tree.ts';
 import { messageOf } from '../../result.ts';
 import { DATABASE } from './backups.ts';

@@ -28,7 +28,7 @@ import {
 import { dirname, join } from 'node:path';
 import { DatabaseSync, type StatementSync } from 'node:sqlite';
 import { APPLICATION_ID } from '../../os/database-mark.ts';
-import { ownerOf } from '../../os/look.ts';
+import { ownerOf } from '../../os/check-owner.ts';
 import { nodeId } from '../../totem/ids.ts';
 import { decodeName, encodeName } from '../../tree/names.ts';
 import {

@@ -5,7 +5,7 @@
 import { copyFileSync, existsSync, linkSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { NodeLayout } from '../../os/layout.ts';
-import { ownerOf } from '../../os/look.ts';
+import { ownerOf } from '../../os/check-owner.ts';
 import { moveFile, syncDirectory, syncFile } from '../../os/durable-file.ts';
 import { DATABASE } from './backups.ts';
 import { holderOf } from './store-check.ts';

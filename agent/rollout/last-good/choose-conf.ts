@@ -5,7 +5,7 @@
  * 1. A file is confirmed when a change of all nodes ended with it, or when a majority runs it in one ring. Each node notes
  *    that on its disk at once. Settings that wait for a restart of the engine are not confirmed before that restart.
  * 2. A node keeps a confirmed file whatever happens: a crash, a power cut, a dead network, for however long.
- * 3. Only nodes that hear each other return to the file before it, all together (fruitless.ts). The next ring with quorum
+ * 3. Only nodes that hear each other return to the file before it, all together (fallback.ts). The next ring with quorum
  *    tries the confirmed file once more.
  * 4. A file that nobody has confirmed gives way after seconds, when the engine cannot run with it or has no quorum.
  *

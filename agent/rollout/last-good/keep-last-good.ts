@@ -9,9 +9,9 @@ import { versionOf } from '../../node/conf-write.ts';
 import type { News } from '../news/news.ts';
 import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.ts';
 import type { KeptRecord } from '../../node/conf-record.ts';
-import { fruitlessConf, whyReturn, type Fruitless } from './fruitless.ts';
+import { fruitlessConf, whyReturn, type Fruitless } from './fallback.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
-import type { Calm } from '../../os/calm.ts';
+import type { Calm } from '../../os/idle.ts';
 import type { Instant } from '../../os/stored-deadline.ts';
 
 const LOOK_MS = 1_000;

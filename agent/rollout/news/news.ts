@@ -29,7 +29,7 @@ const removed = z.object({
   /** Milliseconds since 1970; null when the cluster has no record of the removal. */
   atMs: z.nullable(z.number()),
 });
-/** A node without quorum, and the confirmed corosync.conf that has brought it none for long (rollout/last-good/fruitless.ts). */
+/** A node without quorum, and the confirmed corosync.conf that has brought it none for long (rollout/last-good/fallback.ts). */
 const fruitless = z.object({ kind: z.literal('fruitless'), from: z.string(), nodeId: z.number(), conf: z.string() });
 
 export const newsSchema = z.discriminatedUnion('kind', [member, leaving, removed, fruitless]);

@@ -3,7 +3,7 @@ import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
-import type { Calm } from '../../os/calm.ts';
+import type { Calm } from '../../os/idle.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { slowdownFor } from '../../totem/crowd.ts';
 import { mayReturn, readRemoved, removalAmong } from './removed-nodes.ts';

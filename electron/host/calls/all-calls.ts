@@ -8,7 +8,7 @@ import { guestCalls } from './guests.ts';
 import { haCalls } from './ha.ts';
 import { hostCalls } from './hosts.ts';
 import { labCalls } from './lab.ts';
-import { maintenanceCalls } from './maintenance.ts';
+import { maintenanceCalls } from './standby.ts';
 import { membershipCalls } from './membership.ts';
 import { networkCalls } from './network.ts';
 import { operationCalls } from './operations.ts';

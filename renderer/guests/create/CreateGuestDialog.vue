@@ -17,7 +17,7 @@ import { texts } from '../../words/texts/guests.ts';
 import { fileOf, storagesFor, volumesOf } from '../images.ts';
 import { useMaterial } from '../material.ts';
 import { nodesByRoom } from '../node-room.ts';
-import { useOrder } from '../order.ts';
+import { useOrder } from '../request.ts';
 import { nameProblem, numberProblem } from '../typed.ts';
 import MoreSettings, { type MoreForm } from './MoreSettings.vue';
 import { creation, SIZES, usualSize, type SizeName } from './new-guest.ts';

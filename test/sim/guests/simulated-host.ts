@@ -1,5 +1,5 @@
 /** A node of a GuestWorld, with everything that the move of a guest can see and change. */
-import type { MachineState, MoveEnds, MoveJournal } from '../../../agent/guests/move/move-steps.ts';
+import type { MachineState, MoveEnds, MoveJournal } from '../../../agent/guests/migration/migration-steps.ts';
 import type { Chance } from '../chance.ts';
 
 export interface Disk {

@@ -1,15 +1,15 @@
 /**
  * Simulates three nodes and the moves of one guest with a disk of its own, while nodes lose their power, processes are killed,
  * links are cut, disks are full, libvirt hangs and people rename the guest's file. The nodes decide by the product's own rules
- * (agent/guests/move/move-steps.ts).
+ * (agent/guests/migration/migration-steps.ts).
  *
  * The guest's data is a number that grows while the guest runs. So a copy that is too old, or that runs twice, is noticed at
  * once.
  */
-import type { MoveEnds } from '../../../agent/guests/move/move-steps.ts';
+import type { MoveEnds } from '../../../agent/guests/migration/migration-steps.ts';
 import type { Chance } from '../chance.ts';
 import type { MovingWorld, SimulatedHost } from './simulated-host.ts';
-import { SimulatedMoves } from './simulated-moves.ts';
+import { SimulatedMoves } from './simulated-migrations.ts';
 
 const NAMES = ['pve1', 'pve2', 'pve3'];
 

@@ -13,7 +13,7 @@ import type { AdoptedHistory, BegunApply } from '../../task-log/adopted-history.
 import type { Fencing } from './fencing-state.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { planAdopted } from './plan.ts';
-import { askSbd, judgeReset, stepOf, whyNotWhileArmed } from './self-reset.ts';
+import { askSbd, judgeReset, stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { digestOf, survey, whyNotChanged, type Ground, type GroundNode } from './survey.ts';
 import type { TrialTexts } from './trial/file-state.ts';
 import { confirmTrial, revertTrial } from './trial/trial-end.ts';

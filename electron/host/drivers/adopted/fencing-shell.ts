@@ -3,7 +3,7 @@
  * pacemaker or nothing) and `ha_before` from the trial's settings. Pure: text only.
  *
  * Pacemaker manages no resource in maintenance mode, and fences no node then (schedule_fencing_and_shutdowns in
- * lib/pacemaker/pcmk_scheduler.c). That does not disarm sbd: self-reset.ts refuses the trials in which sbd may reset a node.
+ * lib/pacemaker/pcmk_scheduler.c). That does not disarm sbd: self-fencing.ts refuses the trials in which sbd may reset a node.
  */
 export const FENCING_SHELL = `
 maintenance() { limited 10 crm_attribute --type crm_config --name maintenance-mode --query --quiet 2>/dev/null; }

@@ -2,7 +2,7 @@
  * High availability that is active on an adopted cluster: it resets nodes, or stops what runs on them, when a change
  * costs the ring. Asks its nodes, and adds what a plan says of sbd.
  */
-import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/pacemaker/fencing/self-reset.ts';
+import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/pacemaker/fencing/self-fencing.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { words } from '../../../words/index.ts';
 import type { Fencing } from './fencing-state.ts';

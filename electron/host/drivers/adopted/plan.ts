@@ -4,7 +4,7 @@ import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.t
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse } from '../../../../agent/conf/index.ts';
-import { keptSettings } from '../../../../agent/engine/kept-settings.ts';
+import { keptSettings } from '../../../../agent/engine/startup-settings.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import { err, ok, type Result } from '../../../../agent/result.ts';

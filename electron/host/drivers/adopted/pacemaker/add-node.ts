@@ -14,7 +14,7 @@ import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import { describeNewNode, reachesMembers, type NewNode, type PreparedJoin } from '../new-node.ts';
 import { planAdopted } from '../plan.ts';
-import { resetChecks, stepOf } from '../self-reset.ts';
+import { resetChecks, stepOf } from '../self-fencing.ts';
 import { digestOf, type Ground } from '../survey.ts';
 import { confirmTrial, takeBack } from '../trial/trial-end.ts';
 import type { TrialHost } from '../trial/trial-host.ts';

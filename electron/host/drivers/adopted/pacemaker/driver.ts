@@ -6,7 +6,7 @@ import { adoptedDriver } from '../driver.ts';
 import { expectVotesThrough } from '../expect-votes.ts';
 import { membersOf } from '../members.ts';
 import { joinThrough, removalThrough } from '../operations.ts';
-import { pauseHa } from '../pause-ha.ts';
+import { pauseHa } from '../maintenance-mode.ts';
 import { standbyThrough } from '../standby.ts';
 import { prepareCorosyncJoin } from './add-node.ts';
 import { askPacemakerHa, NO_HA, pacemakerHa } from './ha.ts';

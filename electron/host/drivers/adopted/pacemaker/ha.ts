@@ -6,7 +6,7 @@ import type { HaView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { askMembers } from '../../../inspect/ask-members.ts';
 import { membersOf } from '../members.ts';
-import type { HaAnswer } from '../pause-ha.ts';
+import type { HaAnswer } from '../maintenance-mode.ts';
 
 export const NO_HA: HaView = {
   by: 'pacemaker',

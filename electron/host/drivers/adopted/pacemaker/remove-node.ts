@@ -12,7 +12,7 @@ import type { ApplyPlan, ClusterMember } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { onNodeWithHa } from '../fencing.ts';
 import { planAdopted, whyNoReloadAdopted } from '../plan.ts';
-import { judgeReset, stepOf } from '../self-reset.ts';
+import { judgeReset, stepOf } from '../self-fencing.ts';
 import { digestOf, survey, type Ground, type GroundNode } from '../survey.ts';
 import { confirmTrial } from '../trial/trial-end.ts';
 import { runTrial, trialSteps } from '../trial/trial.ts';

@@ -5,7 +5,7 @@ import { words } from '../../../../words/index.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import { describeNewNode, reachesMembers, type PreparedJoin } from '../new-node.ts';
-import { resetChecks } from '../self-reset.ts';
+import { resetChecks } from '../self-fencing.ts';
 import { absentOf, type Ground } from '../survey.ts';
 import type { Watch } from '../watch.ts';
 import { checkNewcomer, lookAtNewcomer } from './join-rules.ts';

@@ -6,7 +6,7 @@ import { refused, type ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
 import { expectVotesThrough } from '../expect-votes.ts';
 import { joinThrough, removalThrough } from '../operations.ts';
-import { pauseHa } from '../pause-ha.ts';
+import { pauseHa } from '../maintenance-mode.ts';
 import { standbyThrough } from '../standby.ts';
 import { prepareProxmoxJoin } from './add-node.ts';
 import { bringBack } from './bring-back.ts';

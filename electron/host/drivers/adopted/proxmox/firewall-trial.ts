@@ -9,7 +9,7 @@ import { fullSentence, Procedure, type Say } from '../../../../../agent/procedur
 import type { FirewallChange } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { words } from '../../../../words/index.ts';
-import { whyRollbackTooLate } from '../../../../../agent/pacemaker/fencing/self-reset.ts';
+import { whyRollbackTooLate } from '../../../../../agent/pacemaker/fencing/self-fencing.ts';
 import { askFencing } from '../fencing.ts';
 import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';

@@ -2,7 +2,7 @@
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { askMembers } from '../../../inspect/ask-members.ts';
 import { membersOf, silentNodes } from '../members.ts';
-import type { HaAnswer } from '../pause-ha.ts';
+import type { HaAnswer } from '../maintenance-mode.ts';
 import { proxmoxHaView } from './ha-view.ts';
 import { readState, stateScript, type ProxmoxState } from './state.ts';
 

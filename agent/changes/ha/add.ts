@@ -1,0 +1,198 @@
+/**
+ * Puts guests and services under the control of Pacemaker, and sets up everything that this needs: the engine, the packages and
+ * the fencing.
+ */
+import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
+import { readStartup } from '../../guests/conf/startup.ts';
+import { DOWN_S } from '../../guests/start/start-order.ts';
+import { isInstalled, lookAtPacemaker, presentConfiguration, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
+import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../pacemaker/written.ts';
+import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
+import type { Node } from '../../node/node.ts';
+import { moveEngine, planMove } from '../move-engine/move.ts';
+import type { HaOrder, HaPlan } from './ha-requests.ts';
+import { readNames, type KeptName } from './names.ts';
+import { itemName, planFrom, type HaKnown, type Item, type PlannedHa } from './plan.ts';
+import { reachNodes, type ReachedNode } from './reach-nodes.ts';
+import { tryDevices, useDevices } from './set-up-fencing.ts';
+import { prepareWatchdogs, useWatchdogs } from './set-up-watchdogs.ts';
+
+/** Rejects when the names are wrong, and changes nothing. */
+export async function planHa(node: Node, order: HaOrder): Promise<HaPlan> {
+  const { checks, isPossible, steps } = await withNodes(
+    node,
+    () => undefined,
+    (reached) => plan(node, order, reached),
+  );
+  return { checks, isPossible, steps };
+}
+
+async function withNodes<T>(node: Node, say: Say, work: (reached: readonly ReachedNode[]) => Promise<T>): Promise<T> {
+  const reached = reachNodes(node, say);
+  try {
+    return await work(reached);
+  } finally {
+    for (const one of reached) one.close();
+  }
+}
+
+function namesIn({ fencing, names }: HaOrder): readonly KeptName[] {
+  if (names.length === 0 && fencing !== null) return [];
+  const read = readNames(names);
+  if (!read.ok) throw new Error(read.error);
+  return read.value;
+}
+
+async function plan(node: Node, order: HaOrder, reached: readonly ReachedNode[]): Promise<PlannedHa> {
+  const names = namesIn(order);
+  const status = node.engine.status();
+  if (status === null) throw new Error('this node belongs to no cluster');
+  const services = names.flatMap((name) => (name.kind === 'service' ? [name.unit] : []));
+  const vmids = names.flatMap((name) => (name.kind === 'guest' ? [name.vmid] : []));
+  const answers = await Promise.all(
+    reached.map(({ name, part }) =>
+      part.facts(services, vmids).then(
+        (facts) => ({ facts, unreached: null }),
+        (error: unknown) => ({ facts: null, unreached: { node: name, why: messageOf(error) } }),
+      ),
+    ),
+  );
+  const known: HaKnown = {
+    status,
+    guests: await guestFiles(node.tree, null),
+    storages: await storagesOf(node.tree),
+    conf: node.files.readConf() ?? '',
+    whyNoMove: status.engine === 'corosync' ? null : await planMove(node, 'corosync').then(() => null, messageOf),
+    nodes: answers.flatMap(({ facts }) => facts ?? []),
+    unreached: answers.flatMap(({ unreached }) => unreached ?? []),
+    configuration: isInstalled() ? await presentConfiguration().catch(() => null) : null,
+  };
+  return planFrom(known, names, order);
+}
+
+/** Resolves when all of it runs. Rejects with a sentence; the same order then goes on where this one has ended. */
+export function addToHa(
+  node: Node,
+  { author, order }: { readonly order: HaOrder; readonly author: string },
+  watcher: Watcher,
+): Promise<void> {
+  const what = order.names.length === 0 ? 'Set up fencing' : `Keep ${order.names.join(', ')} running`;
+  return node.tasks.record({ kind: 'keep-running', title: what, by: author }, watcher, async (watched) => {
+    let say: Say = () => undefined;
+    await withNodes(
+      node,
+      (line) => say(line),
+      async (reached) => {
+        const planned = await plan(node, order, reached);
+        const failed = planned.checks.find(({ state }) => state === 'fail');
+        if (failed !== undefined) throw new Error(`${failed.title}: ${failed.detail}`);
+        const procedure = new Procedure(planned.steps, watched);
+        const step = async (id: string, work: () => Promise<void>): Promise<void> => {
+          if (!planned.steps.some((one) => one.id === id)) return;
+          await procedure.step(id, (tell) => {
+            say = tell;
+            return work();
+          });
+        };
+        const [{ fencing }, { watchdogs }] = [order, planned];
+        let running: readonly string[] = [];
+        let devices: Awaited<ReturnType<typeof tryDevices>> = [];
+        try {
+          await step('ha-devices', async () => {
+            if (fencing?.kind === 'agent') devices = await tryDevices(reached, fencing, (line) => say(line));
+          });
+          await step('ha-engine', async () => {
+            if (watchdogs !== null) await prepareWatchdogs(reached, { ...watchdogs, nodes: watchdogs.enabled });
+            await toCorosync(node, reached, author, (line) => say(line), watched);
+          });
+          await step('ha-watchdog', async () => {
+            if (watchdogs !== null) running = await prepareWatchdogs(reached, watchdogs);
+          });
+          await step('ha-install', () => install(reached, running));
+          await step('ha-fencing', async () => {
+            if (watchdogs !== null) await useWatchdogs(reached, watchdogs, author, (line) => say(line));
+            if (fencing?.kind === 'agent') await useDevices(devices);
+          });
+          await step('ha-resources', () => create(node, reached, planned.items, (line) => say(line), watched.signal));
+        } finally {
+          procedure.end();
+        }
+      },
+    );
+  });
+}
+
+async function toCorosync(
+  node: Node,
+  reached: readonly ReachedNode[],
+  author: string,
+  say: Say,
+  { signal }: Watcher,
+): Promise<void> {
+  await Promise.all(reached.map(({ part }) => part.installCorosync()));
+  const onStep: Watcher['onStep'] = ({ output, state, title }) => {
+    if (state === 'running' && output.length === 0) say(title);
+  };
+  await moveEngine(node, { to: 'corosync', author }, { signal, onStep });
+}
+
+/** `running`: nodes whose Pacemaker runs. A second start would start sbd beside it, without Pacemaker knowing. */
+async function install(reached: readonly ReachedNode[], running: readonly string[]): Promise<void> {
+  await Promise.all(reached.map(({ part }) => part.installPacemaker()));
+  await Promise.all(reached.filter(({ name }) => !running.includes(name)).map(({ part }) => part.startPacemaker()));
+}
+
+/** Pacemaker starts them one after the other, at most some at a time. */
+const RUNNING_MS = 300_000;
+const LOOK_MS = 1_000;
+
+async function create(
+  node: Node,
+  reached: readonly ReachedNode[],
+  items: readonly Item[],
+  say: Say,
+  signal: AbortSignal,
+): Promise<void> {
+  const services = items.flatMap((item) => (item.kind === 'service' ? [item.unit] : []));
+  const running: string[] = [];
+  if (services.length > 0)
+    for (const { part } of reached) running.push(...(await part.releaseServices(services, running)));
+  for (const { name, part } of reached) {
+    const vmids = items.flatMap((item) =>
+      item.kind === 'guest' && (item.nodes?.includes(name) ?? true) ? [item.guest.vmid] : [],
+    );
+    // An older agent has no such call, and does not say which guests it cannot start either.
+    if (vmids.length > 0 && (await part.facts([])).cannotStart !== undefined) await part.installForGuests(vmids);
+  }
+  const members = items.map((item) => (item.kind === 'service' ? serviceXml(item.unit) : guestXml(keptGuest(item))));
+  const group = items.length > 1 ? `group-${items[0]?.id ?? ''}` : null;
+  await putIntoConfiguration({
+    resources: group === null ? members : [groupXml(group, members)],
+    constraints: items.flatMap((item) =>
+      item.kind === 'guest' && item.nodes !== null ? [onlyOnXml(item.id, item.nodes)] : [],
+    ),
+  });
+  node.log('notice', `Pacemaker keeps ${items.map(itemName).join(', ')} running`);
+  const { clock } = node;
+  for (const last = clock.monotonic() + RUNNING_MS; ; await clock.sleep(LOOK_MS, signal)) {
+    throwIfCancelled(signal);
+    const { resources } = await lookAtPacemaker();
+    const own = items.map((item) => ({ item, seen: resources.find(({ id }) => id === item.id) }));
+    const failed = own.find(({ seen }) => seen?.state === 'failed' || seen?.state === 'blocked');
+    if (failed !== undefined)
+      throw new Error(
+        `${itemName(failed.item)} does not run: ${failed.seen?.failures[0]?.reason ?? 'see pvecm ha status'}`,
+      );
+    if (own.every(({ seen }) => seen?.state === 'running' && seen.nodes.length === 1)) {
+      for (const { item, seen } of own) say(`${itemName(item)} runs on ${seen?.nodes.join(', ') ?? ''}`);
+      return;
+    }
+    if (clock.monotonic() > last) throw new Error('Pacemaker has not started all of it yet: see pvecm ha status');
+  }
+}
+
+function keptGuest({ guest: { conf, kind, vmid } }: Extract<Item, { kind: 'guest' }>): Parameters<typeof guestXml>[0] {
+  const startup = readStartup(conf.options.get('startup'));
+  return { vmid, kind: kind === 'vm' ? 'vm' : 'ct', downS: (startup.ok ? startup.value.down : null) ?? DOWN_S };
+}

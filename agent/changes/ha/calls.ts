@@ -1,0 +1,23 @@
+/** High availability as the app calls it. */
+import type { Watcher } from '../../procedure.ts';
+import type { Node } from '../../node/node.ts';
+import { addToHa, planHa } from './add.ts';
+import type { HaApi } from './ha-requests.ts';
+import { removeFromHa } from './remove.ts';
+import { setHaRule } from './rules.ts';
+import { standbyHa } from './standby.ts';
+import { haState, pauseHa } from './state.ts';
+
+/** `operate`: runs a procedure under the operation's id. */
+export const haCalls = (
+  node: Node,
+  operate: <T>(operation: string, work: (watcher: Watcher) => Promise<T>) => Promise<T>,
+): HaApi => ({
+  haState: () => haState(node),
+  planHa: (order) => planHa(node, order),
+  addToHa: (operation, request) => operate(operation, (watcher) => addToHa(node, request, watcher)),
+  removeFromHa: (operation, request) => operate(operation, (watcher) => removeFromHa(node, request, watcher)),
+  setHaRule: (request) => setHaRule(node, request),
+  standbyHa: (request) => standbyHa(node, request),
+  pauseHa: (request) => pauseHa(node, request),
+});

@@ -1,0 +1,80 @@
+/** Plans watchdog fencing: the timeouts for this cluster, and the nodes that need them. Pure. */
+import { watchdogWaitOf, type Configuration } from '../../pacemaker/configuration.ts';
+import { isArmed } from '../../pacemaker/fencing/self-fencing.ts';
+import { fencingTimes, type FencingTimes } from '../../pacemaker/fencing/times.ts';
+import type { Check } from '../../procedure.ts';
+import type { FenceOrder } from './ha-requests.ts';
+import type { HaNodeFacts } from './node-part.ts';
+
+export interface WatchdogWork {
+  readonly times: FencingTimes;
+  /** The nodes on which sbd is set up. */
+  readonly nodes: readonly string[];
+  /** Those of them whose sbd is enabled already, so that it starts as soon as the cluster moves to Corosync. */
+  readonly enabled: readonly string[];
+  /** False when new nodes only get what the others have: Pacemaker's way of fencing then stays. */
+  readonly isOrdered: boolean;
+}
+
+interface Known {
+  readonly conf: string;
+  readonly nodes: readonly HaNodeFacts[];
+  readonly configuration: Configuration | null;
+}
+
+/** Returns null when watchdogs are neither ordered nor in use. `work` is null when nothing is to be done, or can be. */
+export function planWatchdogs(
+  { conf, configuration, nodes }: Known,
+  order: FenceOrder | null,
+): { readonly check: Check; readonly work: WatchdogWork | null } | null {
+  const armed = nodes.flatMap(({ sbd = null }) => (sbd !== null && isArmed(sbd) ? [sbd] : []));
+  const waitS = configuration === null ? 0 : watchdogWaitOf(configuration);
+  const isOrdered = order?.kind === 'watchdog';
+  // A node that has joined later has no Pacemaker yet, and so no configuration.
+  if (!isOrdered && (configuration === null ? armed.length === 0 : waitS === 0)) return null;
+  const said = (state: Check['state'], detail: string, work: WatchdogWork | null = null) => ({
+    check: { id: 'watchdog', title: 'The timeouts of the watchdogs', state, detail },
+    work,
+  });
+  // Pacemaker ends on a node without sbd (pcmk__valid_sbd_timeout), so a new node gets it also without an order.
+  const lacks = ({ hasPacemaker, sbd }: HaNodeFacts): boolean => (sbd === undefined ? !hasPacemaker : !sbd?.runs);
+  const wanted = isOrdered ? nodes : nodes.filter(lacks);
+  for (const node of wanted) {
+    const why = whyNoSbd(node);
+    if (why !== null) return said('fail', why);
+  }
+  const presentS = (isOrdered ? nodes.flatMap(({ sbd }) => sbd ?? []) : armed).map(({ timeoutS }) => timeoutS);
+  if (!isOrdered && presentS.length === 0 && wanted.length === 0) return null;
+  const askedS = isOrdered ? order.timeoutS : Math.max(0, ...presentS);
+  const times = fencingTimes({ conf, presentS, waitS, askedS });
+  const { leastS, ringS, watchdogS, witnessS } = times;
+  const needs = `The ring needs ${ringS} s after a failure${witnessS === null ? '' : `, and the witness ${witnessS} s`}.`;
+  if (isOrdered && watchdogS < leastS)
+    return said('fail', `${watchdogS} s is too short: choose ${leastS} s or more. ${needs}`);
+  const isTooShort = presentS.length === 0 || Math.min(...presentS) < (witnessS ?? 0);
+  if (!isOrdered && isTooShort)
+    return said('fail', `sbd does not run with a timeout that fits. ${needs} Add --fence watchdog, which sets it.`);
+  const effect = `A node resets itself ${watchdogS} s after it lost quorum, and the others take over after ${times.waitS} s.`;
+  if (wanted.length === 0) return said('pass', effect);
+  const names = wanted.map(({ node }) => node);
+  return said(
+    'warn',
+    `${isOrdered ? '' : `${names.join(', ')} gets sbd before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cost the quorum are refused from then on.`,
+    {
+      times,
+      nodes: names,
+      enabled: wanted.flatMap(({ node, sbd }) => (sbd?.isEnabled === true ? [node] : [])),
+      isOrdered,
+    },
+  );
+}
+
+function whyNoSbd({ hasWatchdog, node, sbd, supervision }: HaNodeFacts): string | null {
+  if (sbd === undefined) return `The agent of ${node} is older and would choose its own timeout: upgrade it first.`;
+  if (!hasWatchdog) return `${node} has no /dev/watchdog, and Pacemaker would end there without sbd.`;
+  if (supervision !== 'systemd') return `${node} has no systemd, which starts sbd with Corosync.`;
+  if (sbd?.hasDisk === true)
+    return `sbd on ${node} has a disk (SBD_DEVICE), so the node would not reset itself without quorum. Remove the disk, or use fence_sbd.`;
+  if (sbd?.hasTimeoutOption === true) return `SBD_OPTS on ${node} sets a timeout of its own: remove -1 from it.`;
+  return null;
+}

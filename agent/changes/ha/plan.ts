@@ -1,0 +1,266 @@
+/**
+ * Plans how a cluster keeps guests and services running: which parts it has, which parts the plan adds, and what a person must
+ * do first. Pure.
+ */
+import type { EngineStatus } from '../../engine/engine.ts';
+import { isOn } from '../../guests/conf/properties.ts';
+import type { Storage } from '../../guests/conf/storage-conf.ts';
+import type { GuestFile } from '../../guests/guest-files.ts';
+import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';
+import { fenceDevices, fencingKind, guestOf, type Configuration } from '../../pacemaker/configuration.ts';
+import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';
+import { guestId, serviceId } from '../../pacemaker/written.ts';
+import type { Check, PlannedStep } from '../../procedure.ts';
+import type { FenceOrder, HaOrder, HaPlan } from './ha-requests.ts';
+import type { KeptName } from './names.ts';
+import type { HaNodeFacts } from './node-part.ts';
+import { planWatchdogs, type WatchdogWork } from './plan-watchdogs.ts';
+
+export interface HaKnown {
+  readonly status: EngineStatus;
+  /** The cluster's corosync.conf. */
+  readonly conf: string;
+  /** Why the cluster cannot move to Corosync; null when it can, or runs on it. */
+  readonly whyNoMove: string | null;
+  readonly nodes: readonly HaNodeFacts[];
+  readonly unreached: readonly { readonly node: string; readonly why: string }[];
+  /** Null before Pacemaker runs. */
+  readonly configuration: Configuration | null;
+  readonly guests: readonly GuestFile[];
+  readonly storages: readonly Storage[];
+}
+
+const pass = (id: string, title: string, detail: string): Check => ({ id, title, state: 'pass', detail });
+const warn = (id: string, title: string, detail: string): Check => ({ id, title, state: 'warn', detail });
+const fail = (id: string, title: string, detail: string): Check => ({ id, title, state: 'fail', detail });
+
+export function checkEngine({ engine }: Pick<EngineStatus, 'engine'>, whyNoMove: string | null): Check {
+  const title = 'Corosync as the engine';
+  if (engine === 'corosync') return pass('engine', title, 'The cluster runs on Corosync.');
+  return whyNoMove === null
+    ? warn(
+        'engine',
+        title,
+        'Pacemaker needs Corosync: the cluster moves to it first. Writes to /etc/pve pause for a moment.',
+      )
+    : fail('engine', title, `Pacemaker needs Corosync, and the cluster cannot move to it: ${whyNoMove}`);
+}
+
+export function checkVotes({ members, quorum }: Pick<EngineStatus, 'members' | 'quorum'>): Check {
+  const title = 'A majority without any one node';
+  const voters = members.filter(({ votes }) => votes > 0).length;
+  if (voters >= 3) return pass('votes', title, `${voters} nodes vote.`);
+  if (quorum.witness !== undefined) return pass('votes', title, 'The nodes have a witness.');
+  return fail(
+    'votes',
+    title,
+    `With ${voters === 1 ? 'one node that votes' : 'two nodes'} nothing goes on after a failure. Add a node, or a witness: pvecm qdevice setup ADDRESS`,
+  );
+}
+
+export const NO_FENCING =
+  'A node that does not answer may still run its guests. Only when it was reset for certain may they start elsewhere: two copies ' +
+  'would destroy the disk.';
+
+export function checkFencing(
+  configuration: Configuration | null,
+  order: FenceOrder | null,
+  nodes: readonly HaNodeFacts[],
+): Check {
+  const title = 'A way to reset a failed node';
+  const present = configuration === null ? 'none' : fencingKind(configuration);
+  if (order === null) {
+    const alone = present === 'devices' && configuration !== null ? withoutDevice(configuration, nodes) : [];
+    if (alone.length > 0) return fail('fencing', title, `No device resets ${listed(alone)}. ${waysToFence(nodes)}`);
+    if (present !== 'none')
+      return pass(
+        'fencing',
+        title,
+        present === 'watchdog' ? 'Each node has a watchdog.' : 'Each node has a device that resets it.',
+      );
+    return fail('fencing', title, `${NO_FENCING} ${waysToFence(nodes)}`);
+  }
+  if (order.kind === 'agent') {
+    const named = Object.keys(order.nodeOptions);
+    const stranger = named.find((name) => !nodes.some(({ node }) => node === name));
+    if (stranger !== undefined) return fail('fencing', title, `There is no node ${stranger} in this cluster.`);
+    const [unfit] = [order.options, ...Object.values(order.nodeOptions)].flatMap((one) => whyNotOptions(one) ?? []);
+    if (unfit !== undefined) return fail('fencing', title, `The option ${unfit}.`);
+    const without = nodes.filter(({ fenceAgents }) => !fenceAgents.includes(order.agent));
+    return without.length === 0
+      ? pass(
+          'fencing',
+          title,
+          `${order.agent} resets a failed node. Each device is asked before anything relies on it.`,
+        )
+      : warn('fencing', title, `${order.agent} is installed on ${listed(without)}, and each device is asked.`);
+  }
+  const bare = nodes.filter(({ hasWatchdog }) => !hasWatchdog);
+  if (bare.length > 0) return fail('fencing', title, `${listed(bare)} has no /dev/watchdog. ${waysToFence(nodes)}`);
+  const unsupervised = nodes.filter(({ supervision }) => supervision !== 'systemd');
+  if (unsupervised.length > 0)
+    return fail('fencing', title, `${listed(unsupervised)} has no systemd, which starts sbd with Corosync.`);
+  return warn('fencing', title, 'sbd is set up on each node, which then resets itself when it loses the others.');
+}
+
+/**
+ * Finds the nodes that no fence device can reset. A device without a list of nodes may know them itself, so it counts for all.
+ */
+function withoutDevice(configuration: Configuration, nodes: readonly HaNodeFacts[]): HaNodeFacts[] {
+  const devices = fenceDevices(configuration);
+  if (devices.some(({ targets }) => targets.length === 0)) return [];
+  return nodes.filter(({ node }) => !devices.some(({ targets }) => targets.includes(node)));
+}
+
+const listed = (nodes: readonly HaNodeFacts[]): string => nodes.map(({ node }) => node).join(', ');
+
+function waysToFence(nodes: readonly HaNodeFacts[]): string {
+  const hasWatchdogs = nodes.length > 0 && nodes.every(({ hasWatchdog }) => hasWatchdog);
+  const common = nodes[0]?.fenceAgents.filter((agent) => nodes.every((one) => one.fenceAgents.includes(agent))) ?? [];
+  const names = nodes.length === 0 || nodes.length > 4 ? ['NODE'] : nodes.map(({ node }) => node);
+  const addresses = names.map((name) => `${name}:ip=ADDRESS`).join(' ');
+  const ways = [
+    ...(hasWatchdogs ? ['--fence watchdog'] : []),
+    `--fence fence_ipmilan username=NAME password= ${addresses}`,
+  ];
+  const others = common.length > 0 && common.length <= 8 ? ` The nodes have ${common.join(', ')}.` : '';
+  return `Add ${ways.join(', or ')}.${others}`;
+}
+
+function checkNodes({ nodes, status, unreached }: HaKnown): Check {
+  const title = 'Pacemaker on every node';
+  const away = status.members
+    .filter(({ state }) => state !== 'member')
+    .map(({ name, nodeId }) => name ?? `node ${nodeId}`);
+  if (away.length > 0)
+    return fail('nodes', title, `${away.join(', ')} is not in the ring. Start it, or remove it first.`);
+  const [first] = unreached;
+  if (first !== undefined) return fail('nodes', title, first.why);
+  const missing = nodes.filter(({ hasPacemaker }) => !hasPacemaker);
+  const byHand = missing.find(({ whyByHand }) => whyByHand !== null);
+  if (byHand !== undefined) return fail('nodes', title, `${byHand.node}: ${byHand.whyByHand ?? ''}`);
+  return missing.length === 0
+    ? pass('nodes', title, 'It is installed everywhere.')
+    : warn('nodes', title, `It is installed on ${listed(missing)}.`);
+}
+
+/** A guest or a service that is to be kept running. */
+export type Item =
+  | { readonly kind: 'guest'; readonly id: string; readonly guest: GuestFile; readonly nodes: readonly string[] | null }
+  | { readonly kind: 'service'; readonly id: string; readonly unit: string };
+
+export interface PlannedHa extends HaPlan {
+  /** Guests and services that Pacemaker does not control yet. */
+  readonly items: readonly Item[];
+  /** Null when no node needs sbd set up. */
+  readonly watchdogs: WatchdogWork | null;
+}
+
+export function planFrom(known: HaKnown, names: readonly KeptName[], { fencing }: HaOrder): PlannedHa {
+  const { configuration, nodes, status, whyNoMove } = known;
+  const judged = names.map((name) => judge(known, name));
+  const planned = planWatchdogs(known, fencing);
+  const watchdogs = planned?.work ?? null;
+  const checks = [
+    checkEngine(status, whyNoMove),
+    checkVotes(status),
+    checkNodes(known),
+    checkFencing(configuration, fencing, nodes),
+    ...(planned === null ? [] : [planned.check]),
+    ...judged.map(({ check }) => check),
+  ];
+  const items = judged.flatMap(({ item }) => (item === null ? [] : [item]));
+  const isPossible = checks.every(({ state }) => state !== 'fail');
+  const isInstalled = nodes.every(({ hasPacemaker }) => hasPacemaker) && configuration !== null;
+  const step = (isNeeded: boolean, id: string, title: string, command: string | null): PlannedStep[] =>
+    isNeeded ? [{ id, title, command }] : [];
+  return {
+    checks,
+    isPossible,
+    items,
+    watchdogs,
+    steps: [
+      ...step(fencing?.kind === 'agent', 'ha-devices', 'Ask each device whether it resets the right node', null),
+      ...step(status.engine !== 'corosync', 'ha-engine', 'Move the cluster to Corosync', 'pvecm move-engine corosync'),
+      ...step(watchdogs !== null, 'ha-watchdog', 'Set up sbd, which feeds the watchdog', 'apt-get install sbd'),
+      ...step(
+        !isInstalled || fencing !== null || watchdogs !== null,
+        'ha-install',
+        'Install and start Pacemaker on every node',
+        'apt-get install pacemaker pacemaker-cli-utils',
+      ),
+      ...step(fencing !== null || watchdogs !== null, 'ha-fencing', 'Have Pacemaker reset a failed node', null),
+      ...step(
+        items.length > 0,
+        'ha-resources',
+        `Have Pacemaker keep ${items.map(itemName).join(', ')} running`,
+        'cibadmin --modify --allow-create --scope configuration',
+      ),
+    ],
+  };
+}
+
+export const itemName = (item: Item): string =>
+  item.kind === 'service' ? item.unit : `${item.guest.kind === 'vm' ? 'VM' : 'CT'} ${item.guest.vmid}`;
+
+interface Judged {
+  readonly check: Check;
+  readonly item: Item | null;
+}
+
+function judge(known: HaKnown, name: KeptName): Judged {
+  return name.kind === 'guest' ? judgeGuest(known, name) : judgeService(known, name.unit);
+}
+
+function judgeService({ configuration, nodes }: HaKnown, unit: string): Judged {
+  const [id, title] = [serviceId(unit), `The service ${unit}`];
+  if (configuration?.primitives.some((one) => one.id === id) === true)
+    return { check: pass(id, title, 'Pacemaker keeps it running already.'), item: null };
+  const without = nodes.filter(({ missingServices }) => missingServices.includes(unit));
+  return without.length > 0
+    ? { check: fail(id, title, `systemd has no such service on ${listed(without)}.`), item: null }
+    : {
+        check: pass(id, title, 'Every node has it. It runs on one of them, and systemd does not start it any more.'),
+        item: { kind: 'service', id, unit },
+      };
+}
+
+function judgeGuest(
+  { configuration, guests, nodes: facts, status, storages }: HaKnown,
+  { type, vmid }: Extract<KeptName, { kind: 'guest' }>,
+): Judged {
+  const guest = guests.find((one) => one.vmid === vmid);
+  const own = guest?.kind === 'container' ? 'ct' : 'vm';
+  const [id, title] = [guestId({ kind: own, vmid }), `${own === 'vm' ? 'VM' : 'CT'} ${vmid}`];
+  if (guest === undefined)
+    return { check: fail(id, `Guest ${vmid}`, 'No node has a guest with this number.'), item: null };
+  if (type !== null && type !== own)
+    return {
+      check: fail(id, title, `${vmid} is a ${own === 'vm' ? 'virtual machine' : 'container'}: name it ${own}:${vmid}.`),
+      item: null,
+    };
+  if (configuration?.primitives.some((one) => guestOf(one)?.vmid === vmid) === true)
+    return { check: pass(id, title, 'Pacemaker keeps it running already.'), item: null };
+  if (isOn(guest.conf.options.get('template')))
+    return { check: fail(id, title, 'It is a template, which does not run.'), item: null };
+  const all = status.members.flatMap(({ name }) => name ?? []);
+  const { nodes, why } = possibleNodes(guest, storages, all);
+  const unable = facts.find(({ cannotStart, node }) => nodes.includes(node) && cannotStart?.[vmid] !== undefined);
+  if (unable !== undefined)
+    return { check: fail(id, title, `${unable.node} could not start it: ${unable.cannotStart?.[vmid]}.`), item: null };
+  if (why === null)
+    return {
+      check: pass(id, title, 'All nodes have its disks: it starts on another one when its node fails.'),
+      item: { kind: 'guest', id, guest, nodes: null },
+    };
+  return {
+    check: warn(
+      id,
+      title,
+      nodes.length === 1
+        ? `It is kept running on ${guest.node} only: ${why}. Elsewhere it would go back in time. Shared storage (storage.cfg) changes that.`
+        : `It is kept running on ${nodes.join(', ')} only: ${why}.`,
+    ),
+    item: { kind: 'guest', id, guest, nodes },
+  };
+}

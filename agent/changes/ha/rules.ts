@@ -1,0 +1,72 @@
+/** Sets rules about where resources run: two on one node, two on different nodes, or one rather on a certain node. */
+import { findResource } from './find-resource.ts';
+import { nameOfResource, type Configuration, type Primitive } from '../../pacemaker/configuration.ts';
+import { lookAtPacemaker, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
+import { pairXml, preferXml } from '../../pacemaker/written.ts';
+import type { Node } from '../../node/node.ts';
+import type { HaRuleOrder } from './ha-requests.ts';
+import { removeRule } from './remove.ts';
+
+interface RuleRequest {
+  readonly rule: HaRuleOrder;
+  /** False removes the rule. */
+  readonly isWanted: boolean;
+  readonly author: string;
+}
+
+/** Adds or removes a rule. Resolves to a sentence that says what was done; rejects with a sentence when Pacemaker cannot follow the rule. */
+export async function setHaRule(node: Node, { author, isWanted, rule }: RuleRequest): Promise<string> {
+  const { configuration, nodes } = await lookAtPacemaker();
+  const found = rule.names.map((name) => {
+    const resource = findResource(configuration, name);
+    if (!resource.ok) throw new Error(resource.error);
+    return resource.value;
+  });
+  const [first, second] = found;
+  if (first === undefined) throw new Error('name a guest or a service');
+  if (rule.kind === 'prefer') {
+    if (!nodes.some(({ name }) => name === rule.node)) throw new Error(`there is no node ${rule.node}`);
+    refuseAbsentDisks(configuration, first, rule.node);
+  } else if (second === undefined || first.id === second.id) throw new Error('name two different ones');
+  const former = rulesLike(configuration, rule, found);
+  for (const id of former) await removeRule(id);
+  if (isWanted) await putIntoConfiguration({ constraints: [written(rule, first, second)] });
+  const sentence = sentenceOf(rule, found.map(nameOfResource), isWanted, former.length > 0);
+  node.log('notice', `${author}: ${sentence}`);
+  return sentence;
+}
+
+const written = (rule: HaRuleOrder, first: Primitive, second: Primitive | undefined): string =>
+  rule.kind === 'prefer'
+    ? preferXml(placed(first), rule.node)
+    : pairXml(rule.kind, placed(first), placed(second ?? first));
+
+/** A rule about a member of a group applies to the whole group, because a group moves as a whole. */
+const placed = ({ group, id }: Primitive): string => group ?? id;
+
+function refuseAbsentDisks({ rules }: Configuration, resource: Primitive, node: string): void {
+  const only = rules.find(({ kind, resources: [id] }) => kind === 'only' && id === resource.id);
+  if (only !== undefined && !only.nodes.includes(node))
+    throw new Error(
+      `${nameOfResource(resource)} can run on ${only.nodes.join(', ')} only: ${node} does not have its disks`,
+    );
+}
+
+/** Ids of the present rules that the new rule replaces, or that a person takes back. */
+function rulesLike({ rules }: Configuration, rule: HaRuleOrder, found: readonly Primitive[]): string[] {
+  const ids = found.map(placed);
+  const concerned = rules.filter(({ kind, resources }) => {
+    if (rule.kind === 'prefer') return kind === 'prefer' && resources[0] === ids[0];
+    return (kind === 'together' || kind === 'apart') && ids.every((id) => resources.includes(id));
+  });
+  return concerned.map(({ id }) => id);
+}
+
+function sentenceOf(rule: HaRuleOrder, names: readonly string[], isWanted: boolean, hadOne: boolean): string {
+  const both = names.join(' and ');
+  if (!isWanted) return hadOne ? `The rule for ${both} is gone.` : `There was no such rule for ${both}.`;
+  if (rule.kind === 'prefer') return `${both} runs on ${rule.node} whenever that node is there.`;
+  return rule.kind === 'together'
+    ? `${both} run on the same node.`
+    : `${both} run on different nodes, as long as there are two.`;
+}

@@ -1,0 +1,34 @@
+/** Reads how a person types the way to reset a node: watchdog, or an agent with its options. Pure. */
+import { err, ok, type Result } from '../../result.ts';
+import type { FenceOrder } from './ha-requests.ts';
+
+/** `words`: watchdog; or fence_ipmilan username=admin pve1:ip=10.0.0.11 pve2:ip=10.0.0.12, where pve1: is for that node alone. */
+export function readFencing(words: readonly string[]): Result<FenceOrder, string> {
+  const [agent = '', ...pairs] = words;
+  if (agent === 'watchdog') return readWatchdog(pairs);
+  if (!/^fence_[a-z0-9_]+$/.test(agent))
+    return err(`"${agent}" is neither watchdog nor an agent such as fence_ipmilan`);
+  const options: Record<string, string> = {};
+  const nodeOptions: Record<string, Record<string, string>> = {};
+  for (const pair of pairs) {
+    const [, node, name, value = ''] = /^(?:([A-Za-z0-9][A-Za-z0-9.-]*):)?([a-z][a-z0-9_-]*)=(.*)$/s.exec(pair) ?? [];
+    if (name === undefined) return err(`"${pair}" is no option: write NAME=VALUE, or pve1:NAME=VALUE for one node`);
+    if (OURS.includes(name)) return err(`${name} is set by itself: each device is for one node`);
+    const own = node === undefined ? options : (nodeOptions[node] ??= {});
+    if (Object.hasOwn(own, name)) return err(`${pair.slice(0, pair.indexOf('='))} is given twice`);
+    own[name] = value;
+  }
+  return ok({ kind: 'agent', agent, options, nodeOptions });
+}
+
+function readWatchdog([first, ...more]: readonly string[]): Result<FenceOrder, string> {
+  if (first === undefined) return ok({ kind: 'watchdog' });
+  const seconds = /^timeout=([1-9][0-9]{0,2})$/.exec(first)?.[1];
+  return seconds === undefined || more.length > 0
+    ? err(
+        `a watchdog takes only timeout=SECONDS, from 1 to 999, and not ${seconds === undefined ? first : more.join(' ')}`,
+      )
+    : ok({ kind: 'watchdog', timeoutS: Number(seconds) });
+}
+
+const OURS = ['action', 'pcmk_host_list', 'pcmk_host_check', 'pcmk_host_map'];

@@ -1,0 +1,186 @@
+/**
+ * Starts, stops and moves a guest for a person. When Pacemaker keeps the guest running, this changes Pacemaker's configuration
+ * instead, so that the two never work against each other.
+ */
+import { messageOf } from '../../result.ts';
+import type { HaResource } from '../../pacemaker/ha-state.ts';
+import {
+  clearMove,
+  lookAtPacemaker,
+  moveResource,
+  putIntoConfiguration,
+  refreshResource,
+  removeFromConfiguration,
+  setMeta,
+} from '../../pacemaker/pacemaker.ts';
+import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
+import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
+import type { GuestFile } from '../guest-files.ts';
+import { moveGuest, type MoveOrder } from '../migration/migrate-guest.ts';
+import { nameOf, startGuest, type GuestPorts, type StartOptions } from '../start/start-guest.ts';
+import { DOWN_S } from '../start/start-order.ts';
+import { stopGuest, type StopOptions } from '../start/stop-guest.ts';
+import { keptGuest } from './ha-guests.ts';
+
+const LOOK_MS = 500;
+const START_MS = 240_000;
+const MOVE_MS = 3_600_000;
+/** Time for Pacemaker before and after the work itself. Milliseconds. */
+const MARGIN_MS = 60_000;
+
+const lookAt = async (id: string): Promise<HaResource> => {
+  const found = (await lookAtPacemaker()).resources.find((one) => one.id === id);
+  if (found === undefined) throw new Error(`Pacemaker does not have ${id} any more: try again`);
+  return found;
+};
+
+/** Resolves to sentences for the person. */
+export async function startAsAsked(
+  ports: GuestPorts,
+  guest: GuestFile,
+  options: StartOptions = {},
+): Promise<readonly string[]> {
+  const id = keptGuest(guest.vmid)?.resource.id;
+  if (id === undefined) return startGuest(ports, guest, options);
+  const before = await lookAt(id);
+  if (before.state === 'running') throw new Error(`${nameOf(guest)} already running`);
+  await setMeta(id, 'target-role', null);
+  // Pacemaker does not start a resource that has failed before, until the failure is forgotten.
+  if (before.failures.length > 0) await refreshResource(id);
+  const { clock, node } = ports;
+  const begunMs = clock.monotonic();
+  for (; ; await clock.sleep(LOOK_MS)) {
+    const { failures, nodes, state } = await lookAt(id);
+    if (state === 'running') {
+      const [place = ''] = nodes;
+      return place === node ? [] : [`${nameOf(guest)} runs on ${place}, which Pacemaker has chosen`];
+    }
+    if (state === 'failed' || state === 'blocked')
+      throw new Error(`${nameOf(guest)} did not start: ${failures[0]?.reason ?? 'see pvecm ha status'}`);
+    if (clock.monotonic() > begunMs + START_MS)
+      throw new Error('Pacemaker has not started it yet: see pvecm ha status');
+  }
+}
+
+/** Resolves when it is off. It stays off until a person starts it. */
+export async function stopAsAsked(ports: GuestPorts, guest: GuestFile, options: StopOptions = {}): Promise<void> {
+  const id = keptGuest(guest.vmid)?.resource.id;
+  if (id === undefined) return stopGuest(ports, guest, options);
+  await setMeta(id, 'target-role', 'Stopped');
+  if (options.atOnce === true) await stopGuest(ports, guest, options);
+  const { clock } = ports;
+  const endMs = clock.monotonic() + (options.withinS ?? DOWN_S) * 1000 + MARGIN_MS;
+  for (; (await lookAt(id)).state !== 'stopped'; await clock.sleep(LOOK_MS, options.signal)) {
+    if (options.signal !== undefined) throwIfCancelled(options.signal);
+    if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} does not end: see pvecm ha status`);
+  }
+}
+
+export async function moveAsAsked(
+  ports: GuestPorts,
+  guest: GuestFile,
+  order: MoveOrder,
+  watcher: Watcher,
+): Promise<void> {
+  const kept = keptGuest(guest.vmid);
+  if (kept === null) return moveGuest(ports, guest, order, watcher);
+  const { id } = kept.resource;
+  const { nodes, resources, rules } = await lookAtPacemaker();
+  const target = nodes.find(({ name }) => name === order.target);
+  if (target === undefined) throw new Error(`no such cluster node '${order.target}'`);
+  if (target.state !== 'online') throw new Error(`target node '${order.target}' takes no guests now: pvecm ha status`);
+  const present = resources.find((one) => one.id === id);
+  const preferred = rules.find((rule) => rule.kind === 'prefer' && rule.resources[0] === id)?.nodes[0];
+  if (preferred !== undefined && preferred !== order.target)
+    throw new Error(
+      `${nameOf(guest)} prefers ${preferred} and would return there: change that with "pvecm ha prefer ${guest.vmid} ${order.target}"`,
+    );
+  const isWhole = present?.state === 'running' && present.onlyOn === null && order.storage === null;
+  if (isWhole && guest.kind === 'vm' && !order.online) throw new Error("can't migrate running VM without --online");
+  if (isWhole) return moveThrough(ports, guest, id, order, watcher);
+  if (kept.resource.group !== null)
+    throw new Error(`${nameOf(guest)} is in ${kept.resource.group}, and has disks that do not move with the others`);
+  await moveAside(ports, guest, id, order, watcher);
+}
+
+function moveThrough(
+  { clock, tasks }: GuestPorts,
+  guest: GuestFile,
+  id: string,
+  { by, target }: MoveOrder,
+  watcher: Watcher,
+): Promise<void> {
+  const title = `Move ${nameOf(guest)} to ${target}`;
+  return tasks.record({ kind: 'move-guest', title, by }, watcher, async (watched) => {
+    const command = `crm_resource --move --resource ${id} --node ${target}`;
+    const procedure = new Procedure([{ id: 'move', title, command }], watched);
+    await procedure.step('move', async () => {
+      await moveResource(id, target);
+      try {
+        for (const endMs = clock.monotonic() + MOVE_MS; ; await clock.sleep(LOOK_MS)) {
+          const { failures, nodes, state } = await lookAt(id);
+          if (state === 'running' && nodes.join() === target) return;
+          const failure = failures.find(({ operation }) => operation !== 'monitor');
+          if (failure !== undefined && state !== 'moving' && state !== 'starting')
+            throw new Error(`${nameOf(guest)} did not move: ${failure.reason}`);
+          if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} has not arrived on ${target} yet`);
+        }
+      } finally {
+        await clearMove(id);
+      }
+    });
+  });
+}
+
+/**
+ * Moves a guest outside of Pacemaker. Copying disks may take hours, in which Pacemaker could do nothing else, so it leaves the
+ * guest alone meanwhile.
+ */
+async function moveAside(
+  ports: GuestPorts,
+  guest: GuestFile,
+  id: string,
+  order: MoveOrder,
+  watcher: Watcher,
+): Promise<void> {
+  await whileLeftAlone(ports, id, async () => {
+    await moveGuest(ports, guest, order, watcher);
+    const { rules } = await lookAtPacemaker();
+    if (!rules.some((rule) => rule.id === onlyId(id))) return;
+    await removeFromConfiguration('constraints', 'rsc_location', onlyId(id));
+    await putIntoConfiguration({ constraints: [onlyOnXml(id, [order.target])] });
+  });
+}
+
+/** Keeps Pacemaker from starting a guest while `work` has stopped it. */
+export function whileOff<T>(
+  ports: Pick<GuestPorts, 'clock' | 'log'>,
+  { vmid }: Pick<GuestFile, 'vmid'>,
+  work: () => Promise<T>,
+): Promise<T> {
+  const id = keptGuest(vmid)?.resource.id;
+  return id === undefined ? work() : whileLeftAlone(ports, id, work);
+}
+
+async function whileLeftAlone<T>(
+  { clock, log }: Pick<GuestPorts, 'clock' | 'log'>,
+  id: string,
+  work: () => Promise<T>,
+): Promise<T> {
+  await setMeta(id, 'is-managed', 'false');
+  try {
+    return await work();
+  } finally {
+    try {
+      // Pacemaker first looks where the guest runs now, before it controls the guest again.
+      await refreshResource(id);
+      await clock.sleep(LOOK_MS);
+      await setMeta(id, 'is-managed', null);
+    } catch (error) {
+      log(
+        'error',
+        `Pacemaker leaves ${id} alone until "crm_resource -r ${id} --meta -d is-managed": ${messageOf(error)}`,
+      );
+    }
+  }
+}

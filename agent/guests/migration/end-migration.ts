@@ -1,0 +1,231 @@
+/** Ends a move on this node by the rules of migration-steps.ts, after the copy or after any interruption. */
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { bootId } from '../../os/boot-id.ts';
+import { messageOf } from '../../result.ts';
+import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
+import { readGuest } from '../conf/guest-conf.ts';
+import { deleteArrival, deleteVolumes, removeIfEmpty } from '../deletion/delete.ts';
+import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
+import type { LocalGuest } from '../guest-runner.ts';
+import { nameOf, runningElsewhere, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
+import { allTold, tell, type ToldGuests } from '../published-guests.ts';
+import type { Receiver } from './arrival.ts';
+import { connectArrived } from './arrived-vm.ts';
+import { arrivalFolder } from './copied-files.ts';
+import { endLiveCopy } from './live-copy.ts';
+import { forgetJournal, readJournal, writeJournal, type StoredMove } from './migration-journal.ts';
+import { decide, readRecord, removeRecord } from './migration-record.ts';
+import { mayDelete, moveStep, type MachineState, type MoveStep, type SeenMove } from './migration-steps.ts';
+import { released } from './migration-volumes.ts';
+import { reachTarget } from './reach-target.ts';
+
+/**
+ * Take at most this many steps at once. A move that needs more shows that the two nodes disagree, and can wait for the next
+ * call.
+ */
+const MOST_STEPS = 8;
+
+interface Look {
+  readonly seen: SeenMove;
+  readonly guest: GuestFile | null;
+}
+
+/**
+ * Carries out the steps that are due now. The caller has the lock (migration-lock.ts). `calls`: a connection to the target, if there
+ * is one. Resolves when it has to wait, or when the move has ended.
+ */
+export async function endMove(ports: GuestPorts, vmid: number, calls: Receiver | null): Promise<void> {
+  let copy: SeenMove['copy'] = null;
+  for (let steps = 0; steps < MOST_STEPS; steps += 1) {
+    const journal = readJournal(ports, vmid);
+    if (journal === null) return;
+    const look = await lookAt(ports, journal, copy);
+    const step = moveStep(look.seen);
+    if (step.kind === 'wait') return;
+    if (step.kind === 'ask-target') {
+      copy = await askTarget(ports, journal, calls);
+      if (copy === null) return;
+    } else if (!(await carryOut(ports, journal, look, step, calls))) return;
+  }
+}
+
+async function lookAt(ports: GuestPorts, journal: StoredMove, copy: SeenMove['copy']): Promise<Look> {
+  const { node, tree } = ports;
+  const status = await tree.status();
+  const isCurrent = status?.synced === true && status.writability.kind === 'writable';
+  const guest = isCurrent ? await findGuest(tree, journal.vmid) : null;
+  const record = isCurrent ? await readRecord(tree, journal.id) : null;
+  return {
+    guest,
+    seen: {
+      journal,
+      self: node,
+      isCurrent,
+      owner: guest?.node ?? null,
+      record: record?.state ?? null,
+      copy,
+      machine: isCurrent ? await machineOf(ports, journal) : 'unknown',
+      isSameBoot: journal.boot === bootId(ports),
+      silentMs: silenceOf(ports, journal),
+      hasDisks: journal.disks.every((path) => existsSync(path)),
+    },
+  };
+}
+
+/** How long the target has not answered. After a boot of this node the count begins anew. */
+const silenceOf = (ports: GuestPorts, { silence }: StoredMove): number =>
+  silence?.boot === bootId(ports) ? ports.clock.monotonic() - silence.sinceMs : 0;
+
+export async function machineOf(
+  { clock, runners }: GuestPorts,
+  { isLive, kind, role, vmid }: StoredMove,
+): Promise<MachineState> {
+  const find = async (): Promise<LocalGuest | undefined> =>
+    (await runners[kind].list()).find((one) => one.vmid === vmid);
+  try {
+    const found = await find();
+    // Do not ask libvirt more than necessary: the guest is paused until this function answers.
+    if (found === undefined || !isLive || role === 'target') return found?.state ?? 'none';
+    const { isGivenUp } = await endLiveCopy(vmid, clock);
+    const state = (await find())?.state ?? 'none';
+    return isGivenUp && state === 'off' ? 'none' : state;
+  } catch {
+    return 'unknown';
+  }
+}
+
+async function askTarget(ports: GuestPorts, journal: StoredMove, calls: Receiver | null): Promise<SeenMove['copy']> {
+  const { clock } = ports;
+  const { id, partner, vmid } = journal;
+  const target = calls === null ? reachTarget(ports, partner) : null;
+  try {
+    const copy = await (calls ?? target?.calls)?.settle(vmid, id);
+    writeJournal(ports, { ...journal, isWhole: copy === 'whole', silentSinceMs: null, silence: undefined });
+    return copy ?? null;
+  } catch {
+    if (journal.silence?.boot !== bootId(ports))
+      writeJournal(ports, {
+        ...journal,
+        silentSinceMs: clock.now(),
+        silence: { boot: bootId(ports), sinceMs: clock.monotonic() },
+      });
+    return null;
+  } finally {
+    target?.close();
+  }
+}
+
+/** Resolves to false when the rest has to wait. */
+async function carryOut(
+  ports: GuestPorts,
+  journal: StoredMove,
+  { guest, seen }: Look,
+  step: Exclude<MoveStep, { kind: 'wait' | 'ask-target' }>,
+  calls: Receiver | null,
+): Promise<boolean> {
+  const { node, tree } = ports;
+  const { id, partner, role, vmid } = journal;
+  switch (step.kind) {
+    case 'hand-over':
+      if (guest !== null) await handOver(ports, guest, partner);
+      // Tell the target at once. Its own service would find the file a second later.
+      void calls?.end(vmid).catch(() => undefined);
+      return true;
+    case 'keep':
+    case 'take': {
+      if (guest === null) return false;
+      writeJournal(ports, { ...journal, isDeciding: true });
+      const [source, target] = role === 'source' ? [node, partner] : [partner, node];
+      return decide(tree, id, step.kind === 'keep' ? 'kept' : 'taken', { vmid, source, target }, guest);
+    }
+    case 'return-file':
+      if (guest !== null) await renameTo(ports, guest, step.to);
+      return true;
+    case 'go-on':
+      return guest !== null && (await goOn(ports, journal, guest, step.runs, seen.machine));
+    case 'clear':
+      await clear(ports, journal, seen);
+      return true;
+    case 'forget':
+      forgetJournal(ports, vmid);
+      return true;
+  }
+}
+
+async function handOver(ports: GuestPorts, guest: GuestFile, to: string): Promise<void> {
+  await tell(ports.tree, ports.node, withGuest(guest.vmid, null));
+  await renameTo(ports, guest, to);
+}
+
+async function renameTo({ tree }: GuestPorts, { kind, path, vmid }: GuestFile, to: string): Promise<void> {
+  const next = guestPath(to, kind, vmid);
+  await makeFoldersAbove(tree, next);
+  await tree.rename(path, next, true);
+}
+
+async function goOn(
+  ports: GuestPorts,
+  journal: StoredMove,
+  guest: GuestFile,
+  runs: boolean,
+  machine: MachineState,
+): Promise<boolean> {
+  const { clock, log, node, present, runners, tree } = ports;
+  const { kind, partner, role, vmid } = journal;
+  const other = runningElsewhere(await allTold(tree), node, vmid, present());
+  // The other node still runs the guest and must end it first. A node that is away does not count: it has given the guest up,
+  // or the guest could not have been taken.
+  if (!other.ok && other.error.isPresent) return false;
+  const text = released(guest.text, guest.conf, role === 'target' ? journal.renamed : {});
+  const { path } = guest;
+  if (text !== guest.text) {
+    const before = { path, contents: toBase64(guest.text) };
+    if (!(await tree.changeIf([before], { path, contents: toBase64(text) }))) return false;
+  }
+  const own: GuestFile = { ...guest, text, conf: readGuest(text) };
+  const words =
+    role === 'target' ? `has moved here from ${partner}` : `stays on ${node}: it has not moved to ${partner}`;
+  if (machine === 'paused' || machine === 'running') {
+    const held = [{ path, contents: toBase64(text) }];
+    const entered = withGuest(vmid, { state: 'running', sinceMs: clock.now() });
+    const unlessThere = (told: ToldGuests): ToldGuests =>
+      told.guests[vmid]?.state === 'running' ? told : entered(told);
+    if (!(await tell(tree, node, unlessThere, held))) return false;
+    if (role === 'target' && kind === 'vm') await connectArrived(ports, own);
+    if (runs && machine === 'paused') await runners[kind].resume(vmid);
+  } else if (runs) {
+    // The guest belongs to this node even when it does not start. Its entry in the tree then says why.
+    await startGuest(ports, own, { skipLock: true }).catch((error: unknown) =>
+      log('error', `${nameOf(guest)} ${words}, and did not start: ${messageOf(error)}`),
+    );
+  }
+  if (role === 'target') for (const disk of journal.disks) deleteArrival(arrivalFolder(disk, journal.id));
+  forgetJournal(ports, vmid);
+  log('notice', `${nameOf(guest)} ${words}`);
+  return true;
+}
+
+async function clear(ports: GuestPorts, journal: StoredMove, { machine }: SeenMove): Promise<void> {
+  const { log, node, runners, tree } = ports;
+  const { disks, id, kind, partner, role, vmid } = journal;
+  if (machine !== 'none' && machine !== 'off') await runners[kind].stop(vmid);
+  await runners[kind].forget(vmid);
+  // Ending the machine took some time, so look again before any disk is deleted.
+  const { seen } = await lookAt(ports, journal, null);
+  if (!seen.isCurrent || !mayDelete(seen))
+    throw new Error(`the disks of guest ${vmid} stay: ${node} cannot see who has it`);
+  await deleteVolumes(ports, { vmid, paths: disks, cause: 'migrated' });
+  for (const path of disks) {
+    deleteArrival(arrivalFolder(path, id));
+    removeIfEmpty(dirname(path));
+  }
+  if (role === 'source') await tell(tree, node, withGuest(vmid, null));
+  forgetJournal(ports, vmid);
+  await removeRecord(tree, id);
+  const name = nameOf({ kind, vmid });
+  log(
+    'notice',
+    role === 'source' ? `${name} has moved to ${partner}` : `the copy of ${name} from ${partner} was removed`,
+  );
+}

@@ -1,0 +1,151 @@
+/**
+ * Moves the memory of a running machine, and the disks that it uses, through libvirt. The copy at the target stays paused: if
+ * libvirt alone decided, both copies could run after a connection is lost at the wrong moment (virsh(1), migrate --suspend).
+ */
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
+import type { Clock } from '../../node/node.ts';
+import { domainName } from '../vm/domain-xml.ts';
+import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
+import { attachedDisks, virsh, VIRSH_OPTIONS, type AttachedDisk } from '../vm/virsh.ts';
+import { boundProgram } from './bound-program.ts';
+import { jobProgress, Progress } from './progress.ts';
+import type { MovingVolume } from './migration-volumes.ts';
+
+/** Where QEMU at the target takes the memory and the disks. */
+export const migrationSockets = (folder: string, vmid: number): readonly [memory: string, disks: string] => [
+  join(folder, `${vmid}.memory`),
+  join(folder, `${vmid}.disks`),
+];
+const libvirtSocket = (folder: string, vmid: number): string => join(folder, `${vmid}.libvirt`);
+
+/** The sockets of this node that must lead to sockets of the target. */
+export function liveForwards(folder: string, vmid: number): ReadonlyMap<string, string> {
+  const same = migrationSockets(folder, vmid).map((path) => [path, path] as const);
+  return new Map([...same, [libvirtSocket(folder, vmid), '/run/libvirt/libvirt-sock'] as const]);
+}
+
+const LOOK_MS = 1_000;
+
+export interface LiveCopy {
+  readonly vmid: number;
+  /** The folder of the sockets. */
+  readonly folder: string;
+  readonly copied: readonly MovingVolume[];
+  /** The administrator has declared that both nodes see the same files, which libvirt cannot check. */
+  readonly trustsShared: boolean;
+  readonly clock: Clock;
+}
+
+/**
+ * Resolves when the target has everything and the machine has ended here. Rejects with a sentence; migration-steps.ts then decides
+ * who has the guest.
+ */
+export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): Promise<void> {
+  const { clock, copied, folder, trustsShared, vmid } = copy;
+  const name = domainName(vmid);
+  const attached = copied.filter(({ isAttached }) => isAttached);
+  const disks = targetsOf(await attachedDisks(name), attached);
+  const [memorySocket, diskSocket] = migrationSockets(folder, vmid);
+  const files = await definitions(copy);
+  // The calls above do not listen to the signal, so ask it now.
+  throwIfCancelled(signal);
+  const { child, ended } = boundProgram('virsh', [
+    ...[
+      ...VIRSH_OPTIONS,
+      'migrate',
+      name,
+      `qemu+unix:///system?socket=${libvirtSocket(folder, vmid)}`,
+      '--live',
+      '--suspend',
+    ],
+    ...[
+      '--persistent',
+      '--undefinesource',
+      '--auto-converge',
+      '--abort-on-error',
+      '--migrateuri',
+      `unix://${memorySocket}`,
+    ],
+    ...(disks.length === 0
+      ? []
+      : ['--copy-storage-all', '--migrate-disks', disks.join(','), '--disks-uri', `unix://${diskSocket}`]),
+    ...(trustsShared ? ['--unsafe'] : []),
+    ...files.flatMap(({ file, option }) => [option, file]),
+  ]);
+  child.stdout.resume();
+  const abort = (): void => void virsh('domjobabort', name).catch(() => child.kill());
+  signal.addEventListener('abort', abort);
+  const watching = new AbortController();
+  void watch(name, clock, say, watching.signal);
+  try {
+    await ended;
+  } catch (error) {
+    throw signal.aborted ? new Cancelled() : error;
+  } finally {
+    watching.abort();
+    signal.removeEventListener('abort', abort);
+    for (const { file } of files) rmSync(file, { force: true });
+  }
+}
+
+async function watch(name: string, clock: Clock, say: Say, signal: AbortSignal): Promise<void> {
+  const progress = new Progress(clock.monotonic());
+  for (; !signal.aborted; await clock.sleep(LOOK_MS, signal)) {
+    const found = jobProgress(await virsh('domjobinfo', name).catch(() => ''));
+    const line = found === null || signal.aborted ? null : progress.line(found.done, found.total, clock.monotonic());
+    if (line !== null) say(line);
+  }
+}
+
+/** The names by which the machine knows its disks: vda. */
+function targetsOf(attached: readonly AttachedDisk[], disks: readonly MovingVolume[]): string[] {
+  return disks.map(({ from, slot }) => {
+    const name = attached.find(({ path }) => path === from)?.target;
+    if (name === undefined)
+      throw new Error(`the running guest does not use ${slot}, ${from}: restart it, then move it`);
+    return name;
+  });
+}
+
+/** Definitions for the target, when disks have another path there. */
+async function definitions({ copied, folder, vmid }: LiveCopy): Promise<{ option: string; file: string }[]> {
+  const moved = copied.filter(({ from, to }) => from !== to);
+  if (moved.length === 0) return [];
+  const text = await virsh('dumpxml', domainName(vmid), '--migratable');
+  const changed = moved.reduce((xml, { from, to }) => xml.replaceAll(`'${inXml(from)}'`, `'${inXml(to)}'`), text);
+  return ['--xml', '--persistent-xml'].map((option) => {
+    const file = join(folder, `${vmid}${option}`);
+    writeFileSync(file, changed, { mode: 0o600 });
+    return { option, file };
+  });
+}
+
+/** Escapes a path as libvirt writes it in attributes. */
+const inXml = (path: string): string => path.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll("'", '&apos;');
+
+const JOB_ENDS_MS = 10_000;
+
+/**
+ * Ends a live copy whose leading process has died. Resolves to whether libvirt has given up the guest on this node; its
+ * definition may still be there.
+ */
+export async function endLiveCopy(vmid: number, clock: Clock): Promise<{ readonly isGivenUp: boolean }> {
+  const name = domainName(vmid);
+  // All questions below need the daemon: without it, they would seem to be answered.
+  await ensureLibvirt();
+  const isBusy = async (): Promise<boolean> =>
+    /^Job type:\s+(?!None)\w/m.test(await virsh('domjobinfo', name).catch(() => ''));
+  for (const last = clock.monotonic() + JOB_ENDS_MS; await isBusy(); await clock.sleep(100)) {
+    if (clock.monotonic() > last) throw new Error(`libvirt does not end the move of ${name}`);
+    await virsh('domjobabort', name).catch(() => '');
+  }
+  // A daemon that was restarted after the machine had ended cannot say whether the guest has moved. The target can.
+  const state = await virsh('domstate', name, '--reason').catch(() => '');
+  return { isGivenUp: /shut off \((?:migrated|unknown)\)/.test(state) };
+}
+
+/** Asked at the target: libvirt makes the definition permanent when the source has sent everything. */
+export const hasArrivedWhole = async (vmid: number): Promise<boolean> =>
+  /^Persistent:\s+yes/m.test(await virsh('dominfo', domainName(vmid)));

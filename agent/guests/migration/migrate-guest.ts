@@ -1,0 +1,292 @@
+/**
+ * Moves a guest of this node to another one. This process leads the copy; the rules of migration-steps.ts decide how the move ends.
+ */
+import { randomUUID } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { bootId } from '../../os/boot-id.ts';
+import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
+import { toBase64 } from '../../node/tree/tree-files.ts';
+import { whyUnreadable } from '../deletion/may-delete.ts';
+import { imageInfo } from '../disks/make-disk.ts';
+import { wantsFirewall } from '../firewall/guest-firewalls.ts';
+import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
+import { nameOf, type GuestPorts } from '../start/start-guest.ts';
+import { stopGuest } from '../start/stop-guest.ts';
+import { pathsOf } from '../storage.ts';
+import { domainName } from '../vm/domain-xml.ts';
+import { attachedDisks } from '../vm/virsh.ts';
+import { toldBy } from '../published-guests.ts';
+import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
+import type { Arrival } from './arrival.ts';
+import { allocatedBytes, measured, sendFile } from './copied-files.ts';
+import { endMove } from './end-migration.ts';
+import { copyLive, liveForwards } from './live-copy.ts';
+import { newJournal, readJournal, writeJournal } from './migration-journal.ts';
+import { lockMove } from './migration-lock.ts';
+import { openRecord } from './migration-record.ts';
+import { asItRuns, locked, planVolumes, type MovePlan, type MovingVolume } from './migration-volumes.ts';
+import { Progress } from './progress.ts';
+import { reachTarget, sshTo, type Target } from './reach-target.ts';
+
+export interface MoveOrder {
+  /** The name of the other node. */
+  readonly target: string;
+  /**
+   * Move a virtual machine while it runs; without this option a running one is refused. A running container is stopped, and
+   * started on the other node.
+   */
+  readonly online: boolean;
+  /** The storage of the other node for the disks; null uses storages of the same names. */
+  readonly storage: string | null;
+  /** The person, where the caller knows more than this machine. */
+  readonly by?: string | undefined;
+}
+
+interface Move {
+  readonly target: Target;
+  readonly ports: GuestPorts;
+  readonly guest: GuestFile;
+  readonly plan: MovePlan;
+  readonly arrival: Arrival;
+  readonly order: MoveOrder;
+}
+
+/**
+ * Wait this long for the other node to take the guest, or to give it up. Then the services of both nodes finish the move.
+ * Milliseconds.
+ */
+const END_MS = 120_000;
+const LOOK_MS = 100;
+
+const stepsOf = (guest: GuestFile, { online, target }: MoveOrder): readonly PlannedStep[] => {
+  const name = nameOf(guest);
+  const command = `${guest.kind === 'vm' ? 'qm' : 'pct'} migrate ${guest.vmid} ${target}${online ? ' --online' : ''}`;
+  return [
+    { id: 'check', title: `Check whether ${target} can take ${name}`, command: null },
+    { id: 'prepare', title: `Make room on ${target}`, command: null },
+    { id: 'copy', title: `Copy ${name} to ${target}`, command },
+    { id: 'end', title: `Hand ${name} over to ${target}`, command: null },
+  ];
+};
+
+/**
+ * Resolves when the other node has the guest, and runs it if it ran here. Rejects with a sentence, which also says so when the
+ * guest has already left this node. The move is in the log of tasks.
+ */
+export function moveGuest(ports: GuestPorts, guest: GuestFile, order: MoveOrder, watcher: Watcher): Promise<void> {
+  const title = `Move ${nameOf(guest)} to ${order.target}`;
+  return ports.tasks.record({ kind: 'move-guest', title, by: order.by }, watcher, async (recorded) => {
+    const unlock = await lockMove(ports.journals, guest.vmid);
+    if (unlock === null) throw new Error(`${nameOf(guest)} is moving already`);
+    try {
+      await lead(ports, guest, order, recorded);
+    } finally {
+      await unlock();
+    }
+  });
+}
+
+async function lead(ports: GuestPorts, guest: GuestFile, order: MoveOrder, watcher: Watcher): Promise<void> {
+  const steps = stepsOf(guest, order);
+  const procedure = new Procedure(steps, watcher);
+  let target: Target | null = null;
+  try {
+    const move = await procedure.step('check', async () => {
+      const found = await check(ports, guest, order);
+      const forwards = found.arrival.isLive ? liveForwards(socketFolder(ports.run), guest.vmid) : undefined;
+      target = reachTarget(ports, order.target, forwards);
+      const refusal = await target.calls.check(found.arrival);
+      if (refusal !== null) throw new Error(refusal);
+      return { ...found, target };
+    });
+    let failure: Error | null = null;
+    try {
+      await procedure.step('prepare', () => prepare(move));
+      await procedure.step('copy', (say) => copy(move, say, watcher.signal));
+    } catch (error) {
+      failure = error instanceof Error ? error : new Error(String(error));
+    }
+    // This step runs after a failure too, and when the person has cancelled the move.
+    await procedure.undo(steps.at(-1) ?? { id: 'end', title: '', command: null }, () => end(move, failure));
+  } finally {
+    (target as Target | null)?.close();
+    procedure.end();
+  }
+}
+
+async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Promise<Omit<Move, 'target'>> {
+  const { addressOf, node, present, runners, tree } = ports;
+  const { kind, vmid } = guest;
+  if (order.target === node) throw new Error('target is local node.');
+  if (addressOf(order.target) === null) throw new Error(`no such cluster node '${order.target}'`);
+  if (!present().has(order.target))
+    throw new Error(`target node '${order.target}' is not online: it is not in the ring`);
+  const status = await tree.status();
+  if (status?.writability.kind !== 'writable') throw new Error('cluster not ready - no quorum?');
+  await endMove(ports, vmid, null);
+  if (readJournal(ports, vmid) !== null)
+    throw new Error(`an earlier move of ${nameOf(guest)} has not ended yet: try again`);
+  const lock = guest.conf.options.get('lock');
+  if (lock !== undefined) throw new Error(`${nameOf(guest)} is locked (${lock})`);
+  const state = (await runners[kind].list()).find((one) => one.vmid === vmid)?.state ?? 'off';
+  const isLive = kind === 'vm' && state !== 'off';
+  if (isLive && !order.online) throw new Error("can't migrate running VM without --online");
+  const route = { source: node, target: order.target, storage: order.storage, isLive };
+  const storages = await storagesOf(tree);
+  const byFile = planVolumes(guest, storages, route);
+  const attached = isLive ? (await attachedDisks(domainName(vmid))).flatMap(({ path }) => path ?? []) : [];
+  const planned = byFile.ok ? asItRuns(byFile.value, attached) : byFile;
+  if (!planned.ok) throw new Error(planned.error);
+  const { copied, needed } = planned.value;
+  // The disks of this node are deleted at the end.
+  const unreadable = copied.length === 0 ? null : whyUnreadable(guest, storages);
+  if (unreadable !== null) throw new Error(unreadable);
+  await pathsOf(storages, node, copied);
+  // A paused container is stopped for the copy too, and started on the other node.
+  const runs = state === 'running' || (state === 'paused' && kind === 'container');
+  const disks = await Promise.all(copied.map((one) => diskOf(guest, one)));
+  const renamed = copied
+    .filter(({ becomes, volume }) => becomes !== volume)
+    .map(({ becomes, volume }) => [volume, becomes]);
+  return {
+    ports,
+    guest,
+    order,
+    plan: planned.value,
+    arrival: {
+      id: randomUUID(),
+      vmid,
+      kind,
+      source: node,
+      isLive,
+      runs,
+      hasKvm: isLive && hasKvm(),
+      disks,
+      needed: [...needed],
+      renamed: Object.fromEntries(renamed) as Record<string, string>,
+    },
+  };
+}
+
+async function diskOf(
+  { kind }: GuestFile,
+  { format, from, isAttached, slot, to }: MovingVolume,
+): Promise<Arrival['disks'][number]> {
+  const disk = { slot, path: to, bytes: await allocatedBytes(from), image: null };
+  if (kind !== 'vm') return disk;
+  const { backing, size } = await imageInfo(from, format);
+  if (backing !== null) throw new Error(`can't migrate '${from}' as it's a clone of '${backing}'`);
+  return isAttached ? { ...disk, image: { format, size } } : disk;
+}
+
+/** Writes the journal first, so that everything after it can be undone. */
+async function prepare({ arrival, guest, order, plan, ports, target }: Move): Promise<void> {
+  const { node, tree } = ports;
+  const { id, isLive, kind, renamed, runs, vmid } = arrival;
+  const disks = plan.copied.map(({ from }) => from);
+  const { target: partner } = order;
+  writeJournal(
+    ports,
+    newJournal({ boot: bootId(ports), disks, id, isLive, kind, partner, renamed, role: 'source', runs, vmid }),
+  );
+  const { path, text } = guest;
+  const held = { path, contents: toBase64(text) };
+  const isOpen =
+    (await openRecord(tree, id, { vmid, source: node, target: partner }, guest)) &&
+    (await tree.changeIf([held], { path, contents: toBase64(locked(text)) }));
+  if (!isOpen) throw new Error(`${path} was changed or moved at this moment: try again`);
+  await target.calls.prepare(arrival);
+  await protectAtTarget(ports, guest, target, isLive);
+}
+
+/** The target's journal must be written before: without it, the target's service removes the rules of a guest that is not its own. */
+async function protectAtTarget(ports: GuestPorts, guest: GuestFile, target: Target, isLive: boolean): Promise<void> {
+  const started = isLive ? await ports.runners.vm.startedFile(guest.vmid) : null;
+  try {
+    await target.calls.protect(guest.vmid, started);
+  } catch (error) {
+    if (!messageOf(error).includes('"protect" not found')) throw error;
+    if (await wantsFirewall(ports, { guest, started }))
+      throw new Error(`the agent of ${target.node} is older and has no firewall for guests: upgrade it first`, {
+        cause: error,
+      });
+  }
+}
+
+async function copy({ arrival, guest, plan, ports, target }: Move, say: Say, signal: AbortSignal): Promise<void> {
+  const { clock, run } = ports;
+  const { disks, id, isLive, runs, vmid } = arrival;
+  throwIfCancelled(signal);
+  if (runs && !isLive) {
+    await stopGuest(ports, guest, { force: true });
+    say('it is stopped for the copy');
+  }
+  // A killed backup may have left its images mounted.
+  if (guest.kind === 'container') await ports.runners.container.forget(vmid);
+  const files = plan.copied.filter(({ isAttached }) => !isAttached);
+  const total = disks.reduce((sum, { bytes, image }) => sum + (image === null ? bytes : 0), 0);
+  const progress = new Progress(clock.monotonic());
+  let sent = 0;
+  for (const { from, to } of files) {
+    const measure = await measured(from);
+    const beganMs = statSync(from).mtimeMs;
+    const onBytes = (count: number): void => {
+      const line = progress.line((sent += count), total, clock.monotonic());
+      if (line !== null) say(line);
+    };
+    await sendFile(sshTo(ports, target.node), { from, to, id }, onBytes, signal);
+    if (statSync(from).mtimeMs !== beganMs) throw new Error(`${from} was changed while it was copied`);
+    await target.calls.place(vmid, id, to, measure);
+  }
+  if (isLive) {
+    // libvirt checks by itself whether NFS is shared, but it cannot know that of an ordinary folder.
+    const trustsShared = plan.shared.some(({ storage }) => storage.type === 'dir');
+    const folder = socketFolder(run);
+    return copyLive({ vmid, folder, copied: plan.copied, trustsShared, clock }, say, signal);
+  }
+  throwIfCancelled(signal);
+  if ((await target.calls.settle(vmid, id)) !== 'whole') throw new Error(`${target.node} does not have all disks`);
+  const journal = readJournal(ports, vmid);
+  if (journal !== null) writeJournal(ports, { ...journal, isWhole: true });
+}
+
+/** Carries out the rules until both nodes agree who has the guest. `failure`: the error that ended the copy early. */
+async function end({ arrival, guest, order, ports, target }: Move, failure: Error | null): Promise<void> {
+  const { clock, node, tree } = ports;
+  const { vmid } = guest;
+  const [name, last] = [nameOf(guest), clock.monotonic() + END_MS];
+  let isLost = false;
+  void target.lost.then(() => (isLost = true));
+  let trouble = '';
+  for (; readJournal(ports, vmid) !== null; await clock.sleep(LOOK_MS)) {
+    await endMove(ports, vmid, isLost ? null : target.calls).catch(
+      (error: unknown) => (trouble = `: ${messageOf(error)}`),
+    );
+    if (clock.monotonic() < last) continue;
+    const owner = (await findGuest(tree, vmid).catch(() => null))?.node ?? node;
+    throw new Error(
+      `${name} belongs to ${owner} now, and the move has not ended${trouble}. The nodes end it as soon as they reach each other`,
+      { cause: failure },
+    );
+  }
+  const owner = (await findGuest(tree, vmid))?.node;
+  if (owner !== order.target) throw failure ?? new Error(`${name} stays on ${node}: ${order.target} has lost its copy`);
+  if (!arrival.runs) return;
+  if (!isLost)
+    await target.calls.end(vmid).catch((error: unknown) => {
+      throw new Error(`${name} is on ${owner} now, and does not run there yet: ${messageOf(error)}`, { cause: error });
+    });
+  await untilItRuns(ports, guest, owner, last);
+}
+
+async function untilItRuns({ clock, tree }: GuestPorts, guest: GuestFile, node: string, last: number): Promise<void> {
+  for (; ; await clock.sleep(LOOK_MS)) {
+    const found = (await toldBy(tree, node)).guests[guest.vmid];
+    if (found?.state === 'running') return;
+    if (found === undefined && clock.monotonic() < last) continue;
+    throw new Error(
+      `${nameOf(guest)} is on ${node} now, and does not run there: ${found?.detail ?? `${node} does not answer`}`,
+    );
+  }
+}

@@ -1,0 +1,225 @@
+/**
+ * Carries out the target's part of a move: it makes room for the guest's disks, and confirms when everything has arrived.
+ */
+import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { bootId } from '../../os/boot-id.ts';
+import { syncDirectory, syncLater } from '../../os/durable-file.ts';
+import { runProgram } from '../../os/run-program.ts';
+import { messageOf } from '../../result.ts';
+import { containerSettings } from '../conf/container-settings.ts';
+import { vmSettings } from '../conf/vm-settings.ts';
+import { protect, type FirewallHost } from '../firewall/guest-firewalls.ts';
+import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
+import { bridgesFor, type GuestLink } from '../network.ts';
+import { activate } from '../storage.ts';
+import { nameOf, type GuestPorts } from '../start/start-guest.ts';
+import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
+import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
+import { parseArrival, type Arrival, type Receiver } from './arrival.ts';
+import { arrivalFolder, measured } from './copied-files.ts';
+import { endMove, machineOf } from './end-migration.ts';
+import { hasArrivedWhole, migrationSockets } from './live-copy.ts';
+import { newJournal, readJournal, writeJournal, type StoredMove } from './migration-journal.ts';
+import { lockMove } from './migration-lock.ts';
+import { readRecord } from './migration-record.ts';
+import { inUnits } from './progress.ts';
+
+const LOCK_MS = 10_000;
+/**
+ * Wait this long for the record of the move, because this node's tree may be behind that of the source. Milliseconds.
+ */
+const RECORD_MS = 10_000;
+const END_MS = 20_000;
+const LOOK_MS = 50;
+/** Bytes that must stay free on the disk for other uses. */
+const RESERVE = 64 * 1024 * 1024;
+
+export interface TargetNode {
+  /** Installs the packages that the guest needs. */
+  install(guest: GuestFile): Promise<void>;
+  /** Starts the service for guests, which ends the move if the source cannot. */
+  startService(): Promise<void>;
+  readonly firewalls: FirewallHost;
+}
+
+export const receiver = (ports: GuestPorts, { firewalls, install, startService }: TargetNode): Receiver => ({
+  check: (value) => whyNot(ports, parseArrival(value), install),
+  prepare: async (value) => {
+    const arrival = parseArrival(value);
+    await startService();
+    await locked(ports, arrival.vmid, () => prepare(ports, arrival));
+  },
+  protect: async (vmid, started) => {
+    const guest = await findGuest(ports.tree, vmid);
+    if (guest === null) throw new Error(`${ports.node} does not see the file of guest ${vmid}`);
+    await protect(firewalls, { guest, started });
+  },
+  place: (vmid, id, path, measure) => locked(ports, vmid, () => place(journalOf(ports, vmid, id), path, measure)),
+  settle: (vmid, id) => locked(ports, vmid, () => settle(ports, vmid, id)),
+  end: async (vmid) => {
+    const { clock, node } = ports;
+    for (const last = clock.monotonic() + END_MS; ; await clock.sleep(LOOK_MS)) {
+      await locked(ports, vmid, () => endMove(ports, vmid, null));
+      if (readJournal(ports, vmid) === null) return;
+      if (clock.monotonic() > last) throw new Error(`${node} waits for the end of the move`);
+    }
+  },
+});
+
+/** Waits for the lock: the service of this node takes it for a moment each second. */
+async function locked<T>(ports: GuestPorts, vmid: number, work: () => Promise<T>): Promise<T> {
+  const { clock, journals, node } = ports;
+  for (const last = clock.monotonic() + LOCK_MS; ; await clock.sleep(LOOK_MS)) {
+    const unlock = await lockMove(journals, vmid);
+    if (unlock !== null) return work().finally(unlock);
+    if (clock.monotonic() > last) throw new Error(`${node} is busy with an earlier move of guest ${vmid}: try again`);
+  }
+}
+
+function journalOf(ports: GuestPorts, vmid: number, id: string): StoredMove {
+  const journal = readJournal(ports, vmid);
+  if (journal?.id !== id) throw new Error(`${ports.node} has given this move of guest ${vmid} up`);
+  return journal;
+}
+
+async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['install']): Promise<string | null> {
+  const { node, tree } = ports;
+  const { disks, isLive, kind, needed, source, vmid } = arrival;
+  const status = await tree.status();
+  if (status?.writability.kind !== 'writable') return `${node} has no quorum`;
+  if (isLive && arrival.hasKvm && !hasKvm())
+    return `${node} has no /dev/kvm, which the running guest uses: stop it first`;
+  // First remove the remains of an earlier move.
+  await locked(ports, vmid, () => endMove(ports, vmid, null));
+  const guest = await findGuest(tree, vmid);
+  if (guest === null) return `${node} does not see the file of ${nameOf(arrival)} yet: try again`;
+  try {
+    await install(guest);
+    if (kind === 'vm') await ensureLibvirt();
+    for (const storage of await storagesOf(tree))
+      if ([...disks, ...needed].some(({ path }) => storage.path !== null && path.startsWith(`${storage.path}/`)))
+        await activate(storage);
+    await bridgesFor(linksOf(guest));
+  } catch (error) {
+    return `${node}: ${messageOf(error)}`;
+  }
+  const absent = needed.find(({ path }) => !existsSync(path));
+  if (absent !== undefined)
+    return `${absent.slot}: ${absent.path} does not exist on ${node}: copy it there, or take it out`;
+  const taken = disks.find(({ path }) => existsSync(path));
+  if (taken !== undefined)
+    return (
+      `${taken.slot}: ${taken.path} exists on ${node} already. If both nodes see the same files there, set "shared 1" for ` +
+      `the storage; otherwise it is an old disk: remove it, or rename it. The guest stays on ${source}`
+    );
+  return whyNoRoom(node, disks);
+}
+
+const linksOf = ({ conf, kind }: GuestFile): readonly GuestLink[] => {
+  const settings = kind === 'vm' ? vmSettings(conf) : containerSettings(conf);
+  if (!settings.ok) throw new Error(settings.error);
+  return settings.value.networks;
+};
+
+/** Adds up the disks of different storages, which may lie in one file system. */
+function whyNoRoom(node: string, disks: Arrival['disks']): string | null {
+  const wanted = new Map<number, { bytes: number; free: number; folder: string }>();
+  for (const { bytes, path } of disks) {
+    const folder = existingFolder(path);
+    const { bavail, bsize } = statfsSync(folder);
+    const { dev } = statSync(folder);
+    wanted.set(dev, { bytes: (wanted.get(dev)?.bytes ?? 0) + bytes, free: bavail * bsize, folder });
+  }
+  const short = [...wanted.values()].find(({ bytes, free }) => bytes + RESERVE > free);
+  if (short === undefined) return null;
+  const { bytes, folder, free } = short;
+  return (
+    `${node} has no room for the disks: they take ${inUnits(bytes)}, and ${folder} has ${inUnits(free)} free, ` +
+    `of which ${inUnits(RESERVE)} are kept for others`
+  );
+}
+
+const existingFolder = (path: string): string =>
+  existsSync(dirname(path)) ? dirname(path) : existingFolder(dirname(path));
+
+async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
+  const { clock, node, run, tree } = ports;
+  const { disks, id, isLive, kind, renamed, runs, source, vmid } = arrival;
+  const present = readJournal(ports, vmid);
+  if (present !== null && present.id !== id) throw new Error(`${node} still clears an earlier move of guest ${vmid}`);
+  for (
+    const last = clock.monotonic() + RECORD_MS;
+    (await readRecord(tree, id))?.state !== 'open';
+    await clock.sleep(LOOK_MS)
+  )
+    if (clock.monotonic() > last) throw new Error(`${node} does not see the record of this move`);
+  const refusal = present === null ? await whyNoPlace(ports, arrival) : null;
+  if (refusal !== null) throw new Error(refusal);
+  const paths = disks.map(({ path }) => path);
+  writeJournal(
+    ports,
+    newJournal({
+      boot: bootId(ports),
+      disks: paths,
+      id,
+      isLive,
+      kind,
+      partner: source,
+      renamed,
+      role: 'target',
+      runs,
+      vmid,
+    }),
+  );
+  for (const { image, path } of disks) {
+    mkdirSync(dirname(path), { recursive: true });
+    if (image === null) mkdirSync(arrivalFolder(path, id), { recursive: true, mode: 0o700 });
+    else {
+      // qemu-img would make the file readable for everybody.
+      writeFileSync(path, '', { mode: 0o640 });
+      await runProgram('qemu-img', ['create', '-q', '-f', image.format, path, String(image.size)]);
+    }
+  }
+  if (isLive) for (const socket of migrationSockets(socketFolder(run), vmid)) rmSync(socket, { force: true });
+}
+
+/** Checks again whether there is room and nothing in the way, because that may have changed since `check`. */
+const whyNoPlace = async ({ node, runners }: GuestPorts, { disks, kind, vmid }: Arrival): Promise<string | null> => {
+  const taken = disks.find(({ path }) => existsSync(path));
+  if (taken !== undefined) return `${taken.path} exists on ${node} already`;
+  const other = (await runners[kind].list()).find((one) => one.vmid === vmid);
+  if (other === undefined) return null;
+  if (other.state !== 'off') return `${node} runs a guest ${vmid} already`;
+  // libvirt refuses a live move while this node has a definition with another id.
+  await runners[kind].forget(vmid);
+  return null;
+};
+
+async function place({ disks, id }: StoredMove, path: string, measure: string): Promise<void> {
+  if (!disks.includes(path)) throw new Error(`${path} is no disk of this move`);
+  if (existsSync(path)) return;
+  const arrived = join(arrivalFolder(path, id), path.slice(dirname(path).length + 1));
+  const found = await measured(arrived);
+  if (found !== measure) throw new Error(`${path} did not arrive whole: ${found} instead of ${measure}`);
+  // Sync the whole file system with one call, because a folder may have many files (sync(1), --file-system).
+  await runProgram('sync', ['--file-system', arrived], { timeoutMs: 600_000 });
+  renameSync(arrived, path);
+  syncDirectory(dirname(path));
+}
+
+async function settle(ports: GuestPorts, vmid: number, id: string): Promise<'whole' | 'missing'> {
+  const journal = readJournal(ports, vmid);
+  if (journal?.id !== id) return 'missing';
+  if (journal.isWhole) return 'whole';
+  if (!journal.disks.every((path) => existsSync(path))) return 'missing';
+  const machine = await machineOf(ports, journal);
+  if (machine === 'unknown') throw new Error(`the guests of ${ports.node} cannot be seen now`);
+  if (journal.isLive && (machine !== 'paused' || !(await hasArrivedWhole(vmid)))) return 'missing';
+  for (const path of journal.disks) {
+    await syncLater(path);
+    syncDirectory(dirname(path));
+  }
+  writeJournal(ports, { ...journal, isWhole: true });
+  return 'whole';
+}

@@ -1,0 +1,65 @@
+/**
+ * Ends moves whose leading process has died, at the source and at the target. A part of the node's service for guests.
+ */
+import { UNWATCHED } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
+import { findGuest } from '../guest-files.ts';
+import { nameOf, type GuestPorts } from '../start/start-guest.ts';
+import { endMove } from './end-migration.ts';
+import { movingGuests, readJournal, writeJournal } from './migration-journal.ts';
+import { lockMove } from './migration-lock.ts';
+import { allRecords, removeRecord } from './migration-record.ts';
+import { isSpent } from './migration-steps.ts';
+
+/** Wait no longer for another node in one call, because the service has other guests too. Milliseconds. */
+const PATIENCE_MS = 1_000;
+
+/**
+ * To be called every second or so. Resolves within a second, while slow steps go on; calls may overlap. The guests that move are
+ * in `movingGuests` (migration-journal.ts).
+ */
+export async function lookAfterMoves(ports: GuestPorts): Promise<void> {
+  const work = Promise.all([...[...movingGuests(ports)].map((vmid) => lookAfter(ports, vmid)), removeSpent(ports)]);
+  await Promise.race([work, ports.clock.sleep(PATIENCE_MS)]);
+}
+
+/** Does nothing while another process acts for this move. */
+async function lookAfter(ports: GuestPorts, vmid: number): Promise<void> {
+  const unlock = await lockMove(ports.journals, vmid);
+  if (unlock === null) return;
+  const before = readJournal(ports, vmid);
+  try {
+    await endMove(ports, vmid, null);
+    if (before?.role === 'source' && readJournal(ports, vmid) === null) await noteEnd(ports, vmid, before.partner);
+  } catch (error) {
+    const trouble = messageOf(error);
+    const journal = readJournal(ports, vmid);
+    if (journal !== null && journal.trouble !== trouble) {
+      writeJournal(ports, { ...journal, trouble });
+      ports.log('warning', `the move of guest ${vmid} cannot be ended yet: ${trouble}`);
+    }
+  } finally {
+    await unlock();
+  }
+}
+
+/** Logs how the move has ended, because the task of the dead process says only that it was interrupted. */
+async function noteEnd({ node, tasks, tree }: GuestPorts, vmid: number, target: string): Promise<void> {
+  const guest = await findGuest(tree, vmid);
+  if (guest === null) return;
+  const end = guest.node === node ? `${nameOf(guest)} stays on ${node}` : `${nameOf(guest)} is on ${guest.node}`;
+  const title = `End the broken-off move to ${target}: ${end}`;
+  await tasks.record({ kind: 'end-guest-move', title, by: `root@${node}` }, UNWATCHED, () => Promise.resolve());
+}
+
+async function removeSpent(ports: GuestPorts): Promise<void> {
+  const { node, tree } = ports;
+  try {
+    const status = await tree.status();
+    if (status?.synced !== true || status.writability.kind !== 'writable') return;
+    for (const [id, record] of await allRecords(tree))
+      if (isSpent(record, node) && readJournal(ports, record.vmid)?.id !== id) await removeRecord(tree, id);
+  } catch {
+    // The next call removes it.
+  }
+}

@@ -1,0 +1,78 @@
+/** Holds a change of an adopted cluster against the watchdogs of its nodes. */
+import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/pacemaker/fencing/quorum-risk.ts';
+import { readSbd, SBD_SHELL, secondsOf, type Sbd } from '../../../../agent/pacemaker/fencing/sbd.ts';
+import { whyNoNewcomer } from '../../../../agent/pacemaker/fencing/newcomer.ts';
+import {
+  judgeProxmoxReset,
+  judgeSelfReset,
+  whyRollbackTooLate,
+  type NodeSbd,
+  type Verdict,
+} from '../../../../agent/pacemaker/fencing/self-fencing.ts';
+import type { ApplyPlan, Check } from '../../api.ts';
+import { askFencing } from './fencing.ts';
+import type { Ground } from './survey.ts';
+import { patienceS } from './trial/patience.ts';
+import type { TrialHost } from './trial/trial-host.ts';
+import { words } from '../../../words/index.ts';
+
+const ASK_MS = 30_000;
+
+const sbdOf = async (host: TrialHost): Promise<Sbd | null> => readSbd(await host.shell(SBD_SHELL, ASK_MS));
+
+/** Asks every node, because each has settings of its own. Proxmox VE has a watchdog daemon of its own instead. */
+export const askSbd = async ({ manager, nodes }: Ground): Promise<NodeSbd[]> =>
+  manager === 'proxmox'
+    ? []
+    : Promise.all(nodes.map(async ({ host, name }) => ({ node: name, sbd: await sbdOf(host) })));
+
+export async function judgeReset(ground: Ground, step: ConfStep, sbd?: readonly NodeSbd[]): Promise<Verdict> {
+  if (ground.manager !== 'proxmox')
+    return judgeSelfReset(ground.status, step, { keeper: 'administrator', nodes: sbd ?? (await askSbd(ground)) });
+  const verdict = judgeProxmoxReset(ground.status, step);
+  const matters = verdict.refusal !== null || verdict.warnings.length > 0;
+  return matters && (await askFencing(ground)) === null ? { refusal: null, warnings: [] } : verdict;
+}
+
+/** Why this trial is refused while HA of Proxmox VE stays armed, or null. */
+export const whyNotWhileArmed = ({ status }: { readonly status: Ring }, step: ConfStep): string | null =>
+  quorumRisk(status, step) === null
+    ? null
+    : whyRollbackTooLate([step.before, step.after], patienceS(step.before, step.after));
+
+export const stepOf = ({ present }: Ground, { method, text }: ApplyPlan): ConfStep => ({
+  before: present,
+  after: text,
+  restarts: method !== 'reload',
+});
+
+/** The checks of a join; none where no watchdog has a say. `startsPacemaker`: the join starts Pacemaker on the new node. */
+export async function resetChecks(
+  ground: Ground,
+  step: ConfStep,
+  newcomer: { readonly host: TrialHost; readonly startsPacemaker: boolean },
+): Promise<Check[]> {
+  const { refusal, warnings } = await judgeReset(ground, step);
+  const check = { id: 'watchdog', title: words.noNodeResetsItself };
+  const why = refusal ?? (ground.manager === 'proxmox' ? null : await whyUnfit(ground, step, newcomer));
+  if (why !== null) return [{ ...check, state: 'fail', detail: why }];
+  return warnings.length === 0 ? [] : [{ ...check, state: 'warn', detail: warnings.join(' ') }];
+}
+
+async function whyUnfit(
+  { nodes }: Ground,
+  { after }: ConfStep,
+  { host, startsPacemaker }: Parameters<typeof resetChecks>[2],
+): Promise<string | null> {
+  const member = startsPacemaker ? nodes.find(({ facts }) => facts.running.pacemaker) : undefined;
+  const wait = await member?.host.shell(
+    `for name in fencing stonith; do
+  limited 10 crm_attribute --type crm_config --name $name-watchdog-timeout --query --quiet 2>/dev/null && break
+done; exit 0`,
+    ASK_MS,
+  );
+  return whyNoNewcomer(
+    { name: host.name, sbd: await sbdOf(host), startsPacemaker },
+    { keeper: 'administrator', conf: after, waitS: secondsOf(wait) ?? 0 },
+  );
+}

@@ -1,0 +1,73 @@
+<script setup lang="ts">
+import { computed, ref } from 'vue';
+import type { GuestView } from '../../electron/host/api.ts';
+import { useFleet } from '../stores/fleet.ts';
+import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
+import Dialog from '../ui/Dialog.vue';
+import Field from '../ui/Field.vue';
+import SelectInput from '../ui/SelectInput.vue';
+import { bytes } from '../words/time.ts';
+import { everywhere } from '../words/texts/everywhere.ts';
+import { texts } from '../words/texts/guests.ts';
+import { namesOf, runs } from './guest-facts.ts';
+import { nodesByRoom } from './node-room.ts';
+import { useOrder } from './request.ts';
+
+const { clusterId, guests, target } = defineProps<{
+  clusterId: string;
+  guests: readonly GuestView[];
+  target: string | null;
+}>();
+const emit = defineEmits<{ close: [] }>();
+const fleet = useFleet();
+const { busy, error, send } = useOrder(clusterId, () => emit('close'));
+
+const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
+/** A node that has some of the guests can take the others. */
+const nodes = computed(() =>
+  nodesByRoom(cluster.value, fleet.reportOf).filter(({ node }) => guests.some((guest) => guest.node !== node)),
+);
+const options = computed(() =>
+  nodes.value.map(({ free, node }) => ({
+    value: node,
+    text: free === null ? node : `${node}, ${texts.freeMemory(bytes(free))}`,
+  })),
+);
+const chosen = ref(target ?? nodes.value[0]?.node ?? '');
+const moving = computed(() => guests.filter(({ node }) => node !== chosen.value));
+const hasVm = computed(() => moving.value.some((guest) => guest.kind === 'vm' && runs(guest)));
+const hasContainer = computed(() => moving.value.some((guest) => guest.kind === 'container' && runs(guest)));
+const move = (): Promise<boolean> =>
+  send({ kind: 'move', vmids: moving.value.map(({ vmid }) => vmid), target: chosen.value });
+</script>
+
+<template>
+  <Dialog
+    :title="texts.moveTitle(namesOf(guests, 8))"
+    :width="480"
+    data-testid="guest-move-dialog"
+    @close="emit('close')"
+  >
+    <div class="stack">
+      <Field v-if="options.length > 0" v-slot="{ id }" :label="texts.moveTo">
+        <SelectInput :id="id" v-model="chosen" :options="options" autofocus data-testid="guest-move-to" />
+      </Field>
+      <Banner v-else tone="warn">{{ texts.noOtherNode }}</Banner>
+      <p v-if="hasVm" class="muted">{{ texts.runsOn }}</p>
+      <p v-if="hasContainer" class="muted">{{ texts.containersPause }}</p>
+      <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
+    </div>
+    <template #actions>
+      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button
+        variant="primary"
+        :disabled="moving.length === 0 || options.length === 0"
+        :busy="busy"
+        data-testid="guest-move-ok"
+        @click="move()"
+        >{{ texts.move }}</Button
+      >
+    </template>
+  </Dialog>
+</template>

@@ -1,0 +1,319 @@
+<script setup lang="ts">
+import { EllipsisVertical, HeartPulse, MapPin, ServerCrash, Unlink, X } from '@lucide/vue';
+import { computed, ref } from 'vue';
+import type { ClusterView, HaResource, HaRule } from '../../electron/host/api.ts';
+import { backend } from '../connection/backend.ts';
+import { useGuests } from '../guests/guests.ts';
+import CheckList from '../join/CheckList.vue';
+import OperationsPlace from '../operation/OperationsPlace.vue';
+import { useDialogs } from '../stores/dialogs.ts';
+import { useToasts } from '../stores/toasts.ts';
+import Badge from '../ui/Badge.vue';
+import Banner from '../ui/Banner.vue';
+import Button from '../ui/Button.vue';
+import EmptyState from '../ui/EmptyState.vue';
+import IconButton from '../ui/IconButton.vue';
+import Loading from '../ui/Loading.vue';
+import Menu, { type MenuEntry } from '../ui/Menu.vue';
+import Name from '../ui/Name.vue';
+import NameWithState from '../ui/NameWithState.vue';
+import { count, momentWords } from '../words/time.ts';
+import { everywhere } from '../words/texts/everywhere.ts';
+import { texts } from '../words/texts/ha.ts';
+import { useHaState } from './ha-state.ts';
+import { isNamed, nodeTone, orderOf, resourceWords, ruleWords, titleOf, worstFirst } from './ha-words.ts';
+
+/** What the cluster starts again when it or its node fails, and what it does with a node that no longer answers. */
+const { cluster } = defineProps<{ cluster: ClusterView }>();
+const guests = useGuests();
+const dialogs = useDialogs();
+const toasts = useToasts();
+const { ask, error, state } = useHaState(cluster.id);
+
+const open = (question: 'keep' | 'pause'): void =>
+  dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: question, guest: null } });
+const nameOfId = (id: string): string => {
+  const resource = state.value?.resources.find((one) => one.id === id);
+  return resource === undefined ? id : titleOf(resource, guests.guests ?? []);
+};
+const rows = computed(() =>
+  worstFirst(state.value?.resources ?? []).map((one) => ({
+    resource: one,
+    title: titleOf(one, guests.guests ?? []),
+    ...resourceWords(one),
+  })),
+);
+const rules = computed(() =>
+  (state.value?.rules ?? []).flatMap((rule) => {
+    const words = ruleWords(rule, nameOfId);
+    return words === null ? [] : [{ rule, words, order: orderOf(rule, state.value?.resources ?? []) }];
+  }),
+);
+const lacking = computed(() => state.value?.checks.filter((check) => check.state !== 'pass') ?? []);
+const empty = computed(() => {
+  const seen = state.value;
+  if (seen === null || seen.resources.length > 0 || seen.pacemaker === 'stopped') return null;
+  if (seen.by === 'proxmox') return { title: texts.noneProxmox, words: texts.noneProxmoxWhy };
+  return seen.canChange
+    ? { title: texts.none, words: texts.noneWhy }
+    : { title: texts.notHere, words: texts.notHereWhy };
+});
+
+/** HA of Proxmox VE takes some rounds of ten seconds for it. */
+const isResuming = ref(false);
+async function resume(): Promise<void> {
+  isResuming.value = true;
+  await toasts.attempt(texts.couldNotPause, async () => {
+    await backend.pauseHa(cluster.id, false);
+    await ask();
+  });
+  isResuming.value = false;
+}
+const removeRule = (order: ReturnType<typeof orderOf>): Promise<boolean> =>
+  toasts.attempt(texts.couldNotRemoveRule, async () => {
+    if (order !== null) await backend.setHaRule(cluster.id, order, false);
+    await ask();
+  });
+function entries(resource: HaResource, title: string): MenuEntry[] {
+  const about = { name: resource.name, title };
+  const others = (state.value?.resources ?? [])
+    .filter((one) => one !== resource && isNamed(one))
+    .map((one) => ({ value: one.name, text: titleOf(one, guests.guests ?? []) }));
+  return [
+    { kind: 'label', text: title },
+    {
+      kind: 'item',
+      text: texts.addRule,
+      icon: MapPin,
+      testId: 'ha-add-rule',
+      run: () =>
+        dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: 'rule', about, others, done: ask } }),
+    },
+    {
+      kind: 'item',
+      text: texts.letGo,
+      icon: Unlink,
+      testId: 'ha-let-go',
+      run: () => dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: 'let-go', about } }),
+    },
+  ];
+}
+const keyOf = ({ id }: HaRule): string => id;
+</script>
+
+<template>
+  <EmptyState v-if="state === null && error !== null" :icon="ServerCrash" :title="texts.unreadable" tone="bad">
+    <p>{{ error }}</p>
+    <p>{{ everywhere.asksAgain }}</p>
+  </EmptyState>
+  <Loading v-else-if="state === null" :text="texts.reading" />
+  <EmptyState v-else-if="state.pacemaker === 'stopped'" :icon="ServerCrash" :title="texts.isStopped" tone="bad">{{
+    state.reason
+  }}</EmptyState>
+  <EmptyState v-else-if="empty !== null" :icon="HeartPulse" :title="empty.title" data-testid="ha-empty">
+    {{ empty.words }}
+    <template v-if="state.canChange" #action>
+      <Button variant="primary" :icon="HeartPulse" data-testid="ha-keep" @click="open('keep')">{{
+        texts.keepGuest
+      }}</Button>
+    </template>
+  </EmptyState>
+  <div v-else class="kept" data-testid="ha">
+    <div class="main stack">
+      <Banner v-if="error !== null" tone="warn">{{ texts.isOld(error) }}</Banner>
+      <Banner v-if="!state.isQuorate" tone="bad">{{ texts.noQuorum }}</Banner>
+      <Banner v-if="state.isPaused" tone="warn" data-testid="ha-paused">
+        {{ state.by === 'pacemaker' && state.fencing.kind === 'watchdog' ? texts.pausedBesideSbd : texts.paused }}
+        <template #action
+          ><Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">{{
+            texts.resume
+          }}</Button></template
+        >
+      </Banner>
+      <section v-if="lacking.length > 0" class="stack">
+        <h2>{{ texts.missing }}</h2>
+        <CheckList :checks="lacking" />
+      </section>
+      <table class="resources" :aria-label="texts.resources">
+        <thead>
+          <tr>
+            <th scope="col">{{ texts.name }}</th>
+            <th scope="col">{{ texts.state }}</th>
+            <th scope="col">{{ texts.node }}</th>
+            <th></th>
+          </tr>
+        </thead>
+        <tbody>
+          <tr
+            v-for="{ resource, title, tone, label, words } in rows"
+            :key="resource.id"
+            :data-testid="`ha-${resource.id}`"
+          >
+            <td>
+              <Name :text="title" />
+              <span v-if="title !== resource.name" class="sub"><Name :text="resource.name" /></span>
+            </td>
+            <td>
+              <Badge :tone="tone" dot>{{ label }}</Badge>
+              <span v-if="words !== ''" class="sub" :class="{ bad: tone === 'bad' }">{{ words }}</span>
+            </td>
+            <td><Name v-for="node in resource.nodes" :key="node" :text="node" class="on" /></td>
+            <td class="more">
+              <Menu v-if="state.canChange && isNamed(resource)" :entries="() => entries(resource, title)">
+                <IconButton :label="texts.actionsFor(title)" :icon="EllipsisVertical" />
+              </Menu>
+            </td>
+          </tr>
+        </tbody>
+      </table>
+      <div v-if="state.canChange">
+        <Button size="s" :icon="HeartPulse" data-testid="ha-keep" @click="open('keep')">{{ texts.keepGuest }}</Button>
+      </div>
+    </div>
+    <aside class="side side-column">
+      <OperationsPlace class="operations" />
+      <section>
+        <h2>{{ texts.nodes }}</h2>
+        <NameWithState
+          v-for="node in state.nodes"
+          :key="node.name"
+          :name="node.name"
+          :state="texts.nodeStates[node.state]"
+          :tone="nodeTone(node)"
+        />
+      </section>
+      <section>
+        <h2>{{ texts.fencing }}</h2>
+        <p :class="state.fencing.kind === 'none' ? 'bad' : 'muted'">{{ texts.fencingKinds[state.fencing.kind] }}</p>
+        <p v-for="{ agent, id, runsOn, targets } in state.fencing.devices" :key="id" class="muted">
+          {{ texts.device(agent, targets.length === 0 ? texts.allNodes : targets.join(', ')) }}
+          <span v-if="runsOn === null" class="bad">{{ texts.deviceSilent }}</span>
+        </p>
+        <p v-for="reset in state.fencing.resets.slice(0, 5)" :key="`${reset.node} ${reset.atMs}`">
+          {{ texts.resets[reset.state](reset.node, reset.atMs === null ? '' : momentWords(reset.atMs)) }}
+        </p>
+      </section>
+      <section v-if="rules.length > 0">
+        <h2>{{ texts.rules }}</h2>
+        <p v-for="{ rule, words, order } in rules" :key="keyOf(rule)" class="line">
+          <span>
+            {{ words }}
+            <span v-if="rule.origin !== undefined" class="sub">{{ rule.origin }}</span>
+            <span v-if="rule.unused !== undefined" class="sub bad">{{ texts.notInForce(rule.unused) }}</span>
+          </span>
+          <IconButton
+            v-if="state.canChange && order !== null"
+            :label="texts.removeRule"
+            :icon="X"
+            @click="removeRule(order)"
+          />
+        </p>
+      </section>
+      <section class="foot">
+        <span class="muted">{{ texts.summary(texts.by[state.by], count(state.resources.length, 'resource')) }}</span>
+        <Button v-if="!state.isPaused" size="s" variant="ghost" data-testid="ha-pause" @click="open('pause')">{{
+          texts.pause
+        }}</Button>
+      </section>
+    </aside>
+  </div>
+</template>
+
+<style scoped>
+.kept {
+  display: flex;
+  height: 100%;
+}
+
+.main {
+  flex: 1;
+  min-width: 0;
+  padding: var(--gap-4) var(--gap-6);
+  overflow-y: auto;
+}
+
+.resources {
+  width: 100%;
+  border-collapse: collapse;
+  /* A long name does not push the state out of sight. */
+  table-layout: fixed;
+}
+
+th:nth-child(3) {
+  width: 22%;
+}
+
+th:last-child {
+  width: 40px;
+}
+
+th {
+  padding: var(--gap-1) var(--gap-2);
+  border-bottom: 1px solid var(--line-strong);
+  color: var(--text-muted);
+  font: var(--type-s);
+  text-align: left;
+}
+
+td {
+  padding: var(--gap-2);
+  border-bottom: 1px solid var(--line);
+  vertical-align: top;
+  overflow-wrap: anywhere;
+}
+
+.sub {
+  display: block;
+  margin-top: 2px;
+  color: var(--text-muted);
+  font: var(--type-s);
+}
+
+.bad,
+.sub.bad {
+  color: var(--bad);
+}
+
+.on + .on::before {
+  content: ', ';
+}
+
+.more {
+  padding-block: var(--gap-1);
+  text-align: right;
+}
+
+.operations {
+  border-bottom: 1px solid var(--line);
+}
+
+.side > section {
+  display: flex;
+  flex-direction: column;
+  gap: var(--gap-2);
+  padding: var(--gap-4);
+  border-bottom: 1px solid var(--line);
+}
+
+.line,
+.side .foot {
+  display: flex;
+  flex-direction: row;
+  align-items: center;
+  justify-content: space-between;
+  gap: var(--gap-2);
+}
+
+@media (max-width: 900px) {
+  .kept {
+    display: block;
+    height: auto;
+  }
+
+  .side {
+    width: auto;
+    border-top: 1px solid var(--line);
+    border-left: 0;
+  }
+}
+</style>

@@ -1,0 +1,59 @@
+<script setup lang="ts">
+import { computed, ref, watch } from 'vue';
+import { backend } from '../connection/backend.ts';
+import { useFleet } from '../stores/fleet.ts';
+import ActionDialog from '../ui/ActionDialog.vue';
+import Field from '../ui/Field.vue';
+import SelectInput from '../ui/SelectInput.vue';
+import { texts } from '../words/texts/ha.ts';
+import type { NamedResource } from './questions.ts';
+
+/** Keeps a guest or a service together with another one, apart from it, or on a node. */
+const { about, clusterId, done, others } = defineProps<{
+  clusterId: string;
+  about: NamedResource;
+  others: readonly { readonly value: string; readonly text: string }[];
+  done: () => Promise<void>;
+}>();
+const emit = defineEmits<{ close: [] }>();
+const fleet = useFleet();
+
+const kinds = (['apart', 'together', 'prefer'] as const)
+  .filter((value) => value === 'prefer' || others.length > 0)
+  .map((value) => ({ value, text: texts.ruleKinds[value] }));
+const kind = ref<'apart' | 'together' | 'prefer'>(kinds[0]?.value ?? 'prefer');
+const choices = computed(() => {
+  const members = fleet.clusters.find(({ id }) => id === clusterId)?.members ?? [];
+  return kind.value === 'prefer' ? members.map(({ name }) => ({ value: name, text: name })) : others;
+});
+const chosen = ref('');
+watch(choices, ([first]) => (chosen.value = first?.value ?? ''), { immediate: true });
+
+async function save(): Promise<void> {
+  const rule =
+    kind.value === 'prefer'
+      ? { kind: kind.value, names: [about.name] as const, node: chosen.value }
+      : { kind: kind.value, names: [about.name, chosen.value] as const };
+  await backend.setHaRule(clusterId, rule, true);
+  await done();
+}
+</script>
+
+<template>
+  <ActionDialog
+    :title="texts.ruleFor(about.title)"
+    :action="texts.save"
+    action-test-id="ha-rule-ok"
+    :disabled="chosen === ''"
+    :act="save"
+    data-testid="ha-rule-dialog"
+    @close="emit('close')"
+  >
+    <Field v-slot="{ id }" :label="texts.rule">
+      <SelectInput :id="id" v-model="kind" :options="kinds" data-testid="ha-rule-kind" />
+    </Field>
+    <Field v-slot="{ id }" :label="texts.otherKinds[kind]">
+      <SelectInput :id="id" v-model="chosen" :options="choices" data-testid="ha-rule-other" />
+    </Field>
+  </ActionDialog>
+</template>

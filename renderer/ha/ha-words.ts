@@ -1,0 +1,97 @@
+/** High availability in words: resources, nodes and rules. Pure. */
+import type {
+  GuestView,
+  HaNode,
+  HaResource,
+  HaRule,
+  HaRuleOrder,
+  ShownResource,
+  ShownRule,
+} from '../../electron/host/api.ts';
+import { nameOf } from '../guests/guest-facts.ts';
+import type { Tone } from '../words/host-words.ts';
+import { count } from '../words/time.ts';
+import { texts } from '../words/texts/ha.ts';
+
+const TONES: Readonly<Record<HaResource['state'], Tone>> = {
+  running: 'good',
+  starting: 'accent',
+  stopping: 'accent',
+  moving: 'accent',
+  stopped: 'quiet',
+  failed: 'bad',
+  blocked: 'bad',
+};
+const NODE_TONES: Readonly<Record<HaNode['state'], Tone>> = {
+  online: 'good',
+  pending: 'accent',
+  standby: 'warn',
+  maintenance: 'warn',
+  offline: 'bad',
+  unclean: 'bad',
+};
+
+export const nodeTone = ({ state }: HaNode): Tone => NODE_TONES[state];
+
+/** A guest by its own name, a service by its unit, and anything else by its id. */
+export function titleOf({ id, name, vmid }: HaResource, guests: readonly GuestView[]): string {
+  const guest = guests.find((one) => one.vmid === vmid);
+  if (guest !== undefined) return nameOf(guest);
+  return isNamed({ name }) ? name.replace(/^service:/, '') : id;
+}
+
+/** Guests and services, which can be named in an order. */
+export const isNamed = ({ name }: Pick<HaResource, 'name'>): boolean => /^(?:vm|ct|service):/.test(name);
+
+export interface ResourceWords {
+  readonly tone: Tone;
+  readonly label: string;
+  /** What else is worth knowing; '' for nothing. */
+  readonly words: string;
+}
+
+export function resourceWords(resource: ShownResource): ResourceWords {
+  const { doubt, failures, group, isManaged, isWanted, note, onlyOn, state } = resource;
+  const [last] = failures;
+  const isGood = state === 'running' || state === 'moving';
+  const more = [
+    ...(note === undefined ? [] : [note]),
+    ...(last !== undefined && !isGood ? [texts.failed(last.operation, last.node, last.reason)] : []),
+    ...(last !== undefined && isGood ? [texts.failures(count(failures.length, 'failure'))] : []),
+    ...(isWanted ? [] : [texts.switchedOff]),
+    ...(isManaged ? [] : [texts.leftAlone]),
+    ...(onlyOn === null ? [] : [texts.onlyOn(onlyOn.join(', '))]),
+    ...(group === null ? [] : [texts.inGroup(group)]),
+  ];
+  const words = more.join(' · ');
+  if (doubt !== undefined) return { tone: doubt === 'queued' ? 'accent' : 'warn', label: texts.doubts[doubt], words };
+  return { tone: TONES[state], label: texts.states[state], words };
+}
+
+/** Those that need a person come first. */
+const URGENCY: readonly HaResource['state'][] = ['blocked', 'failed', 'starting', 'stopping', 'moving'];
+export const worstFirst = (resources: readonly ShownResource[]): ShownResource[] => {
+  const rank = ({ state }: HaResource): number => (URGENCY.indexOf(state) + URGENCY.length + 1) % (URGENCY.length + 1);
+  return resources.toSorted((a, b) => rank(a) - rank(b));
+};
+
+/** Null for what the resource itself says already. `nameOfId`: of a resource. */
+export function ruleWords(rule: ShownRule, nameOfId: (id: string) => string): string | null {
+  const { id, kind, nodes, origin, resources } = rule;
+  const names = resources.map(nameOfId);
+  if (kind === 'only' && origin === undefined) return null;
+  if (kind === 'other') return texts.otherRule(id);
+  if (kind === 'only' || kind === 'prefer')
+    return texts.ruleWords[kind](names.join(', '), nodes.join(', '), names.length);
+  const [first = ''] = names;
+  return names.length < 2 ? first : texts.ruleWords[kind](names.slice(0, -1).join(', '), names.at(-1) ?? '');
+}
+
+/** The order that takes a rule back; null for rules of other tools. */
+export function orderOf({ kind, nodes: [node], resources }: HaRule, all: readonly HaResource[]): HaRuleOrder | null {
+  const names = resources.flatMap((id) => all.find((one) => one.id === id && isNamed(one))?.name ?? []);
+  const [first, second] = names;
+  if (first === undefined || names.length !== resources.length) return null;
+  if (kind === 'prefer') return node === undefined ? null : { kind, names: [first], node };
+  return (kind === 'together' || kind === 'apart') && second !== undefined ? { kind, names: [first, second] } : null;
+}

@@ -1,0 +1,3 @@
+import { troubleSuite } from './health-suite.ts';
+
+troubleSuite('corosync');

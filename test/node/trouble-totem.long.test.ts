@@ -1,3 +1,0 @@
-import { troubleSuite } from './trouble-suite.ts';
-
-troubleSuite('totem');
