@@ -103,7 +103,7 @@ export class Procedure {
   }
 
   /** Adds and runs a step of the way back: it runs although the procedure failed or was cancelled. */
-  async undo<T>(planned: PlannedStep, work: (say: Say) => Promise<T> | T): Promise<T> {
+  async rollBack<T>(planned: PlannedStep, work: (say: Say) => Promise<T> | T): Promise<T> {
     this.#put({ ...planned, state: 'waiting', output: [] });
     return this.#run(planned.id, work);
   }

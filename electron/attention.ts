@@ -26,7 +26,7 @@ interface News {
 /** A level counts once it has lasted this long: while a node leaves or joins, several follow one another. */
 const SETTLED_MS = 3000;
 
-const isTrouble = (level: Level): boolean => level !== 'good' && level !== 'notice';
+const isUnhealthy = (level: Level): boolean => level !== 'good' && level !== 'notice';
 
 /** Do these change clusters on purpose? Their own progress says enough. */
 export const areChanging = (operations: readonly OperationView[]): boolean =>
@@ -34,26 +34,26 @@ export const areChanging = (operations: readonly OperationView[]): boolean =>
 
 /**
  * Call it about once a second. `changing`: clusters are being changed on purpose, so nothing is told yet. `news` has an entry for each cluster that got into trouble, changed from one trouble to
- * another, or got out of it. `troubled` counts the clusters in trouble.
+ * another, or got out of it. `unhealthy` counts the clusters in trouble.
  */
 export function look(
   seen: SeenClusters,
   clusters: readonly Watched[],
   changing: boolean,
   nowMs: number,
-): { readonly seen: SeenClusters; readonly news: readonly News[]; readonly troubled: number } {
+): { readonly seen: SeenClusters; readonly news: readonly News[]; readonly unhealthy: number } {
   const next = new Map<string, Seen>();
   const news: News[] = [];
   for (const { id, name, health, apply } of clusters) {
     const before = seen.get(id) ?? { told: 'good', level: health.level, sinceMs: nowMs };
     const sinceMs = before.level !== health.level || changing || apply !== null ? nowMs : before.sinceMs;
     const settled = nowMs - sinceMs >= SETTLED_MS;
-    if (settled && before.told !== health.level && (isTrouble(before.told) || isTrouble(health.level))) {
+    if (settled && before.told !== health.level && (isUnhealthy(before.told) || isUnhealthy(health.level))) {
       news.push({ clusterId: id, title: visibleLine(name), body: visibleLine(health.headline) });
     }
     next.set(id, { told: settled ? health.level : before.told, level: health.level, sinceMs });
   }
-  return { seen: next, news, troubled: [...next.values()].filter(({ told }) => isTrouble(told)).length };
+  return { seen: next, news, unhealthy: [...next.values()].filter(({ told }) => isUnhealthy(told)).length };
 }
 
 /**

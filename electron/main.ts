@@ -19,7 +19,7 @@ import {
   lastBounds,
   rememberPlace,
   storeSoon,
-  tellTrouble,
+  notifyOfHealth,
 } from './window.ts';
 import { editItemsOf, menuOf } from './menu.ts';
 import {
@@ -119,7 +119,7 @@ async function start(): Promise<void> {
   askBeforeClosing(window, state);
   askBeforeLosingEdits(window);
   storeSoon(window);
-  tellTrouble(window, state, openLink);
+  notifyOfHealth(window, state, openLink);
   const goTo = (page: string): void => openLink(`${LINK_SCHEME}://${page}`);
   Menu.setApplicationMenu(Menu.buildFromTemplate(menuOf(process.platform, { goTo, openManual })));
   // An unpackaged start would register Electron itself.

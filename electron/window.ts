@@ -100,7 +100,7 @@ export function storeSoon(window: BrowserWindow): void {
 }
 
 /** Tells about clusters in trouble by notifications while another window is in front, and by a mark on the icon. */
-export function tellTrouble(window: BrowserWindow, state: () => Snapshot, open: (link: string) => void): void {
+export function notifyOfHealth(window: BrowserWindow, state: () => Snapshot, open: (link: string) => void): void {
   const plain = nativeImage.createFromPath(ICON).resize({ width: 128, height: 128 });
   const marked = nativeImage.createFromBitmap(withDot(plain.toBitmap(), 128, 0.45), { width: 128, height: 128 });
   const dot = nativeImage.createFromBitmap(withDot(new Uint8Array(4 * 32 * 32), 32, 1), { width: 32, height: 32 });
@@ -110,8 +110,8 @@ export function tellTrouble(window: BrowserWindow, state: () => Snapshot, open: 
     const { clusters, operations, lab } = state();
     const found = look(seen, clusters, lab?.starting === true || areChanging(operations), Date.now());
     seen = found.seen;
-    if (found.troubled !== shown) {
-      shown = found.troubled;
+    if (found.unhealthy !== shown) {
+      shown = found.unhealthy;
       // On a Mac and in some Linux desktops; the others have a mark on the window's icon.
       app.setBadgeCount(shown);
       if (process.platform === 'win32') window.setOverlayIcon(shown > 0 ? dot : null, shown > 0 ? words.trouble : '');

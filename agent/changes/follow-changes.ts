@@ -9,7 +9,7 @@ import type { EngineStatus, ReloadReport } from '../engine/engine.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import type { SwitchableEngine } from '../engine/switchable-engine.ts';
 import { witnessKeyFile } from '../engine/witness/wire.ts';
-import { Calm } from '../os/idle.ts';
+import { Idle } from '../os/idle.ts';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import { preferEngine, preferredEngine, type EngineKind } from '../os/engine-preference.ts';
 import { hostNameOf } from '../os/host-name.ts';
@@ -20,7 +20,7 @@ import { agentVersion } from '../os/program.ts';
 import { regularly } from '../os/regularly.ts';
 import { openServices } from '../os/services.ts';
 import { hasGivenUp, isConfirmed, prove, triesAgain, whyNotAgain } from '../rollout/last-good/choose-conf.ts';
-import { keptRecord } from '../node/conf-record.ts';
+import { storedRecord } from '../node/conf-record.ts';
 import { keepLastGood } from '../rollout/last-good/keep-last-good.ts';
 import { restoreMissingConf } from '../rollout/last-good/prepare-engine.ts';
 import { RegainVersion } from '../rollout/last-good/regain-version.ts';
@@ -37,7 +37,7 @@ import { nodeClock } from '../node/clock.ts';
 import { localAddresses } from '../node/network.ts';
 import { nodeFiles } from '../node/node-files.ts';
 import { nodePackages } from '../node/packages/node-packages.ts';
-import { judgeOwnReset, whyNoNewKey } from '../pacemaker/fencing/own-sbd.ts';
+import { judgeOwnFencing, whyNoNewKey } from '../pacemaker/fencing/own-sbd.ts';
 import { openWitnessClient } from './witness/client.ts';
 import { openFirewall } from './firewall/open-firewall.ts';
 import { ConfPart } from './edit-conf/conf-part.ts';
@@ -45,7 +45,7 @@ import type { ConfPartPorts } from './edit-conf/conf-ports.ts';
 import { Follower } from '../rollout/follower.ts';
 import { Dissolution } from './remove/dissolution.ts';
 import { joinDisk } from '../node/join-note.ts';
-import { keepingVotes } from '../rollout/expected-votes.ts';
+import { withExpectedVotes } from '../rollout/expected-votes.ts';
 import { digestOfKey, keyDisk, newAuthkey } from '../node/key-files.ts';
 import { KeyPart } from './replace-key/key-part.ts';
 import { FOLDER } from '../node/tree/tree-files.ts';
@@ -62,7 +62,7 @@ const ASK_MS = 1_000;
 
 export interface OpenFollower {
   /** For jobs that need not run often while nothing happens on this node (os/idle.ts). */
-  readonly regularly: Calm['regularly'];
+  readonly regularly: Idle['regularly'];
   /** The tree's corosync.conf may have changed. */
   confChanged(): void;
   /** A program on this node has written corosync.conf, or tried to. */
@@ -86,7 +86,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   const files = nodeFiles(layout);
   const kind = (): EngineKind => preferredEngine(layout);
   const services = openServices(layout, kind);
-  const record = keptRecord(layout);
+  const record = storedRecord(layout);
   const isLeaving = (): boolean => readLeftCluster(layout) !== null;
   const joining = joinDisk(layout);
   /** A corosync.conf on trial is rolled back by its own clock, and a node that leaves or joins has no ring to look after. */
@@ -105,7 +105,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     await services.engineAtBoot();
   };
   const reload = (): Promise<ReloadReport> =>
-    keepingVotes(
+    withExpectedVotes(
       {
         clock: nodeClock,
         status: () => engine.status(),
@@ -142,7 +142,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       setExpectedVotes: (votes) => engine.setExpectedVotes(votes),
       reload,
       readBack: (text) => engine.readBack(text),
-      keptSettings: () => engine.keptSettings(),
+      startupSettings: () => engine.startupSettings(),
       restart: () => services.restart('engine'),
       changeTo,
     },
@@ -150,7 +150,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       ...hostNameOf(layout),
       restartPmxcfs: () => void services.restart('pmxcfs').catch((error: unknown) => log('error', messageOf(error))),
     },
-    whySelfReset: async (step) => (await judgeOwnReset(engine.status(), step)).refusal,
+    whySelfFencing: async (step) => (await judgeOwnFencing(engine.status(), step)).refusal,
     startFault: async (text, target, isRunning = false) =>
       whyNotAgain(record.read(), text, isRunning, instant()) ?? startFault(layout, text, target),
     confirmed: {
@@ -175,7 +175,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     log,
     disk: keyDisk(layout),
     engine: { kind, reload },
-    whySelfReset: whyNoNewKey,
+    whySelfFencing: whyNoNewKey,
     rank: () =>
       engine.status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
   });
@@ -223,7 +223,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   });
   const votes = new FirstVotes({ self, tree, clock: nodeClock, status });
   const addressText = openAddressText();
-  const calm: Calm = new Calm({
+  const idle: Idle = new Idle({
     regularly,
     // The folder of the tasks is made with the first task, which changes the home folder.
     folders: () => [layout.home, dirname(layout.corosyncConf), ...[taskFolder(layout)].filter(existsSync)],
@@ -231,7 +231,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     isSettled: () => status().state.kind === 'operational' && status().quorum.quorate && !isUnsettled(),
     woken: () => follower.look(),
   });
-  const firewall = openFirewall(layout, { self, tree, status, log, calm });
+  const firewall = openFirewall(layout, { self, tree, status, log, idle });
   const follower = new Follower({
     self,
     tree,
@@ -239,7 +239,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     monotonic,
     status,
     log,
-    calm,
+    idle,
     parts: { conf, key, firewall: firewall.part, dissolution: new Dissolution() },
     agent: agentVersion(),
     beforeFacts: () => noteTold(joining),
@@ -254,7 +254,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     interfaces: () => networkAddresses().map(({ address, prefix }) => `${address}/${prefix}`),
   });
   const look = (): void => {
-    calm.stir();
+    idle.wake();
     follower.look();
   };
   let standing = '';
@@ -265,9 +265,9 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     standing = now;
     look();
   });
-  const endLeaving = calm.regularly(ASK_MS, () => void departure.look());
+  const endLeaving = idle.regularly(ASK_MS, () => void departure.look());
   let isLooking = false;
-  const endJoining = calm.regularly(ASK_MS, () => {
+  const endJoining = idle.regularly(ASK_MS, () => {
     if (isLooking) return;
     isLooking = true;
     lookAfterJoin({
@@ -297,7 +297,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     monotonic,
     instant,
     log,
-    regularly: calm.regularly,
+    regularly: idle.regularly,
     conf: () => restoreMissingConf(layout, log),
     restartEngine: () => services.restart('engine'),
     isAwaited: async (text) => {
@@ -323,12 +323,12 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       await reload();
     },
   });
-  const endVersion = calm.regularly(ASK_MS, () => {
+  const endVersion = idle.regularly(ASK_MS, () => {
     if (kind() !== 'corosync' || isUnsettled()) return;
     void version.look().catch((error: unknown) => log('warning', `config_version: ${messageOf(error)}`));
   });
-  const fruitless: NewsPorts['fruitless'] = () => {
-    const found = lastGood.fruitless();
+  const fallback: NewsPorts['fallback'] = () => {
+    const found = lastGood.fallback();
     const self = found && localNode(listedNodes(found.older).nodes, layout.hostname, new Set(localAddresses()));
     const address = self?.addresses[0]?.address;
     if (!found || !self || address === undefined) return null;
@@ -341,10 +341,10 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     own,
     tree,
     isUnsettled,
-    fruitless,
+    fallback,
     monotonic,
     log,
-    regularly: calm.regularly,
+    regularly: idle.regularly,
     newerFile: (heard) => {
       conf.hear(heard);
       look();
@@ -355,7 +355,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
   });
   return {
-    regularly: calm.regularly,
+    regularly: idle.regularly,
     confChanged: look,
     confWritten: (attempt) => {
       if (attempt.refusal !== null) return;
@@ -364,13 +364,13 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
     treeChanged: (path) => {
       if (path.startsWith(`${FACTS}/`)) {
-        calm.stir();
+        idle.wake();
         follower.lookSoon();
       } else if (path === '' || path.startsWith(FOLDER) || path.endsWith('.fw')) look();
     },
     close: async () => {
       off();
-      calm.close();
+      idle.close();
       addressText.close();
       lastGood.close();
       endVersion();

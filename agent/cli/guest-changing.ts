@@ -74,13 +74,13 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
     .addOption(flag('force', 'also while it runs').hideHelp(kind === 'vm'))
     .addOption(skipLock())
     .action(async (vmid: number, { destroyUnreferencedDisks, force, purge, skiplock }: DestroyTyped) => {
-      const order = {
+      const request = {
         purge: purge === true,
         force: force === true,
         skipLock: skiplock === true,
         unreferenced: destroyUnreferencedDisks === true,
       };
-      await destroyGuest(node, ports, await context.own(kind, vmid), order, watcher);
+      await destroyGuest(node, ports, await context.own(kind, vmid), request, watcher);
     });
   program
     .command('unlock')

@@ -1,7 +1,7 @@
 /** The commands of qm and pct that start, stop and move guests. */
 import { Option, type Command } from 'commander';
 import type { GuestFile, GuestKind } from '../guests/guest-files.ts';
-import { moveAsAsked, startAsAsked, stopAsAsked } from '../guests/ha/ha-aware.ts';
+import { migrateHaAware, startHaAware, stopHaAware } from '../guests/ha/ha-aware.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
 import { flag, notes, type GuestContext } from './guest-context.ts';
 import { localGuests, skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
@@ -27,7 +27,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .addOption(skipLock())
     .action((vmid: number, options: LockOption) =>
       task('Start', vmid, async (guest) =>
-        notes(await startAsAsked(ports, guest, { skipLock: options.skiplock === true })),
+        notes(await startHaAware(ports, guest, { skipLock: options.skiplock === true })),
       ),
     );
   const timeout = (): Option => new Option('--timeout <seconds>', 'wait at most so long').argParser(wholeNumberFrom(0));
@@ -46,7 +46,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .addOption(skipLock())
     .action((vmid: number, { forceStop = false, timeout: withinS }: StopTyped) =>
       task('Shut down', vmid, (guest) =>
-        stopAsAsked(ports, guest, { force: forceStop, ...(withinS !== undefined && { withinS }) }),
+        stopHaAware(ports, guest, { force: forceStop, ...(withinS !== undefined && { withinS }) }),
       ),
     );
   program
@@ -57,7 +57,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .addOption(skipLock())
     .addOption(keepActive())
     .addOption(flag('overrule-shutdown', 'a stop always overrules a shutdown').hideHelp())
-    .action((vmid: number) => task('Stop', vmid, (guest) => stopAsAsked(ports, guest, { atOnce: true })));
+    .action((vmid: number) => task('Stop', vmid, (guest) => stopHaAware(ports, guest, { atOnce: true })));
   program
     .command('reboot')
     .description('shut a guest down and start it again, with its present options')
@@ -66,8 +66,8 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .action((vmid: number, { timeout: withinS }: StopTyped) =>
       task('Reboot', vmid, async (guest) => {
         await needRunning(guest);
-        await stopAsAsked(ports, guest, withinS === undefined ? {} : { withinS });
-        notes(await startAsAsked(ports, await context.own(kind, vmid)));
+        await stopHaAware(ports, guest, withinS === undefined ? {} : { withinS });
+        notes(await startHaAware(ports, await context.own(kind, vmid)));
       }),
     );
   for (const [name, description, what] of [
@@ -85,7 +85,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
           await ports.runners[kind][name === 'suspend' ? 'pause' : 'resume'](vmid);
         }),
       );
-  interface MoveTyped {
+  interface MigrateOptions {
     readonly online?: boolean;
     readonly restart?: boolean;
     readonly targetstorage?: string;
@@ -106,7 +106,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
       new Option('--migration_type <type>', 'a migration always goes through SSH').choices(['secure']).hideHelp(),
     )
     .addOption(new Option('--bwlimit <kib>', 'a migration has no limit of speed').choices(['0']).hideHelp())
-    .action(async (vmid: number, target: string, typed: MoveTyped) => {
+    .action(async (vmid: number, target: string, typed: MigrateOptions) => {
       const { online = false, restart = false, targetstorage = typed.targetStorage } = typed;
       const guest = await context.own(kind, vmid);
       const isRunning = (await localGuests(context, kind)).has(vmid);
@@ -114,6 +114,6 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
         throw new Error(`${nameOf(guest)} runs, and a container cannot move while it does: use --restart`);
       // "1" means the storages of the same names (qm(1)).
       const storage = targetstorage === undefined || targetstorage === '1' ? null : targetstorage;
-      await moveAsAsked(ports, guest, { target, online, storage }, watcher);
+      await migrateHaAware(ports, guest, { target, online, storage }, watcher);
     });
 }

@@ -9,10 +9,10 @@ import { FirewallFollower } from '../guests/firewall/follow-files.ts';
 import { openFirewalls } from '../guests/firewall/open-firewalls.ts';
 import { thawAbandoned } from '../guests/frozen-guests.ts';
 import { openGuests } from '../guests/open-guests.ts';
-import { lookAfterMoves } from '../guests/migration/resume-migrations.ts';
+import { resumeMigrations } from '../guests/migration/resume-migrations.ts';
 import { GuestCare } from '../guests/service/look-after-guests.ts';
 import { shutDownGuests } from '../guests/service/shut-down.ts';
-import { keptGuests } from '../guests/ha/ha-guests.ts';
+import { haGuests } from '../guests/ha/ha-guests.ts';
 import { installResourceAgent } from '../guests/ha/resource-agent.ts';
 import { prepareLibvirt } from '../guests/vm/libvirt-daemon.ts';
 import { bootId } from '../os/boot-id.ts';
@@ -71,7 +71,7 @@ async function serve(
 ): Promise<void> {
   await prepareLibvirt().catch((error: unknown) => ports.log('warning', `libvirt: ${messageOf(error)}`));
   // Install the resource agent again, because this agent may be newer than the one that set Pacemaker up.
-  if (keptGuests().length > 0 && installResourceAgent(underSystemd(layout))) await systemctl('daemon-reload');
+  if (haGuests().length > 0 && installResourceAgent(underSystemd(layout))) await systemctl('daemon-reload');
   const notice = consoleNotice(layout, 'ringmaster-guests');
   const note = readGuestsNote(layout);
   const care = new GuestCare({
@@ -97,7 +97,7 @@ async function serve(
     repeat('firewalls', ports, () => firewalls.look()),
     repeat('thawing', ports, () => thawAbandoned(ports)),
     repeat('mounts', ports, releaseAbandonedFiles),
-    repeat('moves', ports, () => lookAfterMoves(ports)),
+    repeat('moves', ports, () => resumeMigrations(ports)),
     repeat('backups', ports, backupSchedule(ports, layout.home), BACKUPS_MS),
   ];
   await new Promise<void>((resolve) => {

@@ -1,6 +1,6 @@
 /** `ringmaster-agent kept-guest ACTION vm:100`: the actions of our resource agent for Pacemaker, with its exit codes. */
 import { openGuests } from '../guests/open-guests.ts';
-import { receiveKept, sendKept, startKept, stopKept, type KeptPorts } from '../guests/ha/resource-actions.ts';
+import { receiveHaGuest, sendHaGuest, startHaGuest, stopHaGuest, type HaPorts } from '../guests/ha/resource-actions.ts';
 import { CannotRunHere } from '../guests/ha/take-over.ts';
 import { ensureGuestService } from '../guests/service/ensure-service.ts';
 import type { NodeLayout } from '../os/layout.ts';
@@ -30,7 +30,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const [tree, engine] = [new TreeClient(layout), new NodeEngine(layout)];
   const node = thisNode(layout, engine, tree, { onTrial: () => openTrial(layout) });
   const timeoutMs = Number(process.env['OCF_RESKEY_CRM_meta_timeout'] ?? USUAL_TIMEOUT_MS);
-  const ports: KeptPorts = {
+  const ports: HaPorts = {
     ...openGuests(layout, node),
     look: lookAtPacemaker,
     deadlineMs: node.clock.monotonic() + timeoutMs - MARGIN_MS,
@@ -40,16 +40,16 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     switch (action) {
       case 'start':
         await ensureGuestService(node);
-        await startKept(ports, named);
+        await startHaGuest(ports, named);
         return 0;
       case 'stop':
-        await stopKept(ports, named);
+        await stopHaGuest(ports, named);
         return 0;
       case 'migrate_to':
-        await sendKept(ports, named, process.env['OCF_RESKEY_CRM_meta_migrate_target'] ?? '');
+        await sendHaGuest(ports, named, process.env['OCF_RESKEY_CRM_meta_migrate_target'] ?? '');
         return 0;
       case 'migrate_from':
-        await receiveKept(ports, named);
+        await receiveHaGuest(ports, named);
         return 0;
       default:
         throw new Error(`there is no action "${action}"`);

@@ -27,7 +27,7 @@ export function haText(state: HaState): string {
       return `${id} (${agent}) ${resets}${runsOn === null ? ', and does NOT answer now' : `, watched by ${runsOn}`}`;
     }),
     ...fencing.resets.map(
-      ({ atMs, node, state: reset }) => `${node} ${RESET_WORDS[reset]}${atMs === null ? '' : `, ${time(atMs)}`}`,
+      ({ atMs, node, state: reset }) => `${node} ${FENCING_WORDS[reset]}${atMs === null ? '' : `, ${time(atMs)}`}`,
     ),
   ]
     .filter((line) => line !== '')
@@ -44,7 +44,7 @@ const NODE_WORDS: Readonly<Record<HaNode['state'], string>> = {
   unclean: 'failed; it is about to be reset',
 };
 
-const RESET_WORDS = { done: 'was reset', failed: 'could NOT be reset', running: 'is being reset' } as const;
+const FENCING_WORDS = { done: 'was reset', failed: 'could NOT be reset', running: 'is being reset' } as const;
 
 const STATE_WORDS: Readonly<Record<HaResource['state'], string>> = {
   running: 'runs',

@@ -71,12 +71,12 @@ async function fromOthers(layout: NodeLayout): Promise<number> {
   note(layout, `the node begins with an empty database; the former one is ${aside ?? 'not there: there was none'}`);
   out(aside === null ? 'There was no database before.' : `The former database is ${aside}.`);
   out(RESTORE_FROM_CLUSTER);
-  out(howToUndo(aside));
+  out(howToRollBack(aside));
   return EXIT.good;
 }
 
 /** Says how to undo the restore, if no other node has the tree. */
-function howToUndo(aside: string | null): string {
+function howToRollBack(aside: string | null): string {
   const damaged = aside !== null && isDamaged(aside);
   const words = damaged ? 'The former database is damaged. ' : '';
   const [file, which] =

@@ -252,7 +252,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
 async function endBrokenJoin(layout: NodeLayout, log: ReturnType<typeof eventLog>): Promise<void> {
   const [join, files] = [joinDisk(layout).read(), nodeFiles(layout)];
   if (join === null || isLiving(join.process) || !(join.isGoingBack || hasOwnConf(join, files))) return;
-  files.undoJoin();
+  files.rollBackJoin();
   await openServices(layout, () => preferredEngine(layout)).engineAtBoot();
   log('notice', 'this node did not join the cluster, and is what it was before');
 }

@@ -49,12 +49,12 @@ export async function addThisNode(ports: Node, request: AddThisNode, watcher: Wa
     await leadJoin({
       member: {
         name: request.member,
-        addNode: (order) => ticketFor(ports, request, order, onMember, watcher),
+        addNode: (addRequest) => ticketFor(ports, request, addRequest, onMember, watcher),
         undoAddNode: (nodeId) => onMember(['undoadd', String(nodeId)]),
       },
       hosts: [
         {
-          request: await orderFor(ports, request),
+          request: await addRequestFor(ports, request),
           installCorosync: () => installProcedure(ports, watcher),
           join: (ticket) => joinCluster(ports, ticket, watcher),
         },
@@ -84,11 +84,11 @@ const NEEDS_COROSYNC = 'needs corosync';
 async function ticketFor(
   ports: Node,
   { engine }: AddThisNode,
-  order: AddNodeRequest,
+  addRequest: AddNodeRequest,
   onMember: OnMember,
   watcher: Watcher,
 ): Promise<JoinTicket> {
-  const words = [...wordsFor(order), '--json'];
+  const words = [...wordsFor(addRequest), '--json'];
   if (engine === null && (await ports.packages.installedCorosync()) === null) {
     const output = await onMember(
       words,
@@ -113,7 +113,7 @@ export async function planAddThisNode(ports: Node, request: AddThisNode): Promis
   if (isMemberAsWanted(ports, { ...request, clusterName: null })) return null;
   return withMember(request, async (onMember) => {
     const own = await ownChecks(ports, request);
-    const output = await onMember([...wordsFor(await orderFor(ports, request)), '--dry-run', '--json']);
+    const output = await onMember([...wordsFor(await addRequestFor(ports, request)), '--dry-run', '--json']);
     const found = lastDocument(output) as Pick<AddPlan, 'checks' | 'place' | 'clusterName' | 'engine'>;
     refuseOtherEngine(request, found);
     const written = `pvecm addnode ${quote(ports.hostname)}`;
@@ -154,7 +154,7 @@ async function withMember<T>(request: AddThisNode, work: (onMember: OnMember) =>
   }
 }
 
-async function orderFor(ports: Node, { addresses, member, nodeId, votes }: AddThisNode): Promise<AddNodeRequest> {
+async function addRequestFor(ports: Node, { addresses, member, nodeId, votes }: AddThisNode): Promise<AddNodeRequest> {
   const offered = offer(await ownAddress(ports, member), ports.network.addresses());
   return { name: ports.hostname, addresses, offered, nodeId, votes: votes ?? 1 };
 }

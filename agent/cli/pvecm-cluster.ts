@@ -19,7 +19,7 @@ import {
   formatRefusal,
   formatStatus,
   formatWaiting,
-  formatTrouble,
+  formatHealthProblem,
   formatUnused,
 } from './pvecm-output.ts';
 
@@ -48,7 +48,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
         formatStatus(status, new Date()),
         formatAbsent(status),
         formatDetours(status),
-        formatTrouble(trouble),
+        formatHealthProblem(trouble),
         formatWaiting(guestsWaiting),
         formatReadOnly(tree, trouble),
         formatUnused(unusedDatabase),
@@ -66,7 +66,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
       const seen = await context.look();
       const { status, trouble } = seen;
       if (status.state.kind === 'down') throw downError(seen);
-      answer(options, status.members, `${formatNodes(status)}${formatAbsent(status)}${formatTrouble(trouble)}`);
+      answer(options, status.members, `${formatNodes(status)}${formatAbsent(status)}${formatHealthProblem(trouble)}`);
     });
 
   program

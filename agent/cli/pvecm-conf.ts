@@ -16,7 +16,7 @@ import {
   endedApplies,
   openApply,
   planConf,
-  revertApply,
+  rollBackApply,
   startApply,
   WORDS_OF,
 } from '../changes/edit-conf/apply.ts';
@@ -75,7 +75,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .action(async (version: string | undefined, options: ApplyOptions) => {
       await context.clusterStatus();
       if (version !== undefined) return apply(context, await earlierFile(node, version), options);
-      const words = await revertApply(node, authorOf(node));
+      const words = await rollBackApply(node, authorOf(node));
       answer(options, { outcome: 'reverted', words }, `${words}\n`);
     });
 
@@ -124,14 +124,14 @@ async function apply(context: PvecmContext, request: PlanRequest, options: Apply
   }
   const confirmWithinMs = (options.confirmWithin ?? DEFAULT_CONFIRM_S) * SECOND;
   const { text, baseDigest, method } = plan;
-  const order = { text, baseDigest, method, author: authorOf(node), confirmWithinMs };
-  await startApply(node, order, context.watcher(options));
-  const confirmed = await confirmOrRevert(node, plan, options, confirmWithinMs);
+  const applyRequest = { text, baseDigest, method, author: authorOf(node), confirmWithinMs };
+  await startApply(node, applyRequest, context.watcher(options));
+  const confirmed = await confirmOrRollBack(node, plan, options, confirmWithinMs);
   if (options.json === true) answer(options, { plan, confirmed }, '');
 }
 
 /** Every node runs the file. Resolves to true when it was confirmed here. */
-async function confirmOrRevert(
+async function confirmOrRollBack(
   node: Node,
   plan: ApplyPlan,
   options: ApplyOptions,
@@ -150,7 +150,7 @@ async function confirmOrRevert(
   }
   say(runs);
   const keep = await agreed(`Keep the changes? Otherwise every node goes back in ${seconds} s.`, confirmWithinMs);
-  say(keep ? await confirmApply(node, authorOf(node)) : await revertApply(node, authorOf(node)));
+  say(keep ? await confirmApply(node, authorOf(node)) : await rollBackApply(node, authorOf(node)));
   return keep;
 }
 

@@ -13,12 +13,12 @@ import { nodeInspector } from '../inspect/inspect-node.ts';
 import { quorateWithTree } from '../pmxcfs/quorate.ts';
 import { unusedDatabase } from '../pmxcfs/store/take-over.ts';
 import type { NodeFinding } from '../health/node/fault.ts';
-import { troubleOf, type NodeTrouble } from '../health/node/reported.ts';
+import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
 import { notSupervised } from '../rpc/report.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
-import { troubleWords } from './pvecm-output.ts';
+import { healthProblemWords } from './pvecm-output.ts';
 import { complain, print } from './terminal.ts';
 
 /** How long a command waits for the engine's first answer. */
@@ -46,7 +46,7 @@ export interface NodeState {
   readonly tree: FileSystemStatus | null;
   readonly findings: readonly NodeFinding[];
   /** The summary of `findings`. */
-  readonly trouble: NodeTrouble | null;
+  readonly trouble: HealthProblem | null;
   /** A second database of the tree (store/take-over.ts), or null. */
   readonly unusedDatabase: string | null;
   /** Why guests of this node have not started, or null. */
@@ -55,7 +55,7 @@ export interface NodeState {
 
 /** The reason why an engine is down. */
 export const downError = ({ status, trouble }: NodeState): Error =>
-  new Error(`this node is not in the ring: ${trouble === null ? reasonIn(status) : troubleWords(trouble)}`);
+  new Error(`this node is not in the ring: ${trouble === null ? reasonIn(status) : healthProblemWords(trouble)}`);
 
 const reasonIn = ({ state }: EngineStatus): string => (state.kind === 'down' ? state.reason : state.kind);
 
@@ -77,7 +77,7 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
       node.services.list().catch(notSupervised),
     ]);
     const findings = await nodeInspector(layout, node)({ status, services, fileSystem });
-    const trouble = troubleOf(findings);
+    const trouble = healthProblemOf(findings);
     const present = quorateWithTree(presentStatus(status, trouble), fileSystem);
     return {
       status: present,

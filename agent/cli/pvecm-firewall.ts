@@ -6,7 +6,7 @@ import { answerReach } from '../changes/firewall/answer-reach.ts';
 import { confirmFirewall, startFirewall, undoFirewall } from '../changes/firewall/apply.ts';
 import { sshdPorts } from '../changes/firewall/find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from '../changes/firewall/firewall-part.ts';
-import { keptFirewall, type FirewallTrial } from '../changes/firewall/stored-rules.ts';
+import { storedFirewall, type FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { planOfNode } from '../changes/firewall/plan-of-node.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
@@ -39,7 +39,7 @@ interface ApplyOptions extends FileOption {
 export function addFirewallCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
   const layout = nodeLayout();
-  const trial = (): FirewallTrial | null => keptFirewall(layout).trial;
+  const trial = (): FirewallTrial | null => storedFirewall(layout).trial;
   const firewall = program.command('firewall').description('one firewall for all nodes: change it safely, ask it');
   const ofNode = new Option('--node <node>', 'the file is the host.fw of this node, whatever its name');
 
@@ -104,7 +104,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       await context.clusterStatus();
       const texts = files.map((file) => givenText(node, file, options));
       for (const one of await problemsOf(node, texts)) if (one.severity === 'warning') complain(problemLine(one));
-      const order = await Promise.all(
+      const changed = await Promise.all(
         texts.map(async ({ path, text }): Promise<FirewallText> => {
           const before = await readOrNull(node.tree, path);
           return { path, text, seen: before === null ? null : node.digest(before) };
@@ -113,12 +113,12 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       const { confirmWithin } = options;
       await startFirewall(
         node,
-        { files: order, author: authorOf(node), confirmWithinMs: confirmWithin * 1000 },
+        { files: changed, author: authorOf(node), confirmWithinMs: confirmWithin * 1000 },
         context.watcher(options),
       );
       answer(
         options,
-        { outcome: 'on-trial', confirmWithin, files: order.map(({ path }) => path) },
+        { outcome: 'on-trial', confirmWithin, files: changed.map(({ path }) => path) },
         `Every node has the new rules. Connect to a node anew, and run "pvecm firewall confirm" there within ${confirmWithin} s, or every node goes back.\n`,
       );
     });

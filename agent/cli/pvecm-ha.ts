@@ -1,7 +1,7 @@
 /** `pvecm ha`: keeps guests and services running when their node fails. */
 import type { Command } from 'commander';
 import { addToHa, planHa } from '../changes/ha/add.ts';
-import type { HaPlan, HaRuleOrder } from '../changes/ha/ha-requests.ts';
+import type { HaPlan, HaRuleRequest } from '../changes/ha/ha-requests.ts';
 import { removeFromHa } from '../changes/ha/remove.ts';
 import { setHaRule } from '../changes/ha/rules.ts';
 import { standbyHa } from '../changes/ha/standby.ts';
@@ -37,13 +37,14 @@ function addAdd(group: Command, context: PvecmContext): void {
     .addOption(jsonOption)
     .action(async (names: readonly string[], options: AddOptions) => {
       await context.clusterStatus();
-      const order = { names, fencing: options.fence === undefined ? null : await typedFencing(options) };
-      const plan = await planHa(node, order);
+      const request = { names, fencing: options.fence === undefined ? null : await typedFencing(options) };
+      const plan = await planHa(node, request);
       if (options.plan === true || !plan.isPossible) {
         if (!plan.isPossible) context.exitCode = 1;
         return answer(options, { changed: false, ...plan }, planText(plan));
       }
-      if (plan.steps.length > 0) await addToHa(node, { order, author: authorOf(node) }, context.watcher(options));
+      if (plan.steps.length > 0)
+        await addToHa(node, { order: request, author: authorOf(node) }, context.watcher(options));
       const done =
         plan.steps.length === 0 ? 'Pacemaker keeps all of it running already.\n' : 'Done. See: pvecm ha status\n';
       answer(options, { changed: plan.steps.length > 0, ...plan }, done);
@@ -126,7 +127,7 @@ interface RuleOptions extends JsonOption {
 
 function addRules(group: Command, context: PvecmContext): void {
   const { node } = context;
-  const apply = async (rule: HaRuleOrder, options: RuleOptions): Promise<void> => {
+  const apply = async (rule: HaRuleRequest, options: RuleOptions): Promise<void> => {
     const sentence = await setHaRule(node, { rule, isWanted: options.remove !== true, author: authorOf(node) });
     answer(options, { sentence }, `${sentence}\n`);
   };

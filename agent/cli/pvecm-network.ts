@@ -10,7 +10,7 @@ import {
   changeLive,
   knownOf,
   planLiveChange,
-  type LiveOrder,
+  type LiveRequest,
   type LivePlan,
 } from '../changes/addresses-and-names/carry-out.ts';
 import { authorOf } from '../node/node.ts';
@@ -73,16 +73,16 @@ export function addNetworkCommands(program: Command, context: PvecmContext): voi
       await context.clusterStatus();
       const addresses = { ...(await proposed(context, options)), ...(Array.isArray(given) ? {} : given) };
       if (Object.keys(addresses).length === 0) throw new Error('name at least one NODE=ADDRESS, or a --network');
-      const order = { kind: 'readdress', link: options.link, addresses } as const;
+      const request = { kind: 'readdress', link: options.link, addresses } as const;
       if (options.network !== undefined && options.dryRun !== true && options.yes !== true) {
-        complain(formatPlan(await planLiveChange(context.node, order)));
+        complain(formatPlan(await planLiveChange(context.node, request)));
         context.exitCode = 1;
         if (process.stdin.isTTY !== true)
           return complain('pvecm: standard input is not a terminal: read the plan above and add --yes\n');
         if (!(await agreed('Change these addresses?'))) return print('Nothing was changed.\n');
         context.exitCode = 0;
       }
-      return change(context, order, options);
+      return change(context, request, options);
     });
 }
 
@@ -141,14 +141,14 @@ async function proposed({ node }: PvecmContext, { network }: ReaddressOptions): 
   return found.value;
 }
 
-async function change(context: PvecmContext, order: LiveOrder, options: ChangeOptions): Promise<void> {
+async function change(context: PvecmContext, request: LiveRequest, options: ChangeOptions): Promise<void> {
   const { node } = context;
   await context.clusterStatus();
   if (options.dryRun === true) {
-    const plan = await planLiveChange(node, order);
+    const plan = await planLiveChange(node, request);
     return answer(options, { changed: false, ...plan }, formatPlan(plan));
   }
-  const plan = await changeLive(node, { order, author: authorOf(node) }, context.watcher(options));
+  const plan = await changeLive(node, { order: request, author: authorOf(node) }, context.watcher(options));
   answer(options, { changed: true, ...plan }, `${plan.done} corosync.conf has version ${plan.version}.\n`);
 }
 

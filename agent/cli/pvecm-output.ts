@@ -3,7 +3,7 @@ import type { EngineStatus, MemberStatus, WitnessContact } from '../engine/engin
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import { unusedWords } from '../pmxcfs/store/take-over.ts';
 import type { PlannedStep } from '../procedure.ts';
-import type { ApplyPlan, Check, NodeTrouble, RejectedConf, EndedApply, OpenApply } from '../rpc/api.ts';
+import type { ApplyPlan, Check, HealthProblem, RejectedConf, EndedApply, OpenApply } from '../rpc/api.ts';
 import { formatRingId } from '../totem/ids.ts';
 import { inLines, visibleLine } from '../visible-text.ts';
 
@@ -66,7 +66,7 @@ const deviceFlags = (contact: WitnessContact | undefined): string =>
     : `${contact.client === 'answers' ? 'A' : 'NA'},${contact.votes ? 'V' : 'NV'},NMW`;
 
 /** One line about why this node does not take part. */
-export const troubleWords = ({ reason, sinceMs }: NodeTrouble): string =>
+export const healthProblemWords = ({ reason, sinceMs }: HealthProblem): string =>
   sinceMs === null ? visibleLine(reason) : `${visibleLine(reason)} (since ${formatDate(new Date(sinceMs))})`;
 
 /** Added to the status while guests of this node wait for quorum. */
@@ -74,8 +74,8 @@ export const formatWaiting = (sentence: string | null): string =>
   sentence === null ? '' : `\n${heading('Guests on this node')}${visibleLine(sentence)}\n`;
 
 /** Added to the status and to the list of nodes: what is wrong on this node, although its engine runs. */
-export const formatTrouble = (trouble: NodeTrouble | null): string =>
-  trouble === null ? '' : `\n${heading('Trouble on this node')}${troubleWords(trouble)}\n`;
+export const formatHealthProblem = (trouble: HealthProblem | null): string =>
+  trouble === null ? '' : `\n${heading('Trouble on this node')}${healthProblemWords(trouble)}\n`;
 
 /** Added to the status when this node has refused the latest change of corosync.conf. */
 export function formatRefusal(refused: FileSystemStatus['confRefused']): string {
@@ -99,7 +99,7 @@ export function formatRejectedConf(conf: RejectedConf | null, hostname: string):
 /** Added to the status while /etc/pve is read-only on this node, which can happen in a quorate ring too. */
 export function formatReadOnly(
   tree: Pick<FileSystemStatus, 'writability'> | null,
-  trouble: NodeTrouble | null = null,
+  trouble: HealthProblem | null = null,
 ): string {
   // `trouble` has the same reason, so do not print it twice.
   const isTold = trouble?.part === 'files';

@@ -135,8 +135,8 @@ async function upgradeOne(
   } catch (error) {
     const now = await asRoot(`readlink ${HOME}/current`).catch(() => '');
     if (former === '' || now.trim() === '' || now.trim().endsWith(`/${former}`)) throw error;
-    const undo = { id: `former-${name}`, title: `Give ${name} its former agent ${former} again`, command: null };
-    await procedure.undo(undo, () => asRoot(`${HOME}/agents/${quote(former)}/ringmaster-agent install >&2`));
+    const rollback = { id: `former-${name}`, title: `Give ${name} its former agent ${former} again`, command: null };
+    await procedure.rollBack(rollback, () => asRoot(`${HOME}/agents/${quote(former)}/ringmaster-agent install >&2`));
     throw new Error(`${fullSentence(error)} ${name} has its former agent ${former} again.`, { cause: error });
   }
 }

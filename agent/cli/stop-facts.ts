@@ -4,7 +4,7 @@ import { guestFiles, storagesOf } from '../guests/guest-files.ts';
 import { ownStorages } from '../guests/own-storages.ts';
 import { settingsOf } from '../guests/report-guests.ts';
 import { runProgram } from '../os/run-program.ts';
-import { toldBy } from '../guests/published-guests.ts';
+import { publishedBy } from '../guests/published-guests.ts';
 import { stopFacts, type ListedGuest } from '../may-stop/collect.ts';
 import type { StopFacts } from '../may-stop/facts.ts';
 import { forecastScript, readForecast } from '../may-stop/forecast.ts';
@@ -30,10 +30,14 @@ export async function readStopFacts(node: Node, state: NodeState, wanted: Member
 }
 
 async function guestsOn(tree: TreeAccess, node: string): Promise<ListedGuest[]> {
-  const [files, told, storages] = await Promise.all([guestFiles(tree, node), toldBy(tree, node), storagesOf(tree)]);
+  const [files, published, storages] = await Promise.all([
+    guestFiles(tree, node),
+    publishedBy(tree, node),
+    storagesOf(tree),
+  ]);
   return files.map((file) => {
     const { conf, kind, vmid } = file;
-    const state = told.guests[vmid]?.state ?? 'off';
+    const state = published.guests[vmid]?.state ?? 'off';
     return { ...settingsOf(file), vmid, kind, node, state, ownStorages: ownStorages(conf, kind, storages) };
   });
 }

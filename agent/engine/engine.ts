@@ -5,7 +5,7 @@
 import type { QuorumStatus as CountedVotes } from '../quorum/quorum.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
-import type { KeptSettings } from './startup-settings.ts';
+import type { StartupSettings } from './startup-settings.ts';
 
 export type Unsubscribe = () => void;
 
@@ -198,7 +198,7 @@ export interface GroupEngine extends Engine {
    */
   readBack(text: string): Promise<readonly string[]>;
   /** Settings that the running Corosync keeps until it restarts. Null while it does not run; the bundled engine has none. */
-  keptSettings?(): KeptSettings | null;
+  startupSettings?(): StartupSettings | null;
   /**
    * Tells the engine that this node has the latest writes of this ring on its disk, and that enough other nodes have them too. The
    * bundled engine gives quorum only to nodes with the latest writes (quorum/succession.ts), and so does its witness.

@@ -7,17 +7,17 @@ import { cmapOf, removeKey, setValue, whyNotValue } from '../conf/index.ts';
 const KEPT = ['cluster_name', 'ip_version', 'netmtu', 'transport', 'version'] as const;
 
 /** The values that one node's Corosync started with, by their names in the section `totem`. Null: it has none. */
-export type KeptSettings = Readonly<Record<string, string | null>>;
+export type StartupSettings = Readonly<Record<string, string | null>>;
 
-export const keptSettings = (cmap: (key: string) => string | null): KeptSettings =>
+export const startupSettings = (cmap: (key: string) => string | null): StartupSettings =>
   Object.fromEntries(KEPT.map((name) => [name, cmap(`totem.${name}`)]));
 
 /** The names of the settings that this file gives another value than Corosync has kept. */
-export const waitingSettings = (text: string, kept: KeptSettings): string[] => {
+export const waitingSettings = (text: string, startup: StartupSettings): string[] => {
   const keys = cmapOf(text);
   return KEPT.filter((name) => {
     const wanted = keys.get(`totem.${name}`);
-    const runs = kept[name];
+    const runs = startup[name];
     return wanted !== undefined && runs !== undefined && runs !== wanted && !isSameNumber(runs, wanted);
   });
 };
@@ -26,9 +26,9 @@ const isSameNumber = (one: string | null, other: string): boolean =>
   one !== null && /^\d+$/.test(one) && /^\d+$/.test(other) && Number(one) === Number(other);
 
 /** The file with these settings as Corosync has kept them. */
-export function withKept(text: string, kept: KeptSettings, names: readonly string[]): string {
+export function withStartupSettings(text: string, startup: StartupSettings, names: readonly string[]): string {
   return names.reduce((changed, name) => {
-    const value = kept[name] ?? null;
+    const value = startup[name] ?? null;
     if (value === null) return removeKey(changed, 'totem', name);
     return whyNotValue(value) === null ? setValue(changed, 'totem', name, value) : changed;
   }, text);

@@ -13,7 +13,7 @@ import {
   type View,
 } from './engine.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
-import type { KeptSettings } from './startup-settings.ts';
+import type { StartupSettings } from './startup-settings.ts';
 import { Listeners } from './listeners.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
 
@@ -72,8 +72,8 @@ export class SwitchableEngine implements GroupEngine {
   readBack(text: string): Promise<readonly string[]> {
     return this.#engine.readBack(text);
   }
-  keptSettings(): KeptSettings | null {
-    return this.#engine.keptSettings?.() ?? null;
+  startupSettings(): StartupSettings | null {
+    return this.#engine.startupSettings?.() ?? null;
   }
   treeInSync(ring: RingId): void {
     this.#engine.treeInSync(ring);

@@ -7,22 +7,23 @@ import { toBase64 } from '../node/tree/tree-files.ts';
 import { changeGuest } from './conf/guest-conf.ts';
 import { guestFiles } from './guest-files.ts';
 import { nameOf, type GuestPorts } from './start/start-guest.ts';
-import { tell, toldBy, type ToldGuests, type ToldLock } from './published-guests.ts';
+import { publishGuests, publishedBy, type PublishedGuests, type PublishedLock } from './published-guests.ts';
 
-type Change = (present: ToldGuests) => ToldGuests;
+type Change = (present: PublishedGuests) => PublishedGuests;
 
-const isSame = (one: ToldLock, other: ToldLock): boolean => one.vmid === other.vmid && one.process === other.process;
+const isSame = (one: PublishedLock, other: PublishedLock): boolean =>
+  one.vmid === other.vmid && one.process === other.process;
 
 export const withLock =
-  (lock: ToldLock): Change =>
+  (lock: PublishedLock): Change =>
   (present) => ({ ...present, locks: [...(present.locks ?? []), lock] });
 
 export const withoutLock =
-  (lock: ToldLock): Change =>
+  (lock: PublishedLock): Change =>
   (present) => ({ ...present, locks: (present.locks ?? []).filter((one) => !isSame(one, lock)) });
 
 export async function removeOldLocks({ log, node, tree }: Pick<GuestPorts, 'log' | 'node' | 'tree'>): Promise<void> {
-  const { locks = [] } = await toldBy(tree, node);
+  const { locks = [] } = await publishedBy(tree, node);
   const living = locks.filter(({ process }) => isLiving(process));
   for (const lock of locks) {
     if (living.includes(lock)) continue;
@@ -33,6 +34,6 @@ export async function removeOldLocks({ log, node, tree }: Pick<GuestPorts, 'log'
       await tree.write(guest.path, toBase64(text), { contents: toBase64(guest.text) });
       log('notice', `${nameOf(guest)} is not locked any more: the operation "${lock.word}" was broken off`);
     }
-    await tell(tree, node, withoutLock(lock));
+    await publishGuests(tree, node, withoutLock(lock));
   }
 }

@@ -37,7 +37,7 @@ const firewall = z.object({
   refusal: z.nullable(refusal),
 });
 
-const told = z.object({
+const published = z.object({
   format: z.literal(FORMAT),
   /** The epoch of the tree in which the node wrote this. Reports of an earlier epoch may be from before a power cut. */
   epoch: z.number(),
@@ -51,35 +51,35 @@ const told = z.object({
   firewalls: z.optional(z.record(z.string(), firewall)),
 });
 
-export type ToldGuests = z.infer<typeof told>;
-export type ToldGuest = z.infer<typeof guest>;
-export type ToldFirewall = z.infer<typeof firewall>;
-export type ToldRefusal = z.infer<typeof refusal>;
-export type ToldLock = z.infer<typeof lock>;
+export type PublishedGuests = z.infer<typeof published>;
+export type PublishedGuest = z.infer<typeof guest>;
+export type PublishedFirewall = z.infer<typeof firewall>;
+export type PublishedRefusal = z.infer<typeof refusal>;
+export type PublishedLock = z.infer<typeof lock>;
 
 const GUESTS = `${FOLDER}/guests`;
 const fileOf = (node: string): string => `${GUESTS}/${node}.json`;
 
-const NOTHING: ToldGuests = { format: FORMAT, epoch: 0, guests: {} };
+const NOTHING: PublishedGuests = { format: FORMAT, epoch: 0, guests: {} };
 
-export async function toldBy(tree: Pick<TreeAccess, 'read'>, node: string): Promise<ToldGuests> {
+export async function publishedBy(tree: Pick<TreeAccess, 'read'>, node: string): Promise<PublishedGuests> {
   return parsed(await readOrNull(tree, fileOf(node)));
 }
 
 /** The reports of all nodes, by the name of the node. */
-export async function allTold(tree: TreeAccess): Promise<ReadonlyMap<string, ToldGuests>> {
+export async function allPublished(tree: TreeAccess): Promise<ReadonlyMap<string, PublishedGuests>> {
   const nodes = (await namesIn(tree, GUESTS)).flatMap((name) => /^(.+)\.json$/.exec(name)?.[1] ?? []);
-  return new Map(await Promise.all(nodes.map(async (node) => [node, await toldBy(tree, node)] as const)));
+  return new Map(await Promise.all(nodes.map(async (node) => [node, await publishedBy(tree, node)] as const)));
 }
 
 /**
  * Changes this node's report, on condition that the files in `held` are as they were read. Resolves to false, and writes
  * nothing, when one has changed.
  */
-export async function tell(
+export async function publishGuests(
   tree: TreeAccess,
   node: string,
-  change: (present: ToldGuests) => ToldGuests,
+  change: (present: PublishedGuests) => PublishedGuests,
   held: readonly { readonly path: string; readonly contents: string | null }[] = [],
 ): Promise<boolean> {
   for (const folder of [FOLDER, GUESTS]) await makeFolder(tree, folder);
@@ -98,9 +98,9 @@ export async function tell(
   }
 }
 
-function parsed(text: string | null): ToldGuests {
+function parsed(text: string | null): PublishedGuests {
   try {
-    return text === null ? NOTHING : told.parse(JSON.parse(text));
+    return text === null ? NOTHING : published.parse(JSON.parse(text));
   } catch {
     return NOTHING;
   }

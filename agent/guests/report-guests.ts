@@ -11,7 +11,7 @@ import type { GuestRunner, GuestUsage, LocalGuest } from './guest-runner.ts';
 import { ownStorages } from './own-storages.ts';
 import type { GuestReport } from './report-schemas.ts';
 import type { GuestPorts } from './start/start-guest.ts';
-import { allTold, type ToldGuest } from './published-guests.ts';
+import { allPublished, type PublishedGuest } from './published-guests.ts';
 
 type Settings = Pick<
   GuestReport,
@@ -71,16 +71,16 @@ export class GuestReporter {
     const files = lists.flat().sort((a, b) => a.vmid - b.vmid);
     const own = files.filter((file) => file.node === node);
     if (own.length > 0) await this.#look(new Set(own.map(({ kind }) => kind)));
-    const [told, storages, members] = [await allTold(tree), await storagesOf(tree), present()];
+    const [published, storages, members] = [await allPublished(tree), await storagesOf(tree), present()];
     return files.map((file) => {
-      const entry = told.get(file.node)?.guests[file.vmid];
+      const entry = published.get(file.node)?.guests[file.vmid];
       const state = file.node === node ? this.#ownState(file, entry) : farState(entry, members.has(file.node), file);
       const { conf, kind, node: owner, vmid } = file;
       return { vmid, kind, node: owner, ...settingsOf(file), ownStorages: ownStorages(conf, kind, storages), ...state };
     });
   }
 
-  #ownState({ conf, kind, vmid }: GuestFile, entry: ToldGuest | undefined): State {
+  #ownState({ conf, kind, vmid }: GuestFile, entry: PublishedGuest | undefined): State {
     const fault = this.#last.faults.get(kind);
     if (fault !== undefined) return { ...UNKNOWN, detail: fault };
     const here = this.#last.local.get(vmid);
@@ -135,7 +135,7 @@ const OFF: State = { state: 'off', detail: null, cpu: null, memoryUsed: null, up
 const UNKNOWN: State = { ...OFF, state: 'unknown' };
 
 /** The state of a guest on another node, from that node's report in the tree. */
-function farState(entry: ToldGuest | undefined, isPresent: boolean, { node }: GuestFile): State {
+function farState(entry: PublishedGuest | undefined, isPresent: boolean, { node }: GuestFile): State {
   if (!isPresent) return { ...UNKNOWN, detail: `${node} is not in the ring` };
   return entry === undefined ? OFF : { ...OFF, state: entry.state, detail: entry.detail ?? null };
 }

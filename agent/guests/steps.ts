@@ -10,7 +10,7 @@ export interface SeenGuests {
   readonly owners: ReadonlyMap<number, string>;
   readonly local: readonly (LocalGuest & { readonly kind: GuestKind })[];
   /** Guests that are being moved from or to this node: migration-steps.ts decides about them. */
-  readonly moving: ReadonlySet<number>;
+  readonly migrating: ReadonlySet<number>;
 }
 
 export interface GuestStep {
@@ -28,11 +28,11 @@ export interface GuestStep {
  * Ends nothing without quorum. A node that a failed switch has cut off goes on with its guests, and no other node starts them,
  * because none can know that they have stopped.
  */
-export function guestSteps({ isCurrent, local, moving, owners, self }: SeenGuests): GuestStep[] {
+export function guestSteps({ isCurrent, local, migrating, owners, self }: SeenGuests): GuestStep[] {
   if (!isCurrent) return [];
   return local.flatMap((guest): GuestStep[] => {
     const owner = owners.get(guest.vmid) ?? null;
-    if (owner === self || moving.has(guest.vmid)) return [];
+    if (owner === self || migrating.has(guest.vmid)) return [];
     if (guest.state === 'off') return [{ kind: 'forget', guest, owner }];
     return [{ kind: owner === null ? 'shut-down' : 'stop', guest, owner }];
   });

@@ -127,12 +127,12 @@ const startsWith = ({ files, network }: Node): string => {
 };
 
 /** Repeats a former answer for some seconds. `about`: what the answer depends on. */
-function keeper(keptMs: number): <T>(name: string, about: string, work: () => Promise<T>) => Promise<T> {
+function keeper(cacheMs: number): <T>(name: string, about: string, work: () => Promise<T>) => Promise<T> {
   const kept = new Map<string, { readonly atMs: number; readonly about: string; readonly answer: Promise<unknown> }>();
   return <T>(name: string, about: string, work: () => Promise<T>): Promise<T> => {
     const before = kept.get(name);
     const now = performance.now();
-    if (before?.about === about && now - before.atMs < keptMs) return before.answer as Promise<T>;
+    if (before?.about === about && now - before.atMs < cacheMs) return before.answer as Promise<T>;
     const answer = work();
     kept.set(name, { atMs: now, about, answer });
     return answer;

@@ -1,8 +1,8 @@
 /** The status of the engine without its last words, where it does not answer. */
 import type { EngineStatus } from '../engine/engine.ts';
-import type { NodeTrouble } from '../health/node/reported.ts';
+import type { HealthProblem } from '../health/node/reported.ts';
 
-export function presentStatus(status: EngineStatus, trouble: NodeTrouble | null): EngineStatus {
+export function presentStatus(status: EngineStatus, trouble: HealthProblem | null): EngineStatus {
   if (trouble?.part !== 'engine') return status;
   const { members, quorum } = status;
   return {

@@ -1,7 +1,7 @@
 /** Puts the facts for the answer together. The app and `pvecm may-stop` both call it. Pure. */
 import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
 import type { StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
-import { withKeptGuests } from './ha-guests.ts';
+import { withHaGuests } from './ha-guests.ts';
 
 export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory'> {
   readonly ownStorages?: readonly string[] | undefined;
@@ -29,9 +29,9 @@ export function stopFacts(known: Known, nodeId: number, kind: StopKind): StopFac
     kind,
     nodeId,
     nodes,
-    ...withKeptGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }),
+    ...withHaGuests({ guests: guestsOf(known, self, kind), pacemaker: details?.pacemaker ?? null }),
     rooms: nodes
-      .filter((one) => one !== self && one.state === 'works' && one.inMaintenance !== true)
+      .filter((one) => one !== self && one.state === 'works' && one.inStandby !== true)
       .map(({ freeMemory = null, name }) => ({ node: name, free: freeMemory })),
   };
 }

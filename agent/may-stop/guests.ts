@@ -56,10 +56,10 @@ function stoppingGuests(
   hasQuorum: boolean,
 ): Finding[] {
   const isBound = ({ ownStorages = [] }: StopGuest): boolean => ownStorages.length > 0;
-  const isKept = (guest: StopGuest): boolean => hasQuorum && guest.keptBy !== undefined && !isBound(guest);
+  const isHaGuest = (guest: StopGuest): boolean => hasQuorum && guest.keptBy !== undefined && !isBound(guest);
   const running = guests.filter(({ runs }) => runs);
-  const stopping = running.filter((guest) => !isKept(guest));
-  const kept = Map.groupBy(running.filter(isKept), ({ keptBy = '' }) => keptBy);
+  const stopping = running.filter((guest) => !isHaGuest(guest));
+  const managed = Map.groupBy(running.filter(isHaGuest), ({ keptBy = '' }) => keptBy);
   const bound = guests.filter(isBound);
   const it = bound.length === 1 ? 'it' : 'them';
   return [
@@ -74,7 +74,7 @@ function stoppingGuests(
           ...unmovableFindings(stopping),
           ...(hasQuorum ? roomFindings(stopping, rooms) : []),
         ]),
-    ...[...kept].map(([by, some]) => fact('guests', `${by} starts ${namesOf(some)} again on another node.`)),
+    ...[...managed].map(([by, some]) => fact('guests', `${by} starts ${namesOf(some)} again on another node.`)),
     ...(bound.length === 0
       ? []
       : [

@@ -1,7 +1,7 @@
 /** Removes guests from the forecast of Pacemaker, because the answer names them already as guests. Pure. */
 import type { StopFacts, StopGuest } from './facts.ts';
 
-type Kept = Pick<StopFacts, 'guests' | 'pacemaker'>;
+type HaGuest = Pick<StopFacts, 'guests' | 'pacemaker'>;
 
 /** `pvecm ha` names the resource of a guest vm-100 or ct-101. */
 const guestOf = (resource: string): number | null => {
@@ -9,7 +9,7 @@ const guestOf = (resource: string): number | null => {
   return vmid === undefined ? null : Number(vmid);
 };
 
-export function withKeptGuests({ guests, pacemaker }: Kept): Kept {
+export function withHaGuests({ guests, pacemaker }: HaGuest): HaGuest {
   if (guests === null || pacemaker === null || typeof pacemaker === 'string') return { guests, pacemaker };
   const isGuest = (resource: string): boolean => guests.some(({ vmid }) => vmid === guestOf(resource));
   const moved = new Set(pacemaker.moves.map(({ resource }) => guestOf(resource)));

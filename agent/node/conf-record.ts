@@ -94,13 +94,13 @@ export function writeConfRecord(layout: Pick<NodeLayout, 'home'>, next: ConfReco
 const textOf = (one: ConfRecord): string => `${JSON.stringify({ format: FORMAT, ...one })}\n`;
 
 /** The record for a running daemon. */
-export interface KeptRecord {
+export interface StoredRecord {
   read(): ConfRecord;
   /** Changes happen one after the other. Resolves when the record is on disk. */
   change(next: (record: ConfRecord) => ConfRecord): Promise<void>;
 }
 
-export function keptRecord(layout: Pick<NodeLayout, 'home'>): KeptRecord {
+export function storedRecord(layout: Pick<NodeLayout, 'home'>): StoredRecord {
   const read = (): ConfRecord => readConfRecord(layout);
   let last: Promise<void> = Promise.resolve();
   return {

@@ -104,7 +104,7 @@ export const hasOwnConf = ({ conf }: JoinNote, files: Pick<NodeFiles, 'readConf'
   files.readConf() === conf;
 
 /** Makes the host what it was before the join. Stop the engine and pmxcfs first. If it is interrupted, call it again. */
-export function undoJoin(disk: JoinDisk, files: OwnFiles, engine: Pick<EngineControl, 'choose'>): void {
+export function rollBackJoin(disk: JoinDisk, files: OwnFiles, engine: Pick<EngineControl, 'choose'>): void {
   const known = disk.read();
   if (known === null) return;
   disk.write({ ...known, isGoingBack: true });

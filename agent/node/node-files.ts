@@ -12,7 +12,7 @@ import type { NodeFiles } from './node.ts';
 import { forgetLeftCluster, readLeftCluster, writeLeftCluster } from './left-cluster/left-cluster.ts';
 import { setClusterFilesAside } from './left-cluster/separate.ts';
 import { withdrawNotice } from './left-cluster/take-notice.ts';
-import { BEFORE_JOIN, COME_MS, joinDisk, noteJoin, undoJoin } from './join-note.ts';
+import { BEFORE_JOIN, COME_MS, joinDisk, noteJoin, rollBackJoin } from './join-note.ts';
 import { instantOn } from '../os/boot-id.ts';
 import { deadlineIn } from '../os/stored-deadline.ts';
 
@@ -24,7 +24,7 @@ export function nodeFiles(layout: NodeLayout): NodeFiles {
   const database = join(layout.treeState, DATABASE);
   const removeTree = (): void => DATABASE_PARTS.forEach((part) => rmSync(database + part, { force: true }));
   const joining = joinDisk(layout);
-  const files: Omit<NodeFiles, 'noteJoin' | 'endJoin' | 'undoJoin'> = {
+  const files: Omit<NodeFiles, 'noteJoin' | 'endJoin' | 'rollBackJoin'> = {
     readConf: conf.read,
     writeConf: conf.replace,
     backUpConf: conf.backUp,
@@ -72,6 +72,6 @@ export function nodeFiles(layout: NodeLayout): NodeFiles {
       noteJoin(joining, files, preferredEngine(layout), join);
     },
     endJoin: joining.forget,
-    undoJoin: () => undoJoin(joining, files, { choose: (kind) => preferEngine(layout, kind) }),
+    rollBackJoin: () => rollBackJoin(joining, files, { choose: (kind) => preferEngine(layout, kind) }),
   };
 }

@@ -61,7 +61,7 @@ export interface NodeFiles {
   /** It is a member, and does not go back any more. */
   endJoin(): void;
   /** Makes the host what it was before `noteJoin`. The engine and pmxcfs must be stopped. */
-  undoJoin(): void;
+  rollBackJoin(): void;
   /** Moves the tree's database aside; returns the copy's name, or null when there was none. pmxcfs must be stopped. */
   setTreeAside(): string | null;
   /** Names of the databases that were set aside, the newest first. */

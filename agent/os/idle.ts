@@ -3,20 +3,20 @@
  * node (measured).
  *
  * The node still notices changes in time: a change of its files, its addresses, the tree or the ring ends the calm ("stirs" the node).
- * Only jobs that wait for a timeout may come up to CALM_LOOK_MS later.
+ * Only jobs that wait for a timeout may come up to IDLE_POLL_MS later.
  */
 import { watch, type FSWatcher } from 'node:fs';
 import type { regularly } from './regularly.ts';
 
 /** A node is calm when nothing has stirred it for so many seconds. */
-export const CALM_AFTER_S = 20;
+export const IDLE_AFTER_S = 20;
 /** How often a calm node looks. Milliseconds. */
-export const CALM_LOOK_MS = 10_000;
+export const IDLE_POLL_MS = 10_000;
 const SECOND_MS = 1_000;
 /** A calm node compares its addresses this often. Seconds. */
 const ADDRESSES_EVERY_S = 2;
 
-export interface CalmPorts {
+export interface IdlePorts {
   readonly regularly: typeof regularly;
   /** A change in one of these folders ends the calm. */
   folders(): readonly string[];
@@ -28,37 +28,37 @@ export interface CalmPorts {
   woken(): void;
 }
 
-export class Calm {
-  readonly #ports: CalmPorts;
+export class Idle {
+  readonly #ports: IdlePorts;
   readonly #endTicks: () => void;
   /** Seconds since the node was stirred. */
   #seconds = 0;
   /** Set while the node is calm. */
   #watched: { readonly folders: readonly FSWatcher[]; readonly addresses: string } | null = null;
 
-  constructor(ports: CalmPorts) {
+  constructor(ports: IdlePorts) {
     this.#ports = ports;
     this.#endTicks = ports.regularly(SECOND_MS, () => this.#tick());
   }
 
   /** False for some more seconds after the watch has begun: a file may have changed just before, and each look must see it in time. */
-  get isCalm(): boolean {
-    return this.#watched !== null && this.#seconds > CALM_AFTER_S + ADDRESSES_EVERY_S;
+  get isIdle(): boolean {
+    return this.#watched !== null && this.#seconds > IDLE_AFTER_S + ADDRESSES_EVERY_S;
   }
 
-  stir(): void {
-    const wasCalm = this.isCalm;
+  wake(): void {
+    const wasIdle = this.isIdle;
     this.#seconds = 0;
     this.#unwatch();
-    if (wasCalm) this.#ports.woken();
+    if (wasIdle) this.#ports.woken();
   }
 
-  /** Like `regularly`, but only every CALM_LOOK_MS while the node is calm. */
+  /** Like `regularly`, but only every IDLE_POLL_MS while the node is calm. */
   readonly regularly: typeof regularly = (everyMs, run) => {
     let sinceMs = 0;
     return this.#ports.regularly(everyMs, () => {
       sinceMs += everyMs;
-      if (this.isCalm && sinceMs < CALM_LOOK_MS) return;
+      if (this.isIdle && sinceMs < IDLE_POLL_MS) return;
       sinceMs = 0;
       run();
     });
@@ -71,21 +71,21 @@ export class Calm {
 
   #tick(): void {
     this.#seconds += 1;
-    if (this.#seconds === CALM_AFTER_S) return this.#watch();
+    if (this.#seconds === IDLE_AFTER_S) return this.#watch();
     if (this.#watched === null || this.#seconds % ADDRESSES_EVERY_S !== 0) return;
-    if (this.#addresses() !== this.#watched.addresses) this.stir();
+    if (this.#addresses() !== this.#watched.addresses) this.wake();
   }
 
   #watch(): void {
     const folders: FSWatcher[] = [];
     this.#watched = { folders, addresses: this.#addresses() };
     try {
-      if (!this.#ports.isSettled()) return this.stir();
-      const stir = (): void => this.stir();
-      for (const folder of this.#ports.folders()) folders.push(watch(folder, stir).on('error', stir));
+      if (!this.#ports.isSettled()) return this.wake();
+      const wake = (): void => this.wake();
+      for (const folder of this.#ports.folders()) folders.push(watch(folder, wake).on('error', wake));
     } catch {
       // A folder is missing, or the system has no watch left (inotify(7)): the node goes on looking often.
-      this.stir();
+      this.wake();
     }
   }
 

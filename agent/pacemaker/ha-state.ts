@@ -69,7 +69,7 @@ export interface HaFencing {
   readonly kind: 'none' | 'watchdog' | 'devices';
   readonly devices: readonly FenceDevice[];
   /** The last resets, the newest first. */
-  readonly resets: readonly HaReset[];
+  readonly resets: readonly FencingEvent[];
 }
 
 export interface FenceDevice {
@@ -82,7 +82,7 @@ export interface FenceDevice {
   readonly runsOn: string | null;
 }
 
-export interface HaReset {
+export interface FencingEvent {
   readonly node: string;
   readonly state: 'done' | 'failed' | 'running';
   /** Milliseconds since 1970; null while it runs. */

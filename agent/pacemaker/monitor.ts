@@ -1,7 +1,7 @@
 /** Reads what `crm_mon --one-shot --output-as=xml` prints: the state of Pacemaker's nodes and resources. Pure. */
 import type { Element } from '@xmldom/xmldom';
 import { fenceDevices, fencingKind, isDevice, nameOfResource, guestOf, type Configuration } from './configuration.ts';
-import type { HaFailure, HaNode, HaReset, HaResource, HaState } from './ha-state.ts';
+import type { HaFailure, HaNode, FencingEvent, HaResource, HaState } from './ha-state.ts';
 import { allIn, childOf, childrenOf, readXml, valueOf } from './xml.ts';
 
 export type SeenState = Pick<HaState, 'isPaused' | 'isQuorate' | 'nodes' | 'resources' | 'rules' | 'fencing'>;
@@ -42,7 +42,7 @@ export function readMonitor(text: string, configuration: Configuration): SeenSta
         };
       }),
     rules: configuration.rules,
-    fencing: { kind: fencingKind(configuration), devices, resets: resetsIn(childOf(root, 'fence_history')) },
+    fencing: { kind: fencingKind(configuration), devices, resets: fencingEventsIn(childOf(root, 'fence_history')) },
   };
 }
 
@@ -127,13 +127,13 @@ function failuresIn(list: Element | null): { readonly resource: string; readonly
     .sort((one, other) => newestFirst(one.failure, other.failure));
 }
 
-const RESETS: Readonly<Record<string, HaReset['state']>> = { success: 'done', failed: 'failed' };
+const FENCING_STATES: Readonly<Record<string, FencingEvent['state']>> = { success: 'done', failed: 'failed' };
 
-const resetsIn = (list: Element | null): HaReset[] =>
+const fencingEventsIn = (list: Element | null): FencingEvent[] =>
   childrenOf(list, 'fence_event')
     .map((element) => ({
       node: valueOf(element, 'target'),
-      state: RESETS[valueOf(element, 'status')] ?? 'running',
+      state: FENCING_STATES[valueOf(element, 'status')] ?? 'running',
       atMs: timeOf(valueOf(element, 'completed')),
     }))
     .sort(newestFirst);

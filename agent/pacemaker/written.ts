@@ -2,7 +2,7 @@
 import { storedOptions } from './fencing/device-options.ts';
 import { escaped } from './xml.ts';
 
-export interface KeptGuest {
+export interface GuestResource {
   readonly kind: 'vm' | 'ct';
   readonly vmid: number;
   /** Seconds that the guest gets to shut down. */
@@ -12,7 +12,7 @@ export interface KeptGuest {
 /** Makes an id that is allowed in Pacemaker, where ids are XML names. */
 const asId = (text: string): string => text.replaceAll(/[^A-Za-z0-9_.-]/g, '_');
 
-export const guestId = ({ kind, vmid }: Pick<KeptGuest, 'kind' | 'vmid'>): string => `${kind}-${vmid}`;
+export const guestId = ({ kind, vmid }: Pick<GuestResource, 'kind' | 'vmid'>): string => `${kind}-${vmid}`;
 export const serviceId = (unit: string): string => asId(`service-${unit}`);
 export const deviceId = (node: string): string => asId(`fence-${node}`);
 export const deviceOptionId = (node: string, name: string): string => `${deviceId(node)}-options-${asId(name)}`;
@@ -43,7 +43,7 @@ const operations = (id: string, all: readonly Operation[]): string =>
  */
 const META = { 'resource-stickiness': '100', 'migration-threshold': '3', 'failure-timeout': '600s' };
 
-export function guestXml(guest: KeptGuest): string {
+export function guestXml(guest: GuestResource): string {
   const id = guestId(guest);
   // A container cannot move while it runs.
   const meta = { ...META, ...(guest.kind === 'vm' && { 'allow-migrate': 'true' }) };

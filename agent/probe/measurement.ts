@@ -9,7 +9,7 @@ import { decodePacket, encodePacket, invitationTo, isComing, isInvitation, type 
 import { lastsMs, packetsBy, packetsOf, pathsFrom, type ProbeHost, type ProbePlan } from './plan.ts';
 import type { HostFacts, HostReport } from './report.ts';
 import { RoundTrips } from './round-trips.ts';
-import { ToldReports } from './published-reports.ts';
+import { PublishedReports } from './published-reports.ts';
 
 /** Milliseconds between packets that are not counted. They find the others and carry reports. */
 const HELLO_MS = 100;
@@ -106,7 +106,7 @@ interface Other {
 export class Measurement {
   readonly #options: MeasurementOptions;
   readonly #paths: readonly Path[];
-  readonly #told = new ToldReports();
+  readonly #told = new PublishedReports();
   readonly #invitation: string;
   readonly #startedAt: number;
   /** When packet 0 was due; null before. */

@@ -10,14 +10,14 @@ const PART = 900;
 /** Parts of the largest report: hundreds of hosts with eight links. */
 const MOST_PARTS = 1_000;
 
-interface Told {
+interface Published {
   readonly version: number;
   readonly parts: readonly string[];
   readonly report: HostReport;
 }
 
-export class ToldReports {
-  readonly #told = new Map<number, Told>();
+export class PublishedReports {
+  readonly #published = new Map<number, Published>();
   /** All parts as they are told; null when a report has changed. */
   #parts: readonly string[] | null = null;
   /** Versions of which some parts are missing. */
@@ -25,11 +25,11 @@ export class ToldReports {
 
   /** The newest report of each host that has told one. */
   get reports(): HostReport[] {
-    return [...this.#told.values()].map(({ report }) => report);
+    return [...this.#published.values()].map(({ report }) => report);
   }
 
   of(host: number): HostReport | null {
-    return this.#told.get(host)?.report ?? null;
+    return this.#published.get(host)?.report ?? null;
   }
 
   /** This host's own report. */
@@ -38,19 +38,19 @@ export class ToldReports {
     const parts = Array.from({ length: Math.ceil(text.length / PART) }, (_, at) =>
       text.slice(at * PART, (at + 1) * PART),
     );
-    this.#set(report.host, { version: (this.#told.get(report.host)?.version ?? 0) + 1, parts, report });
+    this.#set(report.host, { version: (this.#published.get(report.host)?.version ?? 0) + 1, parts, report });
   }
 
   /** With growing `turn`, all parts of all reports take turns. '' when there is none. */
   part(turn: number): string {
-    this.#parts ??= [...this.#told].flatMap(([host, { version, parts }]) =>
+    this.#parts ??= [...this.#published].flatMap(([host, { version, parts }]) =>
       parts.map((part, at) => [host, version, at, parts.length, part].join(' ')),
     );
     return this.#parts[turn % Math.max(1, this.#parts.length)] ?? '';
   }
 
-  #set(host: number, told: Told): void {
-    this.#told.set(host, told);
+  #set(host: number, published: Published): void {
+    this.#published.set(host, published);
     this.#parts = null;
   }
 
@@ -59,7 +59,7 @@ export class ToldReports {
     const [host = NaN, version = NaN, at = NaN, count = NaN] = text.split(' ', 4).map(Number);
     const part = text.split(' ')[4] ?? '';
     if (!(count >= 1 && count <= MOST_PARTS && at >= 0 && at < count) || host === self) return null;
-    if (version <= (this.#told.get(host)?.version ?? 0)) return null;
+    if (version <= (this.#published.get(host)?.version ?? 0)) return null;
     let arriving = this.#arriving.get(host);
     if (arriving === undefined || arriving.version < version) {
       arriving = { version, parts: Array<string | undefined>(count).fill(undefined) };

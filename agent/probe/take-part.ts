@@ -35,9 +35,9 @@ const PRIORITY = -10;
 const FAREWELLS = 5;
 
 /** Resolves to the reports of all hosts that were heard of. Rejects with a sentence when this host cannot take part. */
-export async function takePart(order: TakingPart): Promise<readonly HostReport[]> {
-  const { self, signal, engineLinks, onReports } = order;
-  const plan = { ...order.plan, hosts: await withNumbers(order.plan.hosts) };
+export async function takePart(request: TakingPart): Promise<readonly HostReport[]> {
+  const { self, signal, engineLinks, onReports } = request;
+  const plan = { ...request.plan, hosts: await withNumbers(request.plan.hosts) };
   const own = plan.hosts.find(({ id }) => id === self)?.addresses ?? [];
   const links = own.map(linkFacts);
   const sockets = new Sockets(plan.id);
@@ -58,7 +58,7 @@ export async function takePart(order: TakingPart): Promise<readonly HostReport[]
   const priority = getPriority();
   try {
     for (const address of own) await sockets.open(address, plan.multicast);
-    const measurement = new Measurement({ ...order, plan, facts }, moment());
+    const measurement = new Measurement({ ...request, plan, facts }, moment());
     for (const { to, link } of pathsFrom(plan, self)) {
       const [here, there] = [own, to.addresses].map((addresses) => addresses.find((one) => one.link === link));
       if (here === undefined || there === undefined || here.enginePort === null || there.enginePort !== null) continue;

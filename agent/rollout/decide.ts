@@ -45,7 +45,7 @@ export type Course =
   | { readonly kind: 'end'; readonly outcome: Outcome['kind']; readonly by: string | null; readonly reason: string };
 
 /** A node that is being undone and says nothing for so long goes back by its own clock. */
-const UNDO_MS = 60_000;
+const ROLLBACK_MS = 60_000;
 
 /** Returns null while nodes are still working. `by` is null when a time limit decides. */
 export function steer(rollout: Rollout, progress: Progress): Course | null {
@@ -61,7 +61,7 @@ export function steer(rollout: Rollout, progress: Progress): Course | null {
   if (undo !== null) {
     // Does not wait for nodes outside the ring: they roll back by their own clocks.
     const waiting = nodes.filter((node) => ring.has(node) && answers.get(node)?.state !== 'back');
-    if (waiting.length > 0 && waited <= UNDO_MS) return isInTurn(rollout) ? nextTurn(waiting) : null;
+    if (waiting.length > 0 && waited <= ROLLBACK_MS) return isInTurn(rollout) ? nextTurn(waiting) : null;
     return { kind: 'end', outcome: rollout.stage === 0 ? 'refused' : 'reverted', ...undo };
   }
   const waiting = nodes.filter((node) => (answers.get(node)?.stage ?? -1) < rollout.stage);

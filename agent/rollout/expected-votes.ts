@@ -16,7 +16,7 @@ interface Ports {
 const SETTLE_MS = 1_000;
 const POLL_MS = 20;
 
-export async function keepingVotes<T>(ports: Ports, reload: () => Promise<T>): Promise<T> {
+export async function withExpectedVotes<T>(ports: Ports, reload: () => Promise<T>): Promise<T> {
   const lowered = loweredVotes(ports.status());
   const reloaded = await reload();
   if (lowered === null) return reloaded;

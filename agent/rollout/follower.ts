@@ -4,7 +4,7 @@
  * be rolled back.
  */
 import type { EngineStatus } from '../engine/engine.ts';
-import { CALM_LOOK_MS, type Calm } from '../os/idle.ts';
+import { IDLE_POLL_MS, type Idle } from '../os/idle.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
 import { messageOf } from '../result.ts';
 import type { Clock, TreeAccess } from '../node/node.ts';
@@ -46,7 +46,7 @@ export interface Part {
   /** Returns null while the stage is not finished; it is then called again. `forMs`: time since the first call. */
   carryOut(rollout: Rollout, stage: Stage, forMs: number): Promise<Said | null>;
   /** Restores what this node ran before the rollout. Resolves to a sentence. */
-  undo(why: string, treeWritable: boolean): Promise<string>;
+  rollBack(why: string, treeWritable: boolean): Promise<string>;
   /**
    * Prepares the tree before the record becomes `next`. Only the steering node calls this. Resolves to the
    * files that must still be like that when the record is written.
@@ -76,7 +76,7 @@ export interface FollowerPorts {
   interfaces(): readonly string[];
   readonly tree: TreeAccess;
   readonly clock: Clock;
-  readonly calm: Pick<Calm, 'isCalm' | 'stir'>;
+  readonly idle: Pick<Idle, 'isIdle' | 'wake'>;
   /** Milliseconds of a clock that never goes back. */
   monotonic(): number;
   status(): EngineStatus;
@@ -148,9 +148,9 @@ export class Follower {
         // The tree became read-only since this look began.
         if (errnoOf(error) !== 'EACCES') this.#say(messageOf(error));
       }
-      const { calm, clock } = this.#ports;
-      if (isBusy) calm.stir();
-      const restMs = calm.isCalm ? CALM_LOOK_MS : REST_MS;
+      const { idle, clock } = this.#ports;
+      if (isBusy) idle.wake();
+      const restMs = idle.isIdle ? IDLE_POLL_MS : REST_MS;
       this.#waking = new AbortController();
       if (!this.#again) await clock.sleep(isBusy ? Math.max(BUSY_MS, this.#soonMs) : restMs, this.#waking.signal);
     }
@@ -179,7 +179,7 @@ export class Follower {
         await this.#carryOut(step.rollout, step.stage);
         break;
       case 'undo':
-        await this.#undo(look, step.why);
+        await this.#rollBack(look, step.why);
         break;
       case 'leave':
         // Without quorum the record may be an old one: the others may have decided otherwise since.
@@ -270,12 +270,12 @@ export class Follower {
     if (said !== null) this.#answer = { id: rollout.id, stage: rollout.stage, ...said };
   }
 
-  async #undo({ rollout, treeWritable }: Look, why: string): Promise<void> {
+  async #rollBack({ rollout, treeWritable }: Look, why: string): Promise<void> {
     const { conf } = this.#ports.parts;
     const part = rollout === null || conf.trial !== null ? conf : this.#partOf(rollout);
     // The trial of an earlier rollout may still be here: its end is no answer to the present one.
     const isOfAnother = conf.trial !== null && conf.trial.id !== rollout?.id;
-    const said = await part.undo(why, treeWritable);
+    const said = await part.rollBack(why, treeWritable);
     if (!isOpen(rollout) || isOfAnother) return;
     // Where the record does not ask for it, the others learn why from this answer.
     this.#answer = { id: rollout.id, stage: rollout.stage, state: 'back', detail: rollout.undo === null ? why : said };

@@ -12,7 +12,7 @@ import { allFacts, beginRollout, changeRecord, findRollout, readRecord } from '.
 
 const POLL_MS = 150;
 /** Beyond the time of a stage: the nodes go back one after the other. Milliseconds. */
-const BACK_MS = 120_000;
+const ROLLBACK_WAIT_MS = 120_000;
 
 type Ports = Pick<Node, 'tree' | 'clock'>;
 
@@ -75,7 +75,7 @@ export async function runRollout(
   } catch (error) {
     procedure.end();
     const isCancelled = error instanceof Cancelled;
-    if (isCancelled) await requestUndo(node, rollout.id, { by: rollout.author, reason: 'it was cancelled' });
+    if (isCancelled) await requestRollback(node, rollout.id, { by: rollout.author, reason: 'it was cancelled' });
     const { undo } = (await findRollout(node.tree, rollout.id).catch(() => null)) ?? rollout;
     if (undo === null) {
       throw isCancelled
@@ -83,8 +83,8 @@ export async function runRollout(
         : error;
     }
     const reason = messageOf(error).replace(/[.!?]?$/, '.');
-    const words = await procedure.undo(back, async (say) => {
-      const outcome = await untilUndone(node, rollout.id);
+    const words = await procedure.rollBack(back, async (say) => {
+      const outcome = await untilRolledBack(node, rollout.id);
       say(outcome);
       return outcome;
     });
@@ -104,7 +104,7 @@ async function untilPast(
   say: Say,
 ): Promise<void> {
   const told = new Set<string>();
-  const end = node.clock.monotonic() + (stages[index]?.withinMs ?? 0) * nodes.length + BACK_MS;
+  const end = node.clock.monotonic() + (stages[index]?.withinMs ?? 0) * nodes.length + ROLLBACK_WAIT_MS;
   for (; ; await node.clock.sleep(POLL_MS, signal)) {
     throwIfCancelled(signal);
     // While the engine restarts the tree may not answer for a moment.
@@ -127,19 +127,19 @@ async function untilPast(
 
 /** Waits until a rollout without a person's confirmation has ended. Rejects when the signal is aborted; it goes on then. */
 export async function untilEnded({ clock, tree }: Ports, id: string, signal: AbortSignal): Promise<Outcome> {
-  for (const end = clock.monotonic() + BACK_MS; clock.monotonic() < end; await clock.sleep(POLL_MS, signal)) {
+  for (const end = clock.monotonic() + ROLLBACK_WAIT_MS; clock.monotonic() < end; await clock.sleep(POLL_MS, signal)) {
     throwIfCancelled(signal);
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) throw new Error('its record is gone from /etc/pve');
     if (rollout?.outcome) return rollout.outcome;
   }
   throw new Error(
-    `the nodes have not ended it within ${BACK_MS / 1_000} s; "pvecm status" shows whether there is quorum`,
+    `the nodes have not ended it within ${ROLLBACK_WAIT_MS / 1_000} s; "pvecm status" shows whether there is quorum`,
   );
 }
 
 /** Asks all nodes to roll back. Returns false when the rollout has ended, or it is too late to cancel it. */
-export async function requestUndo(
+export async function requestRollback(
   { tree }: Pick<Ports, 'tree'>,
   id: string,
   { by, reason }: { readonly by: string; readonly reason: string },
@@ -160,9 +160,9 @@ export async function requestUndo(
  * Waits until every node is back. Resolves to a sentence; where the nodes cannot be asked, on when they go back by
  * themselves.
  */
-export async function untilUndone(node: Ports, id: string): Promise<string> {
+export async function untilRolledBack(node: Ports, id: string): Promise<string> {
   const { clock, tree } = node;
-  for (const end = clock.monotonic() + BACK_MS; clock.monotonic() < end; await clock.sleep(POLL_MS)) {
+  for (const end = clock.monotonic() + ROLLBACK_WAIT_MS; clock.monotonic() < end; await clock.sleep(POLL_MS)) {
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) return 'The old state is back on every node.';
     if (rollout !== undefined && !isOpen(rollout)) return endWords(rollout);
@@ -174,5 +174,5 @@ function endWords(ended: Rollout): string {
   const { outcome } = ended;
   if (outcome?.kind === 'confirmed') return `It was confirmed by ${outcome.by} meanwhile.`;
   if (outcome?.kind === 'refused') return 'Nothing was changed.';
-  return wordsOf(ended).undone;
+  return wordsOf(ended).rolledBack;
 }

@@ -75,20 +75,20 @@ export async function beginRollout(tree: TreeAccess, rollout: Rollout): Promise<
   for (const folder of [FOLDER, HISTORY, FACTS]) await makeFolder(tree, folder);
   const { change } = rollout;
   const present = change.kind !== 'conf' ? null : isByHand(rollout) ? change.after : change.before;
-  const ground = present === null ? [] : [{ path: TREE_CONF, contents: toBase64(present) }];
+  const conditions = present === null ? [] : [{ path: TREE_CONF, contents: toBase64(present) }];
   for (;;) {
     const read = await readRecord(tree);
     if (read.rollout?.id === rollout.id) return;
     if (isOpen(read.rollout)) throw new RolloutOpen(read.rollout);
     await keepUnread(tree, read);
     if (read.rollout !== null) await fileEnded(tree, read.rollout);
-    const isBegun = await changeRecord(tree, read, rollout, ground).catch((error: unknown) => {
+    const isBegun = await changeRecord(tree, read, rollout, conditions).catch((error: unknown) => {
       // The ring changed before the answer came: the next look at the record tells.
       if (errnoOf(error) !== 'EIO') throw error;
       return false;
     });
     if (isBegun) return;
-    const [held] = ground;
+    const [held] = conditions;
     if (held !== undefined && toBase64((await readOrNull(tree, TREE_CONF)) ?? '') !== held.contents)
       throw new ConfChanged();
   }

@@ -14,27 +14,27 @@ import type { AddNodeRequest } from '../changes/join/new-node.ts';
 import type { AddPreflight } from '../changes/join/preflight.ts';
 import type { PlanRequest, ApplyPlan } from '../changes/edit-conf/plan.ts';
 import type { ApplyRequest, EndedApply, OpenApply } from '../changes/edit-conf/apply.ts';
-import type { LiveOrder, LivePlan } from '../changes/addresses-and-names/carry-out.ts';
-import type { MovePlan } from '../changes/move-engine/move.ts';
+import type { LiveRequest, LivePlan } from '../changes/addresses-and-names/carry-out.ts';
+import type { EngineMovePlan } from '../changes/move-engine/move.ts';
 import type { WitnessRequest } from '../changes/witness/plan.ts';
-import type { WitnessOrder, WitnessPlan } from '../changes/witness/set-up.ts';
+import type { AddWitnessRequest, WitnessPlan } from '../changes/witness/set-up.ts';
 import type { ProbePlan } from '../probe/plan.ts';
 import type { HostReport } from '../probe/report.ts';
 import type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts';
 import type { FileHistory } from '../changes/edit-files/file-history.ts';
-import type { KeptVersion } from '../pmxcfs/history/version.ts';
+import type { StoredVersion } from '../pmxcfs/history/version.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
 import type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';
-import type { RemovalOrder } from '../changes/remove/remove-node.ts';
+import type { RemovalRequest } from '../changes/remove/remove-node.ts';
 import type { MachineLoad } from '../os/load.ts';
 import type { NetworkAddress } from '../os/network-addresses.ts';
 import type { NodeFinding } from '../health/node/fault.ts';
-import type { NodeTrouble } from '../health/node/reported.ts';
+import type { HealthProblem } from '../health/node/reported.ts';
 import type { NodeGuests } from '../guests/guests.ts';
-import type { GuestOrder } from '../changes/guests/carry-out.ts';
+import type { GuestRequest } from '../changes/guests/carry-out.ts';
 import type {
-  FirewallOrder,
+  FirewallRequest,
   FirewallState,
   OpenFirewallChange,
   ReachAnswer,
@@ -46,8 +46,8 @@ import type { ServiceState } from '../os/supervisor-control.ts';
 
 export type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
 export type { RemovalPlan } from '../changes/remove/plan.ts';
-export type { RemovalOrder } from '../changes/remove/remove-node.ts';
-export type { NodeTrouble } from '../health/node/reported.ts';
+export type { RemovalRequest } from '../changes/remove/remove-node.ts';
+export type { HealthProblem } from '../health/node/reported.ts';
 export type { MachineLoad } from '../os/load.ts';
 export type { NetworkAddress, OwnAddress } from '../os/network-addresses.ts';
 export type { ServiceState } from '../os/supervisor-control.ts';
@@ -59,17 +59,17 @@ export type { AddPreflight } from '../changes/join/preflight.ts';
 export type { PlannedNode, PlanRequest, ApplyPlan } from '../changes/edit-conf/plan.ts';
 export type { ApplyRequest, EndedApply, OpenApply } from '../changes/edit-conf/apply.ts';
 export type { ApplyMethod } from '../rollout/kinds/conf-change.ts';
-export type { LiveOrder, LivePlan } from '../changes/addresses-and-names/carry-out.ts';
-export type { MovePlan } from '../changes/move-engine/move.ts';
+export type { LiveRequest, LivePlan } from '../changes/addresses-and-names/carry-out.ts';
+export type { EngineMovePlan } from '../changes/move-engine/move.ts';
 export type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts';
 export type { FileHistory, HistoryEntry } from '../changes/edit-files/file-history.ts';
-export type { KeptVersion } from '../pmxcfs/history/version.ts';
+export type { StoredVersion } from '../pmxcfs/history/version.ts';
 export type { Task, TaskOutcome, TaskQuery, TaskStep } from '../node/task-log/task.ts';
 export type { GuestReport } from '../guests/report-schemas.ts';
 export type { FoundStorage, FoundVolume, GuestMaterial } from '../guests/report-schemas.ts';
-export type { GuestOrder } from '../changes/guests/carry-out.ts';
+export type { GuestRequest } from '../changes/guests/carry-out.ts';
 export type * from '../changes/firewall/state.ts';
-export type { FenceOrder, HaApi, HaOrder, HaPlan, HaRuleOrder } from '../changes/ha/ha-requests.ts';
+export type { FencingRequest, HaApi, HaRequest, HaPlan, HaRuleRequest } from '../changes/ha/ha-requests.ts';
 export type * from '../pacemaker/ha-state.ts';
 export type { WitnessPlan } from '../changes/witness/set-up.ts';
 
@@ -111,7 +111,7 @@ export interface NodeReport {
    * Why this node does not take part in its cluster, or what is wrong with its machine; else null. Missing from older agents and on
    * hosts without an agent.
    */
-  readonly trouble?: NodeTrouble | null;
+  readonly trouble?: HealthProblem | null;
   /** The findings of which `trouble` is the summary. Missing from older agents and on hosts without an agent. */
   readonly findings?: readonly NodeFinding[];
   /** A sentence about the open change of the cluster, of any kind, or null. Missing from older agents and on hosts without an agent. */
@@ -157,7 +157,7 @@ export interface ConfFiles {
 export type EventEntry = LoggedEvent;
 
 /** This host's part in a network test. */
-export interface ProbeOrder {
+export interface ProbeRequest {
   readonly plan: ProbePlan;
   /** The id of this host in the plan. */
   readonly self: number;
@@ -193,20 +193,20 @@ export interface AgentApi extends HaApi {
   /** Waits for quorum, then writes this node's file into the tree if the tree has a different one. */
   publishLocalConf(operation: string): Promise<void>;
   /** Says what a move to this engine would do, and changes nothing. Rejects when it is not possible. */
-  planMove(to: EngineKind): Promise<MovePlan>;
+  planMove(to: EngineKind): Promise<EngineMovePlan>;
   /** Resolves when the whole cluster runs on the engine. After a failure every node goes back. */
-  moveEngine(operation: string, order: { readonly to: EngineKind; readonly author: string }): Promise<void>;
+  moveEngine(operation: string, request: { readonly to: EngineKind; readonly author: string }): Promise<void>;
   /** Says what a witness at this address would do, and changes nothing. Rejects when it is not possible. */
   planWitness(request: WitnessRequest): Promise<WitnessPlan>;
   /** Answers what the witness's host has told first. Its own answer then is part of `addWitness`. */
   greetWitness(request: WitnessRequest & { readonly greeting: string }): Promise<string>;
   /** Resolves when the witness votes for every node. After a failure every node goes back. */
-  addWitness(operation: string, order: WitnessOrder): Promise<void>;
+  addWitness(operation: string, request: AddWitnessRequest): Promise<void>;
   removeWitness(operation: string, author: string): Promise<void>;
   /** Says what another address, link or name would take, and changes nothing. Rejects when it is not possible. */
-  planLiveChange(order: LiveOrder): Promise<LivePlan>;
+  planLiveChange(request: LiveRequest): Promise<LivePlan>;
   /** Resolves when every node has taken the change and it works. After a failure every node has its old state again. */
-  changeLive(operation: string, request: { readonly order: LiveOrder; readonly author: string }): Promise<void>;
+  changeLive(operation: string, request: { readonly order: LiveRequest; readonly author: string }): Promise<void>;
   /** Ended applies, the newest first. */
   confHistory(): Promise<EndedApply[]>;
 
@@ -225,7 +225,7 @@ export interface AgentApi extends HaApi {
   /** The former versions that this node has kept. */
   fileHistory(path: string): Promise<FileHistory>;
   /** Null when this node does not have it. */
-  fileVersion(id: string): Promise<KeptVersion | null>;
+  fileVersion(id: string): Promise<StoredVersion | null>;
 
   /** `author`, here and below: the person who asks. Older desktops do not say it. */
   createCluster(operation: string, request: CreateRequest, author?: string): Promise<void>;
@@ -262,14 +262,14 @@ export interface AgentApi extends HaApi {
   /** Resolves when the others run without it and its traces are removed. */
   removeNode(
     operation: string,
-    order: Omit<RemovalOrder, 'nodes'> & { readonly node: string; readonly more?: readonly string[] },
+    request: Omit<RemovalRequest, 'nodes'> & { readonly node: string; readonly more?: readonly string[] },
   ): Promise<void>;
   /** Called on a node that was removed while it was away: makes it a host of its own. */
   standAlone(operation: string, author?: string): Promise<void>;
   /** Makes every node of the cluster a host of its own. */
   dissolveCluster(operation: string, author: string): Promise<void>;
   /** Takes part in a network test. Resolves to the reports of all hosts that this one has heard of. */
-  probeNetwork(operation: string, order: ProbeOrder): Promise<readonly HostReport[]>;
+  probeNetwork(operation: string, request: ProbeRequest): Promise<readonly HostReport[]>;
   /** The reports until now, of a test that runs; empty when none does. */
   probeReports(operation: string): readonly HostReport[];
   /** Installs the distribution's package of Corosync, unless it is installed. */
@@ -284,11 +284,11 @@ export interface AgentApi extends HaApi {
   /** The storages, images and bridges of this node. */
   guestMaterial(): Promise<GuestMaterial>;
   /** Changes a guest of this node, or makes one. Resolves to sentences for the person. */
-  changeGuest(operation: string, order: GuestOrder): Promise<readonly string[]>;
+  changeGuest(operation: string, request: GuestRequest): Promise<readonly string[]>;
   /** The firewall of every node, as this one knows it. Missing in older agents, like all calls on the firewall. */
   firewall(): Promise<FirewallState>;
   /** Resolves when every node has the rules. Every node goes back unless they are confirmed in time. */
-  applyFirewall(operation: string, order: FirewallOrder): Promise<void>;
+  applyFirewall(operation: string, request: FirewallRequest): Promise<void>;
   /**
    * Confirms the open change. Resolves to a sentence. Rejects when the SSH connection of this agent is older than the rules: it would
    * not tell whether there is still a way in.

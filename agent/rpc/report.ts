@@ -9,7 +9,7 @@ import { presentHostname } from '../os/layout.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
 import { agentVersion } from '../os/program.ts';
 import type { Node } from '../node/node.ts';
-import { troubleOf, type NodeTrouble } from '../health/node/reported.ts';
+import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
 import { presentStatus } from '../inspect/present-status.ts';
 import { changeUnderWay } from '../rollout/store.ts';
 import type { InspectNode } from '../inspect/inspect-node.ts';
@@ -24,7 +24,7 @@ const ANSWER_MS = 2_000;
 /** Quorum as the tree has it. While pmxcfs tells nothing, what the engine says counts. */
 function presentEngine(
   status: EngineStatus,
-  trouble: NodeTrouble | null,
+  trouble: HealthProblem | null,
   fileSystem: FileSystemStatus | null,
 ): EngineStatus {
   const present = presentStatus(status, trouble);
@@ -56,7 +56,7 @@ export async function composeReport(
   const told = apply === 'late' ? null : latest;
   const status = node.engine.status();
   const findings = await inspect({ status, services, fileSystem: told });
-  const trouble = troubleOf(findings);
+  const trouble = healthProblemOf(findings);
   // Do not report the last status of a process that does not answer now.
   const fileSystem = isOfPmxcfs(trouble, status, told) ? null : told;
   return {
@@ -82,7 +82,11 @@ export async function composeReport(
 }
 
 /** pmxcfs does not work: it serves /etc/pve, and has the bundled engine. It can also work without a mount. */
-const isOfPmxcfs = (trouble: NodeTrouble | null, status: EngineStatus | null, told: FileSystemStatus | null): boolean =>
+const isOfPmxcfs = (
+  trouble: HealthProblem | null,
+  status: EngineStatus | null,
+  told: FileSystemStatus | null,
+): boolean =>
   trouble?.part === 'engine' ? status?.engine === 'totem' : trouble?.part === 'files' && told?.mount.kind === 'mounted';
 
 async function withDeadline<T>(clock: Node['clock'], answer: Promise<T>): Promise<T | 'late'> {

@@ -2,10 +2,10 @@
 import { createSecretKey } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { addNodeToCluster, undoAddNode } from '../changes/join/add-node.ts';
-import { confirmApply, endedApplies, planConf, revertApply, startApply } from '../changes/edit-conf/apply.ts';
+import { confirmApply, endedApplies, planConf, rollBackApply, startApply } from '../changes/edit-conf/apply.ts';
 import { answerReach } from '../changes/firewall/answer-reach.ts';
 import { confirmFirewall, startFirewall, undoFirewall } from '../changes/firewall/apply.ts';
-import { keptFirewall, type FirewallTrial } from '../changes/firewall/stored-rules.ts';
+import { storedFirewall, type FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
 import { FOLDER } from '../node/tree/tree-files.ts';
@@ -81,7 +81,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   const probes = new Map<string, readonly HostReport[]>();
 
   const surroundings = surroundingsFinder(layout, tree);
-  const firewallTrial = (): FirewallTrial | null => keptFirewall(layout).trial;
+  const firewallTrial = (): FirewallTrial | null => storedFirewall(layout).trial;
   const inspect = nodeInspector(layout, node);
   const meter = new LoadMeter(monotonicMs());
   const guests = new GuestCounter(tree, () => soon());
@@ -192,21 +192,21 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     applyConf: (operation, request) =>
       operate(operation, async (watcher) => void (await startApply(node, request, watcher))),
     confirmConf: (author) => confirmApply(node, author),
-    revertConf: (author) => revertApply(node, author),
+    revertConf: (author) => rollBackApply(node, author),
     expectVotes: (votes, author) => expectVotes(node, votes, author),
     restartEngine: (operation, author) => operate(operation, (watcher) => restartEngine(node, author, watcher)),
     installLocalConf: (operation, request) => operate(operation, (watcher) => installLocalConf(node, request, watcher)),
     publishLocalConf: (operation) => operate(operation, (watcher) => publishLocalConf(node, watcher)),
     planMove: (to) => planMove(node, to),
-    moveEngine: (operation, order) =>
-      operate(operation, async (watcher) => void (await moveEngine(node, order, watcher))),
+    moveEngine: (operation, request) =>
+      operate(operation, async (watcher) => void (await moveEngine(node, request, watcher))),
     planWitness: (request) => planWitness(node, request),
     greetWitness: (request) => greetWitness(node, request),
-    addWitness: (operation, order) =>
-      operate(operation, async (watcher) => void (await addWitness(node, order, watcher))),
+    addWitness: (operation, request) =>
+      operate(operation, async (watcher) => void (await addWitness(node, request, watcher))),
     removeWitness: (operation, author) =>
       operate(operation, async (watcher) => void (await removeWitness(node, author, watcher))),
-    planLiveChange: (order) => planLiveChange(node, order),
+    planLiveChange: (request) => planLiveChange(node, request),
     changeLive: (operation, request) =>
       operate(operation, async (watcher) => void (await changeLive(node, request, watcher))),
     confHistory: () => endedApplies(node),
@@ -237,10 +237,10 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     belongings: async () => (node.leftCluster() === null ? filePaths(tree) : []),
     planArrival: async (paths) => planArrival(paths, await takenIn(tree)).sentences,
     planRemoval: (wanted, more = []) => planRemovalOf(node, [wanted, ...more]),
-    removeNode: (operation, { node: wanted, more = [], ...order }) =>
+    removeNode: (operation, { node: wanted, more = [], ...request }) =>
       operate(
         operation,
-        async (watcher) => void (await removeNodes(node, { ...order, nodes: [wanted, ...more] }, watcher)),
+        async (watcher) => void (await removeNodes(node, { ...request, nodes: [wanted, ...more] }, watcher)),
       ),
     standAlone: (operation, author) => operate(operation, (watcher) => standAlone(node, watcher, author)),
     dissolveCluster: (operation, author) => operate(operation, (watcher) => dissolveCluster(node, author, watcher)),
@@ -272,9 +272,9 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       }),
     guests: (nodes) => guestReporter.guests(nodes),
     guestMaterial: async () => guestMaterial(await storagesOf(tree), node.hostname),
-    changeGuest: (operation, order) => operate(operation, (watcher) => carryOut(node, guestPorts, order, watcher)),
+    changeGuest: (operation, request) => operate(operation, (watcher) => carryOut(node, guestPorts, request, watcher)),
     firewall: () => firewallState(node, firewallTrial, surroundings),
-    applyFirewall: (operation, order) => operate(operation, (watcher) => startFirewall(node, order, watcher)),
+    applyFirewall: (operation, request) => operate(operation, (watcher) => startFirewall(node, request, watcher)),
     confirmFirewall: (author) => confirmFirewall(node, author, firewallTrial),
     undoFirewall: (author) => undoFirewall(node, author),
     reaches: (question) => answerReach(node, surroundings, question),

@@ -10,18 +10,18 @@ import type {
   CreateRequest,
   EndedApply,
   EventEntry,
-  FileHistory as KeptHistory,
+  FileHistory as StoredHistory,
   FileOutcome,
   HistoryEntry,
-  KeptVersion,
+  StoredVersion,
   Page,
   PageQuery,
   SeenFile,
-  LiveOrder,
+  LiveRequest,
   LivePlan,
   LinkAddress,
   MachineLoad,
-  MovePlan,
+  EngineMovePlan,
   NodeReport,
   WitnessPlan,
   OpenApply,
@@ -47,7 +47,7 @@ import type {
   ClusterGuests,
   GuestMaterial,
   GuestScreen,
-  GuestsOrder,
+  GuestsRequest,
   ImageUpload,
   ScreenOutput,
 } from './api/guests.ts';
@@ -59,9 +59,9 @@ export type * from './api/firewall.ts';
 export type * from './api/guests.ts';
 export type * from './api/ha.ts';
 export type * from './api/may-stop.ts';
-export type { GuestOrder } from '../../agent/rpc/api.ts';
+export type { GuestRequest } from '../../agent/rpc/api.ts';
 export type { ApplyMethod, ApplyPlan, Check, ConfFile, EndedApply, EventEntry, LinkStatus, NodeReport, OpenApply };
-export type { FileOutcome, HistoryEntry, KeptVersion, Page, PageQuery, SeenFile, Task, TaskOutcome, TaskQuery };
+export type { FileOutcome, HistoryEntry, StoredVersion, Page, PageQuery, SeenFile, Task, TaskOutcome, TaskQuery };
 export type {
   QuorumStatus,
   MachineLoad,
@@ -69,17 +69,17 @@ export type {
   Step,
   TreeEntry,
   EngineKind,
-  LiveOrder,
+  LiveRequest,
   LivePlan,
-  MovePlan,
+  EngineMovePlan,
   ForeignSoftware,
   RemovalPlan,
   WitnessPlan,
 };
 
-export interface FileHistory extends Omit<KeptHistory, 'rule'> {
+export interface FileHistory extends Omit<StoredHistory, 'rule'> {
   /** `proxmox`: Proxmox VE keeps no history of files. */
-  readonly rule: KeptHistory['rule'] | 'proxmox';
+  readonly rule: StoredHistory['rule'] | 'proxmox';
 }
 
 /** One way of a network test, from one host to another on one link. */
@@ -104,7 +104,7 @@ export interface NetworkTest {
   readonly findings: readonly NetworkFinding[];
 }
 
-export interface NetworkTestOrder {
+export interface NetworkTestRequest {
   /** Null tests free hosts only. */
   readonly clusterId: string | null;
   /** Hosts without a cluster that take part too. */
@@ -162,7 +162,7 @@ export interface OperationView {
     readonly queuedGuest?: number;
   })[];
   /** The guests that it changes, and how. */
-  readonly guests?: { readonly doing: GuestsOrder['kind']; readonly vmids: readonly number[] };
+  readonly guests?: { readonly doing: GuestsRequest['kind']; readonly vmids: readonly number[] };
   readonly startedMs: number;
   readonly endedMs: number | null;
 }
@@ -247,7 +247,7 @@ export interface ConfPlan extends ApplyPlan {
 }
 
 /** A reviewed plan with the options the user chose. */
-export interface ApplyOrder {
+export interface ApplyConfRequest {
   /** Disarms HA during the trial, if the plan allows it. */
   readonly disarmHa?: boolean | undefined;
   readonly text: string;
@@ -314,7 +314,7 @@ export interface BackendApi extends HaCalls {
   /** Plans an apply without changing anything. Rejects with the reason when it is impossible. */
   planConf(clusterId: string, text: string, baseDigest: string): Promise<ConfPlan>;
   /** Applies the plan on trial: every node rolls back unless it is confirmed in time. */
-  applyConf(clusterId: string, order: ApplyOrder): Promise<{ operation: string }>;
+  applyConf(clusterId: string, request: ApplyConfRequest): Promise<{ operation: string }>;
   /** Confirms the trial. Resolves to a sentence. */
   confirmConf(clusterId: string): Promise<string>;
   /** Rolls back the trial. Resolves to a sentence when every node is back. */
@@ -332,7 +332,7 @@ export interface BackendApi extends HaCalls {
   /**
    * Plans a change of the engine on all nodes without changing anything. Rejects with the reason when it is impossible.
    */
-  planMove(clusterId: string, to: EngineKind): Promise<MovePlan>;
+  planMove(clusterId: string, to: EngineKind): Promise<EngineMovePlan>;
   /** Installs Corosync if needed, then changes the engine of all nodes together. */
   moveEngine(clusterId: string, to: EngineKind): Promise<{ operation: string }>;
   /** Restarts the engine of one node, which leaves the ring for some seconds. */
@@ -352,9 +352,9 @@ export interface BackendApi extends HaCalls {
   addWitness(clusterId: string, hostId: string): Promise<{ operation: string }>;
   removeWitness(clusterId: string): Promise<{ operation: string }>;
   /** Plans another address, link or name without changing anything. Rejects with the reason when it is impossible. */
-  planLiveChange(clusterId: string, order: LiveOrder): Promise<LivePlan>;
+  planLiveChange(clusterId: string, request: LiveRequest): Promise<LivePlan>;
   /** Carries it out while the cluster runs. */
-  changeLive(clusterId: string, order: LiveOrder): Promise<{ operation: string }>;
+  changeLive(clusterId: string, request: LiveRequest): Promise<{ operation: string }>;
   /** Ended applies, newest first. */
   confHistory(clusterId: string): Promise<EndedApply[]>;
 
@@ -378,7 +378,7 @@ export interface BackendApi extends HaCalls {
   /** The former versions of a file that the reachable nodes of the host's cluster have kept. */
   fileHistory(hostId: string, path: string): Promise<FileHistory>;
   /** A former version with its contents. Rejects when no reachable node has it. */
-  fileVersion(hostId: string, id: string): Promise<KeptVersion>;
+  fileVersion(hostId: string, id: string): Promise<StoredVersion>;
 
   createCluster(hostId: string, request: CreateRequest): Promise<{ operation: string }>;
   preflightJoin(clusterId: string, hostIds: readonly string[]): Promise<JoinPreflight>;
@@ -396,7 +396,7 @@ export interface BackendApi extends HaCalls {
   dissolve(clusterId: string): Promise<{ operation: string }>;
   /** A second of packets between the host and all free hosts; nothing when there is no other. */
   checkNetwork(hostId: string): Promise<Check[]>;
-  testNetwork(order: NetworkTestOrder): Promise<{ operation: string }>;
+  testNetwork(request: NetworkTestRequest): Promise<{ operation: string }>;
   cancel(operation: string): Promise<void>;
   /** Starts a failed or cancelled operation again, if `canRetry`. */
   retry(operation: string): Promise<{ operation: string }>;
@@ -416,7 +416,7 @@ export interface BackendApi extends HaCalls {
   guests(clusterId: string): Promise<ClusterGuests>;
   /** The storages, images and bridges of a node. */
   guestMaterial(clusterId: string, node: string): Promise<GuestMaterial>;
-  changeGuests(clusterId: string, order: GuestsOrder): Promise<{ operation: string }>;
+  changeGuests(clusterId: string, request: GuestsRequest): Promise<{ operation: string }>;
   /** Opens the serial port of a virtual machine, or a shell in a container, as a console. */
   openGuestConsole(clusterId: string, vmid: number, size: TerminalSize): Promise<string>;
   /** Opens the screen of a virtual machine: a VNC connection, whose bytes the next calls carry. */

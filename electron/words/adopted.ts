@@ -34,7 +34,7 @@ export const adopted = {
     `${name} did not say whether the file was changed. Look at the file before you repeat the change.`,
 
   // Maintenance.
-  nowhereToMove: (name: string) =>
+  nowhereToMigrate: (name: string) =>
     `Pacemaker has no other node for what ${name} runs, and would stop it. Bring another node back first, or put ${name} in standby yourself.`,
   pacemakerSilent: (names: string) => `Pacemaker does not answer on ${names}.`,
 
@@ -65,17 +65,17 @@ export const adopted = {
   keepsHostName: (name: string) =>
     `${name} cannot get another name here: Proxmox VE looks for each node by the name of its host.`,
   keepsOldFile: 'is not in the ring and keeps its old file. Install the new one there before Corosync starts on it.',
-  goesBackThroughTree:
+  rollsBackThroughTree:
     'A rollback goes through /etc/pve, which needs quorum. If the new file costs the quorum, each node restarts Corosync with the old settings, and /etc/pve gets them afterwards.',
   pacemakerStopsResources:
     'Pacemaker restarts with Corosync and stops the resources of the node, unless it is in maintenance mode.',
-  haResets: 'HA is active: Proxmox VE resets a node 60 s after it lost quorum.',
+  haFencesNodes: 'HA is active: Proxmox VE resets a node 60 s after it lost quorum.',
   haCannotBeDisarmed:
     'This version cannot disarm it (pve-ha-manager 5.1.3 can). Before the change, stop pve-ha-lrm on every node, then pve-ha-crm on every node. Start both afterwards.',
   onlySafeChanges: 'This change keeps the quorum. Changes that may cost it are refused.',
-  noNodeResetsItself: 'No node resets itself',
+  noNodeFencesItself: 'No node resets itself',
   pacemakerMovesFirst: 'Pacemaker moves the resources away first. That may take up to 30 minutes.',
-  pacemakerResets: (resources: number) =>
+  pacemakerFencesNodes: (resources: number) =>
     `Pacemaker runs ${resources === 1 ? 'a resource' : `${resources} resources`}, and resets nodes that leave the ring.`,
   pacemakerStops: (resources: number) =>
     resources === 1
@@ -110,8 +110,8 @@ export const adopted = {
   nothingOnTrial: 'No file is on trial: it has been confirmed or rolled back already.',
   notYetEverywhere: 'Not every node runs the file yet. Wait until the countdown begins.',
   notEveryNodeTookPart: 'Not every node took part.',
-  nodeWentBack: (name: string, why: string) => `${name} rolled back: ${why}`,
-  wouldGoBackAlone: (names: readonly string[]) =>
+  nodeRolledBack: (name: string, why: string) => `${name} rolled back: ${why}`,
+  wouldRollBackAlone: (names: readonly string[]) =>
     `${listed(names)} ${isOrAre(names)} unreachable and would roll back alone. Bring every node back, or roll back.`,
   notEveryNodeConfirmed: (why: string) =>
     `Not every node received the confirmation: ${why}. Such a node rolls back by itself. Apply the file again once every node is reachable.`,
@@ -203,7 +203,7 @@ export const adopted = {
   startNewcomer: (name: string) => `Copy corosync.conf and the key to ${name}, and start Corosync there`,
   confWithoutKey: 'corosync.conf is there; the cluster has no key',
   confAndKey: 'corosync.conf and the key are there',
-  undoNewcomer: (name: string) => `Stop Corosync on ${name} and restore its files`,
+  rollBackNewcomer: (name: string) => `Stop Corosync on ${name} and restore its files`,
   newcomerRestored: (name: string) => `${name} has its own files again, and Corosync is stopped there.`,
   newcomerNotRestored: (name: string, why: string) =>
     `The files of ${name} were not restored (${why}). Stop Corosync there by hand.`,

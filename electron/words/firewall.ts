@@ -9,8 +9,8 @@ export const firewall = {
     `The agents of ${cluster} are older and have no firewall. Upgrade them.`,
   applyFirewall: (cluster: string) => `Change the firewall of ${cluster}`,
   firewallOnTrial: 'Every node has the new rules. They are on trial until you keep them.',
-  firewallKept: (by: string) => `The new rules are kept on every node. Confirmed by ${by}.`,
-  firewallUndone: (why: string) => `Every node has its old rules again: ${why}.`,
+  firewallConfirmed: (by: string) => `The new rules are kept on every node. Confirmed by ${by}.`,
+  firewallRolledBack: (why: string) => `Every node has its old rules again: ${why}.`,
   noNewConnection: (node: string, why: string) =>
     `${node} lets no new connection in (${why}). Undo the change, or wait until the nodes do so by themselves.`,
   firewallLineHasError: (file: string, line: number, why: string) => `Line ${line} of ${file} has an error: ${why}`,
@@ -45,6 +45,6 @@ export const firewall = {
     `With the new rules this computer cannot log in to ${listed(nodes)}. ${why}.`,
   noRulesOnTrial: 'No rules are on trial: they have been kept or rolled back already.',
   rulesStay: (nodes: readonly string[]) => `The new rules stay. A new login worked on ${listed(nodes)}.`,
-  rulesWereKept: 'The new rules are kept.',
-  rulesWereNotKept: 'The trial is over, and the cluster does not have its rules any more.',
+  rulesWereConfirmed: 'The new rules are kept.',
+  rulesWereNotConfirmed: 'The trial is over, and the cluster does not have its rules any more.',
 } as const;

@@ -8,7 +8,7 @@ import { guests } from './guests.ts';
 import { health } from './health.ts';
 import { hosts } from './hosts.ts';
 import { inputs } from './inputs.ts';
-import { keepRunning } from './ha.ts';
+import { ha } from './ha.ts';
 import { operations } from './operations.ts';
 import { results } from './results.ts';
 import { upgrade } from './upgrade.ts';
@@ -23,7 +23,7 @@ export const words = {
   ...health,
   ...hosts,
   ...inputs,
-  ...keepRunning,
+  ...ha,
   ...operations,
   ...results,
   ...upgrade,

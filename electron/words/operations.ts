@@ -32,7 +32,7 @@ export const operations = {
   clusterCreated: (name: string, node: string) => `Cluster ${name} created, with ${node} as its first node.`,
   applyConf: (cluster: string) => `Apply corosync.conf to ${cluster}`,
   onTrial: 'Every node has loaded the new file. It is on trial until you keep the changes.',
-  versionKept: (version: number, by: string) => `Version ${version} is kept on every node. Confirmed by ${by}.`,
+  versionConfirmed: (version: number, by: string) => `Version ${version} is kept on every node. Confirmed by ${by}.`,
   versionRolledBack: (version: number, why: string) => `Version ${version} was rolled back: ${why}.`,
   installOneConf: (cluster: string) => `Install one corosync.conf on every node of ${cluster}`,
   sameFileEverywhere: 'All reachable nodes have the same file.',

@@ -23,9 +23,9 @@ export const results = {
 
   noHaRuns: 'High availability runs on no node that can be reached.',
   haQueued: 'Queued: HA has not taken up the request yet.',
-  haNotPausedYet: 'HA is not paused yet.',
-  haNotResumedYet: 'HA is still paused.',
-  haIsPaused: 'HA is paused, and would not carry this out. Resume it first.',
+  haNotInMaintenanceModeYet: 'HA is not paused yet.',
+  haStillInMaintenanceMode: 'HA is still paused.',
+  haInMaintenanceMode: 'HA is paused, and would not carry this out. Resume it first.',
   haStartsOn: (node: string) => `HA starts it on ${node}.`,
   haStarts: (names: readonly string[]) => `HA starts ${list(names)}.`,
   haStopsOn: (node: string) => `HA stops it on ${node}.`,
@@ -45,17 +45,17 @@ export const results = {
   haAllowsOnly: (rule: string, nodes: readonly string[]) => `${rule} allows it on ${list(nodes)} only.`,
   haKeepsApart: (rule: string, other: string, node: string) =>
     `${rule} keeps it apart from ${other}, which is on ${node}.`,
-  haMovesBack: (rule: string, nodes: readonly string[]) =>
+  haMigratesBack: (rule: string, nodes: readonly string[]) =>
     `${rule} prefers ${list(nodes)}, and HA would move it back there. Change that, or turn off its failback.`,
-  haTargetInMaintenance: (node: string) => `${node} is in maintenance, and HA moves nothing there.`,
+  haTargetInStandby: (node: string) => `${node} is in maintenance, and HA moves nothing there.`,
   haTargetOffline: (node: string) => `HA does not answer on ${node}, and moves nothing there.`,
 
-  beginMaintenance: (node: string) => `Begin the maintenance of ${node}`,
-  endMaintenance: (node: string) => `End the maintenance of ${node}`,
-  maintenanceBegun: (node: string) => `HA runs nothing on ${node} any more.`,
-  maintenanceEnded: (node: string) => `HA no longer keeps resources away from ${node}.`,
-  maintenanceStands: (why: string, node: string) => `${why} The maintenance of ${node} stands until you end it.`,
-  haMovesAway: (names: readonly string[], node: string) => `HA moves ${list(names)} away from ${node}.`,
+  beginStandby: (node: string) => `Begin the maintenance of ${node}`,
+  endStandby: (node: string) => `End the maintenance of ${node}`,
+  standbyBegun: (node: string) => `HA runs nothing on ${node} any more.`,
+  standbyEnded: (node: string) => `HA no longer keeps resources away from ${node}.`,
+  standbyStands: (why: string, node: string) => `${why} The maintenance of ${node} stands until you end it.`,
+  haMigratesAway: (names: readonly string[], node: string) => `HA moves ${list(names)} away from ${node}.`,
   stillRunOn: (names: readonly string[], node: string) => `HA has not moved ${list(names)} away from ${node}.`,
   noOtherNodeFor: (names: readonly string[], node: string) =>
     `${node} still runs ${list(names)}: HA has no other node that its rules allow.`,

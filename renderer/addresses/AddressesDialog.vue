@@ -6,7 +6,7 @@ import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
-import { commonNetworks, linksOf, newLink, orderFrom, rowsFor } from './choices.ts';
+import { commonNetworks, linksOf, newLink, requestFrom, rowsFor } from './choices.ts';
 import { useLiveChange } from './live-change.ts';
 import LivePlanView from './LivePlanView.vue';
 import { everywhere } from '../words/texts/everywhere.ts';
@@ -25,7 +25,7 @@ const rows = computed(() => (cluster.value === null ? [] : rowsFor(cluster.value
 const networks = computed(() => commonNetworks(rows.value));
 
 const chosen = reactive(new Map<number, string>());
-const order = computed(() => orderFrom(link, created.value, rows.value, chosen));
+const request = computed(() => requestFrom(link, created.value, rows.value, chosen));
 const { planned, planning, starting, plan, start } = useLiveChange(clusterId, () => emit('close'));
 
 const title = computed(() =>
@@ -112,10 +112,10 @@ watch(
           variant="primary"
           :busy="starting.busy.value"
           data-testid="change-addresses"
-          @click="start(planned.order)"
+          @click="start(planned.request)"
         >
           {{
-            planned.order.kind === 'remove-link'
+            planned.request.kind === 'remove-link'
               ? texts.removeLink
               : link === null
                 ? texts.addLink
@@ -137,10 +137,10 @@ watch(
         <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
         <Button
           variant="primary"
-          :disabled="order === null"
+          :disabled="request === null"
           :busy="planning.busy.value"
           data-testid="review-addresses"
-          @click="order !== null && plan(order)"
+          @click="request !== null && plan(request)"
         >
           {{ texts.review }}
         </Button>

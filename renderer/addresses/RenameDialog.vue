@@ -46,7 +46,7 @@ function review(): void {
     <template #actions>
       <template v-if="planned !== null">
         <Button @click="planned = null">{{ texts.back }}</Button>
-        <Button variant="primary" :busy="starting.busy.value" data-testid="rename-now" @click="start(planned.order)">
+        <Button variant="primary" :busy="starting.busy.value" data-testid="rename-now" @click="start(planned.request)">
           {{ texts.rename }}
         </Button>
       </template>

@@ -1,6 +1,6 @@
 /** The addresses that the nodes of a cluster can have on a link, and the order that follows from a choice. Pure. */
 import { plainAddress } from '../../agent/conf/index.ts';
-import type { ClusterView, HostView, LiveOrder } from '../../electron/host/api.ts';
+import type { ClusterView, HostView, LiveRequest } from '../../electron/host/api.ts';
 import { machineOf, offersFor, type Offer } from '../configuration/form/address-offers.ts';
 import { texts } from '../words/texts/addresses.ts';
 
@@ -53,12 +53,12 @@ export function commonNetworks(rows: readonly Row[]): ReadonlyMap<string, Readon
 }
 
 /** Null while nothing is chosen, or an address of a new link is missing. */
-export function orderFrom(
+export function requestFrom(
   link: number | null,
   created: number | null,
   rows: readonly Row[],
   chosen: ReadonlyMap<number, string>,
-): LiveOrder | null {
+): LiveRequest | null {
   const changed = rows.filter(({ nodeId, now }) => {
     const next = chosen.get(nodeId) ?? '';
     return next !== '' && (now === null || plainAddress(next) !== plainAddress(now));

@@ -1,25 +1,25 @@
 /** A change of the running cluster that is planned, shown and then started: the state of its dialog. */
 import { shallowRef } from 'vue';
-import type { LiveOrder, LivePlan } from '../../electron/host/api.ts';
+import type { LiveRequest, LivePlan } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import { useDrawer } from '../operation/drawer.ts';
 
 export function useLiveChange(clusterId: string, close: () => void) {
   const drawer = useDrawer();
-  const planned = shallowRef<{ readonly order: LiveOrder; readonly plan: LivePlan } | null>(null);
+  const planned = shallowRef<{ readonly request: LiveRequest; readonly plan: LivePlan } | null>(null);
   const planning = useCall();
   const starting = useCall();
 
-  async function plan(order: LiveOrder): Promise<void> {
+  async function plan(request: LiveRequest): Promise<void> {
     await planning.run(async () => {
-      planned.value = { order, plan: await backend.planLiveChange(clusterId, order) };
+      planned.value = { request, plan: await backend.planLiveChange(clusterId, request) };
     });
   }
 
-  async function start(order: LiveOrder): Promise<void> {
+  async function start(request: LiveRequest): Promise<void> {
     await starting.run(async () => {
-      drawer.follow(await backend.changeLive(clusterId, order));
+      drawer.follow(await backend.changeLive(clusterId, request));
       close();
     });
   }

@@ -42,8 +42,8 @@ function go(): void {
   void starting.run(async () => {
     const { baseDigest, method, text: planned } = made;
     const confirmWithinMs = Number(within.value) * 1000;
-    const order = { text: planned, baseDigest, method, confirmWithinMs, disarmHa: disarmHa.value };
-    const started = await backend.applyConf(cluster.id, order);
+    const request = { text: planned, baseDigest, method, confirmWithinMs, disarmHa: disarmHa.value };
+    const started = await backend.applyConf(cluster.id, request);
     drawer.follow(started);
     emit('started', started.operation);
   });

@@ -45,7 +45,7 @@ const nameOf = (path: string): string => {
 <template>
   <Dialog
     :title="texts.applyTo(cluster.name)"
-    :description="texts.everyNodeGoesBack"
+    :description="texts.everyNodeRollsBack"
     :width="860"
     data-testid="firewall-dialog"
     @close="emit('close')"

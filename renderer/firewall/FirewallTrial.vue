@@ -7,7 +7,7 @@ import { texts } from '../words/texts/firewall.ts';
 /** Shown on every page while new firewall rules are on trial, whoever applied them: the pages show whether all still works. */
 const { cluster, open } = defineProps<{ cluster: ClusterView; open: NonNullable<ClusterView['firewallChange']> }>();
 
-const PHASES = { check: texts.isChecked, load: texts.isLoaded, undo: texts.isUndone } as const;
+const PHASES = { check: texts.isChecked, load: texts.isLoaded, undo: texts.isRolledBack } as const;
 </script>
 
 <template>

@@ -13,11 +13,11 @@ import { texts } from '../words/texts/guests.ts';
 import { namesOf, runs } from './guest-facts.ts';
 import { storagesFor } from './images.ts';
 import { useMaterial } from './material.ts';
-import { useOrder } from './request.ts';
+import { useRequest } from './request.ts';
 
 const { clusterId, guests } = defineProps<{ clusterId: string; guests: readonly GuestView[] }>();
 const emit = defineEmits<{ close: [] }>();
-const { busy, error, send } = useOrder(clusterId, () => emit('close'));
+const { busy, error, send } = useRequest(clusterId, () => emit('close'));
 const nodes = [...new Set(guests.map(({ node }) => node))];
 const { faults, found } = useMaterial(clusterId, nodes);
 

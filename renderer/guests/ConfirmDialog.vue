@@ -8,7 +8,7 @@ import TextField from '../ui/TextField.vue';
 import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/guests.ts';
 import { namesOf } from './guest-facts.ts';
-import { useOrder } from './request.ts';
+import { useRequest } from './request.ts';
 
 /** Asks before guests end, or are destroyed. */
 const { change, clusterId, guests } = defineProps<{
@@ -17,7 +17,7 @@ const { change, clusterId, guests } = defineProps<{
   change: 'shut-down' | 'stop' | 'destroy';
 }>();
 const emit = defineEmits<{ close: [] }>();
-const { busy, error, send } = useOrder(clusterId, () => emit('close'));
+const { busy, error, send } = useRequest(clusterId, () => emit('close'));
 
 const names = namesOf(guests, 8);
 const words = {

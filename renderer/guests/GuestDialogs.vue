@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import BackupDialog from './BackupDialog.vue';
 import ConfirmDialog from './ConfirmDialog.vue';
-import MoveDialog from './MigrateDialog.vue';
+import MigrateDialog from './MigrateDialog.vue';
 import OptionsDialog from './OptionsDialog.vue';
 import RestoreDialog from './RestoreDialog.vue';
 import CreateGuestDialog from './create/CreateGuestDialog.vue';
@@ -15,7 +15,7 @@ const emit = defineEmits<{ close: [] }>();
   <CreateGuestDialog v-if="ask.kind === 'create'" :cluster-id="clusterId" @close="emit('close')" />
   <RestoreDialog v-else-if="ask.kind === 'restore'" :cluster-id="clusterId" @close="emit('close')" />
   <OptionsDialog v-else-if="ask.kind === 'options'" :cluster-id="clusterId" :guest="ask.guest" @close="emit('close')" />
-  <MoveDialog
+  <MigrateDialog
     v-else-if="ask.kind === 'move'"
     :cluster-id="clusterId"
     :guests="ask.guests"

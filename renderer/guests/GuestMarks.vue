@@ -10,7 +10,7 @@ const inOrder = computed(() => guests.toSorted((a, b) => Number(runs(b)) - Numbe
 const shown = computed(() =>
   inOrder.value.slice(0, most).map((guest) => {
     const { label, tone } = stateOf(guest);
-    return { vmid: guest.vmid, tone, title: texts.dragToMove(nameOf(guest), label) };
+    return { vmid: guest.vmid, tone, title: texts.dragToMigrate(nameOf(guest), label) };
   }),
 );
 </script>

@@ -12,7 +12,7 @@ import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/guests.ts';
 import { namesOf, runs } from './guest-facts.ts';
 import { nodesByRoom } from './node-room.ts';
-import { useOrder } from './request.ts';
+import { useRequest } from './request.ts';
 
 const { clusterId, guests, target } = defineProps<{
   clusterId: string;
@@ -21,7 +21,7 @@ const { clusterId, guests, target } = defineProps<{
 }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
-const { busy, error, send } = useOrder(clusterId, () => emit('close'));
+const { busy, error, send } = useRequest(clusterId, () => emit('close'));
 
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
 /** A node that has some of the guests can take the others. */
@@ -35,22 +35,22 @@ const options = computed(() =>
   })),
 );
 const chosen = ref(target ?? nodes.value[0]?.node ?? '');
-const moving = computed(() => guests.filter(({ node }) => node !== chosen.value));
-const hasVm = computed(() => moving.value.some((guest) => guest.kind === 'vm' && runs(guest)));
-const hasContainer = computed(() => moving.value.some((guest) => guest.kind === 'container' && runs(guest)));
-const move = (): Promise<boolean> =>
-  send({ kind: 'move', vmids: moving.value.map(({ vmid }) => vmid), target: chosen.value });
+const migrating = computed(() => guests.filter(({ node }) => node !== chosen.value));
+const hasVm = computed(() => migrating.value.some((guest) => guest.kind === 'vm' && runs(guest)));
+const hasContainer = computed(() => migrating.value.some((guest) => guest.kind === 'container' && runs(guest)));
+const migrate = (): Promise<boolean> =>
+  send({ kind: 'move', vmids: migrating.value.map(({ vmid }) => vmid), target: chosen.value });
 </script>
 
 <template>
   <Dialog
-    :title="texts.moveTitle(namesOf(guests, 8))"
+    :title="texts.migrateTitle(namesOf(guests, 8))"
     :width="480"
     data-testid="guest-move-dialog"
     @close="emit('close')"
   >
     <div class="stack">
-      <Field v-if="options.length > 0" v-slot="{ id }" :label="texts.moveTo">
+      <Field v-if="options.length > 0" v-slot="{ id }" :label="texts.migrateTo">
         <SelectInput :id="id" v-model="chosen" :options="options" autofocus data-testid="guest-move-to" />
       </Field>
       <Banner v-else tone="warn">{{ texts.noOtherNode }}</Banner>
@@ -62,11 +62,11 @@ const move = (): Promise<boolean> =>
       <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
       <Button
         variant="primary"
-        :disabled="moving.length === 0 || options.length === 0"
+        :disabled="migrating.length === 0 || options.length === 0"
         :busy="busy"
         data-testid="guest-move-ok"
-        @click="move()"
-        >{{ texts.move }}</Button
+        @click="migrate()"
+        >{{ texts.migrate }}</Button
       >
     </template>
   </Dialog>

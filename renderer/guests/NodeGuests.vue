@@ -26,7 +26,7 @@ const shown = computed(() =>
       <button
         type="button"
         class="guest"
-        :title="texts.dragToMove(name, label)"
+        :title="texts.dragToMigrate(name, label)"
         :data-guest="vmid"
         @click="goTo({ screen: 'guests', rest: `${vmid}` })"
       >

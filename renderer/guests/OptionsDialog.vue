@@ -10,12 +10,12 @@ import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/guests.ts';
 import { changedOptions, formOf } from './changed-options.ts';
 import { nameOf, runs } from './guest-facts.ts';
-import { useOrder } from './request.ts';
+import { useRequest } from './request.ts';
 import { nameProblem, numberProblem } from './typed.ts';
 
 const { clusterId, guest } = defineProps<{ clusterId: string; guest: GuestView }>();
 const emit = defineEmits<{ close: [] }>();
-const { busy, error, send } = useOrder(clusterId, () => emit('close'));
+const { busy, error, send } = useRequest(clusterId, () => emit('close'));
 const form = reactive({ ...formOf(guest) });
 const problems = computed(() => ({
   name: nameProblem(form.name),

@@ -16,13 +16,13 @@ import { useGuests } from './guests.ts';
 import { fileOf, volumesOf } from './images.ts';
 import { useMaterial } from './material.ts';
 import { nodesByRoom } from './node-room.ts';
-import { useOrder } from './request.ts';
+import { useRequest } from './request.ts';
 
 const { clusterId } = defineProps<{ clusterId: string }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const guests = useGuests();
-const { busy, error, send } = useOrder(clusterId, () => emit('close'));
+const { busy, error, send } = useRequest(clusterId, () => emit('close'));
 const cluster = fleet.clusters.find(({ id }) => id === clusterId) ?? null;
 const rooms = nodesByRoom(cluster, fleet.reportOf).map(({ node }) => node);
 const { faults, found } = useMaterial(clusterId, rooms);

@@ -21,7 +21,7 @@ const isReadOnly = computed(() => cluster.writability === 'read-only');
 
 const shutDown = (): void =>
   dialogs.open({ kind: 'guests', clusterId: cluster.id, ask: { kind: 'shut-down', guests: on.value } });
-const move = (): void =>
+const migrate = (): void =>
   dialogs.open({ kind: 'guests', clusterId: cluster.id, ask: { kind: 'move', guests, target: null } });
 </script>
 
@@ -32,8 +32,8 @@ const move = (): void =>
       texts.start
     }}</Button>
     <Button size="s" :icon="Power" :disabled="on.length === 0" @click="shutDown()">{{ texts.shutDownMenu }}</Button>
-    <Button size="s" :icon="MoveRight" :disabled="cluster.members.length < 2 || isReadOnly" @click="move()">{{
-      texts.moveMenu
+    <Button size="s" :icon="MoveRight" :disabled="cluster.members.length < 2 || isReadOnly" @click="migrate()">{{
+      texts.migrateMenu
     }}</Button>
     <Menu :entries="() => guestEntries(cluster, guests)" align="start">
       <Button size="s" variant="ghost">{{ texts.more }}</Button>

@@ -44,15 +44,15 @@ export function useGuestDrag(
   }
 
   async function drop(): Promise<void> {
-    const [moved, shown, node] = [guest.value, cluster(), target.value];
-    if (moved === null || shown === null || node === null) return;
+    const [migrated, shown, node] = [guest.value, cluster(), target.value];
+    if (migrated === null || shown === null || node === null) return;
     // It would stop for a while, which the dialog says.
-    if (moved.kind === 'container' && runs(moved)) {
-      const ask = { kind: 'move', guests: [moved], target: node } as const;
+    if (migrated.kind === 'container' && runs(migrated)) {
+      const ask = { kind: 'move', guests: [migrated], target: node } as const;
       return useDialogs().open({ kind: 'guests', clusterId: shown.id, ask });
     }
-    await useToasts().attempt(texts.couldNotMove(nameOf(moved)), async () =>
-      useDrawer().follow(await backend.changeGuests(shown.id, { kind: 'move', vmids: [moved.vmid], target: node })),
+    await useToasts().attempt(texts.couldNotMigrate(nameOf(migrated)), async () =>
+      useDrawer().follow(await backend.changeGuests(shown.id, { kind: 'move', vmids: [migrated.vmid], target: node })),
     );
   }
 
@@ -61,7 +61,7 @@ export function useGuestDrag(
       if (drag.value === null || guest.value === null) return null;
       const own = nameOf(guest.value);
       const { x, y } = drag.value;
-      return { x, y, name: target.value === null ? own : texts.moveHere(own, target.value) };
+      return { x, y, name: target.value === null ? own : texts.migrateHere(own, target.value) };
     }),
     press: (event) => {
       const mark = event.target instanceof Element ? event.target.closest('[data-guest]') : null;

@@ -1,5 +1,5 @@
 /** Guests as the page shows them: words, order, groups, search. Pure. */
-import type { GuestsOrder, GuestView, OperationView } from '../../electron/host/api.ts';
+import type { GuestsRequest, GuestView, OperationView } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
 import { texts } from '../words/texts/guests.ts';
 
@@ -16,7 +16,7 @@ export const nameOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string
 export const runs = ({ state }: Pick<GuestView, 'state'>): boolean => state === 'running' || state === 'paused';
 
 /** `queued`: HA of Proxmox VE has yet to take up the request. */
-export type Doing = GuestsOrder['kind'] | 'queued';
+export type Doing = GuestsRequest['kind'] | 'queued';
 
 /** `doing`: what an operation of this app does with it now. `waits`: its node waits for quorum before it starts guests. */
 export function stateOf(guest: GuestView, doing: Doing | null = null, waits = false): GuestState {

@@ -83,12 +83,11 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
               },
               {
                 kind: 'item' as const,
-                text: haTexts.keepMenu,
+                text: haTexts.addMenu,
                 icon: HeartPulse,
                 testId: 'guest-keep',
                 disabled: isReadOnly || one.isTemplate,
-                run: () =>
-                  dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: 'keep', guest: one } }),
+                run: () => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'add', guest: one } }),
               },
             ]),
       ]
@@ -109,7 +108,7 @@ export function guestEntries(cluster: ClusterView, guests: readonly GuestView[])
     { kind: 'line' },
     {
       kind: 'item',
-      text: texts.moveMenu,
+      text: texts.migrateMenu,
       icon: MoveRight,
       testId: 'guest-move',
       disabled: cluster.members.length < 2 || isReadOnly,

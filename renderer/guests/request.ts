@@ -1,19 +1,19 @@
 /** Sends an order for guests, and shows its operation. */
-import type { GuestsOrder } from '../../electron/host/api.ts';
+import type { GuestsRequest } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall, type Call } from '../connection/call.ts';
 import { useDrawer } from '../operation/drawer.ts';
 
 /** `done` is called when the operation has begun. */
-export function useOrder(
+export function useRequest(
   clusterId: string,
   done: () => void,
-): Pick<Call, 'busy' | 'error'> & { send(order: GuestsOrder): Promise<boolean> } {
+): Pick<Call, 'busy' | 'error'> & { send(request: GuestsRequest): Promise<boolean> } {
   const drawer = useDrawer();
   const { busy, error, run } = useCall();
-  const send = (order: GuestsOrder): Promise<boolean> =>
+  const send = (request: GuestsRequest): Promise<boolean> =>
     run(async () => {
-      drawer.follow(await backend.changeGuests(clusterId, order));
+      drawer.follow(await backend.changeGuests(clusterId, request));
       done();
     });
   return { busy, error, send };

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, onMounted, reactive, ref, shallowRef, watch } from 'vue';
-import type { GuestView, HaOrder, HaPlan } from '../../electron/host/api.ts';
+import type { GuestView, HaRequest, HaPlan } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import { nameOf } from '../guests/guest-facts.ts';
@@ -41,7 +41,7 @@ watch(
   { immediate: true },
 );
 const guest = computed(() => store.guests?.find(({ vmid }) => `${vmid}` === chosen.value) ?? given);
-const title = computed(() => (guest.value === null ? texts.keepOne : texts.keepTitle(nameOf(guest.value))));
+const title = computed(() => (guest.value === null ? texts.addOne : texts.addTitle(nameOf(guest.value))));
 
 const nodes = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.members.map(({ name }) => name) ?? []);
 type Typed = { -readonly [Key in keyof FencingForm]: FencingForm[Key] } & { addresses: Record<string, string> };
@@ -50,15 +50,15 @@ const WAYS = (['choose', 'watchdog', 'ipmi'] as const).map((value) => ({ value, 
 
 const plan = shallowRef<HaPlan | null>(null);
 /** The order that the plan is for. */
-const planned = shallowRef<HaOrder | null>(null);
+const planned = shallowRef<HaRequest | null>(null);
 const planning = useCall();
 const look = (): Promise<void> =>
   planning.runLatest(async () => {
     if (guest.value === null) return;
     const { kind, vmid } = guest.value;
-    const order = { names: [`${kind === 'vm' ? 'vm' : 'ct'}:${vmid}`], fencing: fencingOf(form, nodes.value) };
-    plan.value = await backend.planHa(clusterId, order);
-    planned.value = order;
+    const request = { names: [`${kind === 'vm' ? 'vm' : 'ct'}:${vmid}`], fencing: fencingOf(form, nodes.value) };
+    plan.value = await backend.planHa(clusterId, request);
+    planned.value = request;
   });
 onMounted(look);
 watch([chosen, () => form.way], look);
@@ -77,10 +77,10 @@ async function keep(): Promise<void> {
 <template>
   <ActionDialog
     :title="title"
-    :description="texts.keepWhy"
+    :description="texts.addWhy"
     :width="600"
     data-testid="ha-keep-dialog"
-    :action="texts.keep"
+    :action="texts.add"
     action-test-id="ha-keep-ok"
     :disabled="plan?.isPossible !== true || isDone || planning.busy.value"
     :act="keep"
@@ -94,10 +94,10 @@ async function keep(): Promise<void> {
     <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
     <Loading v-else-if="plan === null && guest !== null" :text="texts.planning" />
     <template v-if="plan !== null">
-      <Banner v-if="isDone" tone="good">{{ texts.isKept }}</Banner>
+      <Banner v-if="isDone" tone="good">{{ texts.isAdded }}</Banner>
       <CheckList :checks="plan.checks" />
       <form v-if="asksForFencing" class="stack" @submit.prevent="look()">
-        <Field v-slot="{ id, describedBy }" :label="texts.howToReset" :hint="texts.otherWays">
+        <Field v-slot="{ id, describedBy }" :label="texts.howToFence" :hint="texts.otherWays">
           <SelectInput
             :id="id"
             v-model="form.way"

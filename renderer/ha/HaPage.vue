@@ -21,7 +21,7 @@ import { count, momentWords } from '../words/time.ts';
 import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/ha.ts';
 import { useHaState } from './ha-state.ts';
-import { isNamed, nodeTone, orderOf, resourceWords, ruleWords, titleOf, worstFirst } from './ha-words.ts';
+import { isNamed, nodeTone, removalOf, resourceWords, ruleWords, titleOf, worstFirst } from './ha-words.ts';
 
 /** What the cluster starts again when it or its node fails, and what it does with a node that no longer answers. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -30,8 +30,8 @@ const dialogs = useDialogs();
 const toasts = useToasts();
 const { ask, error, state } = useHaState(cluster.id);
 
-const open = (question: 'keep' | 'pause'): void =>
-  dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: question, guest: null } });
+const open = (question: 'add' | 'pause'): void =>
+  dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: question, guest: null } });
 const nameOfId = (id: string): string => {
   const resource = state.value?.resources.find((one) => one.id === id);
   return resource === undefined ? id : titleOf(resource, guests.guests ?? []);
@@ -46,7 +46,7 @@ const rows = computed(() =>
 const rules = computed(() =>
   (state.value?.rules ?? []).flatMap((rule) => {
     const words = ruleWords(rule, nameOfId);
-    return words === null ? [] : [{ rule, words, order: orderOf(rule, state.value?.resources ?? []) }];
+    return words === null ? [] : [{ rule, words, request: removalOf(rule, state.value?.resources ?? []) }];
   }),
 );
 const lacking = computed(() => state.value?.checks.filter((check) => check.state !== 'pass') ?? []);
@@ -63,15 +63,15 @@ const empty = computed(() => {
 const isResuming = ref(false);
 async function resume(): Promise<void> {
   isResuming.value = true;
-  await toasts.attempt(texts.couldNotPause, async () => {
+  await toasts.attempt(texts.couldNotEndMaintenanceMode, async () => {
     await backend.pauseHa(cluster.id, false);
     await ask();
   });
   isResuming.value = false;
 }
-const removeRule = (order: ReturnType<typeof orderOf>): Promise<boolean> =>
+const removeRule = (request: ReturnType<typeof removalOf>): Promise<boolean> =>
   toasts.attempt(texts.couldNotRemoveRule, async () => {
-    if (order !== null) await backend.setHaRule(cluster.id, order, false);
+    if (request !== null) await backend.setHaRule(cluster.id, request, false);
     await ask();
   });
 function entries(resource: HaResource, title: string): MenuEntry[] {
@@ -86,15 +86,14 @@ function entries(resource: HaResource, title: string): MenuEntry[] {
       text: texts.addRule,
       icon: MapPin,
       testId: 'ha-add-rule',
-      run: () =>
-        dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: 'rule', about, others, done: ask } }),
+      run: () => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'rule', about, others, done: ask } }),
     },
     {
       kind: 'item',
-      text: texts.letGo,
+      text: texts.removeFromHa,
       icon: Unlink,
       testId: 'ha-let-go',
-      run: () => dialogs.open({ kind: 'keep-running', clusterId: cluster.id, ask: { kind: 'let-go', about } }),
+      run: () => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'remove', about } }),
     },
   ];
 }
@@ -113,12 +112,12 @@ const keyOf = ({ id }: HaRule): string => id;
   <EmptyState v-else-if="empty !== null" :icon="HeartPulse" :title="empty.title" data-testid="ha-empty">
     {{ empty.words }}
     <template v-if="state.canChange" #action>
-      <Button variant="primary" :icon="HeartPulse" data-testid="ha-keep" @click="open('keep')">{{
-        texts.keepGuest
+      <Button variant="primary" :icon="HeartPulse" data-testid="ha-keep" @click="open('add')">{{
+        texts.addGuest
       }}</Button>
     </template>
   </EmptyState>
-  <div v-else class="kept" data-testid="ha">
+  <div v-else class="ha" data-testid="ha">
     <div class="main stack">
       <Banner v-if="error !== null" tone="warn">{{ texts.isOld(error) }}</Banner>
       <Banner v-if="!state.isQuorate" tone="bad">{{ texts.noQuorum }}</Banner>
@@ -167,7 +166,7 @@ const keyOf = ({ id }: HaRule): string => id;
         </tbody>
       </table>
       <div v-if="state.canChange">
-        <Button size="s" :icon="HeartPulse" data-testid="ha-keep" @click="open('keep')">{{ texts.keepGuest }}</Button>
+        <Button size="s" :icon="HeartPulse" data-testid="ha-keep" @click="open('add')">{{ texts.addGuest }}</Button>
       </div>
     </div>
     <aside class="side side-column">
@@ -195,17 +194,17 @@ const keyOf = ({ id }: HaRule): string => id;
       </section>
       <section v-if="rules.length > 0">
         <h2>{{ texts.rules }}</h2>
-        <p v-for="{ rule, words, order } in rules" :key="keyOf(rule)" class="line">
+        <p v-for="{ rule, words, request } in rules" :key="keyOf(rule)" class="line">
           <span>
             {{ words }}
             <span v-if="rule.origin !== undefined" class="sub">{{ rule.origin }}</span>
             <span v-if="rule.unused !== undefined" class="sub bad">{{ texts.notInForce(rule.unused) }}</span>
           </span>
           <IconButton
-            v-if="state.canChange && order !== null"
+            v-if="state.canChange && request !== null"
             :label="texts.removeRule"
             :icon="X"
-            @click="removeRule(order)"
+            @click="removeRule(request)"
           />
         </p>
       </section>
@@ -220,7 +219,7 @@ const keyOf = ({ id }: HaRule): string => id;
 </template>
 
 <style scoped>
-.kept {
+.ha {
   display: flex;
   height: 100%;
 }
@@ -305,7 +304,7 @@ td {
 }
 
 @media (max-width: 900px) {
-  .kept {
+  .ha {
     display: block;
     height: auto;
   }

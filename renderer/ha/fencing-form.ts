@@ -1,5 +1,5 @@
 /** The way to reset a node, as it is typed in. Pure. */
-import type { FenceOrder } from '../../electron/host/api.ts';
+import type { FencingRequest } from '../../electron/host/api.ts';
 
 export interface FencingForm {
   readonly way: 'choose' | 'watchdog' | 'ipmi';
@@ -15,7 +15,7 @@ export const EMPTY_FORM: FencingForm = { way: 'choose', user: '', password: '', 
 export function fencingOf(
   { addresses, password, user, way }: FencingForm,
   nodes: readonly string[],
-): FenceOrder | null {
+): FencingRequest | null {
   if (way === 'choose') return null;
   if (way === 'watchdog') return { kind: 'watchdog' };
   const places = nodes.map((node) => [node, { ip: (addresses[node] ?? '').trim() }] as const);

@@ -4,7 +4,7 @@ import type {
   HaNode,
   HaResource,
   HaRule,
-  HaRuleOrder,
+  HaRuleRequest,
   ShownResource,
   ShownRule,
 } from '../../electron/host/api.ts';
@@ -88,7 +88,10 @@ export function ruleWords(rule: ShownRule, nameOfId: (id: string) => string): st
 }
 
 /** The order that takes a rule back; null for rules of other tools. */
-export function orderOf({ kind, nodes: [node], resources }: HaRule, all: readonly HaResource[]): HaRuleOrder | null {
+export function removalOf(
+  { kind, nodes: [node], resources }: HaRule,
+  all: readonly HaResource[],
+): HaRuleRequest | null {
   const names = resources.flatMap((id) => all.find((one) => one.id === id && isNamed(one))?.name ?? []);
   const [first, second] = names;
   if (first === undefined || names.length !== resources.length) return null;

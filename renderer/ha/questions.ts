@@ -10,9 +10,9 @@ export interface NamedResource {
 
 export type HaQuestion =
   /** `guest`: null to choose one. */
-  | { readonly kind: 'keep'; readonly guest: GuestView | null }
+  | { readonly kind: 'add'; readonly guest: GuestView | null }
   | { readonly kind: 'pause'; readonly guest: null }
-  | { readonly kind: 'let-go'; readonly about: NamedResource }
+  | { readonly kind: 'remove'; readonly about: NamedResource }
   | {
       readonly kind: 'rule';
       readonly about: NamedResource;

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import type { StopKind } from '../../agent/may-stop/facts.ts';
-import MoveAway from '../guests/MigrateAway.vue';
+import MigrateAway from '../guests/MigrateAway.vue';
 import FindingList from '../health/FindingList.vue';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
@@ -29,7 +29,7 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
       <p class="headline" data-testid="may-stop-headline">{{ answer.headline }}</p>
       <FindingList :findings="answer.findings" plain />
       <p v-if="error !== null">{{ texts.notAsked(error) }}</p>
-      <MoveAway v-if="kind !== 'pause' && answer.answer !== 'no'" :cluster-id="clusterId" :facts="facts" />
+      <MigrateAway v-if="kind !== 'pause' && answer.answer !== 'no'" :cluster-id="clusterId" :facts="facts" />
     </div>
   </Banner>
 </template>

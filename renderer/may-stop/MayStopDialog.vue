@@ -28,8 +28,8 @@ const canBegin = computed(() => (member.value?.hostId ?? null) !== null && membe
   >
     <MayStop :cluster-id="clusterId" :node-id="nodeId" />
     <template #actions>
-      <Button v-if="canBegin" @click="dialogs.open({ kind: 'maintenance', clusterId, nodeId })">{{
-        texts.beginMaintenance
+      <Button v-if="canBegin" @click="dialogs.open({ kind: 'standby', clusterId, nodeId })">{{
+        texts.beginStandby
       }}</Button>
       <Button variant="primary" @click="emit('close')">{{ everywhere.close }}</Button>
     </template>

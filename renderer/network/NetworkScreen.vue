@@ -100,7 +100,7 @@ function showCell(one: { readonly from: number; readonly to: number; readonly li
 async function start(): Promise<void> {
   const isLong = length.value === 'long';
   await starting.run(async () => {
-    const order = {
+    const request = {
       clusterId: cluster.value?.id ?? null,
       freeHostIds: [...freeHostIds.value],
       multicast: multicast.value,
@@ -108,7 +108,7 @@ async function start(): Promise<void> {
       intervalMs: 1,
       soakS: isLong ? 590 : 0,
     };
-    started.value = (await backend.testNetwork(order)).operation;
+    started.value = (await backend.testNetwork(request)).operation;
   });
 }
 

@@ -16,7 +16,7 @@ import Loading from '../ui/Loading.vue';
 import WitnessOffer from '../witness/WitnessOffer.vue';
 import { clockTime, count, duration } from '../words/time.ts';
 import { useDrawer } from './drawer.ts';
-import { mendsOf } from './remedies.ts';
+import { remediesOf } from './remedies.ts';
 import OperationIcon from './OperationIcon.vue';
 import { runbook } from './runbook.ts';
 import { shownSteps } from './steps.ts';
@@ -58,7 +58,7 @@ const parts = computed(() => {
   ] as const;
   return all.filter(({ list }) => list.length > 0);
 });
-const mends = computed(() => mendsOf(operation, fleet.hosts));
+const remedies = computed(() => remediesOf(operation, fleet.hosts));
 /** The failed checks of a step say the same with more detail. */
 const isExplained = computed(() =>
   steps.value.attention.some(({ checks = [], state }) => state === 'failed' && checks.length > 0),
@@ -112,7 +112,7 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
         :cluster-id="operation.clusterId"
         :operation-id="operation.id"
       />
-      <div v-if="operation.canRetry || mends.length > 0" class="mends">
+      <div v-if="operation.canRetry || remedies.length > 0" class="remedies">
         <Button
           v-if="operation.canRetry"
           size="s"
@@ -122,7 +122,7 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
           @click="retry()"
           >{{ everywhere.tryAgain }}</Button
         >
-        <Button v-for="one in mends" :key="one.text" size="s" @click="goTo(one.to)">{{ one.text }}</Button>
+        <Button v-for="one in remedies" :key="one.text" size="s" @click="goTo(one.to)">{{ one.text }}</Button>
       </div>
 
       <Loading v-if="operation.steps.length === 0 && operation.state === 'running'" :text="texts.starting" />
@@ -219,7 +219,7 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
   padding: var(--gap-2) 0 0;
 }
 
-.mends {
+.remedies {
   display: flex;
   flex-wrap: wrap;
   gap: var(--gap-2);

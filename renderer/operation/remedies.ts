@@ -3,14 +3,14 @@ import type { Cause, HostView, OperationView } from '../../electron/host/api.ts'
 import type { Address } from '../routing/address.ts';
 import { texts } from '../words/texts/operation.ts';
 
-interface Mend {
+interface RemedyLink {
   readonly text: string;
   readonly to: Address;
 }
 
 type Place = Pick<Address, 'screen' | 'rest'>;
 
-function mendOf(cause: Cause): { readonly text: string } & Place {
+function remedyOf(cause: Cause): { readonly text: string } & Place {
   switch (cause.code) {
     case 'conf':
       return { text: texts.showLineOfCorosyncConf(cause.line), screen: 'configuration', rest: String(cause.line) };
@@ -22,17 +22,20 @@ function mendOf(cause: Cause): { readonly text: string } & Place {
 }
 
 /** Known causes first, then the connection or the events of each host on which a step failed. */
-export function mendsOf({ clusterId, hostIds, state, steps }: OperationView, hosts: readonly HostView[]): Mend[] {
+export function remediesOf(
+  { clusterId, hostIds, state, steps }: OperationView,
+  hosts: readonly HostView[],
+): RemedyLink[] {
   if (state !== 'failed') return [];
   const failed = steps.filter((step) => step.state === 'failed');
   const causes = failed.flatMap(({ cause, checks = [] }) => [cause, ...checks.map((check) => check.cause)]);
   const places = failed.length === 0 ? hostIds : failed.map((step) => step.hostId);
-  const ofCauses = causes.flatMap((cause): Mend[] => {
+  const ofCauses = causes.flatMap((cause): RemedyLink[] => {
     if (cause === undefined) return [];
-    const { text, ...place } = mendOf(cause);
+    const { text, ...place } = remedyOf(cause);
     return [{ text, to: { ...place, cluster: clusterId, query: {} } }];
   });
-  const ofHosts = hosts.flatMap(({ connection, host, id }): Mend[] => {
+  const ofHosts = hosts.flatMap(({ connection, host, id }): RemedyLink[] => {
     if (!places.includes(id)) return [];
     const cluster = clusterId;
     return connection.kind === 'connected'

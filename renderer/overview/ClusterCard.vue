@@ -8,7 +8,7 @@ import { nodeFacts } from '../topology/node-facts.ts';
 import Badge from '../ui/Badge.vue';
 import Name from '../ui/Name.vue';
 import { softwareWords, votesWords } from '../words/cluster-words.ts';
-import { LEVEL_TONES, LEVEL_WORDS, troubleWords } from '../words/health-words.ts';
+import { LEVEL_TONES, LEVEL_WORDS, healthProblemWords } from '../words/health-words.ts';
 import { count } from '../words/time.ts';
 import { texts } from '../words/texts/overview.ts';
 
@@ -22,7 +22,7 @@ const nodes = computed(() =>
     tone: cluster.reportedBy === null ? 'quiet' : node.tone,
   })),
 );
-const trouble = computed(() => troubleWords(cluster, fleet.hosts));
+const trouble = computed(() => healthProblemWords(cluster, fleet.hosts));
 const address = computed(() => fragmentOf({ screen: 'topology', rest: '', cluster: cluster.id, query: {} }));
 const guests = computed(() => {
   const known = cluster.members.flatMap((member) => member.guests ?? []);

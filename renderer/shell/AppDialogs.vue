@@ -12,7 +12,7 @@ import JoinDialog from '../join/JoinDialog.vue';
 import MarkDialog from '../marks/MarkDialog.vue';
 import MayStopDialog from '../may-stop/MayStopDialog.vue';
 import DissolveDialog from '../topology/DissolveDialog.vue';
-import MaintenanceDialog from '../topology/StandbyDialog.vue';
+import StandbyDialog from '../topology/StandbyDialog.vue';
 import MoveEngineDialog from '../topology/MoveEngineDialog.vue';
 import RemoveNodeDialog from '../topology/RemoveNodeDialog.vue';
 import RestartEngineDialog from '../topology/RestartEngineDialog.vue';
@@ -60,7 +60,7 @@ const dialogs = useDialogs();
       @close="dialogs.close()"
     />
     <HaDialogs
-      v-else-if="dialogs.current.kind === 'keep-running'"
+      v-else-if="dialogs.current.kind === 'ha'"
       :cluster-id="dialogs.current.clusterId"
       :ask="dialogs.current.ask"
       @close="dialogs.close()"
@@ -71,8 +71,8 @@ const dialogs = useDialogs();
       :node-id="dialogs.current.nodeId"
       @close="dialogs.close()"
     />
-    <MaintenanceDialog
-      v-else-if="dialogs.current.kind === 'maintenance'"
+    <StandbyDialog
+      v-else-if="dialogs.current.kind === 'standby'"
       :cluster-id="dialogs.current.clusterId"
       :node-id="dialogs.current.nodeId"
       @close="dialogs.close()"

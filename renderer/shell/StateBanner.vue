@@ -6,7 +6,7 @@ import { useNow } from '../design/environment.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
-import { culprit, LEVEL_TONES, rejectedConfWords, troubleWords } from '../words/health-words.ts';
+import { culprit, LEVEL_TONES, rejectedConfWords, healthProblemWords } from '../words/health-words.ts';
 import { clockTime } from '../words/time.ts';
 import { texts } from '../words/texts/shell.ts';
 
@@ -55,7 +55,7 @@ const trouble = computed<Strip | null>(() => {
     id: 'cluster-trouble',
     isBad: LEVEL_TONES[health.level] === 'bad',
     headline: health.headline,
-    why: `${age}${troubleWords(cluster, hosts)}`,
+    why: `${age}${healthProblemWords(cluster, hosts)}`,
     actions: [
       ...(node === null || (screen === 'topology' && rest === node.name)
         ? []

@@ -6,7 +6,7 @@ import icon from '../design/icon.svg?raw';
 import { route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
-import { isWorse, LEVEL_TONES, LEVEL_WORDS, shortHealth, troubleWords } from '../words/health-words.ts';
+import { isWorse, LEVEL_TONES, LEVEL_WORDS, shortHealth, healthProblemWords } from '../words/health-words.ts';
 import { notify } from './notifications.ts';
 import { texts } from '../words/texts/shell.ts';
 
@@ -61,7 +61,9 @@ export function useAlarm(): void {
         told.set(id, health.level);
         if (before === health.level) continue;
         const isGood = health.level === 'good';
-        const words = isGood ? texts.allNodesWorkAgain : `${health.headline} ${troubleWords(cluster, fleet.hosts)}`;
+        const words = isGood
+          ? texts.allNodesWorkAgain
+          : `${health.headline} ${healthProblemWords(cluster, fleet.hosts)}`;
         toasts.show(isGood ? 'good' : isWorse(health.level, before) ? 'bad' : 'warn', name, words, id);
         notify(name, words, id);
       }

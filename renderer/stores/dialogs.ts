@@ -13,7 +13,7 @@ type OpenDialog =
   | { readonly kind: 'move-engine'; readonly clusterId: string; readonly to: EngineKind }
   | { readonly kind: 'restart-engine'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'may-stop'; readonly clusterId: string; readonly nodeId: number }
-  | { readonly kind: 'maintenance'; readonly clusterId: string; readonly nodeId: number }
+  | { readonly kind: 'standby'; readonly clusterId: string; readonly nodeId: number }
   | { readonly kind: 'add-witness'; readonly clusterId: string }
   | { readonly kind: 'remove-witness'; readonly clusterId: string }
   /** `link`: null to add one. */
@@ -21,7 +21,7 @@ type OpenDialog =
   /** `nodeId`: null for the cluster itself. */
   | { readonly kind: 'rename'; readonly clusterId: string; readonly nodeId: number | null }
   | { readonly kind: 'guests'; readonly clusterId: string; readonly ask: GuestQuestion }
-  | { readonly kind: 'keep-running'; readonly clusterId: string; readonly ask: HaQuestion }
+  | { readonly kind: 'ha'; readonly clusterId: string; readonly ask: HaQuestion }
   | { readonly kind: 'join'; readonly clusterId: string; readonly hostIds: readonly string[] }
   | { readonly kind: 'create'; readonly hostId: string }
   | { readonly kind: 'change-host'; readonly hostId: string }

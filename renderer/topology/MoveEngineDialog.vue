@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, onMounted, ref } from 'vue';
-import type { EngineKind, MovePlan } from '../../electron/host/api.ts';
+import type { EngineKind, EngineMovePlan } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../operation/drawer.ts';
@@ -18,7 +18,7 @@ const fleet = useFleet();
 const drawer = useDrawer();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
 const name = computed(() => cluster.value?.name ?? everywhere.cluster);
-const plan = ref<MovePlan | null>(null);
+const plan = ref<EngineMovePlan | null>(null);
 const planning = useCall();
 
 onMounted(() => void planning.run(async () => void (plan.value = await backend.planMove(clusterId, to))));

@@ -55,7 +55,7 @@ function sinceWords(sinceMs: number): string {
 }
 const state = computed(() => {
   const { down, trouble, maintenanceMs } = member;
-  if (maintenanceMs !== null) return { tone: 'quiet', words: texts.maintenance } as const;
+  if (maintenanceMs !== null) return { tone: 'quiet', words: texts.standby } as const;
   if (down !== null) return { tone: 'bad', words: downLabel(down, trouble) } as const;
   return { tone: member.state === 'member' ? 'good' : 'quiet', words: texts.inRing } as const;
 });
@@ -114,7 +114,7 @@ const report = computed(() => fleet.reportOf(member.hostId));
 
     <dl class="facts">
       <template v-if="member.maintenanceMs !== null">
-        <dt>{{ texts.maintenance }}</dt>
+        <dt>{{ texts.standby }}</dt>
         <dd>{{ texts.since(sinceWords(member.maintenanceMs)) }}</dd>
       </template>
       <template v-if="member.down !== null">

@@ -44,7 +44,7 @@ const mustBeOff = computed(
   () => isUnplanned.value || plan.value?.regainsQuorum === true || plan.value?.mayGoOnElsewhere === true,
 );
 /** Guests that have not arrived yet would leave with the node. */
-const isMoving = computed(() => lastSpread(fleet.operations, clusterId, Infinity) !== null);
+const isMigrating = computed(() => lastSpread(fleet.operations, clusterId, Infinity) !== null);
 const ready = computed(() =>
   removal !== 'leaves'
     ? !planning.busy.value && planning.error.value === null
@@ -74,7 +74,7 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     :action="texts.removeWith(name)"
     action-test-id="remove-confirm"
     variant="danger"
-    :disabled="!ready || isMoving"
+    :disabled="!ready || isMigrating"
     :act="remove"
     @close="emit('close')"
   >

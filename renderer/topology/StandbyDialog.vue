@@ -21,7 +21,7 @@ const begin = (): Promise<void> => backend.maintain(clusterId, nodeId, true);
 
 <template>
   <ActionDialog
-    :title="texts.beginMaintenanceOf(name)"
+    :title="texts.beginStandbyOf(name)"
     :width="520"
     data-testid="maintenance-dialog"
     :action="texts.begin"

@@ -128,11 +128,11 @@ function stateOf(
   }
   if (machineFault !== undefined)
     return fact('warn', texts.machineFault, sentence(machineFault), sentence(causeIn(machineFault)));
-  if (maintenanceMs !== null) return fact('quiet', texts.maintenance, texts.inMaintenance);
+  if (maintenanceMs !== null) return fact('quiet', texts.standby, texts.inStandby);
   return fact('good', texts.good, texts.inRing);
 }
 
-const QUIET = ['quiet', texts.maintenance] as const;
+const QUIET = ['quiet', texts.standby] as const;
 
 /** Cuts the details and the step that helps, because a card has no room for them. */
 const causeIn = (why: string): string => why.replace(/[:;] .*$/s, '');

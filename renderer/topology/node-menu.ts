@@ -76,7 +76,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             run: () => dialogs.open({ kind: 'rename', clusterId: cluster.id, nodeId }),
           },
         ];
-  const maintenance: MenuEntry[] =
+  const standby: MenuEntry[] =
     host === null
       ? []
       : [
@@ -84,11 +84,11 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             kind: 'item',
             icon: Wrench,
             testId: 'menu-maintenance',
-            text: maintenanceMs === null ? texts.beginMaintenance : texts.endMaintenance,
+            text: maintenanceMs === null ? texts.beginStandby : texts.endStandby,
             run: () =>
               maintenanceMs === null
-                ? dialogs.open({ kind: 'maintenance', clusterId: cluster.id, nodeId })
-                : void toasts.attempt(texts.couldNotEndMaintenance, () => backend.maintain(cluster.id, nodeId, false)),
+                ? dialogs.open({ kind: 'standby', clusterId: cluster.id, nodeId })
+                : void toasts.attempt(texts.couldNotEndStandby, () => backend.maintain(cluster.id, nodeId, false)),
           },
         ];
   return [
@@ -104,7 +104,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     ...ofHost,
     ...ofRing,
     { kind: 'line' },
-    ...maintenance,
+    ...standby,
     ...ofAgent,
     {
       kind: 'item',

@@ -44,7 +44,7 @@ export function shortHealth({ health: { level, headline }, members }: ClusterVie
 const MOST_NAMED = 2;
 
 /** A sentence or two for each trouble: `pve3 went down at 13:02. SSH refused.` */
-export function troubleWords(cluster: ClusterView, hosts: readonly HostView[]): string {
+export function healthProblemWords(cluster: ClusterView, hosts: readonly HostView[]): string {
   const { members, health } = cluster;
   if (health.level === 'unreachable') {
     const lost = hosts.flatMap(({ clusterId, connection }) =>

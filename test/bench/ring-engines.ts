@@ -8,7 +8,7 @@ import { builtProgram } from '../node/built-program.ts';
 import { EngineProcess, encloseCorosync } from '../node/engine-process.ts';
 import type { TestNetwork } from '../node/namespaces.ts';
 import { AES256, confOf, type ConfOptions } from '../node/ring-conf.ts';
-import type { PeerOrder } from './ring-peer.ts';
+import type { PeerRequest } from './ring-peer.ts';
 
 export type EngineName = 'ours' | 'corosync';
 
@@ -78,7 +78,7 @@ export class BenchCluster {
   }
 }
 
-export class BenchNode extends EngineProcess<PeerOrder> {
+export class BenchNode extends EngineProcess<PeerRequest> {
   readonly rings: SeenRing[] = [];
   #told: (() => void)[] = [];
 

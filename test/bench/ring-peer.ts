@@ -6,9 +6,9 @@ import { engineOfPmxcfs, type PmxcfsEngine } from '../../agent/cli/pmxcfs-engine
 import { CS, csError, loadCorosync, type Corosync } from '../../agent/engine/corosync/libraries.ts';
 import { preferredEngine } from '../../agent/os/engine-preference.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
-import { takeOrders } from '../node/engine-requests.ts';
+import { takeRequests } from '../node/engine-requests.ts';
 
-export type PeerOrder =
+export type PeerRequest =
   /** Resolves when the group has this many members. */
   | { readonly do: 'join'; readonly members: number }
   | { readonly do: 'count' }
@@ -131,25 +131,25 @@ const isCorosync = preferredEngine(layout) === 'corosync';
 const own = isCorosync ? null : engineOfPmxcfs(layout);
 let sender: Sender | null = null;
 
-takeOrders<PeerOrder>(
-  async (order) => {
-    if (order.do === 'join') {
-      const whole = new Promise<void>((resolve) => (news = () => members === order.members && resolve()));
+takeRequests<PeerRequest>(
+  async (request) => {
+    if (request.do === 'join') {
+      const whole = new Promise<void>((resolve) => (news = () => members === request.members && resolve()));
       sender = own === null ? await joinCorosync() : await joinTotem(own);
       return whole;
     }
     if (sender === null) throw new Error('this program is in no group');
-    switch (order.do) {
+    switch (request.do) {
       case 'count':
         return { ...counted, at: performance.now() } satisfies Count;
       case 'send':
-        sending = new Uint8Array(order.bytes);
+        sending = new Uint8Array(request.bytes);
         return sender.pump();
       case 'stop':
         sending = null;
         return;
       case 'echo':
-        return echo(order.bytes, order.times, sender);
+        return echo(request.bytes, request.times, sender);
     }
   },
   () => own?.changeEngine('stop') ?? Promise.resolve(),

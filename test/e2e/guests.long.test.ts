@@ -49,15 +49,15 @@ test('a guest is made in three fields, and several start together', async () => 
   await page.getByTestId('guest-image').waitFor();
   await page.getByTestId('create-guest-ok').click();
   await page.getByTestId('create-guest-dialog').waitFor({ state: 'detached' });
-  const [made] = invented.orders.splice(0);
+  const [made] = invented.requests.splice(0);
   assert.ok(made?.kind === 'create');
   assert.equal(`${made.guest} ${made.name} ${made.options['memory']}`, 'vm web2 4096');
 
   await page.getByRole('checkbox', { name: 'Select all' }).check();
   await page.getByRole('toolbar').getByRole('button', { name: 'Start' }).click();
-  await until(() => invented.orders.length > 0);
+  await until(() => invented.requests.length > 0);
   await page.getByRole('button', { name: 'Clear the selection' }).click();
-  assert.deepEqual(invented.orders.splice(0), [{ kind: 'start', vmids: [102] }]);
+  assert.deepEqual(invented.requests.splice(0), [{ kind: 'start', vmids: [102] }]);
 });
 
 test('a guest that is dragged to another node moves there', async () => {
@@ -71,8 +71,8 @@ test('a guest that is dragged to another node moves there', async () => {
   await page.mouse.move(to.x + to.width / 2, to.y + to.height / 2, { steps: 4 });
   await page.getByText('Move web1 to pve3').waitFor();
   await page.mouse.up();
-  await until(() => invented.orders.length > 0);
-  assert.deepEqual(invented.orders.splice(0), [{ kind: 'move', vmids: [101], target: 'pve3' }]);
+  await until(() => invented.requests.length > 0);
+  assert.deepEqual(invented.requests.splice(0), [{ kind: 'move', vmids: [101], target: 'pve3' }]);
 });
 
 test('a node says what stops with it, and its guests move away first', async () => {
@@ -81,8 +81,8 @@ test('a node says what stops with it, and its guests move away first', async () 
   await page.getByTestId('menu-may-stop').click();
   await page.getByTestId('may-stop-headline').getByText('Yes, but 1 guest stops').waitFor();
   await page.getByText('Move 1 guest to the other nodes first').click();
-  await until(() => invented.orders.length > 0);
-  assert.deepEqual(invented.orders.splice(0), [{ kind: 'spread', moves: [{ vmid: 103, target: 'pve1' }] }]);
+  await until(() => invented.requests.length > 0);
+  assert.deepEqual(invented.requests.splice(0), [{ kind: 'spread', moves: [{ vmid: 103, target: 'pve1' }] }]);
   await page.keyboard.press('Escape');
 });
 
@@ -95,8 +95,8 @@ test('a guest is kept running once the person has said how nodes are reset, and 
   assert.ok(await page.getByTestId('ha-keep-ok').isDisabled());
   await page.getByTestId('ha-fencing').selectOption('watchdog');
   await page.getByTestId('ha-keep-ok').click();
-  await until(() => ha.orders.length > 0);
-  assert.deepEqual(ha.orders.splice(0), [{ names: ['vm:101'], fencing: { kind: 'watchdog' } }]);
+  await until(() => ha.requests.length > 0);
+  assert.deepEqual(ha.requests.splice(0), [{ names: ['vm:101'], fencing: { kind: 'watchdog' } }]);
 
   ha.shown = inventedHa([inventedResource('vm:101', 'pve1'), inventedResource('ct:103', 'pve2')]);
   await page.getByTestId('view-kept').click();

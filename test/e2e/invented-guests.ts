@@ -1,5 +1,5 @@
 /** Guests on clusters that do not exist. The page is the real one, and its orders are recorded. */
-import type { BackendApi, ClusterGuests, GuestMaterial, GuestsOrder, GuestView } from '../../electron/host/api.ts';
+import type { BackendApi, ClusterGuests, GuestMaterial, GuestsRequest, GuestView } from '../../electron/host/api.ts';
 import { Screens } from '../../electron/host/guests/screens.ts';
 import { inventedScreen, type InventedScreen } from './invented-screen.ts';
 
@@ -82,7 +82,7 @@ type GuestCalls = Pick<
 export interface InventedGuests {
   /** The guests that the nodes report from now on. */
   shown: ClusterGuests;
-  readonly orders: GuestsOrder[];
+  readonly requests: GuestsRequest[];
   /** The screens that the page has opened. */
   readonly screens: InventedScreen[];
   readonly calls: GuestCalls;
@@ -90,19 +90,19 @@ export interface InventedGuests {
 
 /** Assign the result to the served app before the page is opened. */
 export function inventedGuests(): InventedGuests {
-  const orders: GuestsOrder[] = [];
+  const requests: GuestsRequest[] = [];
   const screens: InventedScreen[] = [];
   const open = new Screens();
   const state: InventedGuests = {
     shown: { guests: [], missing: [] },
-    orders,
+    requests,
     screens,
     calls: {
       askBeforeStop: () => Promise.resolve({ pacemaker: null, free: {}, ownStorages: {} }),
       guests: () => Promise.resolve(state.shown),
       guestMaterial: () => Promise.resolve(material),
-      changeGuests: (_cluster, order) => {
-        orders.push(order);
+      changeGuests: (_cluster, request) => {
+        requests.push(request);
         return Promise.resolve({ operation: 'invented' });
       },
       openGuestScreen: () => {

@@ -1,5 +1,5 @@
 /** High availability on clusters that do not exist. The page is the real one, and its orders are recorded. */
-import type { HaCalls, HaOrder, HaPlan, HaResource, HaRuleOrder, HaView } from '../../electron/host/api.ts';
+import type { HaCalls, HaRequest, HaPlan, HaResource, HaRuleRequest, HaView } from '../../electron/host/api.ts';
 
 export function inventedResource(name: string, node: string | null, more: Partial<HaResource> = {}): HaResource {
   const [, digits = null] = /^(?:vm|ct):(\d+)$/.exec(name) ?? [];
@@ -44,8 +44,8 @@ export const inventedHa = (resources: readonly HaResource[], more: Partial<HaVie
 
 export interface InventedHa {
   shown: HaView;
-  readonly orders: HaOrder[];
-  readonly rules: HaRuleOrder[];
+  readonly requests: HaRequest[];
+  readonly rules: HaRuleRequest[];
   readonly calls: HaCalls;
 }
 
@@ -54,7 +54,7 @@ export interface InventedHa {
  */
 export function inventedHaCalls(): InventedHa {
   const begun = { operation: 'invented' };
-  const planOf = ({ fencing, names }: HaOrder): HaPlan => {
+  const planOf = ({ fencing, names }: HaRequest): HaPlan => {
     const isPossible = fencing !== null || state.shown.fencing.kind !== 'none';
     return {
       isPossible,
@@ -86,12 +86,12 @@ export function inventedHaCalls(): InventedHa {
   };
   const state: InventedHa = {
     shown: NO_HA,
-    orders: [],
+    requests: [],
     rules: [],
     calls: {
       haState: () => Promise.resolve(state.shown),
-      planHa: (_cluster, order) => Promise.resolve(planOf(order)),
-      addToHa: (_cluster, order) => (state.orders.push(order), Promise.resolve(begun)),
+      planHa: (_cluster, request) => Promise.resolve(planOf(request)),
+      addToHa: (_cluster, request) => (state.requests.push(request), Promise.resolve(begun)),
       removeFromHa: () => Promise.resolve(begun),
       setHaRule: (_cluster, rule) => (state.rules.push(rule), Promise.resolve('Done.')),
       pauseHa: (_cluster, isPaused) => {

@@ -166,10 +166,10 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   });
 
   test('a migration through HA is queued, and ends when the guest runs on the other node, or with why not', async () => {
-    const move = (vmid: number) =>
+    const migrate = (vmid: number) =>
       on.app.api.changeGuests(on.cluster.id, { kind: 'move', vmids: [vmid], target: 'pve2' });
     show('against-strict', 0);
-    await assert.rejects(move(100), /The HA rule "licence" allows it on pve1, pve3 only/);
+    await assert.rejects(migrate(100), /The HA rule "licence" allows it on pve1, pve3 only/);
     assert.ok(!existsSync(hosts.path('pve1', 'root/qm.log')));
     for (const name of NAMES) {
       mkdirSync(hosts.path(name, 'etc/pve/nodes/pve1/qemu-server'), { recursive: true });
@@ -179,14 +179,14 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     assert.equal(limits?.[105]?.unmovable, 'It uses usb0 of its node.');
 
     show('migrate', 0);
-    const moved = await move(100);
+    const migrated = await migrate(100);
     await says(/^Queued/);
     assert.equal(lastOperation()?.steps.at(-1)?.queuedGuest, 100);
     show('migrate', -1);
-    await on.succeeded(moved);
+    await on.succeeded(migrated);
 
     show('migrate-fails', 0);
-    const { operation } = await move(104);
+    const { operation } = await migrate(104);
     await says(/^Queued/);
     show('migrate-fails', 1);
     await says(/migrates it from pve1/);

@@ -10,7 +10,7 @@ import { CorosyncHosts } from './corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
 
 const MEMBERS = ['db1', 'db2', 'db3'];
-const BACK_WITHIN_MS = 40_000;
+const ROLLBACK_WITHIN_MS = 40_000;
 
 describe('a change that costs an adopted cluster its quorum', { skip: whyNoCorosyncLab, timeout: 500_000 }, () => {
   let hosts: CorosyncHosts;
@@ -48,7 +48,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     const operation = await apply(toDeafPort);
     await lossOfQuorum(operation);
     const since = Date.now();
-    await until('the old file, and quorum', BACK_WITHIN_MS, isBack(text));
+    await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
     t.diagnostic(`back after ${Date.now() - since} ms`);
     const { state, error } = await on.ended(operation);
     assert.equal(state, 'failed');
@@ -61,7 +61,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     await lossOfQuorum(await apply(toDeafPort));
     on.app.close();
     const since = Date.now();
-    await until('the old file, and quorum', BACK_WITHIN_MS, isBack(text));
+    await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
     t.diagnostic(`back after ${Date.now() - since} ms`);
     on.reopen();
     const last = await until('the second apply in the history', 40_000, async () => {
@@ -82,7 +82,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     assert.notEqual(on.onDisk('db1'), text);
     await hosts.boot(MEMBERS);
     assert.equal(on.onDisk('db1'), text);
-    await until('the old file, and quorum', BACK_WITHIN_MS, isBack(text));
+    await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
   });
 
   test('is undone on all nodes when one of them is reset before it is confirmed', async () => {

@@ -23,7 +23,7 @@ for (let number = 1; !fs.existsSync('/root/stop'); number += 1) {
 }`;
 const startWriter = (node: string): string => `exec /var/lib/ringmaster/runtimes/*/node -e "$WRITER" ${node}`;
 
-export class MovingCluster extends LabNodes {
+export class EngineMoveCluster extends LabNodes {
   engineOf(node: string): string {
     return this.status(node)?.engine ?? 'none';
   }

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { preferEngine, type EngineKind } from '../../agent/os/engine-preference.ts';
 import { nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';
-import type { Answer, NumberedOrder } from './engine-requests.ts';
+import type { Answer, NumberedRequest } from './engine-requests.ts';
 import type { Host } from './namespaces.ts';
 
 /** Milliseconds until an order must be carried out, on a machine that is busy with other tests. */
@@ -36,7 +36,7 @@ export interface EngineOptions {
   readonly start?: 'spawn' | 'spawnService';
 }
 
-export class EngineProcess<Order, P extends Place = Host> {
+export class EngineProcess<Request, P extends Place = Host> {
   readonly host: P;
   readonly layout: NodeLayout;
   readonly env: NodeJS.ProcessEnv;
@@ -108,20 +108,20 @@ export class EngineProcess<Order, P extends Place = Host> {
   }
 
   /** Rejects with an error of the same name as the engine's. */
-  async ask(order: Order): Promise<unknown> {
+  async ask(request: Request): Promise<unknown> {
     const { user } = this;
     if (user === null) throw new Error(`node ${this.number} has no process that uses its engine`);
     this.#lastId += 1;
     const id = this.#lastId;
     const told = await new Promise<Answer>((resolve, reject) => {
       const late = setTimeout(() => {
-        reject(new Error(`node ${this.number} does not answer to ${JSON.stringify(order)}`));
+        reject(new Error(`node ${this.number} does not answer to ${JSON.stringify(request)}`));
       }, PATIENCE);
       this.#waiting.set(id, (answer) => {
         clearTimeout(late);
         resolve(answer);
       });
-      user.send({ id, order } satisfies NumberedOrder<Order>);
+      user.send({ id, request } satisfies NumberedRequest<Request>);
     });
     if (told.kind === 'answer') return told.value;
     const error = new Error(told.message);

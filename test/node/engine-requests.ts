@@ -4,16 +4,16 @@ export type Answer =
   | { readonly kind: 'answer'; readonly id: number; readonly value: unknown }
   | { readonly kind: 'refused'; readonly id: number; readonly name: string; readonly message: string };
 
-export interface NumberedOrder<Order> {
+export interface NumberedRequest<Request> {
   readonly id: number;
-  readonly order: Order;
+  readonly request: Request;
 }
 
 /** Carries out the orders of the test until it ends. `leave`: called before the process ends on SIGTERM. */
-export function takeOrders<Order>(carryOut: (order: Order) => unknown, leave: () => Promise<void>): void {
-  process.on('message', ({ id, order }: NumberedOrder<Order>) => {
+export function takeRequests<Request>(carryOut: (request: Request) => unknown, leave: () => Promise<void>): void {
+  process.on('message', ({ id, request }: NumberedRequest<Request>) => {
     const tell = (answer: Answer): void => void process.send?.(answer);
-    Promise.resolve(order)
+    Promise.resolve(request)
       .then(carryOut)
       .then(
         (value) => tell({ kind: 'answer', id, value }),

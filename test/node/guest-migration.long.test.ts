@@ -11,26 +11,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { tinyDisk, type Pulse } from '../../electron/lab/guests/tiny-vm.ts';
 import { GuestNodes, whyNoGuests } from './guest-nodes.ts';
 import { until, type Outcome } from './lab-nodes.ts';
-import { MoveCuts, type MovedGuest, type Moment } from './migration-cuts.ts';
+import { MigrationCuts, type MigratedGuest, type Moment } from './migration-cuts.ts';
 
 const AGENT = '/var/lib/ringmaster/current/ringmaster-agent';
 const NODES = ['pve1', 'pve2', 'pve3'];
-const LIVE: MovedGuest = { vmid: 100, kind: 'vm', runs: true };
-const STOPPED: MovedGuest = { vmid: 101, kind: 'vm', runs: false };
-const CONTAINER: MovedGuest = { vmid: 102, kind: 'container', runs: true };
+const LIVE: MigratedGuest = { vmid: 100, kind: 'vm', runs: true };
+const STOPPED: MigratedGuest = { vmid: 101, kind: 'vm', runs: false };
+const CONTAINER: MigratedGuest = { vmid: 102, kind: 'container', runs: true };
 /** In this time a node that was switched off boots, joins the ring, and asks the other node. Milliseconds. */
 const HEALED_MS = 100_000;
 
 describe('guests that move', { skip: whyNoGuests }, () => {
   const lab = new GuestNodes();
-  const cuts = new MoveCuts(lab, NODES);
+  const cuts = new MigrationCuts(lab, NODES);
   const disk = (node: string, name: string): string => join(lab.directory, 'nodes', node, 'var/lib/vz/images', name);
-  const move = ({ kind, runs, vmid }: MovedGuest, from: string, to: string): Promise<Outcome> => {
+  const migrate = ({ kind, runs, vmid }: MigratedGuest, from: string, to: string): Promise<Outcome> => {
     const [program, how] = kind === 'vm' ? ['qm', '--online'] : ['pct', '--restart'];
     return lab.begin(from, `${AGENT} ${program} migrate ${vmid} ${to} ${runs ? how : ''}`).ended;
   };
-  const good = async (moved: Promise<Outcome>): Promise<void> => {
-    const { code, err, out } = await moved;
+  const good = async (migrated: Promise<Outcome>): Promise<void> => {
+    const { code, err, out } = await migrated;
     assert.equal(code, 0, out + err);
   };
   /** Waits until the guest has counted further than this. */
@@ -56,7 +56,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
   test('a virtual machine runs on, a stopped one stays sparse, a container keeps its owners', async () => {
     const [live, stopped, container] = [LIVE, STOPPED, CONTAINER];
     const was = lab.pulse('pve1', live.vmid) ?? assert.fail('it has no disk');
-    await Promise.all([live, stopped, container].map((guest) => good(move(guest, 'pve1', 'pve2'))));
+    await Promise.all([live, stopped, container].map((guest) => good(migrate(guest, 'pve1', 'pve2'))));
     for (const guest of [live, stopped, container]) assert.equal(await cuts.ended(guest, 5_000), 'pve2');
     assert.equal((await goesOn('pve2', was)).boots, was.boots, 'it was started anew');
     assert.equal(statSync(disk('pve2', '100/vm-100-disk-0.raw')).mode & 0o007, 0, 'everybody can read its disk');
@@ -66,23 +66,23 @@ describe('guests that move', { skip: whyNoGuests }, () => {
   });
 
   test('a guest that cannot go stays, and the reason is a sentence', async () => {
-    const refusal = async (moved: Promise<Outcome>): Promise<string> => (await moved).err;
+    const refusal = async (migrated: Promise<Outcome>): Promise<string> => (await migrated).err;
     const asOff = { ...LIVE, runs: false };
-    assert.equal(await refusal(move(asOff, 'pve2', 'pve1')), "can't migrate running VM without --online\n");
-    assert.equal(await refusal(move(LIVE, 'pve2', 'pve2')), 'target is local node.\n');
+    assert.equal(await refusal(migrate(asOff, 'pve2', 'pve1')), "can't migrate running VM without --online\n");
+    assert.equal(await refusal(migrate(LIVE, 'pve2', 'pve2')), 'target is local node.\n');
     mkdirSync(disk('pve3', '100'), { recursive: true });
     writeFileSync(disk('pve3', '100/vm-100-disk-0.raw'), 'precious');
-    assert.match(await refusal(move(LIVE, 'pve2', 'pve3')), /^scsi0: \S+ exists on pve3 already\./);
+    assert.match(await refusal(migrate(LIVE, 'pve2', 'pve3')), /^scsi0: \S+ exists on pve3 already\./);
     assert.equal(lab.run('pve3', 'cat /var/lib/vz/images/100/*; rm -r /var/lib/vz/images/100'), 'precious');
     assert.equal(await cuts.ended(LIVE, 5_000), 'pve2');
   });
 
   test('a move that is cancelled leaves the guest where it runs', async () => {
     const was = lab.pulse('pve2', LIVE.vmid) ?? assert.fail('it has no disk');
-    const moved = move(LIVE, 'pve2', 'pve3');
-    assert.ok(await cuts.at('the target has noted the move', LIVE.vmid, 'pve2', 'pve3', moved));
+    const migrated = migrate(LIVE, 'pve2', 'pve3');
+    assert.ok(await cuts.at('the target has noted the move', LIVE.vmid, 'pve2', 'pve3', migrated));
     lab.run('pve2', `pkill -INT -f '[q]m migrate ${LIVE.vmid}'`);
-    assert.notEqual((await moved).code, 0);
+    assert.notEqual((await migrated).code, 0);
     assert.equal(await cuts.ended(LIVE, 5_000), 'pve2');
     assert.equal((await goesOn('pve2', was)).boots, was.boots);
   });
@@ -114,10 +114,10 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     assert.deepEqual([reached('pve1', 443), reached('pve1', 3306)], [true, false]);
 
     lab.run('pve2', 'mount --bind /bin/false /usr/sbin/nft');
-    assert.match((await move(vm, 'pve1', 'pve2')).err, /the firewall of guest 110 cannot be loaded on pve2/);
+    assert.match((await migrate(vm, 'pve1', 'pve2')).err, /the firewall of guest 110 cannot be loaded on pve2/);
     assert.equal(await cuts.ended(vm, 5_000), 'pve1');
     lab.run('pve2', 'umount /usr/sbin/nft');
-    await Promise.all([vm, container].map((guest) => good(move(guest, 'pve1', 'pve2'))));
+    await Promise.all([vm, container].map((guest) => good(migrate(guest, 'pve1', 'pve2'))));
     assert.match(tables('pve2'), /chain tap110i0-in/);
     assert.deepEqual([reached('pve2', 443), reached('pve2', 3306)], [true, false]);
     await until('the end of the rules on pve1', 15_000, () => tables('pve1') === '');
@@ -151,7 +151,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     lab.writeConf('storage.cfg', 'pve1', ['dir: common', '\tpath /var/lib/shared', '\tshared 1']);
     lab.writeConf('nodes/pve1/qemu-server/103.conf', 'pve1', ['memory: 16', 'scsi0: common:103/vm-103-disk-0.raw']);
     lab.run('pve1', `${AGENT} qm start 103`);
-    await good(move({ vmid: 103, kind: 'vm', runs: true }, 'pve1', 'pve2'));
+    await good(migrate({ vmid: 103, kind: 'vm', runs: true }, 'pve1', 'pve2'));
     assert.deepEqual(cuts.runningOn({ kind: 'vm', vmid: 103 }), ['pve2']);
     assert.ok(statSync(join(shared, 'images/103/vm-103-disk-0.raw')).size > 0);
     lab.run('pve2', `${AGENT} qm stop 103 && rm /etc/pve/nodes/pve2/qemu-server/103.conf`);
@@ -168,7 +168,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
         `virsh qemu-monitor-command vm-104 --hmp 'qemu-io -d /machine/peripheral/scsi0-0-1-0 "write -P ${pattern} 64k 64k"'`,
       );
     assert.equal(write('pve1', 1).code, 0);
-    await good(move({ vmid: 104, kind: 'vm', runs: true }, 'pve1', 'pve2'));
+    await good(migrate({ vmid: 104, kind: 'vm', runs: true }, 'pve1', 'pve2'));
     const read = (pattern: number): string =>
       lab.run('pve2', `qemu-io -U -r -c 'read -P ${pattern} 64k 64k' /var/lib/vz/images/104/*`);
     assert.doesNotMatch(read(1), /verification failed/);
@@ -195,31 +195,31 @@ describe('guests that move', { skip: whyNoGuests }, () => {
    * later; or null.
    */
   const ways = {
-    'the leading process is killed': (source: string): Mend => (cuts.kill(source, 'qm migrate'), null),
-    'libvirt of the source is killed': (source: string): Mend => (cuts.kill(source, 'libvirtd'), null),
-    'libvirt of the target is killed': (_: string, target: string): Mend => (cuts.kill(target, 'libvirtd'), null),
-    'the source is switched off': (source: string): Mend => (cuts.powerOff(source), boot(source)),
-    'the target is switched off': (_: string, target: string): Mend => (cuts.powerOff(target), boot(target)),
-    'the cable of the target is out': (_: string, target: string): Mend => {
+    'the leading process is killed': (source: string): RemedyLink => (cuts.kill(source, 'qm migrate'), null),
+    'libvirt of the source is killed': (source: string): RemedyLink => (cuts.kill(source, 'libvirtd'), null),
+    'libvirt of the target is killed': (_: string, target: string): RemedyLink => (cuts.kill(target, 'libvirtd'), null),
+    'the source is switched off': (source: string): RemedyLink => (cuts.powerOff(source), boot(source)),
+    'the target is switched off': (_: string, target: string): RemedyLink => (cuts.powerOff(target), boot(target)),
+    'the cable of the target is out': (_: string, target: string): RemedyLink => {
       cuts.cable(target, 'down');
       return () => cuts.cable(target, 'up');
     },
   };
-  type Mend = (() => void) | null;
+  type RemedyLink = (() => void) | null;
 
   for (const [what, moment, keepsMemory] of CUTS) {
     test(`${what} when ${moment}`, async () => {
       const source = await cuts.ended(LIVE, HEALED_MS);
       const target = source === 'pve1' ? 'pve2' : 'pve1';
       const was = lab.pulse(source, LIVE.vmid) ?? assert.fail('it has no disk');
-      const moved = move(LIVE, source, target);
-      assert.ok(await cuts.at(moment, LIVE.vmid, source, target, moved), 'the move ended before');
+      const migrated = migrate(LIVE, source, target);
+      assert.ok(await cuts.at(moment, LIVE.vmid, source, target, migrated), 'the move ended before');
       const mend = ways[what](source, target);
       if (mend !== null) {
         await sleep(5_000);
         mend();
       }
-      await moved;
+      await migrated;
       const now = await goesOn(await cuts.ended(LIVE, HEALED_MS), was);
       if (keepsMemory) assert.equal(now.boots, was.boots, 'it was started anew');
     });

@@ -1,3 +1,3 @@
-import { troubleSuite } from './health-suite.ts';
+import { healthSuite } from './health-suite.ts';
 
-troubleSuite('corosync');
+healthSuite('corosync');

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
-import type { NodeTrouble } from '../../agent/rpc/api.ts';
+import type { HealthProblem } from '../../agent/rpc/api.ts';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
@@ -17,7 +17,7 @@ const KEY = '/etc/corosync/authkey';
 const BACK_MS = 40_000;
 const SAID_MS = 20_000;
 
-export function troubleSuite(engine: EngineKind): void {
+export function healthSuite(engine: EngineKind): void {
   const skip = (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('trouble', engine);
   describe(`a node in trouble, with the engine ${engine}`, { skip }, () => causes(engine));
 }
@@ -30,14 +30,14 @@ function causes(engine: EngineKind): void {
   const restart = (): void => void lab.run('pve3', `${AGENT} service restart engine`);
 
   /** Waits until the status of pve3 has this sentence, in the text and in the document. */
-  async function says(expected: RegExp, part: NodeTrouble['part']): Promise<void> {
+  async function says(expected: RegExp, part: HealthProblem['part']): Promise<void> {
     let text = '';
     await until(String(expected), SAID_MS, () => {
       const { out, err } = lab.on('pve3', 'pvecm status');
       text = out + err;
       return expected.test(text);
     }).catch(() => assert.match(text, expected));
-    const told = JSON.parse(lab.on('pve3', 'pvecm status --json').out) as EngineStatus & { trouble: NodeTrouble };
+    const told = JSON.parse(lab.on('pve3', 'pvecm status --json').out) as EngineStatus & { trouble: HealthProblem };
     assert.equal(told.trouble.part, part);
     assert.match(told.trouble.reason, expected);
   }

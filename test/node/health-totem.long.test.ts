@@ -1,3 +1,3 @@
-import { troubleSuite } from './health-suite.ts';
+import { healthSuite } from './health-suite.ts';
 
-troubleSuite('totem');
+healthSuite('totem');

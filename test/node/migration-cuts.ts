@@ -33,7 +33,7 @@ export const MOMENTS = {
 } as const;
 export type Moment = keyof typeof MOMENTS;
 
-export interface MovedGuest {
+export interface MigratedGuest {
   readonly vmid: number;
   readonly kind: GuestKind;
   readonly runs: boolean;
@@ -41,7 +41,7 @@ export interface MovedGuest {
 
 const FOLDERS: Readonly<Record<GuestKind, string>> = { vm: 'qemu-server', container: 'lxc' };
 
-export class MoveCuts {
+export class MigrationCuts {
   readonly #lab: GuestNodes;
   readonly #nodes: readonly string[];
 
@@ -105,14 +105,14 @@ export class MoveCuts {
   }
 
   /** The nodes on which the guest runs now. */
-  runningOn({ kind, vmid }: Pick<MovedGuest, 'kind' | 'vmid'>): string[] {
+  runningOn({ kind, vmid }: Pick<MigratedGuest, 'kind' | 'vmid'>): string[] {
     const ask =
       kind === 'vm' ? `virsh -q domstate vm-${vmid}` : `lxc-info -P /run/ringmaster/containers -n ${vmid} -s -H`;
     return this.#nodes.filter((node) => /^running/i.test(this.#lab.on(node, ask).out));
   }
 
   /** Waits until one node has the guest, and nothing of its move is left anywhere. Resolves to that node. */
-  async ended(guest: MovedGuest, withinMs: number): Promise<string> {
+  async ended(guest: MigratedGuest, withinMs: number): Promise<string> {
     const { kind, runs, vmid } = guest;
     let why = '';
     const look = (): string | null => {

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
-import { MovingCluster, NODES } from './engine-move-cluster.ts';
+import { EngineMoveCluster, NODES } from './engine-move-cluster.ts';
 
 describe('a change of the engine', { skip: whyNoCorosyncLab }, () => {
-  const lab = new MovingCluster();
+  const lab = new EngineMoveCluster();
   const settled = (): boolean =>
     new Set(NODES.map((node) => lab.engineOf(node))).size === 1 &&
     NODES.every((node) => lab.whole(node) && lab.on(node, 'ls /var/lib/ringmaster/apply.json').code !== 0) &&

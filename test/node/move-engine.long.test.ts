@@ -4,10 +4,10 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
-import { MovingCluster, NODES } from './engine-move-cluster.ts';
+import { EngineMoveCluster, NODES } from './engine-move-cluster.ts';
 
 describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
-  const lab = new MovingCluster();
+  const lab = new EngineMoveCluster();
   /** The corosync.conf with which Corosync ran. */
   let onCorosync = '';
   const version = (node: string): number =>

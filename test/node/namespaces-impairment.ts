@@ -21,7 +21,7 @@ export interface Cable {
 }
 
 /** Sent to the relay's process, which answers each with one message. */
-export type RelayOrder =
+export type RelayRequest =
   | { readonly kind: 'cables'; readonly cables: readonly Cable[] }
   | { readonly kind: 'impair'; readonly impairment: Impairment }
   /** Records the UDP packets that pass from now on, and keeps the last ones. */

@@ -8,7 +8,7 @@ import { closeSync, openSync, read, writeSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import koffi from 'koffi';
 import { prioritizeSession } from '../../agent/os/session-priority.ts';
-import { PERFECT, type Cable, type Change, type Impairment, type RelayOrder } from './namespaces-impairment.ts';
+import { PERFECT, type Cable, type Change, type Impairment, type RelayRequest } from './namespaces-impairment.ts';
 
 /** linux/if_tun.h */
 const TUNSETIFF = 0x400454ca;
@@ -160,19 +160,19 @@ function replay(change: Change, times: number): void {
   recording = recorded;
 }
 
-process.on('message', (order: RelayOrder) => {
-  switch (order.kind) {
+process.on('message', (request: RelayRequest) => {
+  switch (request.kind) {
     case 'cables':
-      connect(order.cables);
+      connect(request.cables);
       break;
     case 'impair':
-      impairment = order.impairment;
+      impairment = request.impairment;
       break;
     case 'record':
       recording = [];
       break;
     case 'replay':
-      replay(order.change, order.times);
+      replay(request.change, request.times);
   }
   process.send?.('done');
 });

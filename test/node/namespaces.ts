@@ -13,7 +13,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { must, run } from '../../electron/lab/run.ts';
-import { PERFECT, type Impairment, type RelayOrder } from './namespaces-impairment.ts';
+import { PERFECT, type Impairment, type RelayRequest } from './namespaces-impairment.ts';
 
 const NETNS = '/run/netns';
 const PREFIX = 'rmt';
@@ -95,10 +95,10 @@ export class TestNetwork {
   }
 
   /** Only with `wires: 'relay'`: resolves when the relay has done it. */
-  async order(order: RelayOrder): Promise<void> {
+  async order(request: RelayRequest): Promise<void> {
     if (this.#relay === null) throw new Error('this network has no relay');
     const answer = once(this.#relay, 'message');
-    this.#relay.send(order);
+    this.#relay.send(request);
     await answer;
   }
 
@@ -264,7 +264,7 @@ async function startRelay(id: string, hosts: readonly Host[]): Promise<ChildProc
     NETWORKS.map((network) => ({ namespace: host.namespace, name: `eth${network}`, host: host.number, network })),
   );
   const answer = Promise.race([once(relay, 'message'), once(relay, 'exit')]);
-  relay.send({ kind: 'cables', cables } satisfies RelayOrder);
+  relay.send({ kind: 'cables', cables } satisfies RelayRequest);
   await answer;
   if (relay.exitCode !== null) throw new Error('the relay did not start');
   return relay;

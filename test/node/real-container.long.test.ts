@@ -28,8 +28,8 @@ void describe('a real container that is kept running', { skip: whyNoContainerLab
 
   const place = (): string => {
     const { resources } = JSON.parse(lab.run('pve1', 'pvecm ha status --json')) as HaState;
-    const kept = resources.find(({ vmid, state }) => vmid === VMID && state === 'running');
-    return kept?.nodes[0] ?? assert.fail(`Pacemaker does not run it: ${JSON.stringify(resources)}`);
+    const managed = resources.find(({ vmid, state }) => vmid === VMID && state === 'running');
+    return managed?.nodes[0] ?? assert.fail(`Pacemaker does not run it: ${JSON.stringify(resources)}`);
   };
   /** Waits until the container has booted and writes on this node, and keeps its output. */
   const followWriter = async (node: string): Promise<void> => {

@@ -3,10 +3,10 @@ import { engineOfPmxcfs } from '../../agent/cli/pmxcfs-engine.ts';
 import type { EngineStatus, Group, View } from '../../agent/engine/engine.ts';
 import type { ServiceVerb } from '../../agent/os/engine-in-pmxcfs.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
-import { takeOrders } from './engine-requests.ts';
+import { takeRequests } from './engine-requests.ts';
 import { History } from './ring-history.ts';
 
-export type MemberOrder =
+export type MemberRequest =
   | { readonly do: 'enter' }
   | { readonly do: 'leave' }
   /** Sends one message of each size. `at-once`: sends all of them without waiting in between. */
@@ -76,23 +76,23 @@ function there(): Group {
   return group;
 }
 
-takeOrders<MemberOrder>(
-  (order) => {
-    switch (order.do) {
+takeRequests<MemberRequest>(
+  (request) => {
+    switch (request.do) {
       case 'enter':
         return enter();
       case 'leave':
         return there().leave();
       case 'say':
-        return say(order.sizes, order.how);
+        return say(request.sizes, request.how);
       case 'expected':
-        return engine.setExpectedVotes(order.votes);
+        return engine.setExpectedVotes(request.votes);
       case 'reload':
         return engine.reload();
       case 'read-back':
-        return engine.readBack(order.text);
+        return engine.readBack(request.text);
       case 'engine':
-        return changeEngine(order.verb);
+        return changeEngine(request.verb);
     }
   },
   () => changeEngine('stop'),

@@ -6,9 +6,9 @@ import type { Answer } from './engine-requests.ts';
 import { EngineProcess, type EngineOptions, type Place } from './engine-process.ts';
 import type { Host } from './namespaces.ts';
 import { History } from './ring-history.ts';
-import type { MemberOrder, MemberTold, Said } from './ring-member.ts';
+import type { MemberRequest, MemberTold, Said } from './ring-member.ts';
 
-export class RingNode<P extends Place = Host> extends EngineProcess<MemberOrder, P> {
+export class RingNode<P extends Place = Host> extends EngineProcess<MemberRequest, P> {
   /** The deliveries since the program last connected to the engine. */
   history: History;
   readonly views: View[] = [];

@@ -7,7 +7,7 @@ import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import {
   planAddresses,
   proposedIn,
-  type AddressOrder,
+  type AddressRequest,
   type AddressPlan,
 } from '../../agent/changes/addresses-and-names/addresses.ts';
 import type { Known } from '../../agent/changes/addresses-and-names/change-plan.ts';
@@ -83,14 +83,14 @@ function known({ engine = 'totem', transport, links = 1, away = [], third = '1' 
 }
 
 const MOVED = { n1: '10.9.0.1', n2: '10.9.0.2', n3: '10.9.0.3' };
-const move = (addresses: Readonly<Record<string, string>> = MOVED, link = 0): AddressOrder => ({
+const move = (addresses: Readonly<Record<string, string>> = MOVED, link = 0): AddressRequest => ({
   kind: 'readdress',
   link,
   addresses,
 });
 
-function plan(shape: Shape, order: AddressOrder): AddressPlan {
-  const made = planAddresses(known(shape), order);
+function plan(shape: Shape, request: AddressRequest): AddressPlan {
+  const made = planAddresses(known(shape), request);
   assert.ok(made.ok, made.ok ? '' : made.error);
   return made.value;
 }
@@ -102,8 +102,8 @@ test('is refused while an edit waits for a restart of Corosync: its reloads woul
   assert.match(made.ok ? '' : made.error, /waits for a restart of Corosync on n2: .* Restart Corosync on n2 first/);
 });
 
-const refusal = (shape: Shape, order: AddressOrder): string => {
-  const made = planAddresses(known(shape), order);
+const refusal = (shape: Shape, request: AddressRequest): string => {
+  const made = planAddresses(known(shape), request);
   return made.ok ? 'planned' : made.error;
 };
 const confOf = (text: string): CorosyncConf => model(parse(text));
@@ -231,16 +231,16 @@ describe('new addresses for a running ring', () => {
 
 describe('a link', () => {
   test('is added with an address for every node, and with udpu as a second ring', () => {
-    const order = { kind: 'add-link', link: 1, addresses: MOVED, priority: null } as const;
-    assert.match(plan({}, order).after, /rrp_mode: passive/);
-    assert.doesNotMatch(plan({ transport: 'knet' }, order).after, /rrp_mode/);
-    assert.match(refusal({}, { ...order, addresses: { n1: '10.9.0.1' } }), /n2 needs an address on link 1/);
-    assert.match(refusal({}, { ...order, link: 2 }), /there are rings 0 and 1/);
+    const request = { kind: 'add-link', link: 1, addresses: MOVED, priority: null } as const;
+    assert.match(plan({}, request).after, /rrp_mode: passive/);
+    assert.doesNotMatch(plan({ transport: 'knet' }, request).after, /rrp_mode/);
+    assert.match(refusal({}, { ...request, addresses: { n1: '10.9.0.1' } }), /n2 needs an address on link 1/);
+    assert.match(refusal({}, { ...request, link: 2 }), /there are rings 0 and 1/);
   });
 
   test('is removed also while a node is away: that one returns on a link that stays', () => {
-    const order = { kind: 'remove-link', link: 1 } as const;
-    assert.doesNotMatch(plan({ links: 2, away: [3] }, order).after, /ring1_addr|rrp_mode/);
+    const request = { kind: 'remove-link', link: 1 } as const;
+    assert.doesNotMatch(plan({ links: 2, away: [3] }, request).after, /ring1_addr|rrp_mode/);
     assert.match(refusal({}, { kind: 'remove-link', link: 0 }), /link 0 is the only one/);
   });
 

@@ -227,7 +227,7 @@ describe('a node of Proxmox VE', () => {
 });
 
 describe('a change of an adopted cluster', () => {
-  const ground = (own: AdoptedFacts, present = conf) => {
+  const survey = (own: AdoptedFacts, present = conf) => {
     const status = asReport(own).engine;
     assert.ok(status !== null);
     const nodes = NAMES.map((name, index) => ({ name, nodeId: index + 1, facts: own }));
@@ -235,26 +235,26 @@ describe('a change of an adopted cluster', () => {
   };
   const wanted = (text: string) => ({ text, baseDigest: digest(conf), editedMs: null });
   test('is planned by the rules of the agent: version raised, effect named', () => {
-    const plan = planAdopted(ground(facts('db1')), wanted(setValue(conf, 'totem', 'token', '9000')), [], digest);
+    const plan = planAdopted(survey(facts('db1')), wanted(setValue(conf, 'totem', 'token', '9000')), [], digest);
     assert.ok(plan.ok);
     assert.deepEqual([plan.value.method, plan.value.version], ['reload', 2]);
   });
   test('says before it is applied that an edit by hand waits for a restart of Corosync', () => {
     const present = setValue(conf, 'totem', 'ip_version', 'ipv4');
     const edit = { ...wanted(setValue(present, 'totem', 'token', '9000')), baseDigest: digest(present) };
-    const plan = planAdopted(ground(facts('db1'), present), edit, [], digest);
+    const plan = planAdopted(survey(facts('db1'), present), edit, [], digest);
     assert.ok(plan.ok);
     assert.equal(plan.value.method, 'whole-restart');
     assert.match(plan.value.warnings.join(' '), /waits for a restart of Corosync on db1, db2 and db3/);
   });
   test('that restarts Corosync under Pacemaker says what becomes of the resources', () => {
     const own = facts('db1', { running: said('corosync\npacemakerd\n') });
-    const plan = planAdopted(ground(own), wanted(setValue(conf, 'quorum', 'auto_tie_breaker', '1')), [], digest);
+    const plan = planAdopted(survey(own), wanted(setValue(conf, 'quorum', 'auto_tie_breaker', '1')), [], digest);
     assert.ok(plan.ok);
     assert.match(plan.value.warnings.join(' '), /maintenance mode/);
   });
   test('of Proxmox VE waits for nodes that are off, and renames none', () => {
-    const own = ground(facts('db1'));
+    const own = survey(facts('db1'));
     const proxmox = { ...own, manager: 'proxmox' as const };
     const [first, ...others] = own.status.members;
     assert.ok(first !== undefined);
@@ -276,7 +276,7 @@ describe('a change of an adopted cluster', () => {
       return { name, nodeId: index + 1, facts: { ...own, addresses } };
     });
     const moved = conf.replace('ring0_addr: 10.243.114.2', 'ring0_addr: 10.243.114.22');
-    const plan = planAdopted({ ...ground(own), nodes }, wanted(moved), [], digest);
+    const plan = planAdopted({ ...survey(own), nodes }, wanted(moved), [], digest);
     assert.match(
       plan.ok ? '' : plan.error,
       /gives db2 the address 10\.243\.114\.22 on link 0, and db2 does not have it/,
@@ -284,7 +284,7 @@ describe('a change of an adopted cluster', () => {
   });
   test('to knet is refused while a node runs Corosync 2', () => {
     const own = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '2.4.5'") });
-    const plan = planAdopted(ground(own), wanted(setValue(conf, 'totem', 'token', '9000')), [], digest);
+    const plan = planAdopted(survey(own), wanted(setValue(conf, 'totem', 'token', '9000')), [], digest);
     assert.ok(!plan.ok);
     assert.match(plan.error, /does not support knet/);
   });

@@ -15,7 +15,7 @@ import { NODE_SHELL } from '../../electron/host/inspect/node-shell.ts';
 import { noteEnded } from '../../electron/host/drivers/adopted/note-ended.ts';
 import { patienceS } from '../../electron/host/drivers/adopted/trial/patience.ts';
 import { TRACES_MAY_GO, VERDICT } from '../../electron/host/drivers/adopted/trial/rollback-timer.ts';
-import { whereabouts } from '../../electron/host/drivers/adopted/trial/file-state.ts';
+import { fileState } from '../../electron/host/drivers/adopted/trial/file-state.ts';
 import { offeredForm } from '../../renderer/hosts/host-form.ts';
 import { externalChange } from '../../renderer/configuration/draft.ts';
 
@@ -110,7 +110,7 @@ describe('after a trial', () => {
       { name: 'n3', facts: null },
     ];
     assert.equal(
-      whereabouts(nodes, { before, after }),
+      fileState(nodes, { before, after }),
       'n1 has the old file again. n2 still has the new file. n3 is unreachable.',
     );
   });

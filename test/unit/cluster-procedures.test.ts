@@ -1,7 +1,7 @@
 /** The procedures that create a cluster, add a node and join, with their checks and their way back. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { requestUndo } from '../../agent/rollout/run-rollout.ts';
+import { requestRollback } from '../../agent/rollout/run-rollout.ts';
 import { lastRollout } from '../../agent/rollout/store.ts';
 import { setConfigVersion } from '../../agent/conf/index.ts';
 import { addNodeToCluster, undoAddNode } from '../../agent/changes/join/add-node.ts';
@@ -224,7 +224,7 @@ describe('adding a node, on a member', () => {
     await addNodeToCluster(node.ports, addPve2, stepWatcher());
     node.others = [2];
     const join = await lastRollout(node.ports.tree);
-    await requestUndo(node.ports, join?.id ?? '', { by: 'pve1', reason: 'pve2 did not join in time' });
+    await requestRollback(node.ports, join?.id ?? '', { by: 'pve1', reason: 'pve2 did not join in time' });
     await undoAddNode(node.ports, 2, stepWatcher());
     assert.equal(modelOf(node.tree?.get('corosync.conf') ?? '').nodelist.length, 1);
   });

@@ -53,7 +53,7 @@ describe('notifications', () => {
     return levels.map((level, second) => {
       const found = look(seen, prod(level), false, second * 1000);
       seen = found.seen;
-      return [...found.news.map(({ title, body }) => `${title}: ${body}`), found.troubled].join(' ');
+      return [...found.news.map(({ title, body }) => `${title}: ${body}`), found.unhealthy].join(' ');
     });
   };
 

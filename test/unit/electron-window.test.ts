@@ -16,7 +16,7 @@ import {
 
 const project = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
 const main = readFileSync(join(project, 'electron', 'main.ts'), 'utf8');
-const manners = readFileSync(join(project, 'electron', 'window.ts'), 'utf8');
+const windowSource = readFileSync(join(project, 'electron', 'window.ts'), 'utf8');
 const preload = readFileSync(join(project, 'electron', 'preload.ts'), 'utf8');
 
 describe('the Electron window', () => {
@@ -45,7 +45,7 @@ describe('the Electron window', () => {
     assert.match(main, /if \(!app\.commandLine\.hasSwitch\('no-sandbox'\)\) app\.enableSandbox\(\)/);
     // links.ts gives addresses of our page only.
     assert.ok(!/loadFile|loadURL\((?!pageOf\()/.test(main));
-    assert.ok(!/BrowserWindow\(|loadURL|loadFile|openExternal|ipcMain/.test(manners));
+    assert.ok(!/BrowserWindow\(|loadURL|loadFile|openExternal|ipcMain/.test(windowSource));
   });
   test('denies windows, foreign navigation, webviews, and all permissions but to copy text', () => {
     assert.match(main, /setWindowOpenHandler\([\s\S]*?return \{ action: 'deny' \};\s*\}\)/);

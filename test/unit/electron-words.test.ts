@@ -11,7 +11,7 @@ import { health } from '../../electron/words/health.ts';
 import { hosts } from '../../electron/words/hosts.ts';
 import { words } from '../../electron/words/index.ts';
 import { inputs } from '../../electron/words/inputs.ts';
-import { keepRunning } from '../../electron/words/ha.ts';
+import { ha } from '../../electron/words/ha.ts';
 import { operations } from '../../electron/words/operations.ts';
 import { results } from '../../electron/words/results.ts';
 import { upgrade } from '../../electron/words/upgrade.ts';
@@ -26,7 +26,7 @@ const all = [
   health,
   hosts,
   inputs,
-  keepRunning,
+  ha,
   operations,
   results,
   upgrade,

@@ -1,7 +1,7 @@
 /** Tests that the votes of "pvecm expected" stay after a reload, although both engines then forget them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keepingVotes } from '../../agent/rollout/expected-votes.ts';
+import { withExpectedVotes } from '../../agent/rollout/expected-votes.ts';
 
 /** Makes a node that has quorum alone among `nodes`, and that counts the votes anew some time after a reload. */
 function lonelyNode(nodes: number, expected: number) {
@@ -29,13 +29,13 @@ function lonelyNode(nodes: number, expected: number) {
 
 test('the votes that were expected before a reload are expected after it', async () => {
   const node = lonelyNode(3, 1);
-  assert.equal(await keepingVotes(node.ports, node.reload), 'reloaded');
+  assert.equal(await withExpectedVotes(node.ports, node.reload), 'reloaded');
   assert.deepEqual(node.set, [1]);
   assert.equal(node.status().quorum.quorate, true);
 });
 
 test('votes that nobody has lowered are left alone', async () => {
   const node = lonelyNode(1, 1);
-  await keepingVotes(node.ports, node.reload);
+  await withExpectedVotes(node.ports, node.reload);
   assert.deepEqual(node.set, []);
 });

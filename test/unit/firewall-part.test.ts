@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { compileHere } from '../../agent/changes/firewall/compile.ts';
 import { FirewallPart } from '../../agent/changes/firewall/firewall-part.ts';
-import { NO_FIREWALL, type KeptFirewall } from '../../agent/changes/firewall/stored-rules.ts';
+import { NO_FIREWALL, type StoredFirewall } from '../../agent/changes/firewall/stored-rules.ts';
 import { loginsIn } from '../../agent/changes/firewall/kernel.ts';
 import { startTimeIn, whyNoNewWayIn } from '../../agent/changes/firewall/new-way-in.ts';
 import { NodeRules } from '../../agent/changes/firewall/node-rules.ts';
@@ -24,7 +24,7 @@ class TestNode {
   kernel = '';
   boot = 'first';
   atBoot: string | null = null;
-  kept: KeptFirewall = NO_FIREWALL;
+  stored: StoredFirewall = NO_FIREWALL;
   isInstalled = true;
   nodes = ['10.0.0.1'];
   localNetwork = ['10.0.0.0/24'];
@@ -55,8 +55,8 @@ class TestNode {
             })),
         },
         disk: {
-          read: () => this.kept,
-          write: (kept) => void (this.kept = kept),
+          read: () => this.stored,
+          write: (stored) => void (this.stored = stored),
           readAtBoot: () => this.atBoot,
           writeAtBoot: (text) => void (this.atBoot = text),
         },
@@ -87,7 +87,7 @@ class TestNode {
       nameOf: (node) => `pve${node}`,
       hasProgram: async () => this.isInstalled,
       confsChanging: () => undefined,
-      requestUndo: async (id) => void this.undone.push(id),
+      requestRollback: async (id) => void this.undone.push(id),
     });
     return this.part;
   }
@@ -146,7 +146,7 @@ async function onTrial(): Promise<TestNode> {
   const node = new TestNode();
   node.tree.set(FILE, rules(80));
   await node.pass(20);
-  assert.ok(node.has(80) && node.kept.trial === null);
+  assert.ok(node.has(80) && node.stored.trial === null);
   for (const stage of [0, 1]) await node.carryOut(stage);
   node.record({ stage: 2 });
   assert.ok(node.has(443));
@@ -161,7 +161,7 @@ describe('a firewall on trial', () => {
     node.tree.set(FILE, rules(443));
     node.record(ended('confirmed'));
     await node.pass(60);
-    assert.ok(node.has(443) && node.atBoot?.includes('443') === true && node.kept.trial === null);
+    assert.ok(node.has(443) && node.atBoot?.includes('443') === true && node.stored.trial === null);
     assert.match(node.kernel, /logged-in-4 \{ 192\.168\.9\.9 /, 'whoever asked for it is let in to every node');
   });
 
@@ -174,7 +174,7 @@ describe('a firewall on trial', () => {
     for (const stage of [0, 1]) await node.carryOut(stage);
     assert.ok(node.has(8080));
     assert.match(node.atBoot ?? '', /dport \{ 443 \}/);
-    await node.part.undo('nobody confirmed it');
+    await node.part.rollBack('nobody confirmed it');
     assert.ok(node.has(443) && !node.has(8080));
   });
 
@@ -201,7 +201,7 @@ describe('a firewall on trial', () => {
     other.startProcess();
     await other.part.start();
     assert.ok(other.has(80) && !other.has(443));
-    assert.equal(other.kept.trial, null);
+    assert.equal(other.stored.trial, null);
   });
 
   test('keeps its time through a new start of pmxcfs, wherever the clock has jumped', async () => {
@@ -222,7 +222,7 @@ describe('a firewall on trial', () => {
     node.ring = [1, 2];
     await node.pass(1);
     assert.deepEqual(node.undone, ['a']);
-    assert.match(await node.part.undo('pve3 is gone'), /old rules/);
+    assert.match(await node.part.rollBack('pve3 is gone'), /old rules/);
     assert.ok(node.has(80));
   });
 });
@@ -348,7 +348,7 @@ describe('an upgrade of the agent', () => {
     const node = new TestNode();
     const cluster = rules(80) + lines;
     node.tree.set(FILE, cluster);
-    node.kept = { ...NO_FIREWALL, texts: { cluster, host: '' }, sinceMs: 1 };
+    node.stored = { ...NO_FIREWALL, texts: { cluster, host: '' }, sinceMs: 1 };
     [node.kernel, node.atBoot] = [OLD_RULES, OLD_RULES];
     await node.startProcess().start();
     await node.pass(5);
@@ -403,10 +403,10 @@ describe('an upgrade of the agent', () => {
     node.record({ change: { kind: 'firewall', files: [{ path: 'firewall/102.fw', before: '', after: '' }] } });
     for (const stage of [0, 1]) await node.carryOut(stage);
     await node.pass(2);
-    assert.ok(node.kept.trial !== null && node.kernel.startsWith(OLD_RULES));
+    assert.ok(node.stored.trial !== null && node.kernel.startsWith(OLD_RULES));
     node.record({ stage: 2, outcome: { kind: 'confirmed', reason: '', by: 'root', atMs: 0 } });
     await node.pass(2);
-    assert.equal(node.kept.trial, null);
+    assert.equal(node.stored.trial, null);
     assert.ok(node.kernel.startsWith(OLD_RULES));
     assert.match(node.part.facts().firewall?.refusal?.reason ?? '', /opens SSH/);
   });

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { LocalGuest } from '../../agent/guests/guest-runner.ts';
-import { retold, START_MS } from '../../agent/guests/service/republish.ts';
+import { republished, START_MS } from '../../agent/guests/service/republish.ts';
 import { waitingForQuorum } from '../../agent/guests/start/waiting-words.ts';
 import { guestSteps } from '../../agent/guests/steps.ts';
-import type { ToldGuests } from '../../agent/guests/published-guests.ts';
+import type { PublishedGuests } from '../../agent/guests/published-guests.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 
 const local = (vmid: number, state: LocalGuest['state']) => ({ vmid, state, pid: null, kind: 'vm' }) as const;
@@ -14,7 +14,7 @@ void describe('guests run only where the tree has their file', () => {
   const seen = {
     isCurrent: true,
     self: 'pve1',
-    moving: new Set([104]),
+    migrating: new Set([104]),
     owners: new Map([
       [100, 'pve1'],
       [101, 'pve2'],
@@ -36,29 +36,36 @@ void describe('guests run only where the tree has their file', () => {
 
 void describe('the report of a node about its guests', () => {
   const nowMs = 1_000_000;
-  const present = { epoch: 8, own: new Set([100, 101, 102]), moving: new Set<number>(), starting: [102], nowMs };
-  const before = (guests: ToldGuests['guests']): ToldGuests => ({ format: 1, epoch: 7, guests });
+  const present = { epoch: 8, own: new Set([100, 101, 102]), migrating: new Set<number>(), starting: [102], nowMs };
+  const before = (guests: PublishedGuests['guests']): PublishedGuests => ({ format: 1, epoch: 7, guests });
   const running = (sinceMs: number) => ({ state: 'running', sinceMs }) as const;
 
   void test('guests that have ended are left out, and those that somebody has started are told', () => {
-    const told = retold(before({ 100: running(5), 101: running(5) }), {
+    const published = republished(before({ 100: running(5), 101: running(5) }), {
       ...present,
       local: [local(100, 'running'), local(102, 'paused')],
     });
-    assert.deepEqual(told, { format: 1, epoch: 8, starting: [102], guests: { 100: running(5), 102: running(nowMs) } });
+    assert.deepEqual(published, {
+      format: 1,
+      epoch: 8,
+      starting: [102],
+      guests: { 100: running(5), 102: running(nowMs) },
+    });
   });
 
   void test('a guest that is about to start is told before it runs', () => {
     const isTold = (sinceMs: number): boolean =>
-      100 in retold(before({ 100: running(sinceMs) }), { ...present, local: [] }).guests;
+      100 in republished(before({ 100: running(sinceMs) }), { ...present, local: [] }).guests;
     assert.ok(isTold(nowMs - START_MS + 1));
     assert.ok(!isTold(nowMs - START_MS));
   });
 
   void test('a failure is told until the guest runs or is gone', () => {
     const failed = before({ 100: { state: 'failed', sinceMs: 5 }, 109: { state: 'failed', sinceMs: 5 } });
-    assert.deepEqual(Object.keys(retold(failed, { ...present, local: [] }).guests), ['100']);
-    assert.deepEqual(retold(failed, { ...present, local: [local(100, 'running')] }).guests, { 100: running(nowMs) });
+    assert.deepEqual(Object.keys(republished(failed, { ...present, local: [] }).guests), ['100']);
+    assert.deepEqual(republished(failed, { ...present, local: [local(100, 'running')] }).guests, {
+      100: running(nowMs),
+    });
   });
 });
 

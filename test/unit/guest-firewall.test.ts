@@ -16,7 +16,7 @@ import type { LoadedGuests } from '../../agent/guests/firewall/guest-kernel.ts';
 import { holdEarlierFiles, holdNothing } from '../../agent/guests/firewall/held-files.ts';
 import { keepGoodTexts } from '../../agent/guests/firewall/last-good.ts';
 import type { GuestFile } from '../../agent/guests/guest-files.ts';
-import { tell } from '../../agent/guests/published-guests.ts';
+import { publishGuests } from '../../agent/guests/published-guests.ts';
 import { memoryNode } from './memory-node.ts';
 
 const ON = '[OPTIONS]\nenable: 1\n';
@@ -154,7 +154,10 @@ test('a file from before an upgrade is in force on no node until somebody change
 test('a fresh node holds no file back, and an upgrade none that another node follows', async () => {
   const { nodeOf, tree } = sharedTree();
   assert.match((await nodeOf('pve1', 'fresh')()).rules, /dport \{ 443/);
-  await tell(tree, 'pve1', (told) => ({ ...told, firewalls: { 100: { isOn: true, files: '', refusal: null } } }));
+  await publishGuests(tree, 'pve1', (told) => ({
+    ...told,
+    firewalls: { 100: { isOn: true, files: '', refusal: null } },
+  }));
   assert.match((await nodeOf('pve2', 'upgraded')()).rules, /dport \{ 443/);
 });
 

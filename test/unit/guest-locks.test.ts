@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { removeOldLocks, withLock, withoutLock } from '../../agent/guests/old-locks.ts';
-import { tell } from '../../agent/guests/published-guests.ts';
+import { publishGuests } from '../../agent/guests/published-guests.ts';
 import { processMark } from '../../agent/os/process-state.ts';
 import { memoryNode } from './memory-node.ts';
 
@@ -17,7 +17,7 @@ void test('a lock is removed when its process is gone', async () => {
   for (const vmid of [100, 101, 102]) node.tree?.set(file(vmid), locked);
   const gone = { vmid: 100, word: 'backup', process: '999999999 1' };
   const living = { vmid: 101, word: 'backup', process: processMark(process.pid) ?? '' };
-  for (const lock of [gone, { ...gone, vmid: 101 }, living]) await tell(tree, 'pve1', withLock(lock));
+  for (const lock of [gone, { ...gone, vmid: 101 }, living]) await publishGuests(tree, 'pve1', withLock(lock));
 
   await removeOldLocks({ log, node: 'pve1', tree });
   assert.deepEqual(
@@ -25,6 +25,6 @@ void test('a lock is removed when its process is gone', async () => {
     ['memory: 16\n', locked, locked],
   );
 
-  await tell(tree, 'pve1', withoutLock(living));
+  await publishGuests(tree, 'pve1', withoutLock(living));
   assert.match(node.tree?.get('ringmaster/guests/pve1.json') ?? '', /"locks":\[\]/);
 });

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../agent/guests/conf/storage-conf.ts';
-import { movingGuests, readJournal } from '../../agent/guests/migration/migration-journal.ts';
-import { lockMove } from '../../agent/guests/migration/migration-lock.ts';
+import { migratingGuests, readJournal } from '../../agent/guests/migration/migration-journal.ts';
+import { lockMigration } from '../../agent/guests/migration/migration-lock.ts';
 import { decide, openRecord, readRecord } from '../../agent/guests/migration/migration-record.ts';
-import { locked, planVolumes, released, type MoveRoute } from '../../agent/guests/migration/migration-volumes.ts';
+import { locked, planVolumes, released, type MigrationRoute } from '../../agent/guests/migration/migration-volumes.ts';
 import { jobProgress, Progress } from '../../agent/guests/migration/progress.ts';
 import { memoryNode } from './memory-node.ts';
 
@@ -19,9 +19,9 @@ after(() => rmSync(folder, { recursive: true, force: true }));
 const STORAGES = readStorages(
   ['dir: big', '  path /big', '  nodes pve2', 'nfs: nas', '  server 192.0.2.9', '  export /srv', ''].join('\n'),
 );
-const ROUTE: MoveRoute = { source: 'pve1', target: 'pve2', storage: null, isLive: true };
+const ROUTE: MigrationRoute = { source: 'pve1', target: 'pve2', storage: null, isLive: true };
 
-function plan(lines: readonly string[], route: Partial<MoveRoute> = {}, kind: 'vm' | 'container' = 'vm') {
+function plan(lines: readonly string[], route: Partial<MigrationRoute> = {}, kind: 'vm' | 'container' = 'vm') {
   const conf = readGuest(`${lines.join('\n')}\n`);
   return planVolumes({ conf, kind, vmid: 100 }, STORAGES, { ...ROUTE, ...route });
 }
@@ -125,7 +125,7 @@ test('a journal of format 1 is read whole; one of a newer agent is kept under an
   cpSync(join(import.meta.dirname, '../fixtures/formats/guest-moves-1'), folder, { recursive: true });
   const said: string[] = [];
   const ports = { journals: folder, log: (_: string, message: string) => void said.push(message) };
-  assert.deepEqual([...movingGuests(ports)], [100]);
+  assert.deepEqual([...migratingGuests(ports)], [100]);
   const journal = readJournal(ports, 100);
   assert.deepEqual(
     [journal?.role, journal?.partner, journal?.isWhole, journal?.disks],
@@ -135,16 +135,16 @@ test('a journal of format 1 is read whole; one of a newer agent is kept under an
   assert.equal(readJournal(ports, 100), null);
   assert.match(said.join(), /has format 2, and this agent reads format 1/);
   assert.ok(readdirSync(folder).some((name) => name.startsWith('100.json.newer-')));
-  assert.deepEqual([...movingGuests(ports)], []);
+  assert.deepEqual([...migratingGuests(ports)], []);
 });
 
 test('one process at a time acts for a move', async () => {
-  const unlock = await lockMove(folder, 100);
-  assert.equal(await lockMove(folder, 100), null);
-  const other = await lockMove(folder, 101);
+  const unlock = await lockMigration(folder, 100);
+  assert.equal(await lockMigration(folder, 100), null);
+  const other = await lockMigration(folder, 101);
   await Promise.all([unlock?.(), other?.()]);
   await (
-    await lockMove(folder, 100)
+    await lockMigration(folder, 100)
   )?.();
 });
 

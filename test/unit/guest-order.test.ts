@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import type { ToldGuests } from '../../agent/guests/published-guests.ts';
+import type { PublishedGuests } from '../../agent/guests/published-guests.ts';
 import { begunMs } from '../../agent/guests/service/start-at-boot.ts';
 import { ABSENT_MS, nextToStart, stopGroups, type BootGuest } from '../../agent/guests/start/start-order.ts';
 
@@ -88,11 +88,11 @@ void describe('the order of the start', () => {
 });
 
 void test('a guest that was stopped by a person does not hold up those of other nodes', () => {
-  const told = (more: Partial<ToldGuests>): ReadonlyMap<string, ToldGuests> =>
+  const published = (more: Partial<PublishedGuests>): ReadonlyMap<string, PublishedGuests> =>
     new Map([['pve1', { format: 1, epoch: 7, guests: {}, ...more }]]);
   const guest: BootGuest = { vmid: 100, node: 'pve1', startup: { order: 1, up: 30, down: null } };
   assert.equal(begunMs(new Map(), guest), null);
-  assert.equal(begunMs(told({ starting: [100] }), guest), null);
-  assert.equal(begunMs(told({ starting: [100], guests: { 100: { state: 'failed', sinceMs: 5 } } }), guest), 5);
-  assert.equal(begunMs(told({ starting: [] }), guest), -Infinity);
+  assert.equal(begunMs(published({ starting: [100] }), guest), null);
+  assert.equal(begunMs(published({ starting: [100], guests: { 100: { state: 'failed', sinceMs: 5 } } }), guest), 5);
+  assert.equal(begunMs(published({ starting: [] }), guest), -Infinity);
 });

@@ -39,13 +39,13 @@ test('a guest says what happens to it, and why it waits', () => {
   assert.equal(stateOf(off).label, 'Off');
   assert.equal(stateOf(off, null, true).label, 'Waits');
   assert.equal(stateOf({ ...off, onBoot: false }, null, true).label, 'Off');
-  const move = {
+  const migration = {
     state: 'running',
     clusterId: 'prod',
     steps: [{ queuedGuest: 102 }],
     guests: { doing: 'move', vmids: [101, 102] },
   } as const;
-  const operations = [move, { ...move, state: 'done', guests: { doing: 'start', vmids: [103] } }] as const;
+  const operations = [migration, { ...migration, state: 'done', guests: { doing: 'start', vmids: [103] } }] as const;
   const doing = doingNow(operations as unknown as readonly OperationView[], 'prod');
   assert.deepEqual(
     [...doing],

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HaRule } from '../../electron/host/api.ts';
 import { EMPTY_FORM, fencingOf } from '../../renderer/ha/fencing-form.ts';
-import { orderOf, resourceWords, ruleWords, titleOf, worstFirst } from '../../renderer/ha/ha-words.ts';
+import { removalOf, resourceWords, ruleWords, titleOf, worstFirst } from '../../renderer/ha/ha-words.ts';
 import { inventedGuest } from '../e2e/invented-guests.ts';
 import { inventedResource as resource } from '../e2e/invented-ha.ts';
 
@@ -40,11 +40,11 @@ test('guests have their own names, and only rules of ours can be taken back', ()
   const nameOf = (id: string): string => titles[all.findIndex((one) => one.id === id)] ?? id;
   const apart = rule('apart', ['vm-101', 'service-nginx']);
   assert.equal(ruleWords(apart, nameOf), 'web and nginx run on different nodes');
-  assert.deepEqual(orderOf(apart, all), { kind: 'apart', names: ['vm:101', 'service:nginx'] });
+  assert.deepEqual(removalOf(apart, all), { kind: 'apart', names: ['vm:101', 'service:nginx'] });
   const prefer = rule('prefer', ['vm-101'], ['pve2']);
   assert.equal(ruleWords(prefer, nameOf), 'web prefers pve2');
-  assert.deepEqual(orderOf(prefer, all), { kind: 'prefer', names: ['vm:101'], node: 'pve2' });
-  assert.equal(orderOf(rule('together', ['vm-101', 'ip']), all), null);
+  assert.deepEqual(removalOf(prefer, all), { kind: 'prefer', names: ['vm:101'], node: 'pve2' });
+  assert.equal(removalOf(rule('together', ['vm-101', 'ip']), all), null);
   assert.equal(ruleWords(rule('only', ['vm-101'], ['pve1']), nameOf), null);
 });
 

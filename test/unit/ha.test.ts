@@ -1,7 +1,7 @@
 /** Tests high availability: the missing parts, the plan, the fence devices, and when a guest may be taken over. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { HaOrder } from '../../agent/changes/ha/ha-requests.ts';
+import type { HaRequest } from '../../agent/changes/ha/ha-requests.ts';
 import { readNames } from '../../agent/changes/ha/names.ts';
 import type { HaNodeFacts } from '../../agent/changes/ha/node-part.ts';
 import { planFrom, type HaKnown } from '../../agent/changes/ha/plan.ts';
@@ -11,7 +11,7 @@ import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../agent/guests/conf/storage-conf.ts';
 import type { GuestFile } from '../../agent/guests/guest-files.ts';
-import { stopKept, type KeptPorts } from '../../agent/guests/ha/resource-actions.ts';
+import { stopHaGuest, type HaPorts } from '../../agent/guests/ha/resource-actions.ts';
 import { formerNodes, type TakeOverView } from '../../agent/guests/ha/take-over.ts';
 import { readConfiguration } from '../../agent/pacemaker/configuration.ts';
 import { prepareWatchdogs } from '../../agent/changes/ha/set-up-watchdogs.ts';
@@ -77,13 +77,13 @@ const known = (more: Partial<HaKnown> = {}): HaKnown => ({
   ...more,
 });
 
-const plan = (more: Partial<HaKnown>, names: readonly string[], fencing: HaOrder['fencing'] = null) => {
+const plan = (more: Partial<HaKnown>, names: readonly string[], fencing: HaRequest['fencing'] = null) => {
   const read = readNames(names);
   assert.ok(read.ok);
   const found = planFrom(known(more), read.value, { names, fencing });
   return { ...found, states: Object.fromEntries(found.checks.map(({ id, state }) => [id, state])) };
 };
-const DEVICES: HaOrder['fencing'] = { kind: 'agent', agent: 'fence_ipmilan', options: {}, nodeOptions: {} };
+const DEVICES: HaRequest['fencing'] = { kind: 'agent', agent: 'fence_ipmilan', options: {}, nodeOptions: {} };
 
 void test('names of guests and services', () => {
   assert.deepEqual(readNames(['100', 'ct:101', 'service:nginx.service']), {
@@ -234,7 +234,7 @@ void test('a guest is taken over only from a node that was reset', () => {
     self: 'pve2',
     vmid: 100,
     owner: 'pve1',
-    told: new Map([['pve1', running]]),
+    published: new Map([['pve1', running]]),
     present: new Set(['pve2', 'pve3']),
     pacemaker: {
       nodes: [{ name: 'pve1', state: 'offline' }],
@@ -249,7 +249,7 @@ void test('a guest is taken over only from a node that was reset', () => {
   assert.equal(formerNodes(view({ pacemaker: { fencing, nodes: [] } })).ok, false);
   assert.equal(formerNodes(view({ pacemaker: { fencing: { ...fencing, kind: 'none' }, nodes } })).ok, false);
   assert.equal(formerNodes(view({ present: new Set(NODES) })).ok, false, 'it still runs there');
-  assert.deepEqual(formerNodes(view({ present: new Set(NODES), told: new Map() })), { ok: true, value: [] });
+  assert.deepEqual(formerNodes(view({ present: new Set(NODES), published: new Map() })), { ok: true, value: [] });
 });
 
 void test('a guest that somebody ends at the same moment has stopped; one that runs on has not', async () => {
@@ -271,7 +271,7 @@ void test('a guest that somebody ends at the same moment has stopped; one that r
       deadlineMs: 60_000,
       tree: { list: () => Promise.reject(new Error('no quorum')), read: () => Promise.reject(new Error('no quorum')) },
     };
-    return stopKept(ports as unknown as KeptPorts, { kind: 'vm', vmid: 100 });
+    return stopHaGuest(ports as unknown as HaPorts, { kind: 'vm', vmid: 100 });
   };
   await stopped(true);
   await assert.rejects(stopped(false), /libvirt does not answer/);
@@ -299,8 +299,8 @@ const waiting = (seconds: string) =>
   );
 
 void test('the timeouts of the watchdogs follow from the witness, and from what the nodes have', () => {
-  const times = (more: Partial<HaKnown>, order: HaOrder['fencing'] = WATCHDOG): string => {
-    const { checks, isPossible, watchdogs } = plan({ nodes: withSbd(), ...more }, ['100'], order);
+  const times = (more: Partial<HaKnown>, request: HaRequest['fencing'] = WATCHDOG): string => {
+    const { checks, isPossible, watchdogs } = plan({ nodes: withSbd(), ...more }, ['100'], request);
     if (!isPossible) return checks.find(({ state }) => state === 'fail')?.detail ?? '';
     return `${watchdogs?.times.watchdogS} ${watchdogs?.times.waitS}`;
   };

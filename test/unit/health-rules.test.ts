@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { findingOfCheck } from '../../agent/health/check.ts';
 import { findingText } from '../../agent/health/finding.ts';
 import { fault } from '../../agent/health/node/fault.ts';
-import { troubleOf } from '../../agent/health/node/reported.ts';
+import { healthProblemOf } from '../../agent/health/node/reported.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { inventedSnapshot, type InventedCluster } from '../e2e/invented-clusters.ts';
 
@@ -37,7 +37,7 @@ test('a file that was never loaded is a finding, except while a change is under 
 test('the findings of a node arrive from an agent of any release', () => {
   const shown = (more: Partial<InventedCluster>): string[] => (view(more).members[0]?.findings ?? []).map(findingText);
   const findings = [fault('machine', 'disk-full', 'the disk of /var is full', 'make room there')];
-  const trouble = troubleOf(findings);
+  const trouble = healthProblemOf(findings);
   assert.deepEqual(shown({ report: { findings, trouble } }), ['The disk of /var is full. Make room there.']);
   assert.deepEqual(shown({ report: { trouble } }), ['The disk of /var is full: make room there.']);
   assert.deepEqual(shown({ withoutFiles: [1] }), ['/etc/pve does not work on pve1. It was killed by signal 9.']);

@@ -311,11 +311,11 @@ describe('the host, with nodes that it reaches over SSH', () => {
         ['pve2', 3, 3],
       ],
     );
-    const order = (version: number, baseDigest: string) =>
+    const request = (version: number, baseDigest: string) =>
       ({ text: conf(version), baseDigest, method: 'reload', confirmWithinMs: 60_000 }) as const;
     const plan = await page.call('planConf', 'lab:scripted', conf(4), opened.file.digest);
     assert.equal(plan.version, 4);
-    const { operation } = await page.call('applyConf', 'lab:scripted', order(4, plan.baseDigest));
+    const { operation } = await page.call('applyConf', 'lab:scripted', request(4, plan.baseDigest));
     const done = await page.operation(operation);
     assert.equal(done.state, 'done', done.error ?? '');
     const waiting = await page.until('it waits', ({ clusters }) => clusters.find(({ apply }) => apply !== null)?.apply);
@@ -324,7 +324,7 @@ describe('the host, with nodes that it reaches over SSH', () => {
     const left = waiting.remainingMs ?? 0;
     assert.ok(left > 50_000 && left <= 60_000, String(left));
 
-    const stale = await page.call('applyConf', 'lab:scripted', order(5, opened.file.digest));
+    const stale = await page.call('applyConf', 'lab:scripted', request(5, opened.file.digest));
     const refused = await page.operation(stale.operation);
     assert.equal(refused.state, 'failed');
     assert.equal(refused.error, 'It was changed meanwhile.');

@@ -4,15 +4,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
-import { Calm, CALM_AFTER_S } from '../../agent/os/idle.ts';
+import { Idle, IDLE_AFTER_S } from '../../agent/os/idle.ts';
 import { RegularJobs } from '../../agent/os/regularly.ts';
 
 function openNode(t: TestContext, { isSettled = true, hasFolder = true } = {}) {
   const jobs = new RegularJobs();
-  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-calm-'));
+  const folder = mkdtempSync(join(tmpdir(), 'ringmaster-idle-'));
   const woken = Promise.withResolvers<void>();
   const machine = { addresses: '192.0.2.1' };
-  const calm = new Calm({
+  const idle = new Idle({
     regularly: jobs.add,
     folders: () => [hasFolder ? folder : join(folder, 'missing')],
     addresses: () => machine.addresses,
@@ -20,10 +20,10 @@ function openNode(t: TestContext, { isSettled = true, hasFolder = true } = {}) {
     woken: woken.resolve,
   });
   let looks = 0;
-  const endLooks = calm.regularly(1_000, () => (looks += 1));
+  const endLooks = idle.regularly(1_000, () => (looks += 1));
   t.after(() => {
     endLooks();
-    calm.close();
+    idle.close();
     rmSync(folder, { recursive: true });
   });
   const looksIn = (seconds: number): number => {
@@ -31,15 +31,15 @@ function openNode(t: TestContext, { isSettled = true, hasFolder = true } = {}) {
     for (let second = 0; second < seconds; second += 1) jobs.tick();
     return looks;
   };
-  assert.equal(looksIn(CALM_AFTER_S + 2), CALM_AFTER_S + 2);
-  return { calm, folder, looksIn, machine, woken: woken.promise };
+  assert.equal(looksIn(IDLE_AFTER_S + 2), IDLE_AFTER_S + 2);
+  return { idle, folder, looksIn, machine, woken: woken.promise };
 }
 
 test('a calm node looks every ten seconds, and every second again when it is stirred', (t) => {
-  const { calm, looksIn } = openNode(t);
+  const { idle, looksIn } = openNode(t);
   assert.equal(looksIn(60), 6);
-  calm.stir();
-  assert.equal(looksIn(CALM_AFTER_S), CALM_AFTER_S);
+  idle.wake();
+  assert.equal(looksIn(IDLE_AFTER_S), IDLE_AFTER_S);
 });
 
 test('a file that another program writes stirs it', async (t) => {
@@ -51,12 +51,12 @@ test('a file that another program writes stirs it', async (t) => {
 });
 
 test('a new address stirs it within two seconds', (t) => {
-  const { calm, looksIn, machine } = openNode(t);
+  const { idle, looksIn, machine } = openNode(t);
   looksIn(10);
-  assert.equal(calm.isCalm, true);
+  assert.equal(idle.isIdle, true);
   machine.addresses = '192.0.2.2';
   looksIn(2);
-  assert.equal(calm.isCalm, false);
+  assert.equal(idle.isIdle, false);
 });
 
 test('a node without quorum, or with a change under way, never becomes calm', (t) => {

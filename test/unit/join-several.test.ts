@@ -141,8 +141,8 @@ describe('the votes of nodes that joined together', async () => {
 
   test('stay owed after other changes, and after one that was undone', () => {
     const other = ended({}, 'confirmed');
-    const undone = ended({ voteless: [3, 4] }, 'reverted');
-    assert.deepEqual(owedVotes([undone, other, join], conf)?.nodeIds, [2, 3, 4]);
+    const rolledBack = ended({ voteless: [3, 4] }, 'reverted');
+    assert.deepEqual(owedVotes([rolledBack, other, join], conf)?.nodeIds, [2, 3, 4]);
     assert.deepEqual(owedVotes([ended({ voteless: [3, 4] }, 'confirmed'), join], conf)?.nodeIds, [3, 4]);
   });
 

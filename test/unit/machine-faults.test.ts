@@ -9,7 +9,7 @@ import { nodeLayout } from '../../agent/os/layout.ts';
 import type { DiskFacts, MachineFacts } from '../../agent/health/node/facts.ts';
 import { fault } from '../../agent/health/node/fault.ts';
 import { nodeFindings } from '../../agent/health/node/machine.ts';
-import { troubleOf } from '../../agent/health/node/reported.ts';
+import { healthProblemOf } from '../../agent/health/node/reported.ts';
 import { machineFacts, nodeNameOf } from '../../agent/inspect/machine.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-machine-'));
@@ -75,14 +75,14 @@ test('a fault of the machine is a trouble of its own, and hides no other', () =>
   const disks = [{ folder: '/var', device: 1, freeBytes: 0, freeFiles: null, isReadOnly: false }];
   const facts = { ...FINE, disks, confDiagnostics: [{ rule: 'unresolvable', message: 'pve9 is unknown.' }] };
   const full = 'the disk of /var is full: make room there';
-  assert.equal(troubleOf(nodeFindings(null, FINE)), null);
-  assert.deepEqual(troubleOf(nodeFindings(null, facts)), {
+  assert.equal(healthProblemOf(nodeFindings(null, FINE)), null);
+  assert.deepEqual(healthProblemOf(nodeFindings(null, facts)), {
     part: 'machine',
     reason: `${full}. Also, in corosync.conf, pve9 is unknown: add it to /etc/hosts`,
     sinceMs: null,
   });
   const outage = { ...fault('engine', 'address-lost', 'no address'), sinceMs: 4 };
-  assert.deepEqual(troubleOf(nodeFindings(outage, facts)), {
+  assert.deepEqual(healthProblemOf(nodeFindings(outage, facts)), {
     part: 'engine',
     reason: `no address. Also, ${full}`,
     sinceMs: 4,

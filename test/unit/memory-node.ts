@@ -4,7 +4,7 @@ import { basename, dirname } from 'node:path';
 import type { ServiceName } from '../../agent/os/supervisor-control.ts';
 import type { Node } from '../../agent/node/node.ts';
 import type { Watcher } from '../../agent/procedure.ts';
-import { noteJoin, undoJoin, type JoinDisk, type JoinNote } from '../../agent/node/join-note.ts';
+import { noteJoin, rollBackJoin, type JoinDisk, type JoinNote } from '../../agent/node/join-note.ts';
 import { isOpen, readRollout, RECORD_FILE } from '../../agent/rollout/record.ts';
 import { modelOf } from '../../agent/node/conf-write.ts';
 import type { EngineStatus, MemberStatus } from '../../agent/engine/engine.ts';
@@ -218,7 +218,7 @@ export function memoryNode(hostname: string): MemoryNode {
         noteJoin: (id) =>
           noteJoin(joinDisk, node.ports.files, node.choice, { nodeId: id, deadlineWallMs: now, process: '1 1' }),
         endJoin: joinDisk.forget,
-        undoJoin: () => undoJoin(joinDisk, node.ports.files, node.ports.engine),
+        rollBackJoin: () => rollBackJoin(joinDisk, node.ports.files, node.ports.engine),
         setTreeAside: () => {
           call('set tree aside');
           const copy = `config.db.before-join-${now}`;

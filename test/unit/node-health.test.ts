@@ -10,7 +10,7 @@ import type { Greeting } from '../../agent/rollout/news/exchange.ts';
 import type { ProgramFacts } from '../../agent/health/node/facts.ts';
 import { fault } from '../../agent/health/node/fault.ts';
 import { outageOf, type Questions } from '../../agent/health/node/outage.ts';
-import { troubleOf } from '../../agent/health/node/reported.ts';
+import { healthProblemOf } from '../../agent/health/node/reported.ts';
 import { presentStatus } from '../../agent/inspect/present-status.ts';
 import { memoryNode } from './memory-node.ts';
 
@@ -60,7 +60,7 @@ async function said(change: Partial<ProgramFacts>, questions: Partial<Questions>
     ...change,
   };
   const outage = await outageOf(seen, { ...nothing, ...questions });
-  const trouble = troubleOf(outage === null ? [] : [outage]);
+  const trouble = healthProblemOf(outage === null ? [] : [outage]);
   return trouble === null ? null : `${trouble.part}: ${trouble.reason}`;
 }
 

@@ -117,8 +117,8 @@ describe(`in each of ${SEEDS} schedules`, () => {
     eachSeed(async (schedule, [one, two, three]) => {
       const { nodeId } = await schedule.run(add(one, 'a', 11));
       await schedule.run(schedule.sleep(1_000));
-      const undone = undoAddNode(three.ports, nodeId, stepWatcher());
-      const [ticket] = await schedule.run(Promise.all([add(two, 'b', 12), undone]));
+      const rolledBack = undoAddNode(three.ports, nodeId, stepWatcher());
+      const [ticket] = await schedule.run(Promise.all([add(two, 'b', 12), rolledBack]));
       await schedule.run(schedule.sleep(1_000));
       checkTickets(one.conf, [fulfilled(ticket)], ['b']);
       assert.deepEqual(

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { HostView, OperationView } from '../../electron/host/api.ts';
-import { mendsOf } from '../../renderer/operation/remedies.ts';
+import { remediesOf } from '../../renderer/operation/remedies.ts';
 import { shownSteps } from '../../renderer/operation/steps.ts';
 
 type Step = OperationView['steps'][number];
@@ -43,9 +43,9 @@ describe('an operation in the drawer', () => {
 
   test('a failure leads to its cause, and to the host on which it happened', () => {
     const operation = failed([step('write', 'failed', { cause: { code: 'conf', line: 14 } })]);
-    const mends = mendsOf(operation, [host('h1', { kind: 'connected' }), host('h2', { kind: 'connected' })]);
+    const remedies = remediesOf(operation, [host('h1', { kind: 'connected' }), host('h2', { kind: 'connected' })]);
     assert.deepEqual(
-      mends.map(({ to }) => [to.screen, to.rest]),
+      remedies.map(({ to }) => [to.screen, to.rest]),
       [
         ['configuration', '14'],
         ['events', ''],
@@ -56,7 +56,7 @@ describe('an operation in the drawer', () => {
   test('when the host was lost meanwhile, a failure leads to its connection', () => {
     const lost = host('h1', { kind: 'unreachable', reason: 'no answer', sinceMs: 0 });
     assert.deepEqual(
-      mendsOf(failed([step('engine', 'failed')]), [lost]).map(({ to }) => [to.screen, to.rest]),
+      remediesOf(failed([step('engine', 'failed')]), [lost]).map(({ to }) => [to.screen, to.rest]),
       [['hosts', 'h1']],
     );
   });

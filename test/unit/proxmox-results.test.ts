@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { spread } from '../../agent/may-stop/spread.ts';
 import { askMembers, type Member } from '../../electron/host/inspect/ask-members.ts';
-import { readResources, type ProxmoxOrder } from '../../electron/host/drivers/adopted/proxmox/guests.ts';
+import { readResources, type ProxmoxRequest } from '../../electron/host/drivers/adopted/proxmox/guests.ts';
 import { proxmoxBegins, proxmoxEnds } from '../../electron/host/drivers/adopted/proxmox/standby-progress.ts';
 import { queued, SEEN, untilSeen, type Clock, type Progress } from '../../electron/host/drivers/adopted/until-seen.ts';
 import { progressOf, taskError, whyRefused } from '../../electron/host/drivers/adopted/proxmox/guest-progress.ts';
-import { pauseProgress } from '../../electron/host/drivers/adopted/maintenance-mode.ts';
+import { maintenanceModeProgress } from '../../electron/host/drivers/adopted/maintenance-mode.ts';
 import { readState, type ProxmoxState } from '../../electron/host/drivers/adopted/proxmox/state.ts';
 import { proxmoxHaView } from '../../electron/host/drivers/adopted/proxmox/ha-view.ts';
 import { limitsOf } from '../../electron/host/drivers/adopted/proxmox/migration-limits.ts';
@@ -15,7 +15,7 @@ import { stateOf } from '../../renderer/guests/guest-facts.ts';
 import { resourceWords, ruleWords } from '../../renderer/ha/ha-words.ts';
 import { listedGuest, stateAt, statesOf, type Play } from './recorded-proxmox.ts';
 
-const TO_PVE2: ProxmoxOrder = { kind: 'move', target: 'pve2' };
+const TO_PVE2: ProxmoxRequest = { kind: 'move', target: 'pve2' };
 const guestIn = ({ guests }: ProxmoxState, vmid?: number) =>
   guests.find((one) => vmid === undefined || one.vmid === vmid) ?? assert.fail('no such guest');
 
@@ -29,8 +29,8 @@ function course(states: readonly ProxmoxState[], progress: (state: ProxmoxState)
   }
   return kinds.join(' ');
 }
-const courseOf = (play: Play, order: ProxmoxOrder): string =>
-  course(statesOf(play), progressOf(guestIn(stateAt(play, 0)), order));
+const courseOf = (play: Play, request: ProxmoxRequest): string =>
+  course(statesOf(play), progressOf(guestIn(stateAt(play, 0)), request));
 
 test('an order for a guest of HA is queued, and ends in the round that shows its result', () => {
   assert.equal(courseOf('start', { kind: 'start' }), 'queued queued working working seen');
@@ -51,8 +51,8 @@ test('a guest without HA is done when the list shows it, and not by the old word
   const [off, on] = [listed('pve1', 'stopped'), listed('pve1', 'running')];
   const started = [off, listed('pve1', 'running', ['pve1']), listed('pve1', 'io-error'), on];
   assert.equal(course(started, progressOf(guestIn(off), { kind: 'start' })), 'working working working seen');
-  const moved = [on, listed('pve2', 'stopped'), listed('pve2', 'running')];
-  assert.equal(course(moved, progressOf(guestIn(on), TO_PVE2)), 'working working seen');
+  const migrated = [on, listed('pve2', 'stopped'), listed('pve2', 'running')];
+  assert.equal(course(migrated, progressOf(guestIn(on), TO_PVE2)), 'working working seen');
 });
 
 test('the error of the newest task of the guest is the reason', () => {
@@ -112,7 +112,7 @@ const labels = (state: ProxmoxState): string => {
 test('paused HA leaves its nodes alone, and a frozen guest is as the list of guests says', () => {
   assert.equal(labels(stateAt('pause', 4)), 'maintenance, maintenance, maintenance, Running, Needs you, Off');
   const resumed = statesOf('pause').slice(4);
-  const progress = (state: ProxmoxState): Progress => pauseProgress(proxmoxHaView(state), false);
+  const progress = (state: ProxmoxState): Progress => maintenanceModeProgress(proxmoxHaView(state), false);
   assert.equal(course(resumed, progress), 'queued queued queued queued seen');
   assert.equal(labels(stateAt('start', 1)), 'online, online, online, Queued');
 });

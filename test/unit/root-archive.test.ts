@@ -11,9 +11,16 @@ test('a file that grows while it is read does not make the backup fail', async (
   try {
     // The file is larger than the pipe, so that tar still reads it when its first part arrives.
     writeFileSync(join(root, 'log'), Buffer.alloc(4 * 1024 * 1024, 'x'));
-    const order = { about: new Map<string, string>(), root, included: [], excluded: [], idMap: [], excludedPaths: [] };
+    const request = {
+      about: new Map<string, string>(),
+      root,
+      included: [],
+      excluded: [],
+      idMap: [],
+      excludedPaths: [],
+    };
     let bytes = 0;
-    for await (const part of packRoot(order, new AbortController().signal)) {
+    for await (const part of packRoot(request, new AbortController().signal)) {
       if (bytes === 0) appendFileSync(join(root, 'log'), 'one more line\n');
       bytes += part.length;
     }

@@ -17,8 +17,8 @@ import { restartRisk, type Ring } from '../../agent/pacemaker/fencing/quorum-ris
 import { readSbd, secondsOf, type Sbd } from '../../agent/pacemaker/fencing/sbd.ts';
 import {
   isRefusedForSbd,
-  judgeProxmoxReset,
-  judgeSelfReset,
+  judgeProxmoxFencing,
+  judgeSelfFencing,
   whyNotBeside,
   whyRollbackTooLate,
 } from '../../agent/pacemaker/fencing/self-fencing.ts';
@@ -66,7 +66,7 @@ function said(
     { node: 'pve1', sbd: own && { ...own, timeoutS: 90 } },
     { node: 'pve2', sbd: own },
   ];
-  const { refusal, warnings } = judgeSelfReset(
+  const { refusal, warnings } = judgeSelfFencing(
     ringOf(before, away),
     { before, after, restarts },
     { keeper: 'agent', nodes },
@@ -149,7 +149,7 @@ void test('a longer token must end before the watchdog', () => {
   assert.equal(said(totem(THREE, 'token', '20000'), totem(THREE, 'token', '19000'), LONG), 'safe');
   assert.match(said(THREE, confOf(4), sbd()), /^warning: After a failure/);
   const onProxmox = (token: string) =>
-    judgeProxmoxReset(ringOf(THREE), { before: THREE, after: totem(THREE, 'token', token), restarts: false }).refusal;
+    judgeProxmoxFencing(ringOf(THREE), { before: THREE, after: totem(THREE, 'token', token), restarts: false }).refusal;
   assert.equal(onProxmox('10000'), null);
   assert.match(onProxmox('30000') ?? '', /68 s.*after 60 s/);
 });
@@ -208,7 +208,7 @@ void test('while HA of Proxmox VE is armed, a trial must be rolled back before t
   assert.equal(apply(slow, 'token_warning'), null);
   assert.match(apply(slow, 'max_messages') ?? '', /Pause HA first/);
   const join = (before: string, after: string) =>
-    judgeProxmoxReset(ringOf(before), { before, after, restarts: false }).refusal;
+    judgeProxmoxFencing(ringOf(before), { before, after, restarts: false }).refusal;
   assert.match(join(ONE, TWO) ?? '', /2 votes are needed.*Pause HA first/);
   assert.equal(join(TWO, THREE), null);
 });

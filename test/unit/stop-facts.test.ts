@@ -6,7 +6,7 @@ import { newConf } from '../../agent/conf/index.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../agent/guests/conf/storage-conf.ts';
 import { ownStorages } from '../../agent/guests/own-storages.ts';
-import { tell } from '../../agent/guests/published-guests.ts';
+import { publishGuests } from '../../agent/guests/published-guests.ts';
 import { answerText, mayStop } from '../../agent/may-stop/may-stop.ts';
 import { memoryNode } from './memory-node.ts';
 
@@ -36,7 +36,10 @@ test('the answer follows from the files of the tree', async () => {
     ['.rrd', measured('pve1', 3) + measured('pve2', 1) + measured('pve3', 6)],
   ]);
   const running = { state: 'running' as const, sinceMs: 1 };
-  await tell(node.ports.tree, 'pve2', (told) => ({ ...told, guests: { 101: running, 102: running } }));
+  await publishGuests(node.ports.tree, 'pve2', (published) => ({
+    ...published,
+    guests: { 101: running, 102: running },
+  }));
 
   const say = async (): Promise<string> => {
     const status = node.ports.engine.status() ?? assert.fail('the node is in no cluster');

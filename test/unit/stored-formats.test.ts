@@ -7,9 +7,9 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
 import { after, describe, test } from 'node:test';
-import { keptFirewall } from '../../agent/changes/firewall/stored-rules.ts';
+import { storedFirewall } from '../../agent/changes/firewall/stored-rules.ts';
 import { readJobMemory } from '../../agent/changes/guests/scheduled-backups.ts';
-import { toldBy } from '../../agent/guests/published-guests.ts';
+import { publishedBy } from '../../agent/guests/published-guests.ts';
 import { readGuestsNote } from '../../agent/os/guests-note.ts';
 import { Store } from '../../agent/pmxcfs/store/store.ts';
 import { readConfRecord } from '../../agent/node/conf-record.ts';
@@ -136,7 +136,7 @@ describe('the guests of a node, format 1', () => {
 
   test('are told to the other nodes', async () => {
     const read = async (path: string): Promise<string> => readFileSync(join(home, basename(path)), 'base64');
-    const { epoch, guests, locks, starting } = await toldBy({ read }, 'pve1');
+    const { epoch, guests, locks, starting } = await publishedBy({ read }, 'pve1');
     assert.deepEqual([epoch, starting, locks?.length], [2024015124204, [102], 1]);
     assert.deepEqual(
       Object.entries(guests).map(([vmid, { detail, state }]) => [vmid, state, detail]),
@@ -149,7 +149,7 @@ describe('the guests of a node, format 1', () => {
 });
 
 test('a node has the firewall of format 1, and who was logged in', () => {
-  const { loggedIn, refused, sinceMs, texts } = keptFirewall({ home: copied('firewall-1') });
+  const { loggedIn, refused, sinceMs, texts } = storedFirewall({ home: copied('firewall-1') });
   assert.equal(texts.cluster, '[OPTIONS]\nenable: 1\n[RULES]\nIN SSH(ACCEPT)\n');
   assert.deepEqual([loggedIn, refused, sinceMs], [[{ from: '192.0.2.7', leftS: 3600 }], null, 1798120000000]);
 });

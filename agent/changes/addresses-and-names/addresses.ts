@@ -33,7 +33,7 @@ import { namesOf, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known }
 /** Addresses by the name or the id of a node. */
 type Addresses = Readonly<Record<string, string>>;
 
-export type AddressOrder =
+export type AddressRequest =
   /** `priority`: of the links that work, passive mode takes the one with the highest; null for the default. */
   | {
       readonly kind: 'add-link';
@@ -56,7 +56,7 @@ interface Between {
 }
 
 export interface AddressPlan extends ChangePlan {
-  readonly kind: AddressOrder['kind'];
+  readonly kind: AddressRequest['kind'];
   readonly link: number;
   readonly nodes: readonly {
     readonly nodeId: number;
@@ -76,14 +76,14 @@ const STEADY_AGAIN_MS = 1_000;
 const PROOF_MS = 25_000;
 
 /** The plan, or why it cannot be done. */
-export function planAddresses(known: Known, order: AddressOrder): Result<AddressPlan, string> {
+export function planAddresses(known: Known, request: AddressRequest): Result<AddressPlan, string> {
   const { present, status } = known;
-  const refusal = whyNotNow(known, order) ?? whyOtherAgents(known) ?? whyNoReload(known);
+  const refusal = whyNotNow(known, request) ?? whyOtherAgents(known) ?? whyNoReload(known);
   if (refusal !== null) return err(refusal);
   const { nodelist } = model(parse(present));
-  const wanted = order.kind === 'remove-link' ? ok(new Map<number, string>()) : addressesOf(known, order.addresses);
+  const wanted = request.kind === 'remove-link' ? ok(new Map<number, string>()) : addressesOf(known, request.addresses);
   if (!wanted.ok) return wanted;
-  const made = pathTo(present, status, order, wanted.value);
+  const made = pathTo(present, status, request, wanted.value);
   if (!made.ok) return made;
   const { after, between, last } = made.value;
   const dialect = status.engine === 'corosync' ? 'corosync3' : 'ringmaster';
@@ -95,21 +95,21 @@ export function planAddresses(known: Known, order: AddressOrder): Result<Address
   if (changes.length === 0) return err('it changes nothing: the nodes have these addresses already');
   const next = model(parse(after)).nodelist;
   const addressIn = (nodes: readonly ConfNode[], id: number): string | null =>
-    nodes.find(({ nodeId }) => nodeId === id)?.addresses.find(({ link }) => link === order.link)?.address ?? null;
+    nodes.find(({ nodeId }) => nodeId === id)?.addresses.find(({ link }) => link === request.link)?.address ?? null;
   const nodes = nodelist.flatMap(({ nodeId, name }) => {
     if (nodeId === null) return [];
     const [was, is] = [addressIn(nodelist, nodeId), addressIn(next, nodeId)];
     return [{ nodeId, name: name ?? `node ${nodeId}`, before: was, after: is }];
   });
   return ok({
-    kind: order.kind,
-    link: order.link,
+    kind: request.kind,
+    link: request.link,
     nodes,
     ...numbered(known, { between: between.map(({ text }) => text), after }),
     method: 'reload',
-    sentences: [...changes, WORDS[order.kind]],
-    done: doneWords(order, nodes),
-    stages: stagesOf(between, status.engine, order.kind),
+    sentences: [...changes, WORDS[request.kind]],
+    done: doneWords(request, nodes),
+    stages: stagesOf(between, status.engine, request.kind),
     steps: [
       { id: 'check', title: 'Ask every node whether the addresses are its own', command: 'ip address' },
       ...between.map(({ title, command }, index) => ({ id: `between-${index}`, title, command })),
@@ -119,7 +119,7 @@ export function planAddresses(known: Known, order: AddressOrder): Result<Address
   });
 }
 
-function doneWords({ kind, link }: AddressOrder, nodes: AddressPlan['nodes']): string {
+function doneWords({ kind, link }: AddressRequest, nodes: AddressPlan['nodes']): string {
   if (kind === 'add-link') return `Every node answers on link ${link}.`;
   if (kind === 'remove-link') return `Link ${link} is removed.`;
   const changed = nodes.filter(({ after, before }) => after !== before);
@@ -127,7 +127,7 @@ function doneWords({ kind, link }: AddressOrder, nodes: AddressPlan['nodes']): s
 }
 
 /** Two stages for each file, and a proof where new addresses come into use. */
-function stagesOf(between: readonly Between[], engine: EngineKind, kind: AddressOrder['kind']): Stage[] {
+function stagesOf(between: readonly Between[], engine: EngineKind, kind: AddressRequest['kind']): Stage[] {
   const [check, install, load] = confStages(engine, 'reload') as [Stage, Stage, Stage];
   const proof = (steadyMs: number): Partial<Stage> => ({ steadyMs, withinMs: PROOF_MS });
   const on = between.flatMap(({ isProof }, index): Stage[] => {
@@ -143,14 +143,14 @@ function stagesOf(between: readonly Between[], engine: EngineKind, kind: Address
   return [check, ...on, { ...install, ...way }, { ...load, ...way, ...steady }];
 }
 
-const WORDS: Readonly<Record<AddressOrder['kind'], string>> = {
+const WORDS: Readonly<Record<AddressRequest['kind'], string>> = {
   'add-link': 'If a node does not answer on the new link, the link is removed again everywhere. Nothing restarts.',
   'remove-link': 'The other links carry the ring. Nothing restarts.',
   readdress:
     'The old addresses stay in use until every node has met every other at the new ones. Nothing restarts, and quorum holds.',
 };
 
-function whyNotNow({ status }: Known, { kind }: AddressOrder): string | null {
+function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
   const away = status.members.filter(({ state }) => state !== 'member');
   // A node that was away returns on a link that stays, and gets the new file there.
   if (away.length > 0 && kind !== 'remove-link') {
@@ -214,20 +214,20 @@ interface Path {
 function pathTo(
   present: string,
   { engine }: EngineStatus,
-  order: AddressOrder,
+  request: AddressRequest,
   addresses: ReadonlyMap<number, string>,
 ): Result<Path, string> {
-  const { link } = order;
+  const { link } = request;
   const words = wordsOf(present, addresses);
-  if (order.kind === 'add-link') {
+  if (request.kind === 'add-link') {
     const added = withRingMode(addLink(present, link, addresses));
     if (!added.ok) return added;
-    const priority = order.priority === null ? {} : { knet_link_priority: String(order.priority) };
-    const after = order.priority === null ? added.value : addInterface(added.value, link, priority);
+    const priority = request.priority === null ? {} : { knet_link_priority: String(request.priority) };
+    const after = request.priority === null ? added.value : addInterface(added.value, link, priority);
     const title = `Use link ${link}, until every node has met every other there`;
     return ok({ after, between: [], last: { title, command: engineCommand(engine, 'reload') } });
   }
-  if (order.kind === 'remove-link') {
+  if (request.kind === 'remove-link') {
     const after = withRingMode(removeLink(present, link));
     const last = { title: `Leave link ${link}`, command: engineCommand(engine, 'reload') };
     return after.ok ? ok({ after: after.value, between: [], last }) : after;

@@ -12,13 +12,13 @@ import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
 import type { Rollout } from '../../rollout/record.ts';
 import { newRollout, runRollout, type Begun } from '../../rollout/run-rollout.ts';
 import { allFacts } from '../../rollout/store.ts';
-import { planAddresses, type AddressOrder, type AddressPlan } from './addresses.ts';
+import { planAddresses, type AddressRequest, type AddressPlan } from './addresses.ts';
 import type { ChangePlan, Known } from './change-plan.ts';
-import { planNames, type NameOrder, type NamePlan } from './names.ts';
+import { planNames, type NameRequest, type NamePlan } from './names.ts';
 import { filesBelow, filesWith } from './node-folder.ts';
-import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
+import { refuseSelfFencing } from '../../pacemaker/fencing/own-sbd.ts';
 
-export type LiveOrder = AddressOrder | NameOrder;
+export type LiveRequest = AddressRequest | NameRequest;
 export type LivePlan = AddressPlan | NamePlan;
 
 /** Reads from the cluster all that a plan needs to know. Rejects when nothing could be changed now. */
@@ -32,29 +32,29 @@ export async function knownOf(node: Node): Promise<Known> {
 }
 
 /** Rejects with a sentence that says why it cannot be done. Changes nothing. */
-export async function planLiveChange(node: Node, order: LiveOrder): Promise<LivePlan> {
+export async function planLiveChange(node: Node, request: LiveRequest): Promise<LivePlan> {
   const known = await knownOf(node);
   const plan =
-    order.kind === 'rename-node' || order.kind === 'rename-cluster'
-      ? await planNewName(node, known, order)
-      : planAddresses(known, order);
+    request.kind === 'rename-node' || request.kind === 'rename-cluster'
+      ? await planNewName(node, known, request)
+      : planAddresses(known, request);
   if (!plan.ok) throw new Error(plan.error);
   const { after, before, method } = plan.value;
-  await refuseSelfReset(known.status, { before, after, restarts: method !== 'reload' });
+  await refuseSelfFencing(known.status, { before, after, restarts: method !== 'reload' });
   return plan.value;
 }
 
-async function planNewName({ tree }: Node, known: Known, order: NameOrder): Promise<ReturnType<typeof planNames>> {
-  if (order.kind === 'rename-cluster') return planNames({ ...known, filesOf: () => [], mentions: () => [] }, order);
-  const { from, to } = order;
+async function planNewName({ tree }: Node, known: Known, request: NameRequest): Promise<ReturnType<typeof planNames>> {
+  if (request.kind === 'rename-cluster') return planNames({ ...known, filesOf: () => [], mentions: () => [] }, request);
+  const { from, to } = request;
   const [own, others] = [await filesBelow(tree, `nodes/${from}`), await filesBelow(tree, `nodes/${to}`)];
   if (/[^A-Za-z0-9.-]/.test(from)) return err(`no node of the cluster is named ${from}`);
   const mentions = await filesWith(tree, from);
-  return planNames({ ...known, filesOf: (node) => (node === to ? others : own), mentions: () => mentions }, order);
+  return planNames({ ...known, filesOf: (node) => (node === to ? others : own), mentions: () => mentions }, request);
 }
 
 /** Names the change in the log of tasks. */
-const ASKED: Readonly<Record<LiveOrder['kind'], string>> = {
+const ASKED: Readonly<Record<LiveRequest['kind'], string>> = {
   'add-link': 'Add a link',
   'remove-link': 'Remove a link',
   readdress: 'Change addresses',
@@ -68,12 +68,12 @@ const ASKED: Readonly<Record<LiveOrder['kind'], string>> = {
  */
 export async function changeLive(
   self: Node,
-  { order, author }: { readonly order: LiveOrder; readonly author: string },
+  { order: request, author }: { readonly order: LiveRequest; readonly author: string },
   watcher: Watcher,
 ): Promise<LivePlan> {
   // The steps that a person sees are those of the plan.
-  const plan = await planLiveChange(self, order);
-  const asked = ASKED[order.kind];
+  const plan = await planLiveChange(self, request);
+  const asked = ASKED[request.kind];
   const begin = {
     id: 'begin',
     title: `Check that the cluster can ${asked.charAt(0).toLowerCase()}${asked.slice(1)}`,

@@ -10,12 +10,12 @@ import { checkClusterName, checkNodeName } from '../../conf/valid-names.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { namesOf, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 
-export type NameOrder =
+export type NameRequest =
   | { readonly kind: 'rename-node'; readonly from: string; readonly to: string }
   | { readonly kind: 'rename-cluster'; readonly to: string };
 
 export interface NamePlan extends ChangePlan {
-  readonly kind: NameOrder['kind'];
+  readonly kind: NameRequest['kind'];
   readonly from: string;
   readonly to: string;
 }
@@ -31,12 +31,12 @@ export interface KnownFiles {
 /** Time for a node to rename its host and restart pmxcfs. Milliseconds. */
 const RENAME_MS = 60_000;
 
-export const planNames = (known: Known & KnownFiles, order: NameOrder): Result<NamePlan, string> =>
-  order.kind === 'rename-node' ? planNode(known, order) : planCluster(known, order);
+export const planNames = (known: Known & KnownFiles, request: NameRequest): Result<NamePlan, string> =>
+  request.kind === 'rename-node' ? planNode(known, request) : planCluster(known, request);
 
 function planNode(
   known: Known & KnownFiles,
-  { from, to }: Extract<NameOrder, { kind: 'rename-node' }>,
+  { from, to }: Extract<NameRequest, { kind: 'rename-node' }>,
 ): Result<NamePlan, string> {
   const { filesOf, mentions, present, status } = known;
   const { nodelist } = model(parse(present));
@@ -94,7 +94,7 @@ function planNode(
   });
 }
 
-function planCluster(known: Known, { to }: Extract<NameOrder, { kind: 'rename-cluster' }>): Result<NamePlan, string> {
+function planCluster(known: Known, { to }: Extract<NameRequest, { kind: 'rename-cluster' }>): Result<NamePlan, string> {
   const { present, status } = known;
   const valid = checkClusterName(to);
   if (!valid.ok) return valid;

@@ -44,7 +44,7 @@ export class Renaming {
     return null;
   }
 
-  undo({ rename }: ConfChange): void {
+  rollBack({ rename }: ConfChange): void {
     const { host, self } = this.#ports;
     if (rename?.nodeId !== self.nodeId || this.#isEnding) return;
     host.changeBack(rename.from, rename.to);

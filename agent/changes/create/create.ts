@@ -78,7 +78,7 @@ export const createCluster = (node: Node, request: CreateRequest, watcher: Watch
 async function create(node: Node, request: CreateRequest, watcher: Watcher): Promise<void> {
   refuseForeign(node);
   const procedure = new Procedure(stepsOf(node, request.engine), watcher);
-  const undo: Undo = { stopped: [], local: [] };
+  const rollback: RollbackSteps = { stopped: [], local: [] };
   try {
     const text = await procedure.step('check', (say) => check(node, request, say));
     // An installed package stays when the rest fails: other software may need it by now.
@@ -88,7 +88,7 @@ async function create(node: Node, request: CreateRequest, watcher: Watcher): Pro
     await procedure.step('key', (say) => {
       if (node.files.readAuthkey() !== null) return say(`keeping the key in ${node.paths.authkey}`);
       node.files.writeAuthkey(node.newAuthkey());
-      undo.stopped.push(() => node.files.removeAuthkey());
+      rollback.stopped.push(() => node.files.removeAuthkey());
       return say(`wrote ${node.paths.authkey}, mode 0400`);
     });
     await procedure.step('tree', async (say) => {
@@ -97,14 +97,14 @@ async function create(node: Node, request: CreateRequest, watcher: Watcher): Pro
       await removeAll(node.tree, FOLDER);
       const before = await readTreeConf(node);
       await replaceTreeConf(node, before, text, say);
-      undo.local.push(async () => {
+      rollback.local.push(async () => {
         const [ours, old] = [{ path: TREE_CONF, contents: toBase64(text) }, before === null ? null : toBase64(before)];
         await node.tree.changeIf([ours], { path: TREE_CONF, contents: old });
       });
     });
     await procedure.step('conf', (say) => {
       const choiceBefore = node.engine.choice();
-      undo.stopped.push(async () => {
+      rollback.stopped.push(async () => {
         node.files.removeConf();
         node.engine.choose(choiceBefore);
         await node.services.engineAtBoot();
@@ -114,13 +114,13 @@ async function create(node: Node, request: CreateRequest, watcher: Watcher): Pro
       for (const line of text.trimEnd().split('\n')) say(line);
     });
     await procedure.step('engine', async (say) => {
-      undo.stopped.push(() => node.services.stop('engine'));
+      rollback.stopped.push(() => node.services.stop('engine'));
       await node.services.restart('engine');
       await node.services.engineAtBoot();
       say('started');
     });
     await procedure.step('pmxcfs', async (say) => {
-      undo.stopped.push(() => node.services.stop('pmxcfs'));
+      rollback.stopped.push(() => node.services.stop('pmxcfs'));
       await node.services.restart('pmxcfs');
       say('restarted');
     });
@@ -129,7 +129,7 @@ async function create(node: Node, request: CreateRequest, watcher: Watcher): Pro
     node.log('notice', `the cluster ${request.clusterName} was created on ${node.hostname}`);
   } catch (error) {
     procedure.end();
-    if (undo.stopped.length + undo.local.length > 0) await putBack(node, procedure, undo);
+    if (rollback.stopped.length + rollback.local.length > 0) await putBack(node, procedure, rollback);
     node.log('error', `creating the cluster ${request.clusterName} failed: ${messageOf(error)}`);
     throw error;
   }
@@ -262,21 +262,21 @@ async function waitForQuorum(node: Node, signal: AbortSignal, text: string, say:
 /**
  * Undoes the steps: first those in `stopped`, while the services are stopped, then those in `local`, which need the local tree.
  */
-interface Undo {
+interface RollbackSteps {
   readonly stopped: (() => Promise<void> | void)[];
   readonly local: (() => Promise<void>)[];
 }
 
-async function putBack(node: Node, procedure: Procedure, undo: Undo): Promise<void> {
+async function putBack(node: Node, procedure: Procedure, rollback: RollbackSteps): Promise<void> {
   await procedure
-    .undo({ id: 'undo', title: 'Put everything back as it was', command: null }, async (say) => {
+    .rollBack({ id: 'undo', title: 'Put everything back as it was', command: null }, async (say) => {
       // In reverse order, so that pmxcfs stops before the engine, and both before their files are removed.
-      for (const back of undo.stopped.toReversed()) await back();
+      for (const back of rollback.stopped.toReversed()) await back();
       await node.services.start('pmxcfs');
-      if (undo.local.length > 0) {
+      if (rollback.local.length > 0) {
         const never = new AbortController().signal;
         await waitFor(node, never, LOCAL_TREE_DEADLINE_MS, 'pmxcfs did not answer', localTree(node));
-        for (const back of undo.local) await back();
+        for (const back of rollback.local) await back();
       }
       say('this node is in no cluster, as before');
     })

@@ -6,7 +6,7 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
 import { readTreeConf, TREE_CONF } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
-import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
+import { refuseSelfFencing } from '../../pacemaker/fencing/own-sbd.ts';
 import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import { steered } from '../../rollout/decide.ts';
@@ -22,7 +22,7 @@ import {
   type Stage,
 } from '../../rollout/record.ts';
 import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
-import { newRollout, requestUndo, runRollout, untilUndone } from '../../rollout/run-rollout.ts';
+import { newRollout, requestRollback, runRollout, untilRolledBack } from '../../rollout/run-rollout.ts';
 import {
   allFacts,
   changeRecord,
@@ -112,7 +112,7 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const plan = planApply({ status, present, running, facts, history, digest: node.digest }, wanted);
   if (!plan.ok) throw new Error(plan.error);
   const { method, text: after, warnings } = plan.value;
-  const more = await refuseSelfReset(status, { before: running, after, restarts: method !== 'reload' });
+  const more = await refuseSelfFencing(status, { before: running, after, restarts: method !== 'reload' });
   return { ...plan.value, warnings: [...warnings, ...more] };
 }
 
@@ -140,8 +140,8 @@ export async function changeableConf(node: Node): Promise<{ status: EngineStatus
  * Carries the plan out. Resolves when every node in the ring runs the file; from then on it waits for its confirmation, on
  * every node by that node's own clock. Rejects with what went wrong; the nodes are then back at the old file.
  */
-export async function startApply(self: Node, order: ApplyRequest, watcher: Watcher): Promise<ApplyPlan> {
-  const { author, baseDigest, confirmWithinMs, method, text } = order;
+export async function startApply(self: Node, request: ApplyRequest, watcher: Watcher): Promise<ApplyPlan> {
+  const { author, baseDigest, confirmWithinMs, method, text } = request;
   const plan = await planConf(self, { text, baseDigest, editedMs: null });
   if (plan.method !== method)
     throw new Error(`it would take more than was planned: ${WORDS_OF[plan.method]}. Look at the plan again.`);
@@ -229,13 +229,13 @@ export async function confirmApply(node: Node, author: string): Promise<string> 
 }
 
 /** Takes the open apply back. Resolves to a sentence when every node is back. */
-export async function revertApply(node: Node, author: string): Promise<string> {
+export async function rollBackApply(node: Node, author: string): Promise<string> {
   const rollout = await lastRollout(node.tree);
   const asked = { by: author, reason: `${author} rolled it back` };
-  if (!isOfConf(rollout) || !isOpen(rollout) || !(await requestUndo(node, rollout.id, asked)))
+  if (!isOfConf(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, asked)))
     throw new Error('no apply is under way; there is nothing to roll back');
   node.log('notice', `${author} takes corosync.conf version ${rollout.change.version} back`);
-  return untilUndone(node, rollout.id);
+  return untilRolledBack(node, rollout.id);
 }
 
 /** The apply that is not over, or null; also null where the tree cannot be read. A join has its own steps. */

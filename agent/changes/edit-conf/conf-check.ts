@@ -26,7 +26,7 @@ export async function checkConf(
   const behind = method === 'reload' ? nodesLeftBehind(before, between[0] ?? after, engine.status()) : [];
   if (behind.length > 0) return refused(`it would no longer reach ${behind.join(', ')}: the other links are down`);
   const reset =
-    (await ports.whySelfReset?.({ before, after, restarts: method !== 'reload' || change !== undefined })) ?? null;
+    (await ports.whySelfFencing?.({ before, after, restarts: method !== 'reload' || change !== undefined })) ?? null;
   if (reset !== null) return refused(reset);
   // Note the present file as the last good one before the change: a rollback returns to it.
   if (disk.readConf() === before) await noteConfirmed(ports, before, undefined, false);

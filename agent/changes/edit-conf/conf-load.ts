@@ -26,7 +26,7 @@ const MEET_MS = 15_000;
 const READ_BY_ALL_MS = 800;
 const READ_PER_NODE_MS = 100;
 /** On the way back a reload gets this long before the engine is restarted. */
-const RELOAD_BACK_MS = 5_000;
+const ROLLBACK_RELOAD_MS = 5_000;
 const POLL_MS = 200;
 
 /** Corosync ignores a whole file that changes the address of a live link, until it restarts (measured). */
@@ -120,7 +120,7 @@ export class ConfLoading {
   }
 
   /** Puts the old file back, and has the engine run it where it has heard of the new one. */
-  async goBack(why: string, treeWritable: boolean): Promise<void> {
+  async rollBack(why: string, treeWritable: boolean): Promise<void> {
     const { clock, disk, engine, log, witness } = this.#ports;
     const { present: trial } = this.#trial;
     if (trial === null) return;
@@ -145,7 +145,7 @@ export class ConfLoading {
       try {
         await engine.reload();
         for (
-          const end = monotonic() + RELOAD_BACK_MS + allowanceOf(engine.status());
+          const end = monotonic() + ROLLBACK_RELOAD_MS + allowanceOf(engine.status());
           monotonic() < end;
           await clock.sleep(POLL_MS)
         ) {

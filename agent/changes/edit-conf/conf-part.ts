@@ -51,7 +51,7 @@ export class ConfPart implements PartOnTrial {
     const { disk, engine, digest } = this.#ports;
     const text = disk.readConf();
     const { state, configVersion } = engine.status();
-    const kept = engine.keptSettings?.() ?? null;
+    const kept = engine.startupSettings?.() ?? null;
     const refused = this.#ports.refusal();
     const accepted = this.#atRest.accepted;
     return {
@@ -102,17 +102,17 @@ export class ConfPart implements PartOnTrial {
     return { state: 'done', detail: `version ${version} is on disk` };
   }
 
-  async undo(why: string, treeWritable: boolean): Promise<string> {
+  async rollBack(why: string, treeWritable: boolean): Promise<string> {
     const trial = this.#trial.present;
     if (trial === null) {
       this.#ports.disk.clear();
       return 'nothing was changed here';
     }
     if (!trial.undone) {
-      await this.#loading.goBack(why, treeWritable);
+      await this.#loading.rollBack(why, treeWritable);
       this.#trial.note({ undone: true });
     }
-    this.#renaming.undo(trial.change);
+    this.#renaming.rollBack(trial.change);
     return !trial.undone && trial.confirming && why === 'nobody confirmed it in time'
       ? why
       : `version ${versionOf(trial.change.before) ?? '?'} runs again`;

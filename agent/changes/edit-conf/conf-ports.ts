@@ -27,8 +27,8 @@ export interface ConfPartPorts {
     reload(): Promise<Pick<ReloadReport, 'needsRestart'>>;
     /** A sentence for each setting of this text that the engine does not run. */
     readBack(text: string): Promise<readonly string[]>;
-    /** See Engine.keptSettings. */
-    keptSettings?(): NodeFacts['kept'] | null;
+    /** See Engine.startupSettings. */
+    startupSettings?(): NodeFacts['kept'] | null;
     restart(): Promise<void>;
     /** Stops the engine, has the file put in its place, and starts the engine `to`. May be repeated from anywhere. */
     changeTo(to: EngineKind, placeConf: () => void): Promise<void>;
@@ -36,7 +36,7 @@ export interface ConfPartPorts {
   readonly host: RenamingPorts['host'];
   readonly witness: WitnessClient;
   /** Why this change may make a node reset itself by its watchdog, or null. A simulated node has no watchdog. */
-  whySelfReset?(step: ConfStep): Promise<string | null>;
+  whySelfFencing?(step: ConfStep): Promise<string | null>;
   /** Writers to the tree wait instead of being refused, until the new engine has quorum. */
   holdWrites(): void;
   /** Why this engine could not run with this text on this node, or null. `isRunning`: on another node of the ring it does. */

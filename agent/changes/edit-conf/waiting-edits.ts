@@ -3,7 +3,7 @@
  * compares the running settings with the whole file, and would roll back. Pure.
  */
 import { plannedChanges } from '../../conf/index.ts';
-import { waitingSettings, withKept } from '../../engine/startup-settings.ts';
+import { waitingSettings, withStartupSettings } from '../../engine/startup-settings.ts';
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { listed, nameOrId } from '../../conf/named-node.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
@@ -31,7 +31,7 @@ export function waitingEdits(
     const names = waitingSettings(text, kept);
     if (names.length === 0) continue;
     nodes.push(nameOrId(member));
-    asRun = withKept(asRun, kept, names);
+    asRun = withStartupSettings(asRun, kept, names);
   }
   const sentences = new Set(plannedChanges(asRun, text).map(({ sentence }) => sentence));
   return { asRun, sentences, nodes };

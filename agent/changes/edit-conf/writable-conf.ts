@@ -16,17 +16,17 @@ const TURN_MS = 20_000;
 const JOIN_TURN_MS = 90_000;
 const POLL_MS = 250;
 
-interface Ground {
+interface WritableConf {
   /** The present corosync.conf. */
   readonly text: string;
 }
 
 /** Waits until the tree is writable and no rollout is open. Rejects with the reason when that takes too long. */
-export async function writableConf(node: Node, signal: AbortSignal, say: Say): Promise<Ground> {
+export async function writableConf(node: Node, signal: AbortSignal, say: Say): Promise<WritableConf> {
   const allowance = allowanceOf(node.engine.status());
   let [end, joining] = [node.clock.monotonic() + TURN_MS + allowance, ''];
   for (let told = ''; ; await node.clock.sleep(POLL_MS, signal)) {
-    const found = await ground(node);
+    const found = await confIfWritable(node);
     if (typeof found !== 'string') return found;
     const open = await lastRollout(node.tree).catch(() => null);
     if (isOpen(open) && open.id !== joining && joiningOf(open).length > 0)
@@ -43,7 +43,7 @@ export async function writableConf(node: Node, signal: AbortSignal, say: Say): P
   }
 }
 
-async function ground(node: Node): Promise<Ground | string> {
+async function confIfWritable(node: Node): Promise<WritableConf | string> {
   const reason = await whyNotWritable(node);
   if (reason !== null) return reason;
   const { rollout, file } = await readRecord(node.tree);

@@ -7,7 +7,7 @@ import {
   versionWith,
   withoutContents,
 } from '../../pmxcfs/history/archive.ts';
-import type { FormerVersion, KeptVersion } from '../../pmxcfs/history/version.ts';
+import type { FormerVersion, StoredVersion } from '../../pmxcfs/history/version.ts';
 import { historyRule, type HistoryRule } from '../../tree/history-rule.ts';
 import type { Node } from '../../node/node.ts';
 import { makeFoldersAbove, unless } from '../../node/tree/tree-files.ts';
@@ -55,7 +55,7 @@ export async function fileHistory({ tree, paths }: TreeOfNode, path: string): Pr
 }
 
 /** Null when this node does not have the version. */
-export const fileVersion = ({ paths }: Pick<TreeOfNode, 'paths'>, id: string): Promise<KeptVersion | null> =>
+export const fileVersion = ({ paths }: Pick<TreeOfNode, 'paths'>, id: string): Promise<StoredVersion | null> =>
   versionWith(historyFolder(paths.tree), id);
 
 /** Writes the contents of a former version to the file. What the file has now becomes a former version itself. */

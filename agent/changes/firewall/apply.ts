@@ -5,7 +5,7 @@ import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import { steered } from '../../rollout/decide.ts';
 import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
 import { isOpen, stageOf, type Rollout, type Stage } from '../../rollout/record.ts';
-import { newRollout, requestUndo, runRollout, untilUndone } from '../../rollout/run-rollout.ts';
+import { newRollout, requestRollback, runRollout, untilRolledBack } from '../../rollout/run-rollout.ts';
 import { allFacts, changeRecord, lastRollout, readRecord } from '../../rollout/store.ts';
 import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
@@ -13,7 +13,7 @@ import { CLUSTER_FILE } from './firewall-part.ts';
 import type { FirewallTrial } from './stored-rules.ts';
 import { whyNoNewWayIn } from './new-way-in.ts';
 import { checkGuestFiles, whyGuestsLag } from './of-guests.ts';
-import type { FirewallOrder } from './state.ts';
+import type { FirewallRequest } from './state.ts';
 
 type FirewallRollout = Rollout & { readonly change: FirewallChange };
 export const isOfFirewall = (one: Rollout | null): one is FirewallRollout => one?.change.kind === 'firewall';
@@ -33,7 +33,7 @@ const STEPS: readonly PlannedStep[] = [
 ];
 
 /** Resolves when every node has the rules. Rejects with what went wrong; the nodes then have their old rules. */
-export async function startFirewall(node: Node, order: FirewallOrder, watcher: Watcher): Promise<void> {
+export async function startFirewall(node: Node, request: FirewallRequest, watcher: Watcher): Promise<void> {
   const procedure = new Procedure(STEPS, watcher);
   const rollout = await procedure.step('begin', async (say) => {
     const foreign = node.whyForeign();
@@ -47,35 +47,35 @@ export async function startFirewall(node: Node, order: FirewallOrder, watcher: W
       const names = older.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
       throw new Error(`the agent on ${names} is older and has no firewall: upgrade it first`);
     }
-    const files = await Promise.all(order.files.map((file) => changedFile(node, file)));
-    await checkGuestFiles(node, order.files);
+    const files = await Promise.all(request.files.map((file) => changedFile(node, file)));
+    await checkGuestFiles(node, request.files);
     for (const { path } of files) say(path);
     return newRollout({
       node,
       status,
-      author: order.author,
+      author: request.author,
       change: { kind: 'firewall', files },
       stages: [
         { name: 'check', withinMs: CHECK_MS },
         { name: 'load', withinMs: LOAD_MS },
-        { name: 'confirm', withinMs: order.confirmWithinMs },
+        { name: 'confirm', withinMs: request.confirmWithinMs },
       ] satisfies Stage[],
     });
   });
   const back = { id: 'back', title: 'Give every node its old rules', command: 'pvecm firewall undo' };
   await runRollout(node, rollout, { procedure, signal: watcher.signal }, back);
-  const reason = await whyGuestsLag(node, order.files);
+  const reason = await whyGuestsLag(node, request.files);
   if (reason !== null) {
-    await requestUndo(node, rollout.id, { by: node.hostname, reason });
-    await untilUndone(node, rollout.id);
+    await requestRollback(node, rollout.id, { by: node.hostname, reason });
+    await untilRolledBack(node, rollout.id);
     throw new Error(reason);
   }
-  node.log('notice', `${order.author} changed the firewall; it waits for confirmation`);
+  node.log('notice', `${request.author} changed the firewall; it waits for confirmation`);
 }
 
 async function changedFile(
   node: Node,
-  { path, seen, text }: FirewallOrder['files'][number],
+  { path, seen, text }: FirewallRequest['files'][number],
 ): Promise<FirewallChange['files'][number]> {
   if (path !== CLUSTER_FILE && guestOfFile(path) === null && !/^nodes\/[^/]+\/host\.fw$/.test(path))
     throw new Error(
@@ -149,8 +149,8 @@ async function writeFiles({ tree }: Pick<Node, 'tree'>, { files }: FirewallChang
 export async function undoFirewall(node: Node, author: string): Promise<string> {
   const rollout = await lastRollout(node.tree);
   const asked = { by: author, reason: `${author} took it back` };
-  if (!isOfFirewall(rollout) || !isOpen(rollout) || !(await requestUndo(node, rollout.id, asked)))
+  if (!isOfFirewall(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, asked)))
     throw new Error('no change of the firewall is under way; there is nothing to undo');
   node.log('notice', `${author} takes the new firewall back`);
-  return untilUndone(node, rollout.id);
+  return untilRolledBack(node, rollout.id);
 }

@@ -39,19 +39,19 @@ export function compileHere(texts: FirewallTexts, around: Around): Result<Compil
 export function compileApart(): Compile {
   const known = new Map<string, Promise<Result<Compiled, Mistake>>>();
   return (texts, around) => {
-    const order = JSON.stringify({ texts, around });
-    const found = known.get(order) ?? ask(order);
-    known.delete(order);
-    known.set(order, found);
+    const request = JSON.stringify({ texts, around });
+    const found = known.get(request) ?? ask(request);
+    known.delete(request);
+    known.set(request, found);
     for (const old of [...known.keys()].slice(0, -MOST_KNOWN)) known.delete(old);
-    found.catch(() => known.delete(order));
+    found.catch(() => known.delete(request));
     return found;
   };
 }
 
-async function ask(order: string): Promise<Result<Compiled, Mistake>> {
+async function ask(request: string): Promise<Result<Compiled, Mistake>> {
   const [program = '', ...args] = ownCommand(COMPILE_COMMAND);
-  const started = startProgram(program, args, { input: order, timeoutMs: ANSWER_MS, inheritsEnv: true });
+  const started = startProgram(program, args, { input: request, timeoutMs: ANSWER_MS, inheritsEnv: true });
   // pmxcfs has a high priority, for the token of the ring.
   if (started.child.pid !== undefined) setPriority(started.child.pid, 10);
   const { bytes, code } = await outputOf(started);

@@ -31,7 +31,7 @@ export interface FirewallPartPorts {
   /** Milliseconds of a clock that never goes back. */
   monotonic(): number;
   /** Asks all nodes to go back. */
-  requestUndo(id: string, reason: string): Promise<unknown>;
+  requestRollback(id: string, reason: string): Promise<unknown>;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
 }
 
@@ -87,7 +87,7 @@ export class FirewallPart implements Part {
   }
 
   async #look(): Promise<void> {
-    const { log, nameOf, requestUndo, ring, rules, self } = this.#ports;
+    const { log, nameOf, requestRollback, ring, rules, self } = this.#ports;
     await this.#settle();
     const { trial } = rules;
     if (trial === null) return rules.renew();
@@ -98,14 +98,14 @@ export class FirewallPart implements Part {
     if (trial.id !== null) {
       if (rules.isOverdue) {
         log('warning', 'the new firewall was not confirmed in time: this node has its old rules again');
-        await rules.goBack();
+        await rules.rollBack();
       } else if (lost.length > 0) {
         // Without quorum this request fails, and the node goes back when its own time is over.
-        await requestUndo(trial.id, 'a node has left the ring since').catch(() => undefined);
+        await requestRollback(trial.id, 'a node has left the ring since').catch(() => undefined);
       } else await rules.renew();
     } else if (lost.length > 0) {
       const reason = `the ring lost ${lost.map(nameOf).join(', ')} with it`;
-      await rules.goBack();
+      await rules.rollBack();
       rules.refuse(trial.texts, { path: null, line: null, reason }, true);
     } else if (rules.isOverdue && !isBlind) await rules.keep();
     else await rules.renew();
@@ -140,7 +140,7 @@ export class FirewallPart implements Part {
     const { rules } = this.#ports;
     const { trial } = rules;
     if (trial === null || trial.id === id) return;
-    await (isSame(await this.#textsWith(null), trial.texts) ? rules.keep() : rules.goBack());
+    await (isSame(await this.#textsWith(null), trial.texts) ? rules.keep() : rules.rollBack());
   }
 
   async #check(rollout: Rollout): Promise<Said | null> {
@@ -174,11 +174,11 @@ export class FirewallPart implements Part {
     return forMs < FIRST_LOOK_MS ? null : { state: 'done', detail: 'it has the new rules' };
   }
 
-  undo(why: string): Promise<string> {
+  rollBack(why: string): Promise<string> {
     return this.#alone(async () => {
       const { log, rules } = this.#ports;
       if (rules.trial === null) return 'nothing was changed here';
-      await rules.goBack();
+      await rules.rollBack();
       log('warning', `this node has its old firewall again: ${why}`);
       return 'it has its old rules again';
     });
@@ -204,7 +204,7 @@ export class FirewallPart implements Part {
     // Without a record the tree cannot be read: the node's own clock decides.
     if (trial !== null && trial.id !== null && rollout !== null) {
       const isKept = rollout.id === trial.id && rollout.outcome?.kind === 'confirmed';
-      await (isKept ? rules.keep() : rules.goBack());
+      await (isKept ? rules.keep() : rules.rollBack());
       log('notice', isKept ? 'the new firewall stays' : 'this node has its old firewall again');
     }
     // Without quorum the files may be old ones.
@@ -214,11 +214,11 @@ export class FirewallPart implements Part {
   async #followTree(): Promise<void> {
     const { hasProgram, log, monotonic, ring, rules } = this.#ports;
     const texts = await this.#textsWith(null);
-    if (isSame(texts, (rules.trial ?? rules.kept).texts)) {
+    if (isSame(texts, (rules.trial ?? rules.stored).texts)) {
       if (rules.trial === null) rules.forgetRefusal();
       return;
     }
-    const { refused } = rules.kept;
+    const { refused } = rules.stored;
     const isRefused = refused !== null && isSame(refused.texts, texts);
     if (isRefused && (refused.isFinal || monotonic() < this.#triesAgainAt)) return;
     this.#triesAgainAt = monotonic() + AGAIN_MS;
@@ -254,9 +254,9 @@ export class FirewallPart implements Part {
   }
 
   facts(): Pick<NodeFacts, 'firewall'> {
-    const { around, held, isOn, kept } = this.#ports.rules;
-    const { loggedIn, refused } = kept;
-    const { sinceMs } = kept.trial ?? kept;
+    const { around, held, isOn, stored } = this.#ports.rules;
+    const { loggedIn, refused } = stored;
+    const { sinceMs } = stored.trial ?? stored;
     return {
       firewall: {
         isOn,

@@ -9,7 +9,7 @@ import { messageOf, err, type Result } from '../../result.ts';
 import type { FirewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 import type { Around, Compile, Compiled } from './compile.ts';
 import type { Kernel } from './kernel.ts';
-import { trialLeftMs, type FirewallTrial, type KeptFirewall, type RulesDisk } from './stored-rules.ts';
+import { trialLeftMs, type FirewallTrial, type StoredFirewall, type RulesDisk } from './stored-rules.ts';
 
 export interface RulesPorts {
   readonly kernel: Kernel;
@@ -43,7 +43,7 @@ const LONGEST_MS = 3_600_000;
 export class NodeRules {
   readonly #ports: RulesPorts;
   readonly #hostFile: string;
-  #kept: KeptFirewall;
+  #stored: StoredFirewall;
   #deadline: number | null = null;
   /** The rules that the kernel has; null when that is not known. */
   #loaded: string | null = null;
@@ -59,21 +59,21 @@ export class NodeRules {
   constructor(ports: RulesPorts, node: string) {
     this.#ports = ports;
     this.#hostFile = `nodes/${node}/host.fw`;
-    this.#kept = ports.disk.read();
+    this.#stored = ports.disk.read();
     this.#former = ports.disk.readAtBoot();
     this.#lookedAt = ports.monotonic();
-    const { trial } = this.#kept;
+    const { trial } = this.#stored;
     if (trial === null) return;
     // The machine has restarted since the trial began, and loaded the old rules.
     if (trial.boot !== ports.boot) this.#note({ trial: null });
     else this.#deadline = ports.monotonic() + Math.min(trialLeftMs(trial, ports), LONGEST_MS);
   }
 
-  get kept(): KeptFirewall {
-    return this.#kept;
+  get stored(): StoredFirewall {
+    return this.#stored;
   }
   get trial(): FirewallTrial | null {
-    return this.#kept.trial;
+    return this.#stored.trial;
   }
   get isOn(): boolean {
     return this.#isOn;
@@ -86,7 +86,7 @@ export class NodeRules {
     return this.#triesOwnFiles ? null : this.#held;
   }
   get #triesOwnFiles(): boolean {
-    return this.#kept.trial !== null && this.#kept.trial.keepsOldRules !== true;
+    return this.#stored.trial !== null && this.#stored.trial.keepsOldRules !== true;
   }
   get isOverdue(): boolean {
     return this.#deadline !== null && this.#ports.monotonic() >= this.#deadline;
@@ -134,9 +134,9 @@ export class NodeRules {
       ...this.#deadlineIn(forMs),
       startTime: Number.MAX_SAFE_INTEGER,
     };
-    const kept = { ...this.#kept, trial };
-    this.#ports.disk.write(kept);
-    this.#kept = kept;
+    const stored = { ...this.#stored, trial };
+    this.#ports.disk.write(stored);
+    this.#stored = stored;
     this.#deadline = monotonic() + forMs;
     if (this.#triesOwnFiles) await this.#load(texts);
     // Only a connection that begins after this moment shows that there is still a way in.
@@ -145,7 +145,7 @@ export class NodeRules {
 
   /** Gives the trial a new time limit. */
   extend(forMs: number): void {
-    const { trial } = this.#kept;
+    const { trial } = this.#stored;
     if (trial === null) return;
     this.#deadline = this.#ports.monotonic() + forMs;
     this.#note({ trial: { ...trial, ...this.#deadlineIn(forMs) } });
@@ -159,7 +159,7 @@ export class NodeRules {
 
   /** Ends the trial and keeps its rules. */
   async keep(): Promise<void> {
-    const { trial } = this.#kept;
+    const { trial } = this.#stored;
     if (trial === null) return;
     if (this.#triesOwnFiles) return this.follow(trial.texts, trial.sinceMs);
     this.#deadline = null;
@@ -175,7 +175,7 @@ export class NodeRules {
   }
 
   /** Loads the rules from before the trial, as they were: this needs no name server, no tree and no other process than nft. */
-  async goBack(): Promise<void> {
+  async rollBack(): Promise<void> {
     const { kernel } = this.#ports;
     const logins = this.#former === null ? '' : loginsText(await kernel.loggedIn());
     await kernel.load(`${this.#former ?? nftText('off')}${logins}`);
@@ -188,7 +188,7 @@ export class NodeRules {
 
   /** `isFinal`: these files are not tried again until somebody writes others. */
   refuse(texts: FirewallTexts, refused: Refused, isFinal = false): void {
-    const before = this.#kept.refused;
+    const before = this.#stored.refused;
     if (before?.refusal.reason === refused.reason && isSame(before.texts, texts)) return;
     this.#note({ refused: { texts, isFinal, refusal: { ...refused, sinceMs: this.#ports.now() } } });
     this.#ports.log('error', `this node keeps the firewall that it has: ${refusedWords(refused)}`);
@@ -196,15 +196,15 @@ export class NodeRules {
 
   /** Called when the tree has the files that this node uses. */
   forgetRefusal(): void {
-    if (this.#kept.refused !== null) this.#note({ refused: null });
+    if (this.#stored.refused !== null) this.#note({ refused: null });
   }
 
   /** Loads the rules again when a node has another address, or when they are gone from the kernel. */
   async renew(): Promise<void> {
-    const { sinceMs, texts, trial } = this.#kept;
+    const { sinceMs, texts, trial } = this.#stored;
     if (sinceMs === null && trial === null) return;
     const compiled = await this.#compile((trial ?? { texts }).texts);
-    if (!this.#triesOwnFiles && this.#kept.isReadLikeProxmox !== true && this.#former !== null) {
+    if (!this.#triesOwnFiles && this.#stored.isReadLikeProxmox !== true && this.#former !== null) {
       const changed = compiled.ok ? compiled.value.newMeaning : undefined;
       if (changed !== undefined)
         return this.#hold(this.#former, this.#placed(changed), 'Change the file, or apply it as it is.');
@@ -250,16 +250,16 @@ export class NodeRules {
       [this.#loaded, this.#isOn] = [text, false];
       return;
     }
-    const people = [...(await loggedInNow()), this.#kept.trial?.from ?? null].filter((from) => from !== null);
+    const people = [...(await loggedInNow()), this.#stored.trial?.from ?? null].filter((from) => from !== null);
     const present = people.map((from) => ({ from, leftS: REMEMBERED_S }));
     // The kernel's set has the people who logged in since the last load, and has dropped those whose time is over.
-    const former = (await kernel.isLoaded()) ? await kernel.loggedIn() : this.#kept.loggedIn;
+    const former = (await kernel.isLoaded()) ? await kernel.loggedIn() : this.#stored.loggedIn;
     const loggedIn = isOn ? [...new Map([...former, ...present].map((one) => [one.from, one])).values()] : [];
     const whole = text + loginsText(loggedIn);
     await kernel.load(whole);
     [this.#loaded, this.#isOn, this.#lookedAt] = [text, isOn, this.#ports.monotonic()];
     this.#note({ loggedIn });
-    if (this.#kept.trial === null) this.#keepForBoot(isOn ? whole : null);
+    if (this.#stored.trial === null) this.#keepForBoot(isOn ? whole : null);
   }
 
   #keepForBoot(text: string | null): void {
@@ -279,7 +279,7 @@ export class NodeRules {
         .map(({ from }) => from)
         .toSorted()
         .join();
-    if (names(loggedIn) !== names(this.#kept.loggedIn)) this.#note({ loggedIn });
+    if (names(loggedIn) !== names(this.#stored.loggedIn)) this.#note({ loggedIn });
   }
 
   async #compile(texts: FirewallTexts): Promise<Result<Compiled, Refused>> {
@@ -295,10 +295,10 @@ export class NodeRules {
   }
 
   /** Changes the record in memory even when the disk fails: a full disk must not keep the node from going back. */
-  #note(change: Partial<KeptFirewall>): void {
-    this.#kept = { ...this.#kept, ...change };
+  #note(change: Partial<StoredFirewall>): void {
+    this.#stored = { ...this.#stored, ...change };
     try {
-      this.#ports.disk.write(this.#kept);
+      this.#ports.disk.write(this.#stored);
     } catch (error) {
       this.#say(`the firewall cannot be noted on the disk: ${messageOf(error)}`);
     }

@@ -9,7 +9,7 @@ import { firewallFiles } from '../../guests/firewall/firewall-texts.ts';
 import { refusalWords } from '../../guests/firewall/guest-firewalls.ts';
 import { heldRefusal } from '../../guests/firewall/held-files.ts';
 import { findGuest, guestFiles } from '../../guests/guest-files.ts';
-import { allTold, toldBy } from '../../guests/published-guests.ts';
+import { allPublished, publishedBy } from '../../guests/published-guests.ts';
 import { allFacts } from '../../rollout/store.ts';
 import type { Node } from '../../node/node.ts';
 import type { FirewallText, GuestFirewall, ReachAnswer, ReachQuestion } from './state.ts';
@@ -22,7 +22,7 @@ const presentNodes = ({ engine }: Cluster): string[] =>
 /** All guests, sorted by number. */
 export async function guestFirewalls(cluster: Cluster): Promise<GuestFirewall[]> {
   const { tree } = cluster;
-  const [files, told, present] = [await firewallFiles(tree), await allTold(tree), presentNodes(cluster)];
+  const [files, published, present] = [await firewallFiles(tree), await allPublished(tree), presentNodes(cluster)];
   const withFile = new Set(await files.guests());
   const found: GuestFirewall[] = [];
   for (const guest of await guestFiles(tree, null)) {
@@ -35,7 +35,7 @@ export async function guestFirewalls(cluster: Cluster): Promise<GuestFirewall[]>
       found.push({ vmid, name, node, cards, hasFile, state: 'off', refusal: heldRefusal(vmid), isHeld: true });
       continue;
     }
-    const report = present.includes(node) ? told.get(node)?.firewalls?.[vmid] : undefined;
+    const report = present.includes(node) ? published.get(node)?.firewalls?.[vmid] : undefined;
     const isCurrent = hasFile && report?.files === digestOf(await files.ofGuest(vmid, node));
     const state = !hasFile ? 'off' : !isCurrent ? 'unknown' : report.isOn ? 'on' : 'off';
     found.push({ vmid, name, node, cards, hasFile, state, refusal: isCurrent ? report.refusal : null });
@@ -71,7 +71,7 @@ export async function answerOfGuest(
   const found = guestReached(plan.value, { source, vmid, port, cards: cards.value });
   if (!found.ok) throw new Error(found.error);
   const { action, by, sentence } = found.value;
-  const report = (await toldBy(tree, guest.node)).firewalls?.[vmid];
+  const report = (await publishedBy(tree, guest.node)).firewalls?.[vmid];
   const isLoaded = report?.files === digestOf(texts) && report.refusal === null;
   const reason = report?.refusal ? `: ${refusalWords(report.refusal).replace(/\.$/, '')}` : '';
   const doubt =
@@ -111,9 +111,9 @@ export async function whyGuestsLag(cluster: Cluster & Pick<Node, 'clock'>, chang
   const numbers = changed.flatMap(({ path }) => guestOfFile(path) ?? []);
   if (numbers.length === 0) return null;
   for (const last = clock.monotonic() + LOAD_MS; ; await clock.sleep(LOOK_MS)) {
-    const told = await allTold(tree);
+    const published = await allPublished(tree);
     const running = (await guestFirewalls(cluster)).filter(
-      ({ node, vmid }) => numbers.includes(vmid) && told.get(node)?.guests[vmid]?.state === 'running',
+      ({ node, vmid }) => numbers.includes(vmid) && published.get(node)?.guests[vmid]?.state === 'running',
     );
     for (const { node, refusal, vmid } of running)
       if (refusal !== null) return `guest ${vmid} on ${node}: ${refusalWords(refusal)}`;

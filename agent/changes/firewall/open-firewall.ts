@@ -6,10 +6,10 @@ import { bootId } from '../../os/boot-id.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { localConf } from '../../os/local-conf.ts';
 import { networkAddresses } from '../../os/network-addresses.ts';
-import type { Calm } from '../../os/idle.ts';
+import type { Idle } from '../../os/idle.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
-import { requestUndo } from '../../rollout/run-rollout.ts';
+import { requestRollback } from '../../rollout/run-rollout.ts';
 import { TREE_CONF } from '../../node/conf-write.ts';
 import { localNetwork } from '../../node/network.ts';
 import type { TreeAccess } from '../../node/node.ts';
@@ -19,7 +19,7 @@ import { readOrNull } from '../../node/tree/tree-files.ts';
 import { compileApart } from './compile.ts';
 import { SurroundingsFinder } from './find-surroundings.ts';
 import { FirewallPart, type FirewallPartPorts } from './firewall-part.ts';
-import { keptFirewall, forgetRules, rulesDisk } from './stored-rules.ts';
+import { storedFirewall, forgetRules, rulesDisk } from './stored-rules.ts';
 import { nftKernel, noKernel } from './kernel.ts';
 import { NodeRules } from './node-rules.ts';
 import { startTimeIn } from './new-way-in.ts';
@@ -58,11 +58,11 @@ export interface OpenFirewall {
 
 interface FirewallOptions extends Pick<FirewallPartPorts, 'self' | 'log'> {
   readonly tree: TreeAccess;
-  readonly calm: Pick<Calm, 'regularly' | 'stir'>;
+  readonly idle: Pick<Idle, 'regularly' | 'wake'>;
   status(): EngineStatus;
 }
 
-export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree }: FirewallOptions): OpenFirewall {
+export function openFirewall(layout: NodeLayout, { idle, log, self, status, tree }: FirewallOptions): OpenFirewall {
   let changing: readonly string[] = [];
   const surroundings = surroundingsFinder(layout, tree, () => changing);
   const rules = new NodeRules(
@@ -91,15 +91,15 @@ export function openFirewall(layout: NodeLayout, { calm, log, self, status, tree
     monotonic: () => performance.now(),
     hasProgram: nftInstaller(layout, log),
     confsChanging: (texts) => (changing = texts),
-    requestUndo: (id, reason) => requestUndo({ tree }, id, { by: self.name, reason }),
+    requestRollback: (id, reason) => requestRollback({ tree }, id, { by: self.name, reason }),
   });
   part.start().catch((error: unknown) => log('error', `the firewall cannot be loaded: ${messageOf(error)}`));
   const tick = async (): Promise<void> => {
     await part.tick();
     // Rules on trial are taken back by this clock, so that it must not slow down.
-    if (rules.trial !== null) calm.stir();
+    if (rules.trial !== null) idle.wake();
   };
-  return { part, close: calm.regularly(TICK_MS, () => void tick()) };
+  return { part, close: idle.regularly(TICK_MS, () => void tick()) };
 }
 
 /** Debian's package loads no rules by itself. */
@@ -129,7 +129,7 @@ function nftInstaller(layout: NodeLayout, log: FirewallOptions['log']): () => Pr
 
 /** Removes the firewall of a host that has left its cluster, or that Ringmaster leaves. */
 export async function removeFirewall(layout: NodeLayout): Promise<void> {
-  const isOurs = rulesDisk(layout).readAtBoot() !== null || keptFirewall(layout).trial !== null;
+  const isOurs = rulesDisk(layout).readAtBoot() !== null || storedFirewall(layout).trial !== null;
   if (isOurs && layout.root === '') await nftKernel.remove();
   forgetRules(layout);
 }

@@ -9,7 +9,7 @@ import { engineStatus } from '../../node/wait-for.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from './firewall-part.ts';
 import type { ReachQuestion } from './state.ts';
-import { toldSurroundings } from './published-surroundings.ts';
+import { publishedSurroundings } from './published-surroundings.ts';
 
 /** Rejects with a sentence when the node or its rules are not known. */
 export async function planOfNode(
@@ -26,7 +26,7 @@ export async function planOfNode(
   if (!around.ok) throw new Error(around.error);
   const plan = planFirewall(
     { cluster: await textOf(CLUSTER_FILE), host: await textOf(hostFile(name)) },
-    toldSurroundings(around.value, member, facts.firewall),
+    publishedSurroundings(around.value, member, facts.firewall),
   );
   if (!plan.ok) throw new Error(`${plan.error.file} line ${plan.error.line}: ${plan.error.message}`);
   return { plan: plan.value, member, facts: facts.firewall };

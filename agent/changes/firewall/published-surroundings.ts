@@ -5,7 +5,7 @@ import { REMEMBERED_S, type Surroundings } from '../../firewall/rules/surroundin
 import type { FirewallFacts } from '../../rollout/record.ts';
 import type { Around } from './compile.ts';
 
-export function toldSurroundings(here: Around, member: MemberStatus, facts: FirewallFacts): Surroundings {
+export function publishedSurroundings(here: Around, member: MemberStatus, facts: FirewallFacts): Surroundings {
   const { addresses, isWitness, loggedIn, sshPorts } = facts;
   return {
     ...here,

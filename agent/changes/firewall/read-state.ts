@@ -10,7 +10,7 @@ import type { SurroundingsFinder } from './find-surroundings.ts';
 import { trialLeftMs, type FirewallTrial } from './stored-rules.ts';
 import { guestFirewalls } from './of-guests.ts';
 import type { FirewallState, NodeFirewall, OpenFirewallChange } from './state.ts';
-import { toldSurroundings } from './published-surroundings.ts';
+import { publishedSurroundings } from './published-surroundings.ts';
 
 export async function firewallState(
   node: Pick<Node, 'clock' | 'engine' | 'tree'>,
@@ -40,14 +40,14 @@ function nodeFirewall(
 ): NodeFirewall {
   const { name, nodeId, state } = member;
   const node = name ?? `node ${nodeId}`;
-  const told = state === 'member' ? facts?.firewall : undefined;
-  if (told === undefined) return { node, state: 'unknown', sinceMs: null, refusal: null };
+  const published = state === 'member' ? facts?.firewall : undefined;
+  if (published === undefined) return { node, state: 'unknown', sinceMs: null, refusal: null };
   return {
     node,
-    state: told.isOn ? 'on' : 'off',
-    sinceMs: told.sinceMs,
-    refusal: told.refusal,
-    ...(here !== null && { surroundings: toldSurroundings(here, member, told) }),
+    state: published.isOn ? 'on' : 'off',
+    sinceMs: published.sinceMs,
+    refusal: published.refusal,
+    ...(here !== null && { surroundings: publishedSurroundings(here, member, published) }),
   };
 }
 

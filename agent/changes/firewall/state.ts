@@ -14,7 +14,7 @@ export interface FirewallText {
   readonly seen: string | null;
 }
 
-export interface FirewallOrder {
+export interface FirewallRequest {
   readonly files: readonly FirewallText[];
   /** The person who asks, for the record: `root@laptop`. */
   readonly author: string;

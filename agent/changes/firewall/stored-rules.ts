@@ -31,7 +31,7 @@ const trial = z.object({
   ring: z.array(z.number()),
 });
 
-const kept = z.object({
+const stored = z.object({
   format: z.literal(1),
   /** The files that this node follows; '' where there is none. */
   texts,
@@ -45,10 +45,10 @@ const kept = z.object({
   loggedIn: z.array(z.object({ from: z.string(), leftS: z.number() })),
 });
 
-export type KeptFirewall = z.infer<typeof kept>;
+export type StoredFirewall = z.infer<typeof stored>;
 export type FirewallTrial = z.infer<typeof trial>;
 
-export const NO_FIREWALL: KeptFirewall = {
+export const NO_FIREWALL: StoredFirewall = {
   format: 1,
   texts: { cluster: '', host: '' },
   sinceMs: null,
@@ -58,8 +58,8 @@ export const NO_FIREWALL: KeptFirewall = {
 };
 
 export interface RulesDisk {
-  read(): KeptFirewall;
-  write(kept: KeptFirewall): void;
+  read(): StoredFirewall;
+  write(stored: StoredFirewall): void;
   /** The rules with which the machine starts; null: none. */
   readAtBoot(): string | null;
   writeAtBoot(text: string | null): void;
@@ -70,16 +70,16 @@ const recordFile = ({ home }: Pick<NodeLayout, 'home'>): string => join(home, 'f
 export const bootFile = ({ home }: Pick<NodeLayout, 'home'>): string => join(home, 'firewall.nft');
 
 /** Reads the record. A damaged one, or one of a newer format, counts as missing, because the tree has the files too. */
-export function keptFirewall(layout: Pick<NodeLayout, 'home'>): KeptFirewall {
+export function storedFirewall(layout: Pick<NodeLayout, 'home'>): StoredFirewall {
   try {
-    return kept.parse(JSON.parse(readFileOrNull(recordFile(layout))?.toString('utf8') ?? ''));
+    return stored.parse(JSON.parse(readFileOrNull(recordFile(layout))?.toString('utf8') ?? ''));
   } catch {
     return NO_FIREWALL;
   }
 }
 
 export const rulesDisk = (layout: Pick<NodeLayout, 'home'>): RulesDisk => ({
-  read: () => keptFirewall(layout),
+  read: () => storedFirewall(layout),
   write: (record) => replaceFile(recordFile(layout), JSON.stringify(record), 0o600),
   readAtBoot: () => readFileOrNull(bootFile(layout))?.toString('utf8') ?? null,
   writeAtBoot: (text) => {

@@ -21,7 +21,7 @@ import { archiveVm } from './archive-vm.ts';
 import type { ArchiveWork, BackupMode, BackupPhase } from './archive-work.ts';
 import { needWrites, whileLocked } from './edit-file.ts';
 
-export interface BackupOrder {
+export interface BackupRequest {
   readonly mode: BackupMode;
   /** The id of a storage for backups, or the absolute path of a folder. */
   readonly to: string;
@@ -53,20 +53,20 @@ export function backUpGuest(
   self: Node,
   ports: GuestPorts,
   guest: GuestFile,
-  order: BackupOrder,
+  request: BackupRequest,
   watcher: Watcher,
   hook: BackupHook = () => Promise.resolve(),
 ): Promise<Backup> {
-  const title = `Back ${nameOf(guest)} up to ${order.to}`;
-  return self.tasks.record({ kind: 'back-up-guest', title, by: order.by }, watcher, (watched) =>
-    backUp(ports, guest, order, watched, hook),
+  const title = `Back ${nameOf(guest)} up to ${request.to}`;
+  return self.tasks.record({ kind: 'back-up-guest', title, by: request.by }, watcher, (watched) =>
+    backUp(ports, guest, request, watched, hook),
   );
 }
 
 async function backUp(
   ports: GuestPorts,
   guest: GuestFile,
-  order: BackupOrder,
+  request: BackupRequest,
   watcher: Watcher,
   hook: BackupHook,
 ): Promise<Backup> {
@@ -82,10 +82,10 @@ async function backUp(
   );
   const { folder, retention } = await procedure.step('check', async (say) => {
     await needWrites(tree);
-    return placeOf(ports, order, say);
+    return placeOf(ports, request, say);
   });
   const stem = join(folder, backupStem(kind, vmid, clock.now()));
-  const path = `${stem}${archiveEnding(kind, order.compress)}`;
+  const path = `${stem}${archiveEnding(kind, request.compress)}`;
   const [partial, own] = [`${stem}.dat`, `${stem}.tmp`];
   const reach = (phase: BackupPhase): Promise<void> => hook(phase, path);
   await procedure.step('archive', (say) =>
@@ -101,16 +101,16 @@ async function backUp(
           guest,
           say,
           reach,
-          mode: order.mode,
+          mode: request.mode,
           folder: own,
           signal: watcher.signal,
-          excludedPaths: order.excludedPaths ?? [],
+          excludedPaths: request.excludedPaths ?? [],
           firewall: await readOrNull(tree, `firewall/${vmid}.fw`),
-          store: (archive) => store(archive, partial, order.compress, watcher.signal),
+          store: (archive) => store(archive, partial, request.compress, watcher.signal),
         };
         await (kind === 'vm' ? archiveVm(work) : archiveContainer(work));
-        if (order.isProtected === true) writeFileSync(`${path}.protected`, '');
-        if (order.notes !== null && order.notes !== undefined) writeFileSync(`${path}.notes`, order.notes);
+        if (request.isProtected === true) writeFileSync(`${path}.protected`, '');
+        if (request.notes !== null && request.notes !== undefined) writeFileSync(`${path}.notes`, request.notes);
         await flushDisk({ path: partial });
         renameSync(partial, path);
         // Older backups are pruned next, so a power cut must not lose this one.
@@ -135,7 +135,7 @@ async function backUp(
 
 async function placeOf(
   { node, tree }: GuestPorts,
-  { prune: wanted, to }: BackupOrder,
+  { prune: wanted, to }: BackupRequest,
   say: Say,
 ): Promise<{ readonly folder: string; readonly retention: Retention }> {
   const read = (text: string): Retention => {

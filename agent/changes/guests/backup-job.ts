@@ -15,7 +15,7 @@ import { throwIfCancelled, UNWATCHED, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
-import { backUpGuest, type BackupOrder } from './back-up-guest.ts';
+import { backUpGuest, type BackupRequest } from './back-up-guest.ts';
 
 export interface JobOutput {
   readonly signal: AbortSignal;
@@ -24,7 +24,7 @@ export interface JobOutput {
 
 interface Job {
   readonly guests: readonly GuestFile[];
-  readonly order: Omit<BackupOrder, 'notes'>;
+  readonly request: Omit<BackupRequest, 'notes'>;
   readonly notes: string | null;
   readonly script: string | null;
   /** How long a guest waits for another backup of it. */
@@ -50,8 +50,8 @@ export async function runBackupJob(
   const job = await readJob(ports, vmids, options, output).catch(failed);
   const hook = hookOf(job, output);
   const place = {
-    DUMPDIR: await dumpFolder(ports, job.order.to),
-    STOREID: job.order.to.startsWith('/') ? '' : job.order.to,
+    DUMPDIR: await dumpFolder(ports, job.request.to),
+    STOREID: job.request.to.startsWith('/') ? '' : job.request.to,
   };
   let failures = job.missing.length;
   for (const vmid of job.missing)
@@ -84,7 +84,7 @@ async function readJob(
   const isAll = reading.isOn('all') || (excluded.length > 0 && pool === null);
   const [count, mode, compress] = [reading.number('maxfiles'), reading.text('mode'), reading.text('compress')];
   const rules = reading.text('prune-backups') ?? (count === null ? null : `keep-last=${count}`);
-  const order: Job['order'] = {
+  const request: Job['request'] = {
     to: dumpdir === null ? (storage ?? 'local') : resolve(dumpdir),
     mode: mode === 'suspend' || mode === 'stop' ? mode : 'snapshot',
     compress: COMPRESS[compress ?? '0'] ?? 'none',
@@ -112,7 +112,7 @@ async function readJob(
     output.line('INFO', `skip external VMs: ${elsewhere.map((one) => `${one.vmid} (on ${one.node})`).join(', ')}`);
   if (only !== null && only !== node) output.line('INFO', `the job is for the node ${only}`);
   return {
-    order,
+    request,
     notes,
     script,
     waitMs,
@@ -142,7 +142,7 @@ async function backUpOne(
   job: Job,
   output: JobOutput,
 ): Promise<boolean> {
-  const { order } = job;
+  const { request } = job;
   const type = guest.kind === 'vm' ? 'qemu' : 'lxc';
   const guestname = guest.conf.options.get(guest.kind === 'vm' ? 'name' : 'hostname') ?? nameOf(guest);
   const values = new Map(
@@ -169,13 +169,13 @@ async function backUpOne(
     unlock = await turnOf(self, guest, job, output);
     const present = await ownGuest(ports.tree, ports.node, guest.kind, guest.vmid);
     if (!present.ok) throw new Error(present.error);
-    await backUpGuest(self, ports, present.value, { ...order, notes: notes ?? null }, watcher, (phase, target) =>
-      hookOf(job, output)([phase, order.mode, String(guest.vmid)], {
+    await backUpGuest(self, ports, present.value, { ...request, notes: notes ?? null }, watcher, (phase, target) =>
+      hookOf(job, output)([phase, request.mode, String(guest.vmid)], {
         VMTYPE: type,
         HOSTNAME: guestname,
         TARGET: target,
         DUMPDIR: dirname(target),
-        STOREID: order.to.startsWith('/') ? '' : order.to,
+        STOREID: request.to.startsWith('/') ? '' : request.to,
       }),
     );
     output.line('INFO', `Finished Backup of ${nameOf(guest)} (${duration(self.clock.monotonic() - begun)})`);

@@ -1,57 +1,57 @@
 /** The changes that the desktop asks for, each on one guest of this node, as procedures with steps. */
 import { findGuest, type GuestFile } from '../../guests/guest-files.ts';
-import { moveAsAsked, startAsAsked, stopAsAsked } from '../../guests/ha/ha-aware.ts';
-import type { MoveOrder } from '../../guests/migration/migrate-guest.ts';
+import { migrateHaAware, startHaAware, stopHaAware } from '../../guests/ha/ha-aware.ts';
+import type { MigrationRequest } from '../../guests/migration/migrate-guest.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
-import { backUpGuest, type BackupOrder } from './back-up-guest.ts';
+import { backUpGuest, type BackupRequest } from './back-up-guest.ts';
 import { changeGuestOptions, type OptionChange } from './change-options.ts';
 import { createGuest, type NewGuest } from './create-guest.ts';
-import { destroyGuest, type DestroyOrder } from './destroy-guest.ts';
-import { restoreGuest, type RestoreOrder } from './restore-guest.ts';
+import { destroyGuest, type DestroyRequest } from './destroy-guest.ts';
+import { restoreGuest, type RestoreRequest } from './restore-guest.ts';
 
-export type GuestOrder =
+export type GuestRequest =
   | { readonly kind: 'start' | 'shut-down' | 'stop'; readonly vmid: number; readonly by?: string | undefined }
-  | { readonly kind: 'move'; readonly vmid: number; readonly move: MoveOrder }
+  | { readonly kind: 'move'; readonly vmid: number; readonly move: MigrationRequest }
   | { readonly kind: 'change'; readonly vmid: number; readonly change: OptionChange }
-  | { readonly kind: 'back-up'; readonly vmid: number; readonly backup: BackupOrder }
-  | { readonly kind: 'destroy'; readonly vmid: number; readonly destroy: DestroyOrder }
+  | { readonly kind: 'back-up'; readonly vmid: number; readonly backup: BackupRequest }
+  | { readonly kind: 'destroy'; readonly vmid: number; readonly destroy: DestroyRequest }
   | { readonly kind: 'create'; readonly guest: NewGuest }
-  | { readonly kind: 'restore'; readonly restore: RestoreOrder };
+  | { readonly kind: 'restore'; readonly restore: RestoreRequest };
 
 /** Resolves to sentences for the person. Rejects with a sentence. */
 export async function carryOut(
   self: Node,
   ports: GuestPorts,
-  order: GuestOrder,
+  request: GuestRequest,
   watcher: Watcher,
 ): Promise<readonly string[]> {
-  if (order.kind === 'create') return (await createGuest(self, ports, order.guest, watcher)).notes;
-  if (order.kind === 'restore') return (await restoreGuest(self, ports, order.restore, watcher)).notes;
-  const guest = await ownGuest(ports, order.vmid);
+  if (request.kind === 'create') return (await createGuest(self, ports, request.guest, watcher)).notes;
+  if (request.kind === 'restore') return (await restoreGuest(self, ports, request.restore, watcher)).notes;
+  const guest = await ownGuest(ports, request.vmid);
   const run = (verb: string, title: string, work: Work): Promise<readonly string[]> => {
-    const task = { kind: `${order.kind}-guest`, title: `${title} ${nameOf(guest)}` };
-    const by = 'by' in order ? order.by : undefined;
+    const task = { kind: `${request.kind}-guest`, title: `${title} ${nameOf(guest)}` };
+    const by = 'by' in request ? request.by : undefined;
     return self.tasks.record({ ...task, by }, watcher, (watched) => oneStep(guest, verb, task.title, watched, work));
   };
-  switch (order.kind) {
+  switch (request.kind) {
     case 'start':
-      return run('start', 'Start', () => startAsAsked(ports, guest));
+      return run('start', 'Start', () => startHaAware(ports, guest));
     case 'shut-down':
-      return run('shutdown', 'Shut down', () => stopAsAsked(ports, guest, { signal: watcher.signal }));
+      return run('shutdown', 'Shut down', () => stopHaAware(ports, guest, { signal: watcher.signal }));
     case 'stop':
-      return run('stop', 'Stop', () => stopAsAsked(ports, guest, { atOnce: true }));
+      return run('stop', 'Stop', () => stopHaAware(ports, guest, { atOnce: true }));
     case 'move':
-      await moveAsAsked(ports, guest, order.move, watcher);
+      await migrateHaAware(ports, guest, request.move, watcher);
       return [];
     case 'change':
-      return changeGuestOptions(self, ports, guest, order.change, watcher);
+      return changeGuestOptions(self, ports, guest, request.change, watcher);
     case 'destroy':
-      await destroyGuest(self, ports, guest, order.destroy, watcher);
+      await destroyGuest(self, ports, guest, request.destroy, watcher);
       return [];
     case 'back-up': {
-      const { path } = await backUpGuest(self, ports, guest, order.backup, watcher);
+      const { path } = await backUpGuest(self, ports, guest, request.backup, watcher);
       return [`The backup is ${path}`];
     }
   }

@@ -8,18 +8,18 @@ import { deleteVolumes, deletionView } from '../../guests/deletion/delete.ts';
 import { isOwnDisk, isProtected, usersOf, whyUnreadable } from '../../guests/deletion/may-delete.ts';
 import { disksOf } from '../../guests/disks/make-disk.ts';
 import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
-import { keptGuest } from '../../guests/ha/ha-guests.ts';
+import { haGuest } from '../../guests/ha/ha-guests.ts';
 import { nameOf, withGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { stopGuest } from '../../guests/start/stop-guest.ts';
 import { activate } from '../../guests/storage.ts';
-import { tell } from '../../guests/published-guests.ts';
+import { publishGuests } from '../../guests/published-guests.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull, unless } from '../../node/tree/tree-files.ts';
 import { runs } from './change-options.ts';
 import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
 
-export interface DestroyOrder {
+export interface DestroyRequest {
   /** Also remove the guest from the scheduled backups. */
   readonly purge?: boolean;
   /** Also delete disks that have the guest's number in their name but are not in its file. */
@@ -35,19 +35,19 @@ export function destroyGuest(
   self: Node,
   ports: GuestPorts,
   guest: GuestFile,
-  order: DestroyOrder,
+  request: DestroyRequest,
   watcher: Watcher,
 ): Promise<readonly string[]> {
   const title = `Destroy ${nameOf(guest)}`;
-  return self.tasks.record({ kind: 'destroy-guest', title, by: order.by }, watcher, (watched) =>
-    destroy(ports, guest, order, watched),
+  return self.tasks.record({ kind: 'destroy-guest', title, by: request.by }, watcher, (watched) =>
+    destroy(ports, guest, request, watched),
   );
 }
 
 async function destroy(
   ports: GuestPorts,
   guest: GuestFile,
-  { force = false, purge = false, skipLock = false, unreferenced = false }: DestroyOrder,
+  { force = false, purge = false, skipLock = false, unreferenced = false }: DestroyRequest,
   watcher: Watcher,
 ): Promise<readonly string[]> {
   const { node, runners, tree } = ports;
@@ -62,7 +62,7 @@ async function destroy(
   );
   const { left, paths } = await procedure.step('check', async () => {
     await needWrites(tree);
-    if (keptGuest(vmid) !== null)
+    if (haGuest(vmid) !== null)
       throw new Error(
         `can't remove ${nameOf(guest)} - Pacemaker keeps it running: "pvecm ha remove ${vmid}" ends that`,
       );
@@ -87,7 +87,7 @@ async function destroy(
   await procedure.step('file', async () => {
     await tree.remove(guest.path);
     await unless('ENOENT', undefined, () => tree.remove(`firewall/${vmid}.fw`));
-    await tell(tree, node, withGuest(vmid, null));
+    await publishGuests(tree, node, withGuest(vmid, null));
     if (purge && (await readOrNull(tree, 'jobs.cfg')) !== null)
       await editGuest(tree, { path: 'jobs.cfg' }, (text) => withoutGuest(text, vmid));
   });

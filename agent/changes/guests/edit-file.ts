@@ -3,7 +3,7 @@ import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { findGuest, ownGuest, type GuestFile, type GuestKind } from '../../guests/guest-files.ts';
 import { withLock, withoutLock } from '../../guests/old-locks.ts';
 import { nameOf, startGuest, whyReadOnly, type GuestPorts, type StartOptions } from '../../guests/start/start-guest.ts';
-import { tell } from '../../guests/published-guests.ts';
+import { publishGuests } from '../../guests/published-guests.ts';
 import { processMark } from '../../os/process-state.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { errnoOf, makeFoldersAbove, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
@@ -62,7 +62,7 @@ export async function whileLocked<T>(
   work: () => Promise<T>,
 ): Promise<T> {
   refuseLocked(guest);
-  return whileTold(tree, guest, word, async () => {
+  return whileLockIsPublished(tree, guest, word, async () => {
     await editGuest(tree, guest, (text) => {
       refuseLocked({ ...guest, text });
       return changeGuest(text, new Map([['lock', word]]));
@@ -76,13 +76,18 @@ export async function whileLocked<T>(
 }
 
 /** Tells the cluster which process has the lock. */
-async function whileTold<T>(tree: TreeAccess, guest: GuestFile, word: string, work: () => Promise<T>): Promise<T> {
+async function whileLockIsPublished<T>(
+  tree: TreeAccess,
+  guest: GuestFile,
+  word: string,
+  work: () => Promise<T>,
+): Promise<T> {
   const entry = { vmid: guest.vmid, word, process: processMark(process.pid) ?? '' };
-  await tell(tree, guest.node, withLock(entry));
+  await publishGuests(tree, guest.node, withLock(entry));
   try {
     return await work();
   } finally {
-    await tell(tree, guest.node, withoutLock(entry)).catch(() => false);
+    await publishGuests(tree, guest.node, withoutLock(entry)).catch(() => false);
   }
 }
 
@@ -99,7 +104,7 @@ export async function putNewGuest(
   work: () => Promise<string>,
 ): Promise<void> {
   const put = (): Promise<void> => replaceFile(tree, guest, former, work);
-  await (former === null ? put() : whileTold(tree, former, 'create', put));
+  await (former === null ? put() : whileLockIsPublished(tree, former, 'create', put));
 }
 
 async function replaceFile(

@@ -19,7 +19,7 @@ export function findTemplate(storages: readonly Storage[], node: string, name: s
   return found.value.path;
 }
 
-export interface RootOrder {
+export interface RootRequest {
   /** The path of a template, or of a backup. */
   readonly archive: string;
   /** The files come from a template, so its host name and network settings are replaced. */
@@ -33,7 +33,7 @@ export interface RootOrder {
 export async function fillRoot(
   { made, node, signal, storages, vmid }: DiskPlace,
   text: string,
-  { archive, isNew, keys, password }: RootOrder,
+  { archive, isNew, keys, password }: RootRequest,
 ): Promise<string[]> {
   const settings = containerSettings(readGuest(text));
   if (!settings.ok) throw new Error(settings.error);

@@ -19,7 +19,7 @@ import { runs } from './change-options.ts';
 import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
 import { isDiskSlot } from './new-disks.ts';
 
-export interface ResizeOrder {
+export interface ResizeRequest {
   /** scsi0, rootfs */
   readonly slot: string;
   /** 40G, or +8G. */
@@ -33,20 +33,20 @@ export function resizeDisk(
   self: Node,
   ports: GuestPorts,
   guest: GuestFile,
-  order: ResizeOrder,
+  request: ResizeRequest,
   watcher: Watcher,
 ): Promise<string> {
-  const title = `Enlarge ${order.slot} of ${nameOf(guest)} (${order.size})`;
-  return self.tasks.record({ kind: 'resize-disk', title, by: order.by }, watcher, async (watched) => {
-    const procedure = new Procedure([{ id: 'resize', title: `Enlarge ${order.slot}`, command: null }], watched);
-    return procedure.step('resize', () => resize(ports, guest, order));
+  const title = `Enlarge ${request.slot} of ${nameOf(guest)} (${request.size})`;
+  return self.tasks.record({ kind: 'resize-disk', title, by: request.by }, watcher, async (watched) => {
+    const procedure = new Procedure([{ id: 'resize', title: `Enlarge ${request.slot}`, command: null }], watched);
+    return procedure.step('resize', () => resize(ports, guest, request));
   });
 }
 
 async function resize(
   ports: GuestPorts,
   guest: GuestFile,
-  { size, skipLock = false, slot }: ResizeOrder,
+  { size, skipLock = false, slot }: ResizeRequest,
 ): Promise<string> {
   const { kind, vmid } = guest;
   const { node, tree } = ports;

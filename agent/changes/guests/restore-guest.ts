@@ -22,22 +22,22 @@ import { deleteMade, type DiskPlace } from './new-disks.ts';
 import { prepareNode } from './prepare-node.ts';
 import { unpackContainer } from './unpack-container.ts';
 import { unpackVm } from './unpack-vm.ts';
-import type { RestoreOrder, Unpacked, Unpacking } from './unpacking.ts';
+import type { RestoreRequest, Unpacked, Unpacking } from './unpacking.ts';
 
-export type { RestoreOrder } from './unpacking.ts';
+export type { RestoreRequest } from './unpacking.ts';
 
 /** Rejects with a sentence; a guest that was to be replaced stays as it was. */
 export async function restoreGuest(
   self: Node,
   ports: GuestPorts,
-  order: RestoreOrder,
+  request: RestoreRequest,
   watcher: Watcher,
 ): Promise<MadeGuest> {
-  const vmid = order.vmid ?? (await nextNumber(ports.tree));
-  const kind = kindOf(order.archive);
-  const title = `Restore ${nameOf({ kind, vmid })} from ${basename(order.archive)}`;
-  return self.tasks.record({ kind: 'restore-guest', title, by: order.by }, watcher, (watched) =>
-    restore(self, ports, { ...order, vmid }, kind, watched),
+  const vmid = request.vmid ?? (await nextNumber(ports.tree));
+  const kind = kindOf(request.archive);
+  const title = `Restore ${nameOf({ kind, vmid })} from ${basename(request.archive)}`;
+  return self.tasks.record({ kind: 'restore-guest', title, by: request.by }, watcher, (watched) =>
+    restore(self, ports, { ...request, vmid }, kind, watched),
   );
 }
 
@@ -50,12 +50,12 @@ function kindOf(archive: string): GuestKind {
 async function restore(
   self: Node,
   ports: GuestPorts,
-  order: RestoreOrder & { readonly vmid: number },
+  request: RestoreRequest & { readonly vmid: number },
   kind: GuestKind,
   watcher: Watcher,
 ): Promise<MadeGuest> {
   const { node, tree } = ports;
-  const { start = false, vmid } = order;
+  const { start = false, vmid } = request;
   const procedure = new Procedure(
     [
       { id: 'check', title: 'Check the backup and the number', command: null },
@@ -70,15 +70,15 @@ async function restore(
     await needWrites(tree);
     const storages = await storagesOf(tree);
     const former = await findGuest(tree, vmid);
-    if (former !== null) await refuseReplacing(ports, former, kind, order.force === true, storages);
-    return { former, path: await archivePath(storages, node, order.archive), storages };
+    if (former !== null) await refuseReplacing(ports, former, kind, request.force === true, storages);
+    return { former, path: await archivePath(storages, node, request.archive), storages };
   });
   await procedure.step('install', (say) =>
     prepareNode(self, ports, { kind, conf: readGuest('') }, say, watcher.signal),
   );
   const place: DiskPlace = { kind, vmid, node, storages, idMap: [], signal: watcher.signal, made: [] };
   const notes = await procedure.step('unpack', (say) =>
-    putInPlace({ self, ports, order, path, place, say, former: former?.text ?? null }, former),
+    putInPlace({ self, ports, request, path, place, say, former: former?.text ?? null }, former),
   );
   if (!start) return { vmid, notes };
   const started = await procedure.step('start', () => startPresent(ports, { kind, vmid }));

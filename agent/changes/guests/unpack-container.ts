@@ -14,13 +14,13 @@ import { checkOptions, nodeFacts } from './check-options.ts';
 import { checkVolumes } from './check-volumes.ts';
 import { fillRoot } from './new-container.ts';
 import { makeDisks, type DiskPlace } from './new-disks.ts';
-import type { RestoreOrder, Unpacked, Unpacking } from './unpacking.ts';
+import type { RestoreRequest, Unpacked, Unpacking } from './unpacking.ts';
 
-export async function unpackContainer({ former, order, path, place, say }: Unpacking): Promise<Unpacked> {
+export async function unpackContainer({ former, request, path, place, say }: Unpacking): Promise<Unpacked> {
   const conf = await readFromArchive(decompressed(path), './etc/vzdump/pct.conf');
   if (conf === null) throw new Error('the archive has no etc/vzdump/pct.conf: a template is for "pct create"');
   const { text } = readArchivedConf(conf);
-  const { password = null, 'ssh-public-keys': keys = null, ...plain } = order.options ?? {};
+  const { password = null, 'ssh-public-keys': keys = null, ...plain } = request.options ?? {};
   const typed = typedOptions('container', plain, readGuest(text).options, randomBytes);
   if (!typed.ok) throw new Error(typed.error);
   const given = typed.value;
@@ -31,11 +31,11 @@ export async function unpackContainer({ former, order, path, place, say }: Unpac
   const archived = [root, ...mounts].filter(({ backup, volume }) => backup && !volume.startsWith('/'));
   // The files of a root are in every backup, also when the root was a folder of the node.
   const filled = [...new Set([root, ...archived])].filter(({ slot }) => !given.has(slot));
-  for (const point of filled) changes.set(point.slot, newVolume(point, text, order, place));
+  for (const point of filled) changes.set(point.slot, newVolume(point, text, request, place));
   const lost = withoutData('container', text, [...changes.keys()], former);
   for (const { slot } of lost) changes.set(slot, null);
   await checkVolumes(place, given);
-  if (order.unique === true)
+  if (request.unique === true)
     for (const [slot, value] of readGuest(text).options)
       if (/^net[0-9]+$/.test(slot) && !given.has(slot))
         changes.set(slot, value.replace(/[0-9A-F]{2}(?::[0-9A-F]{2}){5}/i, newMac(randomBytes)));
@@ -64,10 +64,15 @@ const withoutDisks = (options: ReadonlyMap<string, string>): ReadonlyMap<string,
   new Map([...options].filter(([name]) => !/^(?:rootfs|mp[0-9]+)$/.test(name)));
 
 /** Writes the volume as a command line would ask for it: with a size for an image, and 0 for a folder. */
-function newVolume({ size, slot, volume }: MountPoint, text: string, order: RestoreOrder, place: DiskPlace): string {
+function newVolume(
+  { size, slot, volume }: MountPoint,
+  text: string,
+  request: RestoreRequest,
+  place: DiskPlace,
+): string {
   const former = volume.split(':')[0] ?? '';
   const isThere = usableStorage(place.storages, former, place.node).ok;
-  const storage = order.storage ?? (isThere ? former : 'local');
+  const storage = request.storage ?? (isThere ? former : 'local');
   const bytes = size === null || volume.endsWith('.subvol') ? 0 : (readSize(size) ?? 0);
   const parts = new Map(readProperties(readGuest(text).options.get(slot) ?? '', 'volume'));
   parts.delete('size');

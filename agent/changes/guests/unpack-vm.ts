@@ -18,7 +18,7 @@ import { checkVolumes } from './check-volumes.ts';
 import { makeDisks } from './new-disks.ts';
 import type { Unpacked, Unpacking } from './unpacking.ts';
 
-export async function unpackVm({ former: replaced, order, path, place, ports, say }: Unpacking): Promise<Unpacked> {
+export async function unpackVm({ former: replaced, request, path, place, ports, say }: Unpacking): Promise<Unpacked> {
   const source = decompressed(path);
   try {
     const archive = await openVma(source as AsyncIterable<Buffer>);
@@ -32,7 +32,7 @@ export async function unpackVm({ former: replaced, order, path, place, ports, sa
     for (const disk of archive.disks) {
       const former = places.find(({ device }) => device === disk.name);
       const slot = former?.slot ?? disk.name.replace(/^drive-/, '');
-      const own = await newDiskFor(disk, slot, former, { order, place });
+      const own = await newDiskFor(disk, slot, former, { request, place });
       made.set(disk, own);
       const parts = new Map(readProperties(options.get(slot) ?? '', 'file'));
       sources.set(slot, parts.get('file') ?? '');
@@ -46,7 +46,7 @@ export async function unpackVm({ former: replaced, order, path, place, ports, sa
         await writers.get(disk)?.(at, data);
       }
     });
-    const typed = typedOptions('vm', order.options ?? {}, options, randomBytes);
+    const typed = typedOptions('vm', request.options ?? {}, options, randomBytes);
     if (!typed.ok) throw new Error(typed.error);
     const lost = withoutData('vm', text, [...sources.keys(), ...typed.value.keys()], replaced);
     for (const { slot } of lost) changes.set(slot, null);
@@ -59,7 +59,7 @@ export async function unpackVm({ former: replaced, order, path, place, ports, sa
     const identity = ownIdentity(
       readGuest(next).options,
       others.map((one) => one.text).join('\n'),
-      order.unique === true,
+      request.unique === true,
     );
     const whole = changeGuest(next, identity.changes);
     return {
@@ -83,11 +83,11 @@ async function newDiskFor(
   { size }: StoredDisk,
   slot: string,
   former: ArchivedPlace | undefined,
-  { order, place }: Pick<Unpacking, 'order' | 'place'>,
+  { request, place }: Pick<Unpacking, 'request' | 'place'>,
 ): Promise<MadeDisk> {
   const { made, node, storages, vmid } = place;
   const isThere = former !== undefined && usableStorage(storages, former.storage, node).ok;
-  const storage = await openStorage(storages, order.storage ?? (isThere ? former.storage : 'local'), node, 'images');
+  const storage = await openStorage(storages, request.storage ?? (isThere ? former.storage : 'local'), node, 'images');
   const format = slot === 'efidisk0' || former?.format === 'raw' ? 'raw' : 'qcow2';
   const own = reserveDisk(storage, vmid, format);
   made.push(own);

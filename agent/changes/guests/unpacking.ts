@@ -5,7 +5,7 @@ import type { Say } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import type { DiskPlace } from './new-disks.ts';
 
-export interface RestoreOrder {
+export interface RestoreRequest {
   /** A volume like `local:backup/vzdump-qemu-100-2026_12_24-18_30_00.vma.zst`, or the path of the file. */
   readonly archive: string;
   /** Null for the next free number. */
@@ -25,7 +25,7 @@ export interface RestoreOrder {
 export interface Unpacking {
   readonly self: Node;
   readonly ports: GuestPorts;
-  readonly order: RestoreOrder;
+  readonly request: RestoreRequest;
   /** The path of the archive. */
   readonly path: string;
   readonly place: DiskPlace;

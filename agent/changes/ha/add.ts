@@ -11,19 +11,19 @@ import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../proce
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
 import { moveEngine, planMove } from '../move-engine/move.ts';
-import type { HaOrder, HaPlan } from './ha-requests.ts';
-import { readNames, type KeptName } from './names.ts';
+import type { HaRequest, HaPlan } from './ha-requests.ts';
+import { readNames, type HaName } from './names.ts';
 import { itemName, planFrom, type HaKnown, type Item, type PlannedHa } from './plan.ts';
 import { reachNodes, type ReachedNode } from './reach-nodes.ts';
 import { tryDevices, useDevices } from './set-up-fencing.ts';
 import { prepareWatchdogs, useWatchdogs } from './set-up-watchdogs.ts';
 
 /** Rejects when the names are wrong, and changes nothing. */
-export async function planHa(node: Node, order: HaOrder): Promise<HaPlan> {
+export async function planHa(node: Node, request: HaRequest): Promise<HaPlan> {
   const { checks, isPossible, steps } = await withNodes(
     node,
     () => undefined,
-    (reached) => plan(node, order, reached),
+    (reached) => plan(node, request, reached),
   );
   return { checks, isPossible, steps };
 }
@@ -37,15 +37,15 @@ async function withNodes<T>(node: Node, say: Say, work: (reached: readonly Reach
   }
 }
 
-function namesIn({ fencing, names }: HaOrder): readonly KeptName[] {
+function namesIn({ fencing, names }: HaRequest): readonly HaName[] {
   if (names.length === 0 && fencing !== null) return [];
   const read = readNames(names);
   if (!read.ok) throw new Error(read.error);
   return read.value;
 }
 
-async function plan(node: Node, order: HaOrder, reached: readonly ReachedNode[]): Promise<PlannedHa> {
-  const names = namesIn(order);
+async function plan(node: Node, request: HaRequest, reached: readonly ReachedNode[]): Promise<PlannedHa> {
+  const names = namesIn(request);
   const status = node.engine.status();
   if (status === null) throw new Error('this node belongs to no cluster');
   const services = names.flatMap((name) => (name.kind === 'service' ? [name.unit] : []));
@@ -68,23 +68,23 @@ async function plan(node: Node, order: HaOrder, reached: readonly ReachedNode[])
     unreached: answers.flatMap(({ unreached }) => unreached ?? []),
     configuration: isInstalled() ? await presentConfiguration().catch(() => null) : null,
   };
-  return planFrom(known, names, order);
+  return planFrom(known, names, request);
 }
 
 /** Resolves when all of it runs. Rejects with a sentence; the same order then goes on where this one has ended. */
 export function addToHa(
   node: Node,
-  { author, order }: { readonly order: HaOrder; readonly author: string },
+  { author, order: request }: { readonly order: HaRequest; readonly author: string },
   watcher: Watcher,
 ): Promise<void> {
-  const what = order.names.length === 0 ? 'Set up fencing' : `Keep ${order.names.join(', ')} running`;
+  const what = request.names.length === 0 ? 'Set up fencing' : `Keep ${request.names.join(', ')} running`;
   return node.tasks.record({ kind: 'keep-running', title: what, by: author }, watcher, async (watched) => {
     let say: Say = () => undefined;
     await withNodes(
       node,
       (line) => say(line),
       async (reached) => {
-        const planned = await plan(node, order, reached);
+        const planned = await plan(node, request, reached);
         const failed = planned.checks.find(({ state }) => state === 'fail');
         if (failed !== undefined) throw new Error(`${failed.title}: ${failed.detail}`);
         const procedure = new Procedure(planned.steps, watched);
@@ -95,7 +95,7 @@ export function addToHa(
             return work();
           });
         };
-        const [{ fencing }, { watchdogs }] = [order, planned];
+        const [{ fencing }, { watchdogs }] = [request, planned];
         let running: readonly string[] = [];
         let devices: Awaited<ReturnType<typeof tryDevices>> = [];
         try {
@@ -165,7 +165,7 @@ async function create(
     // An older agent has no such call, and does not say which guests it cannot start either.
     if (vmids.length > 0 && (await part.facts([])).cannotStart !== undefined) await part.installForGuests(vmids);
   }
-  const members = items.map((item) => (item.kind === 'service' ? serviceXml(item.unit) : guestXml(keptGuest(item))));
+  const members = items.map((item) => (item.kind === 'service' ? serviceXml(item.unit) : guestXml(haGuest(item))));
   const group = items.length > 1 ? `group-${items[0]?.id ?? ''}` : null;
   await putIntoConfiguration({
     resources: group === null ? members : [groupXml(group, members)],
@@ -192,7 +192,7 @@ async function create(
   }
 }
 
-function keptGuest({ guest: { conf, kind, vmid } }: Extract<Item, { kind: 'guest' }>): Parameters<typeof guestXml>[0] {
+function haGuest({ guest: { conf, kind, vmid } }: Extract<Item, { kind: 'guest' }>): Parameters<typeof guestXml>[0] {
   const startup = readStartup(conf.options.get('startup'));
   return { vmid, kind: kind === 'vm' ? 'vm' : 'ct', downS: (startup.ok ? startup.value.down : null) ?? DOWN_S };
 }

@@ -14,7 +14,7 @@ export const haCalls = (
   operate: <T>(operation: string, work: (watcher: Watcher) => Promise<T>) => Promise<T>,
 ): HaApi => ({
   haState: () => haState(node),
-  planHa: (order) => planHa(node, order),
+  planHa: (request) => planHa(node, request),
   addToHa: (operation, request) => operate(operation, (watcher) => addToHa(node, request, watcher)),
   removeFromHa: (operation, request) => operate(operation, (watcher) => removeFromHa(node, request, watcher)),
   setHaRule: (request) => setHaRule(node, request),

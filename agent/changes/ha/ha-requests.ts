@@ -2,14 +2,14 @@
 import type { HaState } from '../../pacemaker/ha-state.ts';
 import type { Check, PlannedStep } from '../../procedure.ts';
 
-export interface HaOrder {
+export interface HaRequest {
   /** Guests and services: 100, vm:100, ct:101, service:nginx. Several run on one node, and start in this order. */
   readonly names: readonly string[];
   /** How a failed node is reset; null keeps what the cluster has. */
-  readonly fencing: FenceOrder | null;
+  readonly fencing: FencingRequest | null;
 }
 
-export type FenceOrder =
+export type FencingRequest =
   /** Each node resets itself when it loses the others (sbd). */
   | {
       readonly kind: 'watchdog';
@@ -35,7 +35,7 @@ export interface HaPlan {
   readonly steps: readonly PlannedStep[];
 }
 
-export type HaRuleOrder =
+export type HaRuleRequest =
   | { readonly kind: 'together' | 'apart'; readonly names: readonly [string, string] }
   | { readonly kind: 'prefer'; readonly names: readonly [string]; readonly node: string };
 
@@ -43,9 +43,9 @@ export type HaRuleOrder =
 export interface HaApi {
   haState(): Promise<HaState>;
   /** Plans what keeping these running needs, and changes nothing. Rejects when a name is wrong. */
-  planHa(order: HaOrder): Promise<HaPlan>;
+  planHa(request: HaRequest): Promise<HaPlan>;
   /** Carries out the whole plan. After a failure it can be called again, and goes on with the failed step. */
-  addToHa(operation: string, request: { readonly order: HaOrder; readonly author: string }): Promise<void>;
+  addToHa(operation: string, request: { readonly order: HaRequest; readonly author: string }): Promise<void>;
   /** Takes them out of Pacemaker. They go on running, but nothing restarts them any more. */
   removeFromHa(
     operation: string,
@@ -53,7 +53,7 @@ export interface HaApi {
   ): Promise<void>;
   /** `isWanted`: false takes the rule back. Resolves to a sentence. */
   setHaRule(request: {
-    readonly rule: HaRuleOrder;
+    readonly rule: HaRuleRequest;
     readonly isWanted: boolean;
     readonly author: string;
   }): Promise<string>;

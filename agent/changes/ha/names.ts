@@ -1,11 +1,11 @@
 /** Reads the names of guests and services that are to be kept running: 100, vm:100, ct:101, service:nginx. Pure. */
 import { err, ok, type Result } from '../../result.ts';
 
-export type KeptName =
+export type HaName =
   | { readonly kind: 'guest'; readonly vmid: number; readonly type: 'vm' | 'ct' | null }
   | { readonly kind: 'service'; readonly unit: string };
 
-export function readName(text: string): Result<KeptName, string> {
+export function readName(text: string): Result<HaName, string> {
   const [, type = null, digits] = /^(?:(vm|ct):)?([1-9][0-9]{2,8})$/.exec(text) ?? [];
   if (digits !== undefined)
     return ok({ kind: 'guest', vmid: Number(digits), type: type === 'vm' || type === 'ct' ? type : null });
@@ -15,8 +15,8 @@ export function readName(text: string): Result<KeptName, string> {
 }
 
 /** Rejects with a sentence for the first name that is wrong or given twice. */
-export function readNames(texts: readonly string[]): Result<readonly KeptName[], string> {
-  const names: KeptName[] = [];
+export function readNames(texts: readonly string[]): Result<readonly HaName[], string> {
+  const names: HaName[] = [];
   for (const text of texts) {
     const read = readName(text);
     if (!read.ok) return read;
@@ -26,4 +26,4 @@ export function readNames(texts: readonly string[]): Result<readonly KeptName[],
   return names.length === 0 ? err('name a guest or a service') : ok(names);
 }
 
-const keyOf = (name: KeptName): string => (name.kind === 'guest' ? String(name.vmid) : name.unit);
+const keyOf = (name: HaName): string => (name.kind === 'guest' ? String(name.vmid) : name.unit);

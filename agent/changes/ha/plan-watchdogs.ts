@@ -3,7 +3,7 @@ import { watchdogWaitOf, type Configuration } from '../../pacemaker/configuratio
 import { isArmed } from '../../pacemaker/fencing/self-fencing.ts';
 import { fencingTimes, type FencingTimes } from '../../pacemaker/fencing/times.ts';
 import type { Check } from '../../procedure.ts';
-import type { FenceOrder } from './ha-requests.ts';
+import type { FencingRequest } from './ha-requests.ts';
 import type { HaNodeFacts } from './node-part.ts';
 
 export interface WatchdogWork {
@@ -13,7 +13,7 @@ export interface WatchdogWork {
   /** Those of them whose sbd is enabled already, so that it starts as soon as the cluster moves to Corosync. */
   readonly enabled: readonly string[];
   /** False when new nodes only get what the others have: Pacemaker's way of fencing then stays. */
-  readonly isOrdered: boolean;
+  readonly isRequested: boolean;
 }
 
 interface Known {
@@ -25,46 +25,46 @@ interface Known {
 /** Returns null when watchdogs are neither ordered nor in use. `work` is null when nothing is to be done, or can be. */
 export function planWatchdogs(
   { conf, configuration, nodes }: Known,
-  order: FenceOrder | null,
+  request: FencingRequest | null,
 ): { readonly check: Check; readonly work: WatchdogWork | null } | null {
   const armed = nodes.flatMap(({ sbd = null }) => (sbd !== null && isArmed(sbd) ? [sbd] : []));
   const waitS = configuration === null ? 0 : watchdogWaitOf(configuration);
-  const isOrdered = order?.kind === 'watchdog';
+  const isRequested = request?.kind === 'watchdog';
   // A node that has joined later has no Pacemaker yet, and so no configuration.
-  if (!isOrdered && (configuration === null ? armed.length === 0 : waitS === 0)) return null;
+  if (!isRequested && (configuration === null ? armed.length === 0 : waitS === 0)) return null;
   const said = (state: Check['state'], detail: string, work: WatchdogWork | null = null) => ({
     check: { id: 'watchdog', title: 'The timeouts of the watchdogs', state, detail },
     work,
   });
   // Pacemaker ends on a node without sbd (pcmk__valid_sbd_timeout), so a new node gets it also without an order.
   const lacks = ({ hasPacemaker, sbd }: HaNodeFacts): boolean => (sbd === undefined ? !hasPacemaker : !sbd?.runs);
-  const wanted = isOrdered ? nodes : nodes.filter(lacks);
+  const wanted = isRequested ? nodes : nodes.filter(lacks);
   for (const node of wanted) {
     const why = whyNoSbd(node);
     if (why !== null) return said('fail', why);
   }
-  const presentS = (isOrdered ? nodes.flatMap(({ sbd }) => sbd ?? []) : armed).map(({ timeoutS }) => timeoutS);
-  if (!isOrdered && presentS.length === 0 && wanted.length === 0) return null;
-  const askedS = isOrdered ? order.timeoutS : Math.max(0, ...presentS);
+  const presentS = (isRequested ? nodes.flatMap(({ sbd }) => sbd ?? []) : armed).map(({ timeoutS }) => timeoutS);
+  if (!isRequested && presentS.length === 0 && wanted.length === 0) return null;
+  const askedS = isRequested ? request.timeoutS : Math.max(0, ...presentS);
   const times = fencingTimes({ conf, presentS, waitS, askedS });
   const { leastS, ringS, watchdogS, witnessS } = times;
   const needs = `The ring needs ${ringS} s after a failure${witnessS === null ? '' : `, and the witness ${witnessS} s`}.`;
-  if (isOrdered && watchdogS < leastS)
+  if (isRequested && watchdogS < leastS)
     return said('fail', `${watchdogS} s is too short: choose ${leastS} s or more. ${needs}`);
   const isTooShort = presentS.length === 0 || Math.min(...presentS) < (witnessS ?? 0);
-  if (!isOrdered && isTooShort)
+  if (!isRequested && isTooShort)
     return said('fail', `sbd does not run with a timeout that fits. ${needs} Add --fence watchdog, which sets it.`);
   const effect = `A node resets itself ${watchdogS} s after it lost quorum, and the others take over after ${times.waitS} s.`;
   if (wanted.length === 0) return said('pass', effect);
   const names = wanted.map(({ node }) => node);
   return said(
     'warn',
-    `${isOrdered ? '' : `${names.join(', ')} gets sbd before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cost the quorum are refused from then on.`,
+    `${isRequested ? '' : `${names.join(', ')} gets sbd before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cost the quorum are refused from then on.`,
     {
       times,
       nodes: names,
       enabled: wanted.flatMap(({ node, sbd }) => (sbd?.isEnabled === true ? [node] : [])),
-      isOrdered,
+      isRequested,
     },
   );
 }

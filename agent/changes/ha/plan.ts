@@ -11,8 +11,8 @@ import { fenceDevices, fencingKind, guestOf, type Configuration } from '../../pa
 import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';
 import { guestId, serviceId } from '../../pacemaker/written.ts';
 import type { Check, PlannedStep } from '../../procedure.ts';
-import type { FenceOrder, HaOrder, HaPlan } from './ha-requests.ts';
-import type { KeptName } from './names.ts';
+import type { FencingRequest, HaRequest, HaPlan } from './ha-requests.ts';
+import type { HaName } from './names.ts';
 import type { HaNodeFacts } from './node-part.ts';
 import { planWatchdogs, type WatchdogWork } from './plan-watchdogs.ts';
 
@@ -64,12 +64,12 @@ export const NO_FENCING =
 
 export function checkFencing(
   configuration: Configuration | null,
-  order: FenceOrder | null,
+  request: FencingRequest | null,
   nodes: readonly HaNodeFacts[],
 ): Check {
   const title = 'A way to reset a failed node';
   const present = configuration === null ? 'none' : fencingKind(configuration);
-  if (order === null) {
+  if (request === null) {
     const alone = present === 'devices' && configuration !== null ? withoutDevice(configuration, nodes) : [];
     if (alone.length > 0) return fail('fencing', title, `No device resets ${listed(alone)}. ${waysToFence(nodes)}`);
     if (present !== 'none')
@@ -80,20 +80,20 @@ export function checkFencing(
       );
     return fail('fencing', title, `${NO_FENCING} ${waysToFence(nodes)}`);
   }
-  if (order.kind === 'agent') {
-    const named = Object.keys(order.nodeOptions);
+  if (request.kind === 'agent') {
+    const named = Object.keys(request.nodeOptions);
     const stranger = named.find((name) => !nodes.some(({ node }) => node === name));
     if (stranger !== undefined) return fail('fencing', title, `There is no node ${stranger} in this cluster.`);
-    const [unfit] = [order.options, ...Object.values(order.nodeOptions)].flatMap((one) => whyNotOptions(one) ?? []);
+    const [unfit] = [request.options, ...Object.values(request.nodeOptions)].flatMap((one) => whyNotOptions(one) ?? []);
     if (unfit !== undefined) return fail('fencing', title, `The option ${unfit}.`);
-    const without = nodes.filter(({ fenceAgents }) => !fenceAgents.includes(order.agent));
+    const without = nodes.filter(({ fenceAgents }) => !fenceAgents.includes(request.agent));
     return without.length === 0
       ? pass(
           'fencing',
           title,
-          `${order.agent} resets a failed node. Each device is asked before anything relies on it.`,
+          `${request.agent} resets a failed node. Each device is asked before anything relies on it.`,
         )
-      : warn('fencing', title, `${order.agent} is installed on ${listed(without)}, and each device is asked.`);
+      : warn('fencing', title, `${request.agent} is installed on ${listed(without)}, and each device is asked.`);
   }
   const bare = nodes.filter(({ hasWatchdog }) => !hasWatchdog);
   if (bare.length > 0) return fail('fencing', title, `${listed(bare)} has no /dev/watchdog. ${waysToFence(nodes)}`);
@@ -156,7 +156,7 @@ export interface PlannedHa extends HaPlan {
   readonly watchdogs: WatchdogWork | null;
 }
 
-export function planFrom(known: HaKnown, names: readonly KeptName[], { fencing }: HaOrder): PlannedHa {
+export function planFrom(known: HaKnown, names: readonly HaName[], { fencing }: HaRequest): PlannedHa {
   const { configuration, nodes, status, whyNoMove } = known;
   const judged = names.map((name) => judge(known, name));
   const planned = planWatchdogs(known, fencing);
@@ -208,7 +208,7 @@ interface Judged {
   readonly item: Item | null;
 }
 
-function judge(known: HaKnown, name: KeptName): Judged {
+function judge(known: HaKnown, name: HaName): Judged {
   return name.kind === 'guest' ? judgeGuest(known, name) : judgeService(known, name.unit);
 }
 
@@ -227,7 +227,7 @@ function judgeService({ configuration, nodes }: HaKnown, unit: string): Judged {
 
 function judgeGuest(
   { configuration, guests, nodes: facts, status, storages }: HaKnown,
-  { type, vmid }: Extract<KeptName, { kind: 'guest' }>,
+  { type, vmid }: Extract<HaName, { kind: 'guest' }>,
 ): Judged {
   const guest = guests.find((one) => one.vmid === vmid);
   const own = guest?.kind === 'container' ? 'ct' : 'vm';

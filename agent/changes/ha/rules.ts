@@ -4,18 +4,18 @@ import { nameOfResource, type Configuration, type Primitive } from '../../pacema
 import { lookAtPacemaker, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { pairXml, preferXml } from '../../pacemaker/written.ts';
 import type { Node } from '../../node/node.ts';
-import type { HaRuleOrder } from './ha-requests.ts';
+import type { HaRuleRequest } from './ha-requests.ts';
 import { removeRule } from './remove.ts';
 
-interface RuleRequest {
-  readonly rule: HaRuleOrder;
+interface SetRuleRequest {
+  readonly rule: HaRuleRequest;
   /** False removes the rule. */
   readonly isWanted: boolean;
   readonly author: string;
 }
 
 /** Adds or removes a rule. Resolves to a sentence that says what was done; rejects with a sentence when Pacemaker cannot follow the rule. */
-export async function setHaRule(node: Node, { author, isWanted, rule }: RuleRequest): Promise<string> {
+export async function setHaRule(node: Node, { author, isWanted, rule }: SetRuleRequest): Promise<string> {
   const { configuration, nodes } = await lookAtPacemaker();
   const found = rule.names.map((name) => {
     const resource = findResource(configuration, name);
@@ -36,7 +36,7 @@ export async function setHaRule(node: Node, { author, isWanted, rule }: RuleRequ
   return sentence;
 }
 
-const written = (rule: HaRuleOrder, first: Primitive, second: Primitive | undefined): string =>
+const written = (rule: HaRuleRequest, first: Primitive, second: Primitive | undefined): string =>
   rule.kind === 'prefer'
     ? preferXml(placed(first), rule.node)
     : pairXml(rule.kind, placed(first), placed(second ?? first));
@@ -53,7 +53,7 @@ function refuseAbsentDisks({ rules }: Configuration, resource: Primitive, node: 
 }
 
 /** Ids of the present rules that the new rule replaces, or that a person takes back. */
-function rulesLike({ rules }: Configuration, rule: HaRuleOrder, found: readonly Primitive[]): string[] {
+function rulesLike({ rules }: Configuration, rule: HaRuleRequest, found: readonly Primitive[]): string[] {
   const ids = found.map(placed);
   const concerned = rules.filter(({ kind, resources }) => {
     if (rule.kind === 'prefer') return kind === 'prefer' && resources[0] === ids[0];
@@ -62,7 +62,7 @@ function rulesLike({ rules }: Configuration, rule: HaRuleOrder, found: readonly 
   return concerned.map(({ id }) => id);
 }
 
-function sentenceOf(rule: HaRuleOrder, names: readonly string[], isWanted: boolean, hadOne: boolean): string {
+function sentenceOf(rule: HaRuleRequest, names: readonly string[], isWanted: boolean, hadOne: boolean): string {
   const both = names.join(' and ');
   if (!isWanted) return hadOne ? `The rule for ${both} is gone.` : `There was no such rule for ${both}.`;
   if (rule.kind === 'prefer') return `${both} runs on ${rule.node} whenever that node is there.`;

@@ -13,7 +13,7 @@ import {
 } from '../../pacemaker/pacemaker.ts';
 import { deviceId, deviceOptionId, deviceXml, notOnItsOwnNode, type WrittenDevice } from '../../pacemaker/written.ts';
 import type { Say } from '../../procedure.ts';
-import type { FenceOrder } from './ha-requests.ts';
+import type { FencingRequest } from './ha-requests.ts';
 import type { NodeWith } from './reach-nodes.ts';
 
 /** Ask this many devices at a time, because a management controller takes few connections. */
@@ -22,23 +22,23 @@ const WORKS_MS = 60_000;
 const LOOK_MS = 500;
 
 type AskingNode = NodeWith<'askDevice' | 'installFenceAgent' | 'ownController'>;
-type AgentOrder = Extract<FenceOrder, { kind: 'agent' }>;
+type FenceAgentRequest = Extract<FencingRequest, { kind: 'agent' }>;
 
 /**
  * Asks the device of each node whether it belongs to that node. Changes nothing. Rejects with a sentence when one does not.
  */
 export async function tryDevices(
   reached: readonly AskingNode[],
-  order: AgentOrder,
+  request: FenceAgentRequest,
   say: Say,
 ): Promise<readonly WrittenDevice[]> {
   const names = reached.map(({ name }) => name);
   const present = isInstalled() ? await presentConfiguration().catch(() => null) : null;
   const optionsOf = (name: string): Readonly<Record<string, string>> =>
-    layered(formerOptions(present, name, order.agent), order.options, order.nodeOptions[name] ?? {});
-  await Promise.all(reached.map(({ part }) => part.installFenceAgent(order.agent)));
+    layered(formerOptions(present, name, request.agent), request.options, request.nodeOptions[name] ?? {});
+  await Promise.all(reached.map(({ part }) => part.installFenceAgent(request.agent)));
   const tried = await Promise.all(
-    reached.map((node) => tryFromOthers(reached, node, order.agent, optionsOf(node.name))),
+    reached.map((node) => tryFromOthers(reached, node, request.agent, optionsOf(node.name))),
   );
   const verdicts = tried.flat().map((device) => ({ device, verdict: judgeDevice(device, names) }));
   for (const { verdict } of verdicts) if (!verdict.ok) throw new Error(verdict.error);
@@ -47,7 +47,7 @@ export async function tryDevices(
   if (shared !== null) throw new Error(shared);
   for (const { device, verdict } of verdicts)
     if (verdict.ok && own.includes(device)) say(`the device for ${device.node}: ${verdict.value}`);
-  return own.map(({ node, options }) => ({ node, agent: order.agent, options }));
+  return own.map(({ node, options }) => ({ node, agent: request.agent, options }));
 }
 
 export async function useDevices(devices: readonly WrittenDevice[]): Promise<void> {

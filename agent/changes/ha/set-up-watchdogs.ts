@@ -23,7 +23,7 @@ export async function prepareWatchdogs(
 /** Restarts the nodes whose sbd does not run with its timeout. Only then Pacemaker relies on the watchdogs. */
 export async function useWatchdogs(
   reached: readonly ReachedNode[],
-  { isOrdered, nodes, times }: WatchdogWork,
+  { isRequested, nodes, times }: WatchdogWork,
   author: string,
   say: Say,
 ): Promise<void> {
@@ -40,7 +40,7 @@ export async function useWatchdogs(
     'sbd does not run on all nodes: see journalctl -u sbd',
     async () => (await unready()).length === 0 && (await isKnown()),
   );
-  if (!isOrdered) return;
+  if (!isRequested) return;
   await setWait(times);
   await allowFencing();
 }

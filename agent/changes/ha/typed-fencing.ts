@@ -1,9 +1,9 @@
 /** Reads how a person types the way to reset a node: watchdog, or an agent with its options. Pure. */
 import { err, ok, type Result } from '../../result.ts';
-import type { FenceOrder } from './ha-requests.ts';
+import type { FencingRequest } from './ha-requests.ts';
 
 /** `words`: watchdog; or fence_ipmilan username=admin pve1:ip=10.0.0.11 pve2:ip=10.0.0.12, where pve1: is for that node alone. */
-export function readFencing(words: readonly string[]): Result<FenceOrder, string> {
+export function readFencing(words: readonly string[]): Result<FencingRequest, string> {
   const [agent = '', ...pairs] = words;
   if (agent === 'watchdog') return readWatchdog(pairs);
   if (!/^fence_[a-z0-9_]+$/.test(agent))
@@ -21,7 +21,7 @@ export function readFencing(words: readonly string[]): Result<FenceOrder, string
   return ok({ kind: 'agent', agent, options, nodeOptions });
 }
 
-function readWatchdog([first, ...more]: readonly string[]): Result<FenceOrder, string> {
+function readWatchdog([first, ...more]: readonly string[]): Result<FencingRequest, string> {
   if (first === undefined) return ok({ kind: 'watchdog' });
   const seconds = /^timeout=([1-9][0-9]{0,2})$/.exec(first)?.[1];
   return seconds === undefined || more.length > 0

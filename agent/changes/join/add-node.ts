@@ -24,14 +24,14 @@ import { owedVotes } from './first-votes.ts';
 import { joinStages, newcomersConf } from '../../rollout/joining.ts';
 import { FACTS, isOpen, joiningOf, type ConfRollout, type Rollout } from '../../rollout/record.ts';
 import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
-import { newRollout, requestUndo, untilUndone } from '../../rollout/run-rollout.ts';
+import { newRollout, requestRollback, untilRolledBack } from '../../rollout/run-rollout.ts';
 import { beginRollout, endedRollouts, findRollout, lastRollout, RolloutOpen } from '../../rollout/store.ts';
 import { removeAll } from '../../node/tree/tree-files.ts';
 import { takeOut } from './take-out.ts';
 import { engineStatus, waitFor, whyNotWritable } from '../../node/wait-for.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
 import { watchdogTerms, type WatchdogTerms } from '../../pacemaker/fencing/joining-node.ts';
-import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
+import { refuseSelfFencing } from '../../pacemaker/fencing/own-sbd.ts';
 
 /** A member makes this for a new node, which needs it to join. */
 export interface JoinTicket extends WatchdogTerms {
@@ -126,7 +126,7 @@ export async function addNodeToCluster(
     const rollout = begun;
     const planned = { id: 'undo', title: `Take ${names} out of corosync.conf again`, command: null };
     const outcome = await procedure
-      .undo(planned, (say) => takeBack(node, rollout, messageOf(error), say))
+      .rollBack(planned, (say) => takeBack(node, rollout, messageOf(error), say))
       .catch(messageOf);
     throw new Error(`${fullSentence(error)} ${outcome}`, { cause: error });
   }
@@ -154,7 +154,7 @@ async function beginJoin(
     const { places, text: after, version } = added.value;
     refuseErrors(node, after);
     const status = await runningStatus(node);
-    for (const warning of await refuseSelfReset(status, { before, after, restarts: false })) say(warning);
+    for (const warning of await refuseSelfFencing(status, { before, after, restarts: false })) say(warning);
     const owed = requests.length === 1 ? null : owedVotes(await endedRollouts(node.tree), before);
     const change: ConfChange = {
       kind: 'conf',
@@ -228,8 +228,8 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
  */
 async function takeBack(node: Node, rollout: Rollout, reason: string, say: Say): Promise<string> {
   await regainQuorum(node, joiningOf(rollout), new AbortController().signal, say);
-  await requestUndo(node, rollout.id, { by: authorOf(node), reason });
-  const words = await untilUndone(node, rollout.id);
+  await requestRollback(node, rollout.id, { by: authorOf(node), reason });
+  const words = await untilRolledBack(node, rollout.id);
   say(words);
   return words;
 }
@@ -257,20 +257,20 @@ export async function undoAddNode(self: Node, nodeId: number, watcher: Watcher):
       }
     });
     await procedure.step('expected', (say) => regainQuorum(self, [{ nodeId }], watcher.signal, say));
-    const { isUndone, version } = await procedure.step('write', async (say) => {
+    const { isRolledBack, version } = await procedure.step('write', async (say) => {
       const open = await lastRollout(self.tree);
       const isJoining = isOpen(open) && joiningOf(open).some((one) => one.nodeId === nodeId);
       if (isJoining) await takeBack(self, open, 'the node will not come', say);
       // A file that a person has written during the join outlasts its rollback, and may have the node.
       const isGone =
         isJoining && !modelOf((await readTreeConf(self)) ?? '').nodelist.some((one) => one.nodeId === nodeId);
-      return { isUndone: isJoining, version: isGone ? null : await takeOut(self, nodeId, watcher.signal, say) };
+      return { isRolledBack: isJoining, version: isGone ? null : await takeOut(self, nodeId, watcher.signal, say) };
     });
     await procedure.step('reload', async (say) => {
       if (version === null) return say('nothing to do');
       return waitForRunningVersion(self, watcher.signal, version, say);
     });
-    const isChanged = isUndone || version !== null;
+    const isChanged = isRolledBack || version !== null;
     if (isChanged) self.log('notice', `node ${nodeId}, which never joined, was taken out of corosync.conf`);
     return isChanged;
   } catch (error) {

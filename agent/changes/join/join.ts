@@ -181,9 +181,9 @@ function lookForMembership(node: Node, nodeId: number): Look<string> {
 async function putBack(node: Node, procedure: Procedure): Promise<string> {
   const { files, services } = node;
   try {
-    await procedure.undo({ id: 'undo', title: 'Put everything back as it was', command: null }, async (say) => {
+    await procedure.rollBack({ id: 'undo', title: 'Put everything back as it was', command: null }, async (say) => {
       for (const service of ['pmxcfs', 'engine'] as const) await services.stop(service);
-      files.undoJoin();
+      files.rollBackJoin();
       await services.engineAtBoot();
       await services.start('pmxcfs');
       say('the configuration tree from before the join is back; this node is in no cluster');

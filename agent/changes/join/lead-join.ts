@@ -144,11 +144,11 @@ async function joinTogether(
   }
   const nodes = [{ name: first.name, nodeId: ticket.nodeId }, ...(ticket.more ?? [])];
   const failures: { readonly node: Joined; readonly error: unknown }[] = [];
-  let undone: Promise<string | null> = Promise.resolve(null);
+  let rolledBack: Promise<string | null> = Promise.resolve(null);
   const fail = (node: Joined, error: unknown): void => {
     failures.push({ node, error });
     const { name, nodeId } = node;
-    undone = undone.then((earlier) =>
+    rolledBack = rolledBack.then((earlier) =>
       member.undoAddNode(nodeId).then(
         () => earlier,
         (reason: unknown) =>
@@ -168,7 +168,7 @@ async function joinTogether(
   } catch (error) {
     for (const node of nodes) fail(node, error);
   }
-  const left = await undone;
+  const left = await rolledBack;
   const [cause] = failures;
   return {
     joined: nodes.filter((node) => !failures.some((one) => one.node === node)),

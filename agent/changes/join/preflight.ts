@@ -5,7 +5,7 @@ import type { AddNodeRequest, NewPlace } from './new-node.ts';
 import { type Cause, causeOf, type Check } from '../../procedure.ts';
 import { modelOf, readTreeConf } from '../../node/conf-write.ts';
 import { allGuests } from '../../guests/guests.ts';
-import { toldBy } from '../../guests/published-guests.ts';
+import { publishedBy } from '../../guests/published-guests.ts';
 import { isExampleConf } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';
 import { knownNodes, whyApart, withNodes } from './places.ts';
@@ -187,7 +187,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
   if ((await self.tree.status()) === null) return warn('pmxcfs does not run, so this could not be looked at');
   const found = (await allGuests(self.tree)).map(({ vmid }) => vmid).join(', ');
   if (found === '') return pass('none');
-  const running = Object.entries((await toldBy(self.tree, self.hostname)).guests).filter(
+  const running = Object.entries((await publishedBy(self.tree, self.hostname)).guests).filter(
     ([, { state }]) => state === 'running',
   );
   // After the join, these numbers may belong to guests of other nodes. The node would then stop its own guests at once

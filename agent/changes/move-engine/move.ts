@@ -20,7 +20,7 @@ import { allFacts } from '../../rollout/store.ts';
 import { expressFor, NAMES, pauseMs, whyNotKey } from './express.ts';
 
 /** The effects of a move to the other engine, described before anything is changed. */
-export interface MovePlan {
+export interface EngineMovePlan {
   readonly from: EngineKind;
   readonly to: EngineKind;
   readonly fromVersion: number;
@@ -51,7 +51,7 @@ interface Known {
 }
 
 /** Plans a move to the engine `to`, or says why it is impossible. Pure. */
-export function planFrom(known: Known, to: EngineKind): Result<MovePlan, string> {
+export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, string> {
   const { status, present, facts, agent } = known;
   if (status.engine === to) return err(`the cluster runs on ${NAMES[to]} already`);
   const named = (members: EngineStatus['members']): string =>
@@ -101,7 +101,7 @@ export function planFrom(known: Known, to: EngineKind): Result<MovePlan, string>
 }
 
 /** Rejects with a sentence that says why it cannot be done. Changes nothing. */
-export async function planMove(node: Node, to: EngineKind): Promise<MovePlan> {
+export async function planMove(node: Node, to: EngineKind): Promise<EngineMovePlan> {
   if (to === 'totem') {
     await refuseWithoutCorosync();
     await refuseUnderSbd('Corosync would stop on all nodes.');
@@ -124,7 +124,7 @@ export async function moveEngine(
   self: Node,
   { to, author }: { readonly to: EngineKind; readonly author: string },
   watcher: Watcher,
-): Promise<MovePlan> {
+): Promise<EngineMovePlan> {
   const { mount } = self.paths;
   const procedure = new Procedure(
     [

@@ -5,7 +5,7 @@ export class Dissolution implements Part {
   carryOut(): Promise<Said> {
     return Promise.resolve({ state: 'done', detail: 'it can leave' });
   }
-  undo(): Promise<string> {
+  rollBack(): Promise<string> {
     return Promise.resolve('it stays');
   }
   beforeRecord(): Promise<readonly never[]> {

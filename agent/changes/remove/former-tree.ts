@@ -36,7 +36,7 @@ export async function restoreFormerTree(self: Node, wanted: string | null, watch
       say(present === null ? 'there was no present tree' : `the present tree is kept as ${present}`);
     });
   } finally {
-    await procedure.undo({ id: 'start', title: 'Start pmxcfs', command: services.command('start', 'pmxcfs') }, () =>
+    await procedure.rollBack({ id: 'start', title: 'Start pmxcfs', command: services.command('start', 'pmxcfs') }, () =>
       services.start('pmxcfs'),
     );
   }

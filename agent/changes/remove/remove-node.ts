@@ -18,9 +18,9 @@ import { regainQuorum, withoutQuorum } from './regain-quorum.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { readRemoved } from '../../rollout/news/removed-nodes.ts';
 import { isKeyRefusedForSbd } from '../replace-key/replace-key.ts';
-import { refuseSelfReset, refuseUnderSbd, whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
+import { refuseSelfFencing, refuseUnderSbd, whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
 
-export interface RemovalOrder {
+export interface RemovalRequest {
   /** Names or ids. They leave with one change of corosync.conf. */
   readonly nodes: readonly string[];
   readonly author: string;
@@ -58,14 +58,14 @@ async function planned(node: Node, wanted: readonly string[]): Promise<PlannedRe
   const plan = planRemoval(known, wanted);
   if (!plan.ok) throw new Error(plan.error);
   const { method, text: after } = plan.value.apply;
-  await refuseSelfReset(status, { before: present, after, restarts: method !== 'reload' });
+  await refuseSelfFencing(status, { before: present, after, restarts: method !== 'reload' });
   return { ...plan.value, present };
 }
 
 /** Resolves to what became of the nodes' traces. Rejects with what went wrong; the nodes are then members as before. */
-export async function removeNodes(self: Node, order: RemovalOrder, watcher: Watcher): Promise<readonly string[]> {
+export async function removeNodes(self: Node, request: RemovalRequest, watcher: Watcher): Promise<readonly string[]> {
   const members = self.engine.status()?.members ?? [];
-  const leaving = order.nodes.map((word) => {
+  const leaving = request.nodes.map((word) => {
     const member = nodeNamed(members, word);
     const name = member.ok ? nameOrId(member.value) : word;
     return { name, address: (member.ok ? member.value.addresses[0]?.address : undefined) ?? name };
@@ -74,10 +74,10 @@ export async function removeNodes(self: Node, order: RemovalOrder, watcher: Watc
   const procedure = new Procedure(removalSteps(leaving, self.engine.choice()), watcher);
   await procedure.step('quorum', async (say) => {
     if ((await withoutQuorum(self)) === null) return say('the cluster has quorum');
-    return regainQuorum(self, (await planned(self, order.nodes)).plan, order.isOff, watcher.signal, say);
+    return regainQuorum(self, (await planned(self, request.nodes)).plan, request.isOff, watcher.signal, say);
   });
   const { plan, rollout } = await procedure.step('look', async (say) => {
-    const { apply, plan: removal, present } = await planned(self, order.nodes);
+    const { apply, plan: removal, present } = await planned(self, request.nodes);
     removal.sentences.forEach(say);
     await leaveHa(self, names, say);
     const { fromVersion, version, text: after, method } = apply;
@@ -94,7 +94,7 @@ export async function removeNodes(self: Node, order: RemovalOrder, watcher: Watc
     };
     const [check, ...others] = confStages(status.engine, method);
     const stages = [...(check === undefined ? [] : [check]), DEPART, ...others];
-    return { plan: removal, rollout: newRollout({ node: self, status, author: order.author, change, stages }) };
+    return { plan: removal, rollout: newRollout({ node: self, status, author: request.author, change, stages }) };
   });
   if (plan.isLocal) {
     // The other nodes go on without this one, so it cannot follow the rollout to its end.

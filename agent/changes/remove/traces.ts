@@ -50,21 +50,21 @@ export class Traces {
     const listed = listedNodes(conf).nodes;
     const isListed = ({ nodeId }: RemovedNode): boolean => listed.some((node) => node.nodeId === nodeId);
     // A rollback can undo a removal after its record was written, when a node lost its power in between.
-    const undone = records.find(isListed);
+    const rolledBack = records.find(isListed);
     const nodes = records.filter((one) => !isListed(one));
     const digest = key()?.digest;
     const untidy = nodes.find(({ traces }) => traces === null);
     const hasKey = nodes.find((one) => one.key !== null && one.key === digest);
     // A key that was refused beside sbd is tried again only after the next change.
     const isKeyDue = hasKey !== undefined && !isKeyRefusedForSbd(rollout) && this.#mayReplaceKey();
-    if (undone === undefined && untidy === undefined && !isKeyDue) {
+    if (rolledBack === undefined && untidy === undefined && !isKeyDue) {
       this.#dueSince = null;
       return false;
     }
     this.#dueSince ??= now;
     const rank = [...ring].filter((node) => node < self).length;
     if (now - this.#dueSince < rank * SUCCESSION_MS) return true;
-    if (undone !== undefined) await forgetRemoved(tree, undone.nodeId);
+    if (rolledBack !== undefined) await forgetRemoved(tree, rolledBack.nodeId);
     else if (untidy !== undefined) await this.#removeTraces(untidy);
     else if (hasKey !== undefined) await this.#replaceKey(hasKey);
     return true;

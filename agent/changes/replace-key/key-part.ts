@@ -23,7 +23,7 @@ export interface KeyPartPorts {
   /** How many nodes of the ring have a lower id. */
   rank(): number;
   /** Why this node might reset itself if Corosync changed its key; null when it would not. */
-  whySelfReset?(): Promise<string | null>;
+  whySelfFencing?(): Promise<string | null>;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
 }
 
@@ -74,7 +74,7 @@ export class KeyPart implements Part {
     const { disk, engine, log, tree } = this.#ports;
     const keys = disk.read();
     if (name === 'accept') {
-      const reset = engine.kind() === 'corosync' ? ((await this.#ports.whySelfReset?.()) ?? null) : null;
+      const reset = engine.kind() === 'corosync' ? ((await this.#ports.whySelfFencing?.()) ?? null) : null;
       if (reset !== null) return { state: 'failed', detail: reset };
       if (keys.accepted !== digest && keys.sealing !== digest) {
         const key = await tree.read(keyFile(digest));
@@ -101,7 +101,7 @@ export class KeyPart implements Part {
     return { state: 'done', detail: DONE_WORDS[name] };
   }
 
-  async undo(): Promise<string> {
+  async rollBack(): Promise<string> {
     const { disk, engine } = this.#ports;
     // The bundled engine needs no `unseal`, because it cannot go back once it encrypts with the new key.
     if (engine.kind() === 'corosync') disk.unseal();

@@ -12,7 +12,7 @@ import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
 import { digestOfKey, fingerprint } from '../../node/key-files.ts';
 import { FACTS, isOpen, type Rollout, type Stage } from '../../rollout/record.ts';
 import { KEY_FOLDER, keyFile } from '../../rollout/kinds/key-change.ts';
-import { newRollout, requestUndo, runRollout, untilUndone, type Begun } from '../../rollout/run-rollout.ts';
+import { newRollout, requestRollback, runRollout, untilRolledBack, type Begun } from '../../rollout/run-rollout.ts';
 import { allFacts, lastRollout, RolloutOpen } from '../../rollout/store.ts';
 import { errnoOf, makeFolder } from '../../node/tree/tree-files.ts';
 import { waitFor } from '../../node/wait-for.ts';
@@ -169,7 +169,7 @@ async function untilForgotten({ clock, engine, tree }: Node, digest: string, sig
 export async function cancelKey(node: Node, author: string): Promise<string> {
   const rollout = await lastRollout(node.tree);
   if (!isOpen(rollout) || rollout.change.kind !== 'key') throw new Error('no key is being replaced');
-  if (!(await requestUndo(node, rollout.id, { by: author, reason: `${author} gave it up` })))
+  if (!(await requestRollback(node, rollout.id, { by: author, reason: `${author} gave it up` })))
     throw new Error('it is too late to give it up: nodes encrypt with the new key already. Let it come to its end.');
-  return untilUndone(node, rollout.id);
+  return untilRolledBack(node, rollout.id);
 }

@@ -19,7 +19,7 @@ import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { requestCertificate, takeCertificate } from '../../node/witness/certificates.ts';
 import { removeCredentials, writeCredentials } from '../../node/witness/credentials.ts';
 import { witnessSentences, withoutWitness, withWitness, type WitnessRequest } from './plan.ts';
-import { refuseSelfReset } from '../../pacemaker/fencing/own-sbd.ts';
+import { refuseSelfFencing } from '../../pacemaker/fencing/own-sbd.ts';
 
 /** The effects of a witness, described before anything is changed. */
 export interface WitnessPlan {
@@ -33,7 +33,7 @@ export interface WitnessPlan {
   readonly steps: readonly PlannedStep[];
 }
 
-export interface WitnessOrder extends WitnessRequest {
+export interface AddWitnessRequest extends WitnessRequest {
   /** The greeting of the witness's host, and its answer to the letter that `greetWitness` has written. */
   readonly greeting: string;
   readonly answer: string;
@@ -77,7 +77,7 @@ export async function planWitness(node: Node, request: WitnessRequest): Promise<
   const refusal = whyNoReload({ present, status, facts: await allFacts(node.tree) });
   if (refusal !== null) throw new Error(refusal);
   const text = newText(status, present, request);
-  if (text !== null) await refuseSelfReset(status, { before: present, after: text, restarts: false });
+  if (text !== null) await refuseSelfFencing(status, { before: present, after: text, restarts: false });
   const { greet, accept } = witnessRecipe(status.engine, request.host, status.clusterName);
   const onHost = [greet, accept].map(({ title, command }) => ({ id: title, title, command }));
   return {
@@ -116,8 +116,8 @@ export async function greetWitness(
  * Resolves when the witness votes for every node; to false when it did so already. Rejects with what went wrong; the nodes are
  * then as before.
  */
-export async function addWitness(self: Node, order: WitnessOrder, watcher: Watcher): Promise<boolean> {
-  const { author, host } = order;
+export async function addWitness(self: Node, request: AddWitnessRequest, watcher: Watcher): Promise<boolean> {
+  const { author, host } = request;
   const back = 'Return every node to the old file';
   let written = false;
   try {
@@ -127,12 +127,12 @@ export async function addWitness(self: Node, order: WitnessOrder, watcher: Watch
       watcher,
       async () => {
         const { present, status } = await changeableConf(self);
-        const text = newText(status, present, order);
+        const text = newText(status, present, request);
         if (text !== null) {
           const isKey = status.engine === 'totem';
           await writeCredentials(
             self.tree,
-            isKey ? { kind: 'key', key: order.answer } : await takeCertificate(order.greeting, order.answer),
+            isKey ? { kind: 'key', key: request.answer } : await takeCertificate(request.greeting, request.answer),
           );
           written = true;
         }

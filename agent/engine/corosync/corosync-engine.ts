@@ -23,7 +23,7 @@ import {
   type WitnessStatus,
 } from '../engine.ts';
 import type { QuorumFlag } from '../../quorum/quorum.ts';
-import { type KeptSettings, keptSettings } from '../startup-settings.ts';
+import { type StartupSettings, startupSettings } from '../startup-settings.ts';
 import { Listeners } from '../listeners.ts';
 import { readBackCorosync } from '../read-back.ts';
 import { listedNodes, localNode } from '../settings.ts';
@@ -83,7 +83,7 @@ class CorosyncEngine implements GroupEngine {
   /** When it last answered, in milliseconds since 1970; null before that. */
   #answeredMs: number | null = null;
   #version: number | null = null;
-  #kept: KeptSettings | null = null;
+  #startup: StartupSettings | null = null;
   /** The files that Corosync started with and read last, where this process saw them: see reloadReport. */
   #started: string | null = null;
   #loaded: string | null = null;
@@ -154,8 +154,8 @@ class CorosyncEngine implements GroupEngine {
     return { configVersion: wanted, live: [], needsRestart: await this.readBack(text) };
   }
 
-  keptSettings(): KeptSettings | null {
-    return this.#kept;
+  startupSettings(): StartupSettings | null {
+    return this.#startup;
   }
 
   /** Corosync's witness votes for any half. */
@@ -324,7 +324,7 @@ class CorosyncEngine implements GroupEngine {
     this.#witness = null;
     this.#links = [];
     this.#version = null;
-    this.#kept = null;
+    this.#startup = null;
     this.#started = null;
     this.#loaded = null;
     this.#asked = null;
@@ -371,7 +371,7 @@ class CorosyncEngine implements GroupEngine {
     const version = Number(this.#connections?.configuration.get('totem.config_version') ?? Number.NaN);
     if (Number.isInteger(version) && version !== this.#version) {
       this.#version = version;
-      this.#kept ??= keptSettings((key) => this.#connections?.configuration.get(key) ?? null);
+      this.#startup ??= startupSettings((key) => this.#connections?.configuration.get(key) ?? null);
       const text = this.#text();
       // The file may be a newer one than Corosync has loaded.
       this.#loaded = listedNodes(text).configVersion === version ? text : null;

@@ -49,7 +49,7 @@ export interface GuestTexts {
   readonly guest: string;
 }
 
-export interface GuestOrder {
+export interface GuestPlanRequest {
   readonly vmid: number;
   /** The cards that have `firewall=1`. */
   readonly cards: readonly GuestCard[];
@@ -99,7 +99,12 @@ const isSet = (file: FirewallFile, name: string, otherwise: boolean): boolean =>
 export const isGuestFirewallOn = ({ cluster, guest }: GuestTexts): boolean =>
   [guest, cluster].every((text) => isSet(parseFirewall(text), 'enable', false));
 
-export function planGuest({ cards, localNetwork, texts, vmid }: GuestOrder): Result<GuestPlan | 'off', GuestMistake> {
+export function planGuest({
+  cards,
+  localNetwork,
+  texts,
+  vmid,
+}: GuestPlanRequest): Result<GuestPlan | 'off', GuestMistake> {
   if (cards.length === 0 || texts.guest === '') return ok('off');
   const [cluster, host, guest] = [parseFirewall(texts.cluster), parseFirewall(texts.host), parseFirewall(texts.guest)];
   // A file with an error may have lost its "enable: 1" by that error, so only a correct file switches the firewall off.

@@ -80,7 +80,7 @@ export async function readFromArchive(archive: Readable, name: string): Promise<
   return code === 0 ? bytes.toString('utf8') : null;
 }
 
-export interface PackOrder {
+export interface PackRequest {
   /**
    * Files for the archive that the container itself does not have, by their names: ./etc/vzdump/pct.conf. Proxmox VE expects
    * them first.
@@ -97,9 +97,9 @@ export interface PackOrder {
 }
 
 /** The archive. It ends with an error when tar failed. */
-export async function* packRoot(order: PackOrder, signal: AbortSignal): AsyncGenerator<Buffer> {
-  for (const [name, text] of order.about) yield* tarEntry(name, Buffer.from(text));
-  const { excluded, included, idMap, root } = order;
+export async function* packRoot(request: PackRequest, signal: AbortSignal): AsyncGenerator<Buffer> {
+  for (const [name, text] of request.about) yield* tarEntry(name, Buffer.from(text));
+  const { excluded, included, idMap, root } = request;
   // tar visits folders on the file system of the root by itself, so only the others are named.
   const others = included.filter((at) => statSync(join(root, at)).dev !== statSync(root).dev);
   const line = [
@@ -114,7 +114,7 @@ export async function* packRoot(order: PackOrder, signal: AbortSignal): AsyncGen
       '--warning=no-file-removed',
     ],
     ...['--no-anchored', '--exclude=lost+found', '--anchored', ...excluded.map((at) => `--exclude=.${globOf(at)}/?*`)],
-    ...order.excludedPaths.flatMap((path) =>
+    ...request.excludedPaths.flatMap((path) =>
       path.startsWith('/') ? [`--exclude=.${path}`] : ['--no-anchored', `--exclude=${path}`, '--anchored'],
     ),
     ...['--exclude=./tmp/?*', '--exclude=./var/tmp/?*', '--exclude=./var/run/?*.pid', './'],

@@ -4,9 +4,9 @@ import { RECORD_FILE } from '../../rollout/record.ts';
 import { guestFiles, type GuestFile } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { isOfGuests } from '../guests.ts';
-import { movingGuests } from '../migration/migration-journal.ts';
+import { migratingGuests } from '../migration/migration-journal.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
-import { tell, toldBy, type ToldFirewall } from '../published-guests.ts';
+import { publishGuests, publishedBy, type PublishedFirewall } from '../published-guests.ts';
 import { digestOf } from './digest.ts';
 import { firewallFiles } from './firewall-texts.ts';
 import { follow, refusalWords, type FirewallHost, type Wanted } from './guest-firewalls.ts';
@@ -20,7 +20,7 @@ export class FirewallFollower {
   readonly #ports: GuestPorts;
   #hasChanged = true;
   #lookedMs = -Infinity;
-  #told: Readonly<Record<string, ToldFirewall>> = {};
+  #published: Readonly<Record<string, PublishedFirewall>> = {};
   /** The files with which guests run, by their numbers. To ask libvirt takes a process for each. */
   readonly #started = new Map<number, { readonly pid: number; readonly text: string }>();
 
@@ -54,14 +54,15 @@ export class FirewallFollower {
     this.#hasChanged = false;
     const firewalls = await alone(() => this.#follow());
     const isSame = (other: object = {}): boolean => JSON.stringify(other) === JSON.stringify(firewalls);
-    if (!isSame((await toldBy(tree, node)).firewalls)) await tell(tree, node, (before) => ({ ...before, firewalls }));
+    if (!isSame((await publishedBy(tree, node)).firewalls))
+      await publishGuests(tree, node, (before) => ({ ...before, firewalls }));
     for (const [vmid, { refusal }] of Object.entries(firewalls))
-      if (refusal !== null && refusal.reason !== this.#told[vmid]?.refusal?.reason)
+      if (refusal !== null && refusal.reason !== this.#published[vmid]?.refusal?.reason)
         this.#ports.log('error', `guest ${vmid} keeps the firewall that it has: ${refusalWords(refusal)}`);
-    this.#told = firewalls;
+    this.#published = firewalls;
   }
 
-  async #follow(): Promise<Record<string, ToldFirewall>> {
+  async #follow(): Promise<Record<string, PublishedFirewall>> {
     const { kernel, node, tree } = this.#host;
     const files = await firewallFiles(tree);
     const withFile = new Set(await files.guests());
@@ -70,7 +71,7 @@ export class FirewallFollower {
       return {};
     }
     // Read in this order. A guest that arrives meanwhile is then seen as moving, or as running.
-    const moving = movingGuests(this.#ports);
+    const migrating = migratingGuests(this.#ports);
     const running = await this.#running();
     const own = await guestFiles(tree, node);
     const guests: Wanted[] = [];
@@ -79,7 +80,7 @@ export class FirewallFollower {
       guests.push({ here: { guest, started }, texts: await files.ofGuest(guest.vmid, node) });
     }
     // A guest that runs here and whose file is elsewhere keeps its rules until it is gone.
-    const spared = [...moving, ...running.keys()].filter((vmid) => !own.some((guest) => guest.vmid === vmid));
+    const spared = [...migrating, ...running.keys()].filter((vmid) => !own.some((guest) => guest.vmid === vmid));
     const refusals = await follow(this.#host, guests, new Set(spared));
     const following = guests.flatMap(({ here, texts }) => (texts.guest === '' ? [] : [here.guest.vmid]));
     await keepGoodTexts(tree, files, following);

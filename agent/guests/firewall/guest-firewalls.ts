@@ -6,7 +6,7 @@ import { err, messageOf, ok, type Result } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { readGuest } from '../conf/guest-conf.ts';
 import type { GuestFile } from '../guest-files.ts';
-import type { ToldRefusal } from '../published-guests.ts';
+import type { PublishedRefusal } from '../published-guests.ts';
 import { protectedCards } from './cards.ts';
 import { digestOf } from './digest.ts';
 import { firewallFiles } from './firewall-texts.ts';
@@ -33,10 +33,10 @@ export interface GuestHere {
   readonly started: string | null;
 }
 
-export const refusalWords = ({ line, path, reason }: ToldRefusal): string =>
+export const refusalWords = ({ line, path, reason }: PublishedRefusal): string =>
   path === null ? reason : `${path}${line === null ? '' : ` line ${line}`}: ${reason}`;
 
-const because = (reason: string): ToldRefusal => ({ path: null, line: null, reason });
+const because = (reason: string): PublishedRefusal => ({ path: null, line: null, reason });
 
 const cardsOf = (
   host: Pick<FirewallHost, 'cluster'>,
@@ -50,15 +50,15 @@ function wantedRules(
   here: GuestHere,
   texts: GuestTexts,
   present: LoadedGuest | undefined,
-): Result<LoadedGuest | null, ToldRefusal> {
+): Result<LoadedGuest | null, PublishedRefusal> {
   if (texts.guest === '') return ok(null);
   const { path, vmid } = here.guest;
   const cards = cardsOf(host, here);
   if (!cards.ok) return err({ path, line: null, reason: cards.error });
-  const order = { vmid, cards: cards.value, texts, localNetwork: host.localNetwork() };
-  const digest = digestOf(order);
+  const request = { vmid, cards: cards.value, texts, localNetwork: host.localNetwork() };
+  const digest = digestOf(request);
   if (digest === present?.digest) return ok(present);
-  const plan = planGuest(order);
+  const plan = planGuest(request);
   if (!plan.ok) return plan;
   return ok(plan.value === 'off' ? null : { digest, rules: guestRules(plan.value, digestOf) });
 }
@@ -80,7 +80,7 @@ async function rulesInstead(
   host: FirewallHost,
   here: GuestHere,
   texts: GuestTexts,
-): Promise<Result<LoadedGuest | null, ToldRefusal>> {
+): Promise<Result<LoadedGuest | null, PublishedRefusal>> {
   const orLastGood = async (text: string, path: string): Promise<string[]> =>
     [text, (await lastGoodText(host.tree, path)) ?? []].flat();
   const guests = await orLastGood(texts.guest, guestFile(here.guest.vmid));
@@ -143,10 +143,10 @@ export async function follow(
   host: Pick<FirewallHost, 'cluster' | 'kernel' | 'localNetwork'>,
   guests: readonly Wanted[],
   spared: ReadonlySet<number>,
-): Promise<ReadonlyMap<number, ToldRefusal>> {
+): Promise<ReadonlyMap<number, PublishedRefusal>> {
   const { kernel } = host;
   const before = kernel.loaded();
-  const refusals = new Map<number, ToldRefusal>();
+  const refusals = new Map<number, PublishedRefusal>();
   const listed = new Set(guests.map(({ here }) => here.guest.vmid));
   const changes = new Map<number, LoadedGuest | null>();
   for (const vmid of before.keys()) if (!listed.has(vmid) && !spared.has(vmid)) changes.set(vmid, null);

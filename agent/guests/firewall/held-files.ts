@@ -9,7 +9,7 @@ import { replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { makeFoldersAbove, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
-import { allTold, type ToldRefusal } from '../published-guests.ts';
+import { allPublished, type PublishedRefusal } from '../published-guests.ts';
 import { digestOf } from './digest.ts';
 
 /** Not in the folder of Ringmaster, which a node removes when it leaves its cluster. */
@@ -17,7 +17,7 @@ const noteOf = (vmid: number): string => `firewall/held/${vmid}`;
 /** Exists once this node has no earlier agent's files left to note. */
 const doneFile = ({ home }: Pick<NodeLayout, 'home'>): string => join(home, 'guest-firewalls-noted');
 
-export const heldRefusal = (vmid: number): ToldRefusal => ({
+export const heldRefusal = (vmid: number): PublishedRefusal => ({
   path: guestFile(vmid),
   line: null,
   reason:
@@ -51,11 +51,11 @@ export async function holdEarlierFiles(
   if (existsSync(doneFile(layout))) return true;
   const status = await tree.status();
   if (status?.synced !== true || status.writability.kind !== 'writable') return false;
-  const told = [...(await allTold(tree)).values()];
+  const published = [...(await allPublished(tree)).values()];
   for (const vmid of (await namesIn(tree, 'firewall')).flatMap((name) => guestOfFile(`firewall/${name}`) ?? [])) {
     const [path, version] = [noteOf(vmid), await versionOf(tree, vmid)];
     // A node that was upgraded before this one follows the file already.
-    if (version === null || told.some(({ firewalls }) => firewalls?.[vmid] !== undefined)) continue;
+    if (version === null || published.some(({ firewalls }) => firewalls?.[vmid] !== undefined)) continue;
     await makeFoldersAbove(tree, path);
     if (await tree.changeIf([{ path, contents: null }], { path, contents: toBase64(version) }))
       log('warning', `${guestFile(vmid)}: ${heldRefusal(vmid).reason}`);

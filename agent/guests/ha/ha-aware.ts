@@ -16,15 +16,15 @@ import {
 import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
 import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
 import type { GuestFile } from '../guest-files.ts';
-import { moveGuest, type MoveOrder } from '../migration/migrate-guest.ts';
+import { migrateGuest, type MigrationRequest } from '../migration/migrate-guest.ts';
 import { nameOf, startGuest, type GuestPorts, type StartOptions } from '../start/start-guest.ts';
 import { DOWN_S } from '../start/start-order.ts';
 import { stopGuest, type StopOptions } from '../start/stop-guest.ts';
-import { keptGuest } from './ha-guests.ts';
+import { haGuest } from './ha-guests.ts';
 
 const LOOK_MS = 500;
 const START_MS = 240_000;
-const MOVE_MS = 3_600_000;
+const MIGRATION_MS = 3_600_000;
 /** Time for Pacemaker before and after the work itself. Milliseconds. */
 const MARGIN_MS = 60_000;
 
@@ -35,12 +35,12 @@ const lookAt = async (id: string): Promise<HaResource> => {
 };
 
 /** Resolves to sentences for the person. */
-export async function startAsAsked(
+export async function startHaAware(
   ports: GuestPorts,
   guest: GuestFile,
   options: StartOptions = {},
 ): Promise<readonly string[]> {
-  const id = keptGuest(guest.vmid)?.resource.id;
+  const id = haGuest(guest.vmid)?.resource.id;
   if (id === undefined) return startGuest(ports, guest, options);
   const before = await lookAt(id);
   if (before.state === 'running') throw new Error(`${nameOf(guest)} already running`);
@@ -63,8 +63,8 @@ export async function startAsAsked(
 }
 
 /** Resolves when it is off. It stays off until a person starts it. */
-export async function stopAsAsked(ports: GuestPorts, guest: GuestFile, options: StopOptions = {}): Promise<void> {
-  const id = keptGuest(guest.vmid)?.resource.id;
+export async function stopHaAware(ports: GuestPorts, guest: GuestFile, options: StopOptions = {}): Promise<void> {
+  const id = haGuest(guest.vmid)?.resource.id;
   if (id === undefined) return stopGuest(ports, guest, options);
   await setMeta(id, 'target-role', 'Stopped');
   if (options.atOnce === true) await stopGuest(ports, guest, options);
@@ -76,38 +76,39 @@ export async function stopAsAsked(ports: GuestPorts, guest: GuestFile, options: 
   }
 }
 
-export async function moveAsAsked(
+export async function migrateHaAware(
   ports: GuestPorts,
   guest: GuestFile,
-  order: MoveOrder,
+  request: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
-  const kept = keptGuest(guest.vmid);
-  if (kept === null) return moveGuest(ports, guest, order, watcher);
-  const { id } = kept.resource;
+  const managed = haGuest(guest.vmid);
+  if (managed === null) return migrateGuest(ports, guest, request, watcher);
+  const { id } = managed.resource;
   const { nodes, resources, rules } = await lookAtPacemaker();
-  const target = nodes.find(({ name }) => name === order.target);
-  if (target === undefined) throw new Error(`no such cluster node '${order.target}'`);
-  if (target.state !== 'online') throw new Error(`target node '${order.target}' takes no guests now: pvecm ha status`);
+  const target = nodes.find(({ name }) => name === request.target);
+  if (target === undefined) throw new Error(`no such cluster node '${request.target}'`);
+  if (target.state !== 'online')
+    throw new Error(`target node '${request.target}' takes no guests now: pvecm ha status`);
   const present = resources.find((one) => one.id === id);
   const preferred = rules.find((rule) => rule.kind === 'prefer' && rule.resources[0] === id)?.nodes[0];
-  if (preferred !== undefined && preferred !== order.target)
+  if (preferred !== undefined && preferred !== request.target)
     throw new Error(
-      `${nameOf(guest)} prefers ${preferred} and would return there: change that with "pvecm ha prefer ${guest.vmid} ${order.target}"`,
+      `${nameOf(guest)} prefers ${preferred} and would return there: change that with "pvecm ha prefer ${guest.vmid} ${request.target}"`,
     );
-  const isWhole = present?.state === 'running' && present.onlyOn === null && order.storage === null;
-  if (isWhole && guest.kind === 'vm' && !order.online) throw new Error("can't migrate running VM without --online");
-  if (isWhole) return moveThrough(ports, guest, id, order, watcher);
-  if (kept.resource.group !== null)
-    throw new Error(`${nameOf(guest)} is in ${kept.resource.group}, and has disks that do not move with the others`);
-  await moveAside(ports, guest, id, order, watcher);
+  const isWhole = present?.state === 'running' && present.onlyOn === null && request.storage === null;
+  if (isWhole && guest.kind === 'vm' && !request.online) throw new Error("can't migrate running VM without --online");
+  if (isWhole) return migrateThroughPacemaker(ports, guest, id, request, watcher);
+  if (managed.resource.group !== null)
+    throw new Error(`${nameOf(guest)} is in ${managed.resource.group}, and has disks that do not move with the others`);
+  await migrateUnmanaged(ports, guest, id, request, watcher);
 }
 
-function moveThrough(
+function migrateThroughPacemaker(
   { clock, tasks }: GuestPorts,
   guest: GuestFile,
   id: string,
-  { by, target }: MoveOrder,
+  { by, target }: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
   const title = `Move ${nameOf(guest)} to ${target}`;
@@ -117,7 +118,7 @@ function moveThrough(
     await procedure.step('move', async () => {
       await moveResource(id, target);
       try {
-        for (const endMs = clock.monotonic() + MOVE_MS; ; await clock.sleep(LOOK_MS)) {
+        for (const endMs = clock.monotonic() + MIGRATION_MS; ; await clock.sleep(LOOK_MS)) {
           const { failures, nodes, state } = await lookAt(id);
           if (state === 'running' && nodes.join() === target) return;
           const failure = failures.find(({ operation }) => operation !== 'monitor');
@@ -136,19 +137,19 @@ function moveThrough(
  * Moves a guest outside of Pacemaker. Copying disks may take hours, in which Pacemaker could do nothing else, so it leaves the
  * guest alone meanwhile.
  */
-async function moveAside(
+async function migrateUnmanaged(
   ports: GuestPorts,
   guest: GuestFile,
   id: string,
-  order: MoveOrder,
+  request: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
   await whileLeftAlone(ports, id, async () => {
-    await moveGuest(ports, guest, order, watcher);
+    await migrateGuest(ports, guest, request, watcher);
     const { rules } = await lookAtPacemaker();
     if (!rules.some((rule) => rule.id === onlyId(id))) return;
     await removeFromConfiguration('constraints', 'rsc_location', onlyId(id));
-    await putIntoConfiguration({ constraints: [onlyOnXml(id, [order.target])] });
+    await putIntoConfiguration({ constraints: [onlyOnXml(id, [request.target])] });
   });
 }
 
@@ -158,7 +159,7 @@ export function whileOff<T>(
   { vmid }: Pick<GuestFile, 'vmid'>,
   work: () => Promise<T>,
 ): Promise<T> {
-  const id = keptGuest(vmid)?.resource.id;
+  const id = haGuest(vmid)?.resource.id;
   return id === undefined ? work() : whileLeftAlone(ports, id, work);
 }
 

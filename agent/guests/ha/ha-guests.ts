@@ -3,13 +3,13 @@ import { readFileOrNull } from '../../os/durable-file.ts';
 import { guestOf, readConfiguration, type Primitive } from '../../pacemaker/configuration.ts';
 import { CONFIGURATION_FILE, isInstalled } from '../../pacemaker/pacemaker.ts';
 
-export interface Kept {
+export interface HaGuest {
   readonly vmid: number;
   readonly resource: Primitive;
 }
 
 /** Answers also while Pacemaker does not run. */
-export function keptGuests(): readonly Kept[] {
+export function haGuests(): readonly HaGuest[] {
   const text = isInstalled() ? readFileOrNull(CONFIGURATION_FILE)?.toString('utf8') : undefined;
   if (text === undefined) return [];
   return primitivesIn(text).flatMap((resource) => {
@@ -28,4 +28,4 @@ function primitivesIn(text: string): readonly Primitive[] {
 }
 
 /** Null for a guest that Pacemaker leaves alone. */
-export const keptGuest = (vmid: number): Kept | null => keptGuests().find((one) => one.vmid === vmid) ?? null;
+export const haGuest = (vmid: number): HaGuest | null => haGuests().find((one) => one.vmid === vmid) ?? null;

@@ -7,13 +7,13 @@ import { UNWATCHED } from '../../procedure.ts';
 import type { SeenState } from '../../pacemaker/monitor.ts';
 import { readStartup } from '../conf/startup.ts';
 import { findGuest, type GuestFile } from '../guest-files.ts';
-import { moveGuest } from '../migration/migrate-guest.ts';
+import { migrateGuest } from '../migration/migrate-guest.ts';
 import { nameOf, startGuest, whyReadOnly, type GuestPorts } from '../start/start-guest.ts';
 import { DOWN_S } from '../start/start-order.ts';
 import { stopGuest } from '../start/stop-guest.ts';
-import { CannotRunHere, hasEndedMove, takeOver } from './take-over.ts';
+import { CannotRunHere, hasEndedMigration, takeOver } from './take-over.ts';
 
-export interface KeptPorts extends GuestPorts {
+export interface HaPorts extends GuestPorts {
   look(): Promise<Pick<SeenState, 'fencing' | 'nodes'>>;
   /** The time at which the action must be over, by the monotonic clock. */
   readonly deadlineMs: number;
@@ -27,7 +27,7 @@ const AGAIN_MS = 1_000;
  * Tries again for a while: right after a failure the tree may be read-only, or may not know yet that the guest has stopped
  * elsewhere.
  */
-export async function startKept(ports: KeptPorts, named: Named): Promise<void> {
+export async function startHaGuest(ports: HaPorts, named: Named): Promise<void> {
   const { clock, deadlineMs, tree } = ports;
   for (;;) {
     try {
@@ -49,15 +49,15 @@ export async function startKept(ports: KeptPorts, named: Named): Promise<void> {
 /**
  * Tells whether the guest runs here. A copy that arrives by a move does not count: it is paused until the move has ended.
  */
-async function runsHere(ports: KeptPorts, { kind, vmid }: Named): Promise<boolean> {
-  if (!(await hasEndedMove(ports, vmid))) return false;
+async function runsHere(ports: HaPorts, { kind, vmid }: Named): Promise<boolean> {
+  if (!(await hasEndedMigration(ports, vmid))) return false;
   return (await ports.runners[kind].list()).some((one) => one.vmid === vmid && one.state !== 'off');
 }
 
 /** Time that is kept back to end a guest that does not shut down. Milliseconds. */
 const END_MS = 20_000;
 
-export async function stopKept(ports: KeptPorts, named: Named): Promise<void> {
+export async function stopHaGuest(ports: HaPorts, named: Named): Promise<void> {
   const { clock, deadlineMs, tree } = ports;
   const guest = await findGuest(tree, named.vmid).catch(() => null);
   const startup = readStartup(guest?.conf.options.get('startup'));
@@ -73,7 +73,7 @@ export async function stopKept(ports: KeptPorts, named: Named): Promise<void> {
  * Ends the guest. A person may end it at the same moment, and the request to shut down then fails. That is no failure:
  * Pacemaker resets a node that cannot stop a resource, so only a guest that still runs may count as one.
  */
-async function endForCertain({ clock, deadlineMs, runners }: KeptPorts, { kind, vmid }: Named): Promise<void> {
+async function endForCertain({ clock, deadlineMs, runners }: HaPorts, { kind, vmid }: Named): Promise<void> {
   for (; ; await clock.sleep(AGAIN_MS)) {
     try {
       const found = (await runners[kind].list()).find((one) => one.vmid === vmid);
@@ -87,14 +87,14 @@ async function endForCertain({ clock, deadlineMs, runners }: KeptPorts, { kind, 
 }
 
 /** Moves the guest live, with its memory. Only called for virtual machines. */
-export async function sendKept(ports: KeptPorts, { vmid }: Named, target: string): Promise<void> {
+export async function sendHaGuest(ports: HaPorts, { vmid }: Named, target: string): Promise<void> {
   const guest = await findGuest(ports.tree, vmid);
   if (guest === null) throw new Error(`guest ${vmid} does not exist`);
   if (guest.node === target) return;
-  await moveGuest(ports, guest, { target, online: true, storage: null, by: 'Pacemaker' }, UNWATCHED);
+  await migrateGuest(ports, guest, { target, online: true, storage: null, by: 'Pacemaker' }, UNWATCHED);
 }
 
-export async function receiveKept(ports: KeptPorts, named: Named): Promise<void> {
+export async function receiveHaGuest(ports: HaPorts, named: Named): Promise<void> {
   for (const { clock, deadlineMs, node } = ports; ; await clock.sleep(AGAIN_MS)) {
     if (await runsHere(ports, named)) return;
     if (clock.monotonic() + AGAIN_MS >= deadlineMs) throw new Error(`${nameOf(named)} has not arrived on ${node}`);

@@ -8,13 +8,13 @@ import { err, ok, type Result } from '../../result.ts';
 import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
 import { changeGuest } from '../conf/guest-conf.ts';
 import { findGuest, guestPath, storagesOf, type GuestFile } from '../guest-files.ts';
-import { endMove } from '../migration/end-migration.ts';
+import { endMigration } from '../migration/end-migration.ts';
 import { readJournal } from '../migration/migration-journal.ts';
-import { lockMove } from '../migration/migration-lock.ts';
+import { lockMigration } from '../migration/migration-lock.ts';
 import { allRecords, decide } from '../migration/migration-record.ts';
 import { LOCK } from '../migration/migration-volumes.ts';
 import { nameOf, withGuest, type GuestPorts } from '../start/start-guest.ts';
-import { allTold, tell, type ToldGuests } from '../published-guests.ts';
+import { allPublished, publishGuests, type PublishedGuests } from '../published-guests.ts';
 import { canRunOn } from './where-it-can-run.ts';
 
 export interface TakeOverView {
@@ -22,7 +22,7 @@ export interface TakeOverView {
   readonly vmid: number;
   /** The node whose folder has the file. */
   readonly owner: string;
-  readonly told: ReadonlyMap<string, ToldGuests>;
+  readonly published: ReadonlyMap<string, PublishedGuests>;
   /** Names of the nodes in the ring. */
   readonly present: ReadonlySet<string>;
   readonly pacemaker: Pick<SeenState, 'fencing' | 'nodes'>;
@@ -33,8 +33,8 @@ export interface TakeOverView {
  * may still run. Pure.
  */
 export function formerNodes(view: TakeOverView): Result<readonly string[], string> {
-  const { owner, pacemaker, present, self, told, vmid } = view;
-  const running = [...told].flatMap(([node, { guests }]) => (guests[vmid]?.state === 'running' ? [node] : []));
+  const { owner, pacemaker, present, self, published, vmid } = view;
+  const running = [...published].flatMap(([node, { guests }]) => (guests[vmid]?.state === 'running' ? [node] : []));
   const concerned = [...new Set([...running, owner])].filter((node) => node !== self);
   const gone: string[] = [];
   for (const node of concerned) {
@@ -63,14 +63,14 @@ export async function takeOver(
   const { kind, vmid } = guest;
   const possible = canRunOn(guest, await storagesOf(tree), node);
   if (!possible.ok) throw new CannotRunHere(`${nameOf(guest)} cannot run on ${node}: ${possible.error}`);
-  const told = await allTold(tree);
-  const view = { self: node, vmid, owner: guest.node, told, present: present() };
+  const published = await allPublished(tree);
+  const view = { self: node, vmid, owner: guest.node, published, present: present() };
   const former = formerNodes({ ...view, pacemaker: await look() });
   if (!former.ok) throw new Error(former.error);
-  for (const gone of former.value) await tell(tree, gone, withGuest(vmid, null));
-  const open = await endOperations(ports, guest, former.value, told);
+  for (const gone of former.value) await publishGuests(tree, gone, withGuest(vmid, null));
+  const open = await endOperations(ports, guest, former.value, published);
   // End a move that was sending the guest here, which removes the paused copy.
-  if (!(await hasEndedMove(ports, vmid))) throw new Error(`a move of ${nameOf(guest)} has not ended yet`);
+  if (!(await hasEndedMigration(ports, vmid))) throw new Error(`a move of ${nameOf(guest)} has not ended yet`);
   if (open.node === node) return open;
   const path = guestPath(node, kind, vmid);
   await makeFoldersAbove(tree, path);
@@ -82,10 +82,10 @@ export async function takeOver(
 }
 
 /** Finishes this node's part of a move of the guest. Resolves to whether nothing is left to do. */
-export async function hasEndedMove(ports: GuestPorts, vmid: number): Promise<boolean> {
+export async function hasEndedMigration(ports: GuestPorts, vmid: number): Promise<boolean> {
   if (readJournal(ports, vmid) === null) return true;
-  const unlock = await lockMove(ports.journals, vmid);
-  if (unlock !== null) await endMove(ports, vmid, null).finally(unlock);
+  const unlock = await lockMigration(ports.journals, vmid);
+  if (unlock !== null) await endMigration(ports, vmid, null).finally(unlock);
   return readJournal(ports, vmid) === null;
 }
 
@@ -97,7 +97,7 @@ async function endOperations(
   { tree }: GuestPorts,
   guest: GuestFile,
   gone: readonly string[],
-  told: ReadonlyMap<string, ToldGuests>,
+  published: ReadonlyMap<string, PublishedGuests>,
 ): Promise<GuestFile> {
   const { conf, path, text, vmid } = guest;
   const lock = conf.options.get('lock');
@@ -106,7 +106,8 @@ async function endOperations(
     for (const [id, record] of await allRecords(tree))
       if (record.vmid === vmid && record.state === 'open' && !(await decide(tree, id, 'kept', record, guest)))
         throw new Error(`the move of ${nameOf(guest)} to ${record.target} is being ended: try again`);
-  } else if (told.get(guest.node)?.locks?.some((one) => one.vmid === vmid && one.word === lock) !== true) return guest;
+  } else if (published.get(guest.node)?.locks?.some((one) => one.vmid === vmid && one.word === lock) !== true)
+    return guest;
   const changed = changeGuest(text, new Map([['lock', null]]));
   const held = { path, contents: toBase64(text) };
   if (!(await tree.changeIf([held], { path, contents: toBase64(changed) })))

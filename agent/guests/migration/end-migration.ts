@@ -9,14 +9,20 @@ import { deleteArrival, deleteVolumes, removeIfEmpty } from '../deletion/delete.
 import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { nameOf, runningElsewhere, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
-import { allTold, tell, type ToldGuests } from '../published-guests.ts';
+import { allPublished, publishGuests, type PublishedGuests } from '../published-guests.ts';
 import type { Receiver } from './arrival.ts';
 import { connectArrived } from './arrived-vm.ts';
 import { arrivalFolder } from './copied-files.ts';
 import { endLiveCopy } from './live-copy.ts';
-import { forgetJournal, readJournal, writeJournal, type StoredMove } from './migration-journal.ts';
+import { forgetJournal, readJournal, writeJournal, type StoredMigration } from './migration-journal.ts';
 import { decide, readRecord, removeRecord } from './migration-record.ts';
-import { mayDelete, moveStep, type MachineState, type MoveStep, type SeenMove } from './migration-steps.ts';
+import {
+  mayDelete,
+  migrationStep,
+  type MachineState,
+  type MigrationStep,
+  type SeenMigration,
+} from './migration-steps.ts';
 import { released } from './migration-volumes.ts';
 import { reachTarget } from './reach-target.ts';
 
@@ -27,7 +33,7 @@ import { reachTarget } from './reach-target.ts';
 const MOST_STEPS = 8;
 
 interface Look {
-  readonly seen: SeenMove;
+  readonly seen: SeenMigration;
   readonly guest: GuestFile | null;
 }
 
@@ -35,13 +41,13 @@ interface Look {
  * Carries out the steps that are due now. The caller has the lock (migration-lock.ts). `calls`: a connection to the target, if there
  * is one. Resolves when it has to wait, or when the move has ended.
  */
-export async function endMove(ports: GuestPorts, vmid: number, calls: Receiver | null): Promise<void> {
-  let copy: SeenMove['copy'] = null;
+export async function endMigration(ports: GuestPorts, vmid: number, calls: Receiver | null): Promise<void> {
+  let copy: SeenMigration['copy'] = null;
   for (let steps = 0; steps < MOST_STEPS; steps += 1) {
     const journal = readJournal(ports, vmid);
     if (journal === null) return;
     const look = await lookAt(ports, journal, copy);
-    const step = moveStep(look.seen);
+    const step = migrationStep(look.seen);
     if (step.kind === 'wait') return;
     if (step.kind === 'ask-target') {
       copy = await askTarget(ports, journal, calls);
@@ -50,7 +56,7 @@ export async function endMove(ports: GuestPorts, vmid: number, calls: Receiver |
   }
 }
 
-async function lookAt(ports: GuestPorts, journal: StoredMove, copy: SeenMove['copy']): Promise<Look> {
+async function lookAt(ports: GuestPorts, journal: StoredMigration, copy: SeenMigration['copy']): Promise<Look> {
   const { node, tree } = ports;
   const status = await tree.status();
   const isCurrent = status?.synced === true && status.writability.kind === 'writable';
@@ -74,12 +80,12 @@ async function lookAt(ports: GuestPorts, journal: StoredMove, copy: SeenMove['co
 }
 
 /** How long the target has not answered. After a boot of this node the count begins anew. */
-const silenceOf = (ports: GuestPorts, { silence }: StoredMove): number =>
+const silenceOf = (ports: GuestPorts, { silence }: StoredMigration): number =>
   silence?.boot === bootId(ports) ? ports.clock.monotonic() - silence.sinceMs : 0;
 
 export async function machineOf(
   { clock, runners }: GuestPorts,
-  { isLive, kind, role, vmid }: StoredMove,
+  { isLive, kind, role, vmid }: StoredMigration,
 ): Promise<MachineState> {
   const find = async (): Promise<LocalGuest | undefined> =>
     (await runners[kind].list()).find((one) => one.vmid === vmid);
@@ -95,7 +101,11 @@ export async function machineOf(
   }
 }
 
-async function askTarget(ports: GuestPorts, journal: StoredMove, calls: Receiver | null): Promise<SeenMove['copy']> {
+async function askTarget(
+  ports: GuestPorts,
+  journal: StoredMigration,
+  calls: Receiver | null,
+): Promise<SeenMigration['copy']> {
   const { clock } = ports;
   const { id, partner, vmid } = journal;
   const target = calls === null ? reachTarget(ports, partner) : null;
@@ -119,9 +129,9 @@ async function askTarget(ports: GuestPorts, journal: StoredMove, calls: Receiver
 /** Resolves to false when the rest has to wait. */
 async function carryOut(
   ports: GuestPorts,
-  journal: StoredMove,
+  journal: StoredMigration,
   { guest, seen }: Look,
-  step: Exclude<MoveStep, { kind: 'wait' | 'ask-target' }>,
+  step: Exclude<MigrationStep, { kind: 'wait' | 'ask-target' }>,
   calls: Receiver | null,
 ): Promise<boolean> {
   const { node, tree } = ports;
@@ -154,7 +164,7 @@ async function carryOut(
 }
 
 async function handOver(ports: GuestPorts, guest: GuestFile, to: string): Promise<void> {
-  await tell(ports.tree, ports.node, withGuest(guest.vmid, null));
+  await publishGuests(ports.tree, ports.node, withGuest(guest.vmid, null));
   await renameTo(ports, guest, to);
 }
 
@@ -166,14 +176,14 @@ async function renameTo({ tree }: GuestPorts, { kind, path, vmid }: GuestFile, t
 
 async function goOn(
   ports: GuestPorts,
-  journal: StoredMove,
+  journal: StoredMigration,
   guest: GuestFile,
   runs: boolean,
   machine: MachineState,
 ): Promise<boolean> {
   const { clock, log, node, present, runners, tree } = ports;
   const { kind, partner, role, vmid } = journal;
-  const other = runningElsewhere(await allTold(tree), node, vmid, present());
+  const other = runningElsewhere(await allPublished(tree), node, vmid, present());
   // The other node still runs the guest and must end it first. A node that is away does not count: it has given the guest up,
   // or the guest could not have been taken.
   if (!other.ok && other.error.isPresent) return false;
@@ -189,9 +199,9 @@ async function goOn(
   if (machine === 'paused' || machine === 'running') {
     const held = [{ path, contents: toBase64(text) }];
     const entered = withGuest(vmid, { state: 'running', sinceMs: clock.now() });
-    const unlessThere = (told: ToldGuests): ToldGuests =>
-      told.guests[vmid]?.state === 'running' ? told : entered(told);
-    if (!(await tell(tree, node, unlessThere, held))) return false;
+    const unlessThere = (published: PublishedGuests): PublishedGuests =>
+      published.guests[vmid]?.state === 'running' ? published : entered(published);
+    if (!(await publishGuests(tree, node, unlessThere, held))) return false;
     if (role === 'target' && kind === 'vm') await connectArrived(ports, own);
     if (runs && machine === 'paused') await runners[kind].resume(vmid);
   } else if (runs) {
@@ -206,7 +216,7 @@ async function goOn(
   return true;
 }
 
-async function clear(ports: GuestPorts, journal: StoredMove, { machine }: SeenMove): Promise<void> {
+async function clear(ports: GuestPorts, journal: StoredMigration, { machine }: SeenMigration): Promise<void> {
   const { log, node, runners, tree } = ports;
   const { disks, id, kind, partner, role, vmid } = journal;
   if (machine !== 'none' && machine !== 'off') await runners[kind].stop(vmid);
@@ -220,7 +230,7 @@ async function clear(ports: GuestPorts, journal: StoredMove, { machine }: SeenMo
     deleteArrival(arrivalFolder(path, id));
     removeIfEmpty(dirname(path));
   }
-  if (role === 'source') await tell(tree, node, withGuest(vmid, null));
+  if (role === 'source') await publishGuests(tree, node, withGuest(vmid, null));
   forgetJournal(ports, vmid);
   await removeRecord(tree, id);
   const name = nameOf({ kind, vmid });

@@ -11,7 +11,7 @@ import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
 import { attachedDisks, virsh, VIRSH_OPTIONS, type AttachedDisk } from '../vm/virsh.ts';
 import { boundProgram } from './bound-program.ts';
 import { jobProgress, Progress } from './progress.ts';
-import type { MovingVolume } from './migration-volumes.ts';
+import type { MigratingVolume } from './migration-volumes.ts';
 
 /** Where QEMU at the target takes the memory and the disks. */
 export const migrationSockets = (folder: string, vmid: number): readonly [memory: string, disks: string] => [
@@ -32,7 +32,7 @@ export interface LiveCopy {
   readonly vmid: number;
   /** The folder of the sockets. */
   readonly folder: string;
-  readonly copied: readonly MovingVolume[];
+  readonly copied: readonly MigratingVolume[];
   /** The administrator has declared that both nodes see the same files, which libvirt cannot check. */
   readonly trustsShared: boolean;
   readonly clock: Clock;
@@ -100,7 +100,7 @@ async function watch(name: string, clock: Clock, say: Say, signal: AbortSignal):
 }
 
 /** The names by which the machine knows its disks: vda. */
-function targetsOf(attached: readonly AttachedDisk[], disks: readonly MovingVolume[]): string[] {
+function targetsOf(attached: readonly AttachedDisk[], disks: readonly MigratingVolume[]): string[] {
   return disks.map(({ from, slot }) => {
     const name = attached.find(({ path }) => path === from)?.target;
     if (name === undefined)

@@ -16,20 +16,20 @@ import { stopGuest } from '../start/stop-guest.ts';
 import { pathsOf } from '../storage.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { attachedDisks } from '../vm/virsh.ts';
-import { toldBy } from '../published-guests.ts';
+import { publishedBy } from '../published-guests.ts';
 import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
 import type { Arrival } from './arrival.ts';
 import { allocatedBytes, measured, sendFile } from './copied-files.ts';
-import { endMove } from './end-migration.ts';
+import { endMigration } from './end-migration.ts';
 import { copyLive, liveForwards } from './live-copy.ts';
 import { newJournal, readJournal, writeJournal } from './migration-journal.ts';
-import { lockMove } from './migration-lock.ts';
+import { lockMigration } from './migration-lock.ts';
 import { openRecord } from './migration-record.ts';
-import { asItRuns, locked, planVolumes, type MovePlan, type MovingVolume } from './migration-volumes.ts';
+import { asItRuns, locked, planVolumes, type MigrationPlan, type MigratingVolume } from './migration-volumes.ts';
 import { Progress } from './progress.ts';
 import { reachTarget, sshTo, type Target } from './reach-target.ts';
 
-export interface MoveOrder {
+export interface MigrationRequest {
   /** The name of the other node. */
   readonly target: string;
   /**
@@ -43,13 +43,13 @@ export interface MoveOrder {
   readonly by?: string | undefined;
 }
 
-interface Move {
+interface Migration {
   readonly target: Target;
   readonly ports: GuestPorts;
   readonly guest: GuestFile;
-  readonly plan: MovePlan;
+  readonly plan: MigrationPlan;
   readonly arrival: Arrival;
-  readonly order: MoveOrder;
+  readonly request: MigrationRequest;
 }
 
 /**
@@ -59,7 +59,7 @@ interface Move {
 const END_MS = 120_000;
 const LOOK_MS = 100;
 
-const stepsOf = (guest: GuestFile, { online, target }: MoveOrder): readonly PlannedStep[] => {
+const stepsOf = (guest: GuestFile, { online, target }: MigrationRequest): readonly PlannedStep[] => {
   const name = nameOf(guest);
   const command = `${guest.kind === 'vm' ? 'qm' : 'pct'} migrate ${guest.vmid} ${target}${online ? ' --online' : ''}`;
   return [
@@ -74,65 +74,74 @@ const stepsOf = (guest: GuestFile, { online, target }: MoveOrder): readonly Plan
  * Resolves when the other node has the guest, and runs it if it ran here. Rejects with a sentence, which also says so when the
  * guest has already left this node. The move is in the log of tasks.
  */
-export function moveGuest(ports: GuestPorts, guest: GuestFile, order: MoveOrder, watcher: Watcher): Promise<void> {
-  const title = `Move ${nameOf(guest)} to ${order.target}`;
-  return ports.tasks.record({ kind: 'move-guest', title, by: order.by }, watcher, async (recorded) => {
-    const unlock = await lockMove(ports.journals, guest.vmid);
+export function migrateGuest(
+  ports: GuestPorts,
+  guest: GuestFile,
+  request: MigrationRequest,
+  watcher: Watcher,
+): Promise<void> {
+  const title = `Move ${nameOf(guest)} to ${request.target}`;
+  return ports.tasks.record({ kind: 'move-guest', title, by: request.by }, watcher, async (recorded) => {
+    const unlock = await lockMigration(ports.journals, guest.vmid);
     if (unlock === null) throw new Error(`${nameOf(guest)} is moving already`);
     try {
-      await lead(ports, guest, order, recorded);
+      await lead(ports, guest, request, recorded);
     } finally {
       await unlock();
     }
   });
 }
 
-async function lead(ports: GuestPorts, guest: GuestFile, order: MoveOrder, watcher: Watcher): Promise<void> {
-  const steps = stepsOf(guest, order);
+async function lead(ports: GuestPorts, guest: GuestFile, request: MigrationRequest, watcher: Watcher): Promise<void> {
+  const steps = stepsOf(guest, request);
   const procedure = new Procedure(steps, watcher);
   let target: Target | null = null;
   try {
-    const move = await procedure.step('check', async () => {
-      const found = await check(ports, guest, order);
+    const migration = await procedure.step('check', async () => {
+      const found = await check(ports, guest, request);
       const forwards = found.arrival.isLive ? liveForwards(socketFolder(ports.run), guest.vmid) : undefined;
-      target = reachTarget(ports, order.target, forwards);
+      target = reachTarget(ports, request.target, forwards);
       const refusal = await target.calls.check(found.arrival);
       if (refusal !== null) throw new Error(refusal);
       return { ...found, target };
     });
     let failure: Error | null = null;
     try {
-      await procedure.step('prepare', () => prepare(move));
-      await procedure.step('copy', (say) => copy(move, say, watcher.signal));
+      await procedure.step('prepare', () => prepare(migration));
+      await procedure.step('copy', (say) => copy(migration, say, watcher.signal));
     } catch (error) {
       failure = error instanceof Error ? error : new Error(String(error));
     }
     // This step runs after a failure too, and when the person has cancelled the move.
-    await procedure.undo(steps.at(-1) ?? { id: 'end', title: '', command: null }, () => end(move, failure));
+    await procedure.rollBack(steps.at(-1) ?? { id: 'end', title: '', command: null }, () => end(migration, failure));
   } finally {
     (target as Target | null)?.close();
     procedure.end();
   }
 }
 
-async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Promise<Omit<Move, 'target'>> {
+async function check(
+  ports: GuestPorts,
+  guest: GuestFile,
+  request: MigrationRequest,
+): Promise<Omit<Migration, 'target'>> {
   const { addressOf, node, present, runners, tree } = ports;
   const { kind, vmid } = guest;
-  if (order.target === node) throw new Error('target is local node.');
-  if (addressOf(order.target) === null) throw new Error(`no such cluster node '${order.target}'`);
-  if (!present().has(order.target))
-    throw new Error(`target node '${order.target}' is not online: it is not in the ring`);
+  if (request.target === node) throw new Error('target is local node.');
+  if (addressOf(request.target) === null) throw new Error(`no such cluster node '${request.target}'`);
+  if (!present().has(request.target))
+    throw new Error(`target node '${request.target}' is not online: it is not in the ring`);
   const status = await tree.status();
   if (status?.writability.kind !== 'writable') throw new Error('cluster not ready - no quorum?');
-  await endMove(ports, vmid, null);
+  await endMigration(ports, vmid, null);
   if (readJournal(ports, vmid) !== null)
     throw new Error(`an earlier move of ${nameOf(guest)} has not ended yet: try again`);
   const lock = guest.conf.options.get('lock');
   if (lock !== undefined) throw new Error(`${nameOf(guest)} is locked (${lock})`);
   const state = (await runners[kind].list()).find((one) => one.vmid === vmid)?.state ?? 'off';
   const isLive = kind === 'vm' && state !== 'off';
-  if (isLive && !order.online) throw new Error("can't migrate running VM without --online");
-  const route = { source: node, target: order.target, storage: order.storage, isLive };
+  if (isLive && !request.online) throw new Error("can't migrate running VM without --online");
+  const route = { source: node, target: request.target, storage: request.storage, isLive };
   const storages = await storagesOf(tree);
   const byFile = planVolumes(guest, storages, route);
   const attached = isLive ? (await attachedDisks(domainName(vmid))).flatMap(({ path }) => path ?? []) : [];
@@ -152,7 +161,7 @@ async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Pro
   return {
     ports,
     guest,
-    order,
+    request,
     plan: planned.value,
     arrival: {
       id: randomUUID(),
@@ -171,7 +180,7 @@ async function check(ports: GuestPorts, guest: GuestFile, order: MoveOrder): Pro
 
 async function diskOf(
   { kind }: GuestFile,
-  { format, from, isAttached, slot, to }: MovingVolume,
+  { format, from, isAttached, slot, to }: MigratingVolume,
 ): Promise<Arrival['disks'][number]> {
   const disk = { slot, path: to, bytes: await allocatedBytes(from), image: null };
   if (kind !== 'vm') return disk;
@@ -181,11 +190,11 @@ async function diskOf(
 }
 
 /** Writes the journal first, so that everything after it can be undone. */
-async function prepare({ arrival, guest, order, plan, ports, target }: Move): Promise<void> {
+async function prepare({ arrival, guest, request, plan, ports, target }: Migration): Promise<void> {
   const { node, tree } = ports;
   const { id, isLive, kind, renamed, runs, vmid } = arrival;
   const disks = plan.copied.map(({ from }) => from);
-  const { target: partner } = order;
+  const { target: partner } = request;
   writeJournal(
     ports,
     newJournal({ boot: bootId(ports), disks, id, isLive, kind, partner, renamed, role: 'source', runs, vmid }),
@@ -214,7 +223,7 @@ async function protectAtTarget(ports: GuestPorts, guest: GuestFile, target: Targ
   }
 }
 
-async function copy({ arrival, guest, plan, ports, target }: Move, say: Say, signal: AbortSignal): Promise<void> {
+async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say, signal: AbortSignal): Promise<void> {
   const { clock, run } = ports;
   const { disks, id, isLive, runs, vmid } = arrival;
   throwIfCancelled(signal);
@@ -252,7 +261,7 @@ async function copy({ arrival, guest, plan, ports, target }: Move, say: Say, sig
 }
 
 /** Carries out the rules until both nodes agree who has the guest. `failure`: the error that ended the copy early. */
-async function end({ arrival, guest, order, ports, target }: Move, failure: Error | null): Promise<void> {
+async function end({ arrival, guest, request, ports, target }: Migration, failure: Error | null): Promise<void> {
   const { clock, node, tree } = ports;
   const { vmid } = guest;
   const [name, last] = [nameOf(guest), clock.monotonic() + END_MS];
@@ -260,7 +269,7 @@ async function end({ arrival, guest, order, ports, target }: Move, failure: Erro
   void target.lost.then(() => (isLost = true));
   let trouble = '';
   for (; readJournal(ports, vmid) !== null; await clock.sleep(LOOK_MS)) {
-    await endMove(ports, vmid, isLost ? null : target.calls).catch(
+    await endMigration(ports, vmid, isLost ? null : target.calls).catch(
       (error: unknown) => (trouble = `: ${messageOf(error)}`),
     );
     if (clock.monotonic() < last) continue;
@@ -271,7 +280,8 @@ async function end({ arrival, guest, order, ports, target }: Move, failure: Erro
     );
   }
   const owner = (await findGuest(tree, vmid))?.node;
-  if (owner !== order.target) throw failure ?? new Error(`${name} stays on ${node}: ${order.target} has lost its copy`);
+  if (owner !== request.target)
+    throw failure ?? new Error(`${name} stays on ${node}: ${request.target} has lost its copy`);
   if (!arrival.runs) return;
   if (!isLost)
     await target.calls.end(vmid).catch((error: unknown) => {
@@ -282,7 +292,7 @@ async function end({ arrival, guest, order, ports, target }: Move, failure: Erro
 
 async function untilItRuns({ clock, tree }: GuestPorts, guest: GuestFile, node: string, last: number): Promise<void> {
   for (; ; await clock.sleep(LOOK_MS)) {
-    const found = (await toldBy(tree, node)).guests[guest.vmid];
+    const found = (await publishedBy(tree, node)).guests[guest.vmid];
     if (found?.state === 'running') return;
     if (found === undefined && clock.monotonic() < last) continue;
     throw new Error(

@@ -13,7 +13,7 @@ const FORMAT = 1;
 
 const journal = z.object({
   format: z.literal(FORMAT),
-  /** The fields of MoveJournal (migration-steps.ts). */
+  /** The fields of MigrationJournal (migration-steps.ts). */
   id: z.string(),
   role: z.enum(['source', 'target']),
   partner: z.string(),
@@ -37,14 +37,14 @@ const journal = z.object({
   trouble: z.nullable(z.string()),
 });
 
-export type StoredMove = z.infer<typeof journal>;
+export type StoredMigration = z.infer<typeof journal>;
 
 export const newJournal = (
   begun: Pick<
-    StoredMove,
+    StoredMigration,
     'boot' | 'disks' | 'id' | 'isLive' | 'kind' | 'partner' | 'renamed' | 'role' | 'runs' | 'vmid'
   >,
-): StoredMove => ({
+): StoredMigration => ({
   format: FORMAT,
   isWhole: false,
   isDeciding: false,
@@ -56,7 +56,10 @@ export const newJournal = (
 const fileOf = (journals: string, vmid: number): string => join(journals, `${vmid}.json`);
 
 /** Returns null when there is no journal. A damaged file is renamed, and its disks stay. */
-export function readJournal({ journals, log }: Pick<GuestPorts, 'journals' | 'log'>, vmid: number): StoredMove | null {
+export function readJournal(
+  { journals, log }: Pick<GuestPorts, 'journals' | 'log'>,
+  vmid: number,
+): StoredMigration | null {
   const file = fileOf(journals, vmid);
   const text = readFileOrNull(file)?.toString('utf8');
   if (text === undefined) return null;
@@ -78,8 +81,8 @@ function parsed(text: string): unknown {
 }
 
 /** Returns when it is on stable storage. */
-export const writeJournal = ({ journals }: Pick<GuestPorts, 'journals'>, move: StoredMove): void =>
-  replaceFile(fileOf(journals, move.vmid), `${JSON.stringify(move)}\n`, 0o600);
+export const writeJournal = ({ journals }: Pick<GuestPorts, 'journals'>, migration: StoredMigration): void =>
+  replaceFile(fileOf(journals, migration.vmid), `${JSON.stringify(migration)}\n`, 0o600);
 
 export function forgetJournal({ journals }: Pick<GuestPorts, 'journals'>, vmid: number): void {
   rmSync(fileOf(journals, vmid), { force: true });
@@ -90,7 +93,7 @@ export function forgetJournal({ journals }: Pick<GuestPorts, 'journals'>, vmid: 
  * The guests that are being moved from or to this node. The service leaves them alone. Read this after the list of running
  * guests, because a journal is written before its guest arrives.
  */
-export function movingGuests({ journals }: Pick<GuestPorts, 'journals'>): ReadonlySet<number> {
+export function migratingGuests({ journals }: Pick<GuestPorts, 'journals'>): ReadonlySet<number> {
   const names = existsSync(journals) ? readdirSync(journals) : [];
   return new Set(names.flatMap((name) => (/^[1-9][0-9]*\.json$/.test(name) ? [Number.parseInt(name, 10)] : [])));
 }

@@ -18,21 +18,21 @@ const record = z.object({
   state: z.enum(['open', 'kept', 'taken']),
 });
 
-export type MoveRecord = z.infer<typeof record>;
+export type MigrationRecord = z.infer<typeof record>;
 
-const MOVES = `${FOLDER}/moves`;
-const pathOf = (id: string): string => `${MOVES}/${id}.json`;
+const MIGRATIONS = `${FOLDER}/moves`;
+const pathOf = (id: string): string => `${MIGRATIONS}/${id}.json`;
 
-export async function readRecord(tree: TreeAccess, id: string): Promise<MoveRecord | null> {
+export async function readRecord(tree: TreeAccess, id: string): Promise<MigrationRecord | null> {
   const text = await readOrNull(tree, pathOf(id));
   // Throw for an unreadable record: if it counted as missing, a node would delete its copy of the guest.
   return text === null ? null : record.parse(JSON.parse(text));
 }
 
 /** By id. Records that only a newer agent reads are left to the nodes that have one. */
-export async function allRecords(tree: TreeAccess): Promise<ReadonlyMap<string, MoveRecord>> {
-  const found = new Map<string, MoveRecord>();
-  for (const name of await namesIn(tree, MOVES)) {
+export async function allRecords(tree: TreeAccess): Promise<ReadonlyMap<string, MigrationRecord>> {
+  const found = new Map<string, MigrationRecord>();
+  for (const name of await namesIn(tree, MIGRATIONS)) {
     const id = name.replace(/\.json$/, '');
     const one = await readRecord(tree, id).catch(() => null);
     if (one !== null) found.set(id, one);
@@ -46,10 +46,10 @@ type Seen = Pick<GuestFile, 'path' | 'text'>;
 export async function openRecord(
   tree: TreeAccess,
   id: string,
-  ends: Pick<MoveRecord, 'vmid' | 'source' | 'target'>,
+  ends: Pick<MigrationRecord, 'vmid' | 'source' | 'target'>,
   guest: Seen,
 ): Promise<boolean> {
-  for (const folder of [FOLDER, MOVES]) await makeFolder(tree, folder);
+  for (const folder of [FOLDER, MIGRATIONS]) await makeFolder(tree, folder);
   return change(tree, id, null, { format: FORMAT, ...ends, state: 'open' }, guest);
 }
 
@@ -60,7 +60,7 @@ export async function decide(
   tree: TreeAccess,
   id: string,
   state: 'kept' | 'taken',
-  ends: Pick<MoveRecord, 'vmid' | 'source' | 'target'>,
+  ends: Pick<MigrationRecord, 'vmid' | 'source' | 'target'>,
   guest: Seen,
 ): Promise<boolean> {
   const present = await readRecord(tree, id);
@@ -71,12 +71,12 @@ export async function decide(
 function change(
   tree: TreeAccess,
   id: string,
-  before: MoveRecord | null,
-  after: MoveRecord,
+  before: MigrationRecord | null,
+  after: MigrationRecord,
   { path, text }: Seen,
 ): Promise<boolean> {
   // Always the same text for one record, because it is compared byte by byte.
-  const written = ({ source, state, target, vmid }: MoveRecord): string =>
+  const written = ({ source, state, target, vmid }: MigrationRecord): string =>
     toBase64(`${JSON.stringify({ format: FORMAT, vmid, source, target, state })}\n`);
   const held = [
     { path: pathOf(id), contents: before === null ? null : written(before) },

@@ -9,7 +9,7 @@
  */
 
 /** A node writes this journal to its own disk before it does anything else for a move. */
-export interface MoveJournal {
+export interface MigrationJournal {
   /** A later move of the same guest has another id. */
   readonly id: string;
   readonly role: 'source' | 'target';
@@ -29,16 +29,16 @@ export interface MoveJournal {
 export type MachineState = 'none' | 'off' | 'paused' | 'running' | 'unknown';
 
 /** Null when the record is not written yet, or when both nodes have done their part and removed it. */
-export type MoveRecordState = 'open' | 'kept' | 'taken' | null;
+export type MigrationRecordState = 'open' | 'kept' | 'taken' | null;
 
-export interface SeenMove {
-  readonly journal: MoveJournal;
+export interface SeenMigration {
+  readonly journal: MigrationJournal;
   readonly self: string;
   /** The tree is in sync and has quorum, so its contents are those of now. */
   readonly isCurrent: boolean;
   /** The node whose folder has the guest's file; null when there is no such file. */
   readonly owner: string | null;
-  readonly record: MoveRecordState;
+  readonly record: MigrationRecordState;
   readonly machine: MachineState;
   /** At the source: this node has not been off since the move began. */
   readonly isSameBoot: boolean;
@@ -50,7 +50,7 @@ export interface SeenMove {
   readonly hasDisks: boolean;
 }
 
-export type MoveStep =
+export type MigrationStep =
   | { readonly kind: 'wait' }
   /**
    * Source: ask the target to write its copy to stable storage and to note that it is whole. Then note it here too, and look
@@ -78,15 +78,15 @@ export type MoveStep =
  */
 export const TARGET_SILENT_MS = 60_000;
 
-const WAIT: MoveStep = { kind: 'wait' };
-const KEEP: MoveStep = { kind: 'keep' };
+const WAIT: MigrationStep = { kind: 'wait' };
+const KEEP: MigrationStep = { kind: 'keep' };
 
-export function moveStep(seen: SeenMove): MoveStep {
+export function migrationStep(seen: SeenMigration): MigrationStep {
   if (!seen.isCurrent || seen.machine === 'unknown') return WAIT;
   return seen.journal.role === 'source' ? sourceStep(seen) : targetStep(seen);
 }
 
-function sourceStep(seen: SeenMove): MoveStep {
+function sourceStep(seen: SeenMigration): MigrationStep {
   const { journal, owner, record, self } = seen;
   if (record === 'taken') return { kind: 'clear' };
   if (record !== 'open') {
@@ -99,14 +99,14 @@ function sourceStep(seen: SeenMove): MoveStep {
 }
 
 /** Decides for a source that still has the file, after the copy has ended or was interrupted. */
-function stillOwner(seen: SeenMove): MoveStep {
+function stillOwner(seen: SeenMigration): MigrationStep {
   const { copy, silentMs } = seen;
   if (!isGivenUp(seen) || copy === 'missing') return KEEP;
   if (copy === 'whole') return { kind: 'hand-over' };
   return silentMs >= TARGET_SILENT_MS ? KEEP : { kind: 'ask-target' };
 }
 
-function isGivenUp({ isSameBoot, journal, machine }: SeenMove): boolean {
+function isGivenUp({ isSameBoot, journal, machine }: SeenMigration): boolean {
   // libvirt removes the definition at the source only when the target has everything (virsh(1), --undefinesource).
   if (journal.isLive) return machine === 'none' && (isSameBoot || journal.isWhole);
   return journal.isWhole && (machine === 'none' || machine === 'off');
@@ -116,10 +116,10 @@ function isGivenUp({ isSameBoot, journal, machine }: SeenMove): boolean {
  * The guest has shut down or crashed during the copy, and must not be started again. After a power cut it is off too, but then
  * it starts again.
  */
-const hasEndedItself = ({ isSameBoot, journal, machine }: SeenMove): boolean =>
+const hasEndedItself = ({ isSameBoot, journal, machine }: SeenMigration): boolean =>
   journal.isLive && isSameBoot && machine === 'off';
 
-function targetStep({ hasDisks, journal, owner, record, self }: SeenMove): MoveStep {
+function targetStep({ hasDisks, journal, owner, record, self }: SeenMigration): MigrationStep {
   if (record === 'kept') return { kind: 'clear' };
   // A missing record means that the source has already removed its copy.
   if (record === 'taken' || (record === null && journal.isDeciding))
@@ -133,20 +133,25 @@ function targetStep({ hasDisks, journal, owner, record, self }: SeenMove): MoveS
  * Tells whether this node may delete its disks of the guest: only when the other node has said that it has the guest, or when
  * the copy here was never the guest's. Asked again right before the disks are deleted.
  */
-export function mayDelete({ journal, owner, record, self }: Omit<SeenMove, 'machine' | 'copy' | 'silentMs'>): boolean {
+export function mayDelete({
+  journal,
+  owner,
+  record,
+  self,
+}: Omit<SeenMigration, 'machine' | 'copy' | 'silentMs'>): boolean {
   if (journal.role === 'source') return record === 'taken';
   return record === 'kept' || (record === null && !journal.isDeciding && !(journal.isWhole && owner === self));
 }
 
-export interface MoveEnds {
+export interface MigrationEnds {
   readonly source: string;
   readonly target: string;
-  readonly state: Exclude<MoveRecordState, null>;
+  readonly state: Exclude<MigrationRecordState, null>;
 }
 
 /**
  * Tells whether this node may remove a record that no node needs any more: it was to remove its copy, and has no journal of the
  * move.
  */
-export const isSpent = ({ source, state, target }: MoveEnds, self: string): boolean =>
+export const isSpent = ({ source, state, target }: MigrationEnds, self: string): boolean =>
   (state === 'taken' && source === self) || (state === 'kept' && target === self);

@@ -10,7 +10,7 @@ import { findVolume, type Storage } from '../conf/storage-conf.ts';
 import type { ImageFormat } from '../conf/vm-disks.ts';
 import type { GuestFile } from '../guest-files.ts';
 
-export interface MovingVolume {
+export interface MigratingVolume {
   readonly slot: string;
   /** The names of the volume in the guest's file, at the source and at the target. */
   readonly volume: string;
@@ -23,15 +23,15 @@ export interface MovingVolume {
   readonly isAttached: boolean;
 }
 
-export interface MovePlan {
-  readonly copied: readonly MovingVolume[];
+export interface MigrationPlan {
+  readonly copied: readonly MigratingVolume[];
   /** Paths that must already exist at the target: shared disks, and discs. */
   readonly needed: readonly { readonly slot: string; readonly path: string }[];
   /** Volumes of shared storage that the guest writes to. */
   readonly shared: readonly { readonly path: string; readonly storage: Storage }[];
 }
 
-export interface MoveRoute {
+export interface MigrationRoute {
   readonly source: string;
   readonly target: string;
   /** A storage of the target for the copies; null for those of the same names. */
@@ -49,13 +49,13 @@ const NOT_ATTACHED = /^(?:unused|efidisk|tpmstate|vmstate)/;
 export function planVolumes(
   { conf, kind, vmid }: Pick<GuestFile, 'conf' | 'kind' | 'vmid'>,
   storages: readonly Storage[],
-  route: MoveRoute,
-): Result<MovePlan, string> {
-  const [copied, needed, shared]: [MovingVolume[], MovePlan['needed'][number][], MovePlan['shared'][number][]] = [
-    [],
-    [],
-    [],
-  ];
+  route: MigrationRoute,
+): Result<MigrationPlan, string> {
+  const [copied, needed, shared]: [
+    MigratingVolume[],
+    MigrationPlan['needed'][number][],
+    MigrationPlan['shared'][number][],
+  ] = [[], [], []];
   // A disk that only a snapshot has must come along too, and one that two drives name is copied once.
   const named = [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind).filter(({ isCdrom }) => !isCdrom)];
   const once = named.filter(({ volume }, index) => named.findIndex((one) => one.volume === volume) === index);
@@ -98,7 +98,7 @@ export function planVolumes(
  * Fits the plan to the running machine, whose disks may differ from its file since its start. `attached`: the paths that it uses.
  * Only libvirt can copy those: a plain copy would lose what the guest writes meanwhile.
  */
-export function asItRuns(plan: MovePlan, attached: readonly string[]): Result<MovePlan, string> {
+export function asItRuns(plan: MigrationPlan, attached: readonly string[]): Result<MigrationPlan, string> {
   const known = [...plan.copied.map(({ from }) => from), ...plan.needed.map(({ path }) => path)];
   const unknown = attached.find((path) => !known.includes(path));
   if (unknown !== undefined)

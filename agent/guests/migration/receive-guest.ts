@@ -18,10 +18,10 @@ import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
 import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
 import { parseArrival, type Arrival, type Receiver } from './arrival.ts';
 import { arrivalFolder, measured } from './copied-files.ts';
-import { endMove, machineOf } from './end-migration.ts';
+import { endMigration, machineOf } from './end-migration.ts';
 import { hasArrivedWhole, migrationSockets } from './live-copy.ts';
-import { newJournal, readJournal, writeJournal, type StoredMove } from './migration-journal.ts';
-import { lockMove } from './migration-lock.ts';
+import { newJournal, readJournal, writeJournal, type StoredMigration } from './migration-journal.ts';
+import { lockMigration } from './migration-lock.ts';
 import { readRecord } from './migration-record.ts';
 import { inUnits } from './progress.ts';
 
@@ -60,7 +60,7 @@ export const receiver = (ports: GuestPorts, { firewalls, install, startService }
   end: async (vmid) => {
     const { clock, node } = ports;
     for (const last = clock.monotonic() + END_MS; ; await clock.sleep(LOOK_MS)) {
-      await locked(ports, vmid, () => endMove(ports, vmid, null));
+      await locked(ports, vmid, () => endMigration(ports, vmid, null));
       if (readJournal(ports, vmid) === null) return;
       if (clock.monotonic() > last) throw new Error(`${node} waits for the end of the move`);
     }
@@ -71,13 +71,13 @@ export const receiver = (ports: GuestPorts, { firewalls, install, startService }
 async function locked<T>(ports: GuestPorts, vmid: number, work: () => Promise<T>): Promise<T> {
   const { clock, journals, node } = ports;
   for (const last = clock.monotonic() + LOCK_MS; ; await clock.sleep(LOOK_MS)) {
-    const unlock = await lockMove(journals, vmid);
+    const unlock = await lockMigration(journals, vmid);
     if (unlock !== null) return work().finally(unlock);
     if (clock.monotonic() > last) throw new Error(`${node} is busy with an earlier move of guest ${vmid}: try again`);
   }
 }
 
-function journalOf(ports: GuestPorts, vmid: number, id: string): StoredMove {
+function journalOf(ports: GuestPorts, vmid: number, id: string): StoredMigration {
   const journal = readJournal(ports, vmid);
   if (journal?.id !== id) throw new Error(`${ports.node} has given this move of guest ${vmid} up`);
   return journal;
@@ -91,7 +91,7 @@ async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['
   if (isLive && arrival.hasKvm && !hasKvm())
     return `${node} has no /dev/kvm, which the running guest uses: stop it first`;
   // First remove the remains of an earlier move.
-  await locked(ports, vmid, () => endMove(ports, vmid, null));
+  await locked(ports, vmid, () => endMigration(ports, vmid, null));
   const guest = await findGuest(tree, vmid);
   if (guest === null) return `${node} does not see the file of ${nameOf(arrival)} yet: try again`;
   try {
@@ -196,7 +196,7 @@ const whyNoPlace = async ({ node, runners }: GuestPorts, { disks, kind, vmid }: 
   return null;
 };
 
-async function place({ disks, id }: StoredMove, path: string, measure: string): Promise<void> {
+async function place({ disks, id }: StoredMigration, path: string, measure: string): Promise<void> {
   if (!disks.includes(path)) throw new Error(`${path} is no disk of this move`);
   if (existsSync(path)) return;
   const arrived = join(arrivalFolder(path, id), path.slice(dirname(path).length + 1));

@@ -5,9 +5,9 @@ import { UNWATCHED } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { findGuest } from '../guest-files.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
-import { endMove } from './end-migration.ts';
-import { movingGuests, readJournal, writeJournal } from './migration-journal.ts';
-import { lockMove } from './migration-lock.ts';
+import { endMigration } from './end-migration.ts';
+import { migratingGuests, readJournal, writeJournal } from './migration-journal.ts';
+import { lockMigration } from './migration-lock.ts';
 import { allRecords, removeRecord } from './migration-record.ts';
 import { isSpent } from './migration-steps.ts';
 
@@ -16,20 +16,20 @@ const PATIENCE_MS = 1_000;
 
 /**
  * To be called every second or so. Resolves within a second, while slow steps go on; calls may overlap. The guests that move are
- * in `movingGuests` (migration-journal.ts).
+ * in `migratingGuests` (migration-journal.ts).
  */
-export async function lookAfterMoves(ports: GuestPorts): Promise<void> {
-  const work = Promise.all([...[...movingGuests(ports)].map((vmid) => lookAfter(ports, vmid)), removeSpent(ports)]);
+export async function resumeMigrations(ports: GuestPorts): Promise<void> {
+  const work = Promise.all([...[...migratingGuests(ports)].map((vmid) => lookAfter(ports, vmid)), removeSpent(ports)]);
   await Promise.race([work, ports.clock.sleep(PATIENCE_MS)]);
 }
 
 /** Does nothing while another process acts for this move. */
 async function lookAfter(ports: GuestPorts, vmid: number): Promise<void> {
-  const unlock = await lockMove(ports.journals, vmid);
+  const unlock = await lockMigration(ports.journals, vmid);
   if (unlock === null) return;
   const before = readJournal(ports, vmid);
   try {
-    await endMove(ports, vmid, null);
+    await endMigration(ports, vmid, null);
     if (before?.role === 'source' && readJournal(ports, vmid) === null) await noteEnd(ports, vmid, before.partner);
   } catch (error) {
     const trouble = messageOf(error);

@@ -4,7 +4,7 @@ import type { GuestPorts } from '../start/start-guest.ts';
 import { nameOf, withGuest } from '../start/start-guest.ts';
 import { stopGuest } from '../start/stop-guest.ts';
 import type { GuestStep } from '../steps.ts';
-import { tell } from '../published-guests.ts';
+import { publishGuests } from '../published-guests.ts';
 
 /**
  * Wait this long after a guest's file has vanished, because an editor may remove a file for a moment before it writes the new
@@ -31,7 +31,7 @@ export function strayGuests(ports: GuestPorts): StrayGuests {
     if (kind === 'stop') await runner.stop(guest.vmid);
     if (kind === 'shut-down') await stopGuest(ports, guest, { force: true });
     await runner.forget(guest.vmid);
-    await tell(tree, node, withGuest(guest.vmid, null));
+    await publishGuests(tree, node, withGuest(guest.vmid, null));
     if (kind === 'stop') log('warning', `${nameOf(guest)} was ended here: its file is on ${owner ?? 'no node'}`);
     if (kind === 'shut-down') log('warning', `${nameOf(guest)} was shut down: nobody has its file any more`);
   }

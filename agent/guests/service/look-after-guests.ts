@@ -5,7 +5,7 @@ import type { FileSystemStatus } from '../../pmxcfs/control.ts';
 import { guestOwners, isOfGuests } from '../guests.ts';
 import type { GuestKind } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
-import { movingGuests } from '../migration/migration-journal.ts';
+import { migratingGuests } from '../migration/migration-journal.ts';
 import { removeOldLocks } from '../old-locks.ts';
 import {
   changeBootStarts,
@@ -15,9 +15,9 @@ import {
   type BootStarts,
 } from '../start/boot-starts.ts';
 import { guestSteps } from '../steps.ts';
-import { tell } from '../published-guests.ts';
+import { publishGuests } from '../published-guests.ts';
 import { strayGuests, type StrayGuests } from './end-strays.ts';
-import { retold } from './republish.ts';
+import { republished } from './republish.ts';
 import { BootStarter, guestsToStart } from './start-at-boot.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 
@@ -99,18 +99,18 @@ export class GuestCare {
   async #lookAtGuests(epoch: number, isNewLife: boolean): Promise<void> {
     const { clock, node, tree } = this.#ports;
     const local = await this.#local();
-    const moving = movingGuests(this.#ports);
+    const migrating = migratingGuests(this.#ports);
     const owners = await guestOwners(tree);
-    this.#strays.carryOut(guestSteps({ isCurrent: true, self: node, owners, local, moving }), monotonicMs());
+    this.#strays.carryOut(guestSteps({ isCurrent: true, self: node, owners, local, migrating }), monotonicMs());
     const own = new Set([...owners].flatMap(([vmid, owner]) => (owner === node ? [vmid] : [])));
     const starting = readBootStarts(this.#ports)?.pending ?? [];
-    await tell(tree, node, (before) =>
+    await publishGuests(tree, node, (before) =>
       // After a restart of the machine, forget the guests that this node reported before.
-      retold(isNewLife ? { ...before, guests: {} } : before, {
+      republished(isNewLife ? { ...before, guests: {} } : before, {
         epoch,
         local,
         own,
-        moving,
+        migrating,
         starting,
         nowMs: clock.now(),
       }),

@@ -7,12 +7,12 @@ import { monotonicMs } from '../../os/monotonic.ts';
 import { isOn } from '../conf/properties.ts';
 import { readStartup } from '../conf/startup.ts';
 import { guestFiles, type GuestFile } from '../guest-files.ts';
-import { keptGuests } from '../ha/ha-guests.ts';
+import { haGuests } from '../ha/ha-guests.ts';
 import { changeBootStarts, readBootStarts } from '../start/boot-starts.ts';
-import { movingGuests } from '../migration/migration-journal.ts';
+import { migratingGuests } from '../migration/migration-journal.ts';
 import { nameOf, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
 import { nextToStart, type BootGuest } from '../start/start-order.ts';
-import { allTold, tell, type ToldGuests } from '../published-guests.ts';
+import { allPublished, publishGuests, type PublishedGuests } from '../published-guests.ts';
 
 /**
  * Pauses after failed starts, because the storage or the bridge of a guest may come up later than this node. Milliseconds.
@@ -25,9 +25,9 @@ const startsWithNode = ({ conf: { options } }: GuestFile): boolean =>
 /** Numbers of the guests of this node that start with it. */
 export async function guestsToStart({ node, tree }: Pick<GuestPorts, 'node' | 'tree'>): Promise<number[]> {
   // Pacemaker starts the guests that it controls.
-  const kept = new Set(keptGuests().map(({ vmid }) => vmid));
+  const managed = new Set(haGuests().map(({ vmid }) => vmid));
   const own = (await guestFiles(tree, node)).filter(startsWithNode);
-  return own.map(({ vmid }) => vmid).filter((vmid) => !kept.has(vmid));
+  return own.map(({ vmid }) => vmid).filter((vmid) => !managed.has(vmid));
 }
 
 /** Reads the place of a guest in the order. When its `startup` cannot be read, it comes last. */
@@ -37,8 +37,8 @@ function bootGuest({ conf, node, vmid }: GuestFile): BootGuest {
 }
 
 /** The time at which a guest has started, from its node's report. Pure. */
-export function begunMs(told: ReadonlyMap<string, ToldGuests>, { node, vmid }: BootGuest): number | null {
-  const one = told.get(node);
+export function begunMs(published: ReadonlyMap<string, PublishedGuests>, { node, vmid }: BootGuest): number | null {
+  const one = published.get(node);
   if (one === undefined) return null;
   // A guest without an entry was stopped since, or did not have to start with its node: nothing waits for it.
   return one.guests[vmid]?.sinceMs ?? (one.starting?.includes(vmid) === true ? null : -Infinity);
@@ -65,9 +65,9 @@ export class BootStarter {
       if (pending.size === 0) return hasStarted;
       const files = (await guestFiles(tree, null)).filter(startsWithNode);
       // Leave out guests whose move was interrupted: the end of the move may give them to the other node.
-      const moving = movingGuests(this.#ports);
-      const own = files.filter(({ node: owner, vmid }) => owner === node && pending.has(vmid) && !moving.has(vmid));
-      for (const vmid of pending) if (!moving.has(vmid) && !own.some((file) => file.vmid === vmid)) this.#done(vmid);
+      const migrating = migratingGuests(this.#ports);
+      const own = files.filter(({ node: owner, vmid }) => owner === node && pending.has(vmid) && !migrating.has(vmid));
+      for (const vmid of pending) if (!migrating.has(vmid) && !own.some((file) => file.vmid === vmid)) this.#done(vmid);
       const next = this.#failed(own) ?? (await this.#next(files, own, epoch, quorateMs));
       if (next === undefined || !(await this.#start(next))) return hasStarted;
     }
@@ -81,23 +81,23 @@ export class BootStarter {
   ): Promise<GuestFile | undefined> {
     const { clock, node, tree } = this.#ports;
     // Ignore reports from an earlier epoch, which may be from before a power cut.
-    const told = new Map([...(await allTold(tree))].filter(([, one]) => one.epoch === epoch));
+    const published = new Map([...(await allPublished(tree))].filter(([, one]) => one.epoch === epoch));
     const { start } = nextToStart({
       self: node,
       guests: files.map(bootGuest),
       quorateMs,
       nowMs: clock.monotonic(),
-      begunMs: (guest) => this.#begun(guest.vmid, begunMs(told, guest)),
-      present: new Set(told.keys()),
+      begunMs: (guest) => this.#begun(guest.vmid, begunMs(published, guest)),
+      present: new Set(published.keys()),
     });
     return own.find(({ vmid }) => start.some((one) => one.vmid === vmid));
   }
 
-  #begun(vmid: number, toldMs: number | null): number | null {
-    if (toldMs === null) return null;
+  #begun(vmid: number, publishedMs: number | null): number | null {
+    if (publishedMs === null) return null;
     const { clock } = this.#ports;
     // eslint-disable-next-line no-restricted-syntax -- another node has told this time; it is converted once
-    const seen = this.#seenMs.get(vmid) ?? clock.monotonic() - Math.max(0, clock.now() - toldMs);
+    const seen = this.#seenMs.get(vmid) ?? clock.monotonic() - Math.max(0, clock.now() - publishedMs);
     this.#seenMs.set(vmid, seen);
     return seen;
   }
@@ -127,7 +127,7 @@ export class BootStarter {
       const count = (this.#failures.get(vmid)?.count ?? 0) + 1;
       this.#failures.set(vmid, { count, atMs: monotonicMs() });
       // The guests behind this one do not wait for it.
-      await tell(tree, node, withGuest(vmid, { state: 'failed', sinceMs: clock.now(), detail }));
+      await publishGuests(tree, node, withGuest(vmid, { state: 'failed', sinceMs: clock.now(), detail }));
       const isLast = count > AGAIN_AFTER_MS.length;
       log('error', `${nameOf(guest)} did not start with ${node}${isLast ? '' : ', which tries again'}: ${detail}`);
       if (isLast) this.#done(vmid);

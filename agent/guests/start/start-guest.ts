@@ -6,7 +6,7 @@ import { err, messageOf, ok, type Result } from '../../result.ts';
 import { isOn } from '../conf/properties.ts';
 import type { GuestFile, GuestKind } from '../guest-files.ts';
 import type { GuestRunner } from '../guest-runner.ts';
-import { allTold, tell, type ToldGuest, type ToldGuests } from '../published-guests.ts';
+import { allPublished, publishGuests, type PublishedGuest, type PublishedGuests } from '../published-guests.ts';
 
 export interface GuestPorts {
   readonly node: string;
@@ -53,7 +53,9 @@ export async function startGuest(
   const refusal = await whyNotStart(ports, guest, options);
   if (refusal !== null) throw new Error(refusal);
   const file = { path: guest.path, contents: toBase64(guest.text) };
-  const entered = await tell(tree, node, withGuest(guest.vmid, { state: 'running', sinceMs: clock.now() }), [file]);
+  const entered = await publishGuests(tree, node, withGuest(guest.vmid, { state: 'running', sinceMs: clock.now() }), [
+    file,
+  ]);
   if (!entered) throw new Error(`${guest.path} was changed or moved at this moment: try again`);
   try {
     const notes = await runner.start(guest, options.isUnattended);
@@ -61,7 +63,7 @@ export async function startGuest(
     return notes;
   } catch (error) {
     const detail = messageOf(error);
-    await tell(tree, node, withGuest(guest.vmid, { state: 'failed', sinceMs: clock.now(), detail }));
+    await publishGuests(tree, node, withGuest(guest.vmid, { state: 'failed', sinceMs: clock.now(), detail }));
     log('error', `${nameOf(guest)} did not start: ${detail}`);
     throw error;
   }
@@ -80,7 +82,7 @@ async function whyNotStart(
   if (lock !== undefined && !skipLock) return `${nameOf(guest)} is locked (${lock})`;
   const readOnly = await whyReadOnly(tree);
   if (readOnly !== null) return readOnly;
-  const elsewhere = runningElsewhere(await allTold(tree), node, guest.vmid, present());
+  const elsewhere = runningElsewhere(await allPublished(tree), node, guest.vmid, present());
   return elsewhere.ok || (skipLock && !elsewhere.error.isPresent) ? null : elsewhere.error.reason;
 }
 
@@ -95,12 +97,12 @@ export async function whyReadOnly(tree: Pick<TreeAccess, 'status'>): Promise<str
 
 /** Tells whether another node has reported that it runs the guest, and has not reported its end. Pure. */
 export function runningElsewhere(
-  told: ReadonlyMap<string, ToldGuests>,
+  published: ReadonlyMap<string, PublishedGuests>,
   self: string,
   vmid: number,
   present: ReadonlySet<string>,
 ): Result<null, { readonly isPresent: boolean; readonly reason: string }> {
-  const [other] = [...told].find(([node, { guests }]) => node !== self && guests[vmid]?.state === 'running') ?? [];
+  const [other] = [...published].find(([node, { guests }]) => node !== self && guests[vmid]?.state === 'running') ?? [];
   if (other === undefined) return ok(null);
   return err(
     present.has(other)
@@ -114,10 +116,10 @@ export function runningElsewhere(
   );
 }
 
-/** Makes the change for `tell` that sets the guest's entry, or removes it with null. */
+/** Makes the change for `publishGuests` that sets the guest's entry, or removes it with null. */
 export const withGuest =
-  (vmid: number, entry: ToldGuest | null) =>
-  (present: ToldGuests): ToldGuests => {
+  (vmid: number, entry: PublishedGuest | null) =>
+  (present: PublishedGuests): PublishedGuests => {
     const guests = Object.fromEntries(Object.entries(present.guests).filter(([key]) => key !== String(vmid)));
     return { ...present, guests: entry === null ? guests : { ...guests, [vmid]: entry } };
   };

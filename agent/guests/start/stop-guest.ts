@@ -1,7 +1,7 @@
 /** Shuts a guest of this node down, or ends it at once. */
 import { throwIfCancelled } from '../../procedure.ts';
 import type { GuestFile } from '../guest-files.ts';
-import { tell } from '../published-guests.ts';
+import { publishGuests } from '../published-guests.ts';
 import { DOWN_S } from './start-order.ts';
 import { nameOf, withGuest, type GuestPorts } from './start-guest.ts';
 
@@ -51,5 +51,5 @@ export async function stopGuest(
   }
   // This fails without quorum. No other node can start the guest then either, until this node's service has reported the end
   // (steps.ts).
-  await tell(tree, node, withGuest(guest.vmid, null)).catch(() => false);
+  await publishGuests(tree, node, withGuest(guest.vmid, null)).catch(() => false);
 }

@@ -30,10 +30,10 @@ const FULL = 1024 * 1024;
 /** Resolves to the copies: raw images, by the slot. */
 export async function copyRunning(
   ports: GuestPorts,
-  order: RunningCopy,
+  request: RunningCopy,
   say: Say,
 ): Promise<ReadonlyMap<string, string>> {
-  const { disks, folder, vmid } = order;
+  const { disks, folder, vmid } = request;
   const name = domainName(vmid);
   const copies = new Map([...disks.keys()].map((slot) => [slot, join(folder, `${slot}.raw`)]));
   const lines = await attachedDisks(name);
@@ -52,8 +52,8 @@ export async function copyRunning(
   }
   const xml = join(folder, 'backup.xml');
   writeFileSync(xml, `<domainbackup mode='push'><disks>${parts.join('')}</disks></domainbackup>\n`);
-  await atOneMoment(ports, order, say, () => virsh('backup-begin', name, xml, '--reuse-external'));
-  await untilCopied(name, order.signal).catch((error: unknown) => {
+  await atOneMoment(ports, request, say, () => virsh('backup-begin', name, xml, '--reuse-external'));
+  await untilCopied(name, request.signal).catch((error: unknown) => {
     // Look for a full disk, because libvirt says only that the copy has failed.
     const { bavail, bsize } = statfsSync(folder);
     throw bavail * bsize < FULL

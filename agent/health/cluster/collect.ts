@@ -107,7 +107,7 @@ function nodeFacts(member: Member, shown: Source, own: Report | undefined): Node
     votes,
     state: stateOf(member, shown, own),
     hasReported: own !== undefined,
-    inMaintenance: maintenanceMs !== null,
+    inStandby: maintenanceMs !== null,
     freeMemory: own?.load === undefined ? null : own.load.memoryTotal - own.load.memoryUsed,
     guests: guests === undefined ? null : (guests.find(({ node }) => node === member.name)?.guests ?? 0),
   };

@@ -10,7 +10,7 @@ export interface NodeFacts {
   readonly state: 'works' | 'behind' | 'away';
   /** The node itself answers. Of the other nodes only the ring tells. */
   readonly hasReported?: boolean;
-  readonly inMaintenance?: boolean;
+  readonly inStandby?: boolean;
   /** Bytes; null when unknown. */
   readonly freeMemory?: number | null;
   /** The number of its guests; null when unknown. */

@@ -2,12 +2,12 @@
 import type { EngineStateFacts, ServiceFacts } from './facts.ts';
 import { fault, type NodeFinding } from './fault.ts';
 
-export interface NodeTrouble extends Pick<NodeFinding, 'part' | 'sinceMs'> {
+export interface HealthProblem extends Pick<NodeFinding, 'part' | 'sinceMs'> {
   /** The summaries of all findings, without a last full stop. */
   readonly reason: string;
 }
 
-export function troubleOf(findings: readonly NodeFinding[]): NodeTrouble | null {
+export function healthProblemOf(findings: readonly NodeFinding[]): HealthProblem | null {
   const [first] = findings;
   if (first === undefined) return null;
   return { part: first.part, reason: findings.map(({ summary }) => summary).join('. Also, '), sinceMs: first.sinceMs };
@@ -17,7 +17,7 @@ export interface ReportedState {
   readonly engine: { readonly state: EngineStateFacts };
   readonly fileSystem: object | null;
   readonly services: readonly (ServiceFacts & { readonly name: string })[];
-  readonly trouble?: NodeTrouble | null;
+  readonly trouble?: HealthProblem | null;
   readonly findings?: readonly NodeFinding[];
 }
 

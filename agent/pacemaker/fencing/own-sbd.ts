@@ -5,18 +5,18 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import { runToolWell } from '../run-command.ts';
 import { restartRisk, type ConfStep, type Ring } from './quorum-risk.ts';
 import { readSbd, SBD_FILES, SBD_SHELL, type Sbd } from './sbd.ts';
-import { judgeSelfReset, whyNotBeside, type Verdict } from './self-fencing.ts';
+import { judgeSelfFencing, whyNotBeside, type Verdict } from './self-fencing.ts';
 
 export const ownSbd = async (): Promise<Sbd | null> =>
   SBD_FILES.some((file) => existsSync(file)) ? readSbd(await runToolWell('sh', ['-c', SBD_SHELL])) : null;
 
 /** Speaks for this node only. Every other node asks the same in the first stage of a rollout. */
-export const judgeOwnReset = async (ring: Ring, step: ConfStep): Promise<Verdict> =>
-  judgeSelfReset(ring, step, { keeper: 'agent', nodes: [{ node: hostname(), sbd: await ownSbd() }] });
+export const judgeOwnFencing = async (ring: Ring, step: ConfStep): Promise<Verdict> =>
+  judgeSelfFencing(ring, step, { keeper: 'agent', nodes: [{ node: hostname(), sbd: await ownSbd() }] });
 
 /** Rejects when the change may make a node reset itself. Resolves to what a person should know. */
-export async function refuseSelfReset(ring: Ring, step: ConfStep): Promise<readonly string[]> {
-  const { refusal, warnings } = await judgeOwnReset(ring, step);
+export async function refuseSelfFencing(ring: Ring, step: ConfStep): Promise<readonly string[]> {
+  const { refusal, warnings } = await judgeOwnFencing(ring, step);
   if (refusal !== null) throw new Error(refusal);
   return warnings;
 }

@@ -39,7 +39,7 @@ export const isRefusedForSbd = (reason: string): boolean => /sbd resets a node \
 export const whyNotBeside = (sbd: Sbd | null, harm: string): string | null =>
   sbd !== null && isArmed(sbd) ? `${harm} ${cannotBeDisarmed(sbd.timeoutS)} ${SWITCH_SBD_OFF}` : null;
 
-export function judgeSelfReset(ring: Ring, step: ConfStep, { keeper, nodes }: Watchdogs): Verdict {
+export function judgeSelfFencing(ring: Ring, step: ConfStep, { keeper, nodes }: Watchdogs): Verdict {
   // An sbd that is only enabled starts with the next Corosync.
   const [weakest] = nodes
     .flatMap(({ node, sbd }) => (sbd !== null && !sbd.hasDisk && (sbd.runs || sbd.isEnabled) ? [{ node, sbd }] : []))
@@ -89,14 +89,14 @@ const PROXMOX_RING_S = 50;
 
 /** HA feeds the watchdog once in each round of 10 s (do_one_iteration in src/PVE/HA/LRM.pm). */
 const PROXMOX_ROUND_S = 10;
-const PAUSE_HA = 'Pause HA first, and resume it afterwards.';
+const USE_MAINTENANCE_MODE = 'Pause HA first, and resume it afterwards.';
 
 /** The same question where HA of Proxmox VE is active. It is armed again after a trial, so disarming does not help. */
-export function judgeProxmoxReset(ring: Ring, step: ConfStep): Verdict {
+export function judgeProxmoxFencing(ring: Ring, step: ConfStep): Verdict {
   // pvecm has no rollback timer: the quorum would stay lost if the new node did not come.
   const risk = isJoin(step) && !step.restarts ? quorumRisk(ring, step) : null;
   if (risk !== null) {
-    const refusal = `This change may cost the quorum: ${risk}. HA resets a node 60 s after it lost quorum. ${PAUSE_HA}`;
+    const refusal = `This change may cost the quorum: ${risk}. HA resets a node 60 s after it lost quorum. ${USE_MAINTENANCE_MODE}`;
     return { refusal, warnings: [] };
   }
   const [old, next] = [fencingTimes({ conf: step.before }), fencingTimes({ conf: step.after })];
@@ -114,5 +114,5 @@ export function whyRollbackTooLate(confs: readonly string[], patienceS: number):
   const [lostS, mostS] = [Math.ceil(Math.max(...ringsS)) + patienceS, 60 - PROXMOX_ROUND_S];
   return lostS <= mostS
     ? null
-    : `If this change cut the ring, its rollback would take ${lostS} s, and HA may reset a node after ${mostS} s without quorum. ${PAUSE_HA}`;
+    : `If this change cut the ring, its rollback would take ${lostS} s, and HA may reset a node after ${mostS} s without quorum. ${USE_MAINTENANCE_MODE}`;
 }

@@ -7,7 +7,7 @@ import { promisify } from 'node:util';
 import { appendFile, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { isMissing, nextFileStamp } from '../../os/durable-file.ts';
-import type { FormerVersion, KeptVersion } from './version.ts';
+import type { FormerVersion, StoredVersion } from './version.ts';
 
 const [pack, unpack] = [promisify(gzip), promisify(gunzip)];
 
@@ -42,7 +42,7 @@ export class HistoryArchive {
   }
 
   /** One call at a time. */
-  async append(versions: readonly KeptVersion[], nowMs: number): Promise<void> {
+  async append(versions: readonly StoredVersion[], nowMs: number): Promise<void> {
     const packed = await pack(
       versions.map((version) => `${JSON.stringify({ format: FORMAT, ...version })}\n`).join(''),
       { level: 6 },
@@ -91,7 +91,7 @@ async function filesIn(folder: string): Promise<string[]> {
 }
 
 /** Calls `take` for each version in whose line one of the texts occurs, the oldest first. */
-async function search(folder: string, texts: readonly string[], take: (version: KeptVersion) => void): Promise<void> {
+async function search(folder: string, texts: readonly string[], take: (version: StoredVersion) => void): Promise<void> {
   for (const path of await filesIn(folder)) {
     // pmxcfs may remove the file, or be writing its end.
     const packed = await readFile(path).catch(() => Buffer.alloc(0));
@@ -105,16 +105,16 @@ async function search(folder: string, texts: readonly string[], take: (version: 
 }
 
 /** Null for a line that is cut short, and for one that only a newer agent reads. */
-function parsed(line: string): KeptVersion | null {
+function parsed(line: string): StoredVersion | null {
   try {
-    const { format = FORMAT, ...version } = JSON.parse(line) as KeptVersion & { format?: number };
+    const { format = FORMAT, ...version } = JSON.parse(line) as StoredVersion & { format?: number };
     return format > FORMAT ? null : version;
   } catch {
     return null;
   }
 }
 
-export const withoutContents = ({ contents: _, ...version }: KeptVersion): FormerVersion => version;
+export const withoutContents = ({ contents: _, ...version }: StoredVersion): FormerVersion => version;
 
 /** The last former versions of all files whose path begins like this, the last ended first. */
 export async function recentVersions(folder: string, begin: string, most: number): Promise<FormerVersion[]> {
@@ -128,8 +128,8 @@ export async function recentVersions(folder: string, begin: string, most: number
 }
 
 /** The former versions of a file, the last ended first, also from before it was renamed to this path. */
-export async function versionsOf(folder: string, path: string): Promise<KeptVersion[]> {
-  const found = new Map<string, KeptVersion>();
+export async function versionsOf(folder: string, path: string): Promise<StoredVersion[]> {
+  const found = new Map<string, StoredVersion>();
   const open = [{ path, untilMs: Infinity }];
   const seen = new Set<string>();
   for (let at = open.pop(); at !== undefined; at = open.pop()) {
@@ -148,8 +148,8 @@ export async function versionsOf(folder: string, path: string): Promise<KeptVers
 const newestFirst = (left: FormerVersion, right: FormerVersion): number => right.endedMs - left.endedMs;
 
 /** Null when this node does not have it. */
-export async function versionWith(folder: string, id: string): Promise<KeptVersion | null> {
-  let found: KeptVersion | null = null;
+export async function versionWith(folder: string, id: string): Promise<StoredVersion | null> {
+  let found: StoredVersion | null = null;
   await search(folder, [`"id":${JSON.stringify(id)}`], (version) => {
     if (version.id === id) found = version;
   });

@@ -9,7 +9,7 @@ import { messageOf } from '../../result.ts';
 import { historyRule } from '../../tree/history-rule.ts';
 import type { Tree } from '../../tree/tree.ts';
 import { ROOT_INODE, type Change, type TreeNode } from '../../tree/types.ts';
-import type { FormerVersion, KeptVersion } from './version.ts';
+import type { FormerVersion, StoredVersion } from './version.ts';
 
 /** Changes are gathered for this time, in milliseconds. */
 const GATHER_MS = 200;
@@ -32,7 +32,7 @@ export const BURST = 20;
 export const REFILL_MS = 30 * 60_000;
 
 export interface RecorderPort {
-  append(versions: readonly KeptVersion[], nowMs: number): Promise<void>;
+  append(versions: readonly StoredVersion[], nowMs: number): Promise<void>;
   nameOf(node: number): string;
   /** Milliseconds since 1970. */
   now(): number;
@@ -206,7 +206,7 @@ export class HistoryRecorder {
     }
   }
 
-  #versionOf({ path, node, ended: { by, ...ended }, leftOut }: Waiting): KeptVersion {
+  #versionOf({ path, node, ended: { by, ...ended }, leftOut }: Waiting): StoredVersion {
     const { data, mtimeS, version, writer } = node;
     const endedBy = by === null ? null : this.#port.nameOf(by);
     const id = createHash('sha256').update(`${path}\0${version.epoch}.${version.index}\0`).update(data).digest('hex');

@@ -24,6 +24,6 @@ export interface FormerVersion {
 }
 
 /** With its contents in base64. */
-export interface KeptVersion extends FormerVersion {
+export interface StoredVersion extends FormerVersion {
   readonly contents: string;
 }

@@ -67,7 +67,7 @@ export const CONF_WORDS: KindWords<ConfChange> = (change, { author, joining, sta
         ? `${author} has begun ${title} on ${startedOn}`
         : `${author} is applying ${title} on ${startedOn}`,
     task: taskOf(change),
-    undone: `Version ${fromVersion} runs again on every node.`,
+    rolledBack: `Version ${fromVersion} runs again on every node.`,
   };
 };
 

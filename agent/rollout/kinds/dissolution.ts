@@ -8,5 +8,5 @@ export const DISSOLUTION_WORDS: KindWords<z.infer<typeof dissolution>> = (_chang
   title: 'the end of the cluster',
   underWay: `${author} is dissolving the cluster, from ${startedOn}`,
   task: { kind: 'dissolve', title: 'Make every node a host of its own' },
-  undone: 'The cluster stays.',
+  rolledBack: 'The cluster stays.',
 });

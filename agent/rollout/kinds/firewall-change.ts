@@ -31,5 +31,5 @@ export const FIREWALL_WORDS: KindWords<FirewallChange> = (_change, { author, sta
   title: 'the new firewall',
   underWay: `${author} is changing the firewall on ${startedOn}`,
   task: { kind: 'change-firewall', title: 'Change the firewall of all nodes' },
-  undone: 'Every node has its old rules again.',
+  rolledBack: 'Every node has its old rules again.',
 });

@@ -23,5 +23,5 @@ export type KindWords<Change> = (
   /** Its entry in the log of tasks. */
   readonly task: { readonly kind: string; readonly title: string };
   /** When every node has gone back. */
-  readonly undone: string;
+  readonly rolledBack: string;
 };

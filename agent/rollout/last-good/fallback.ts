@@ -11,25 +11,25 @@ import { isConfirmed, mayReturnTo, olderThan, type Fault } from './choose-conf.t
 import type { ConfRecord } from '../../node/conf-record.ts';
 
 /** People who repair a network or start machines need minutes, in which a confirmed file must stay. */
-export const FRUITLESS_MS = 600_000;
+export const FALLBACK_AFTER_MS = 600_000;
 
-export interface Fruitless {
+export interface Fallback {
   readonly conf: string;
   readonly older: string;
 }
 
 /** `text`: the present file, with which this node has been without quorum for so long. Null while nothing speaks against it. */
-export function fruitlessConf(record: ConfRecord, text: string, withoutQuorumMs: number): Fruitless | null {
+export function fallbackConf(record: ConfRecord, text: string, withoutQuorumMs: number): Fallback | null {
   const { proven, refused } = record;
   // This node has returned to the older file. It goes on to say so, because the others return only when enough nodes do.
   if (refused?.again === true && refused.text !== text) return { conf: refused.text, older: text };
-  if (withoutQuorumMs < FRUITLESS_MS || !isConfirmed(record, text)) return null;
+  if (withoutQuorumMs < FALLBACK_AFTER_MS || !isConfirmed(record, text)) return null;
   const older = olderThan(text, proven).find((one) => mayReturnTo(one.text, text, proven));
   return older === undefined ? null : { conf: text, older: older.text };
 }
 
 /** Why node `self` returns to the older file now, or null. */
-export function whyReturn({ conf, older }: Fruitless, self: number, answers: readonly News[]): Fault | null {
+export function whyReturn({ conf, older }: Fallback, self: number, answers: readonly News[]): Fault | null {
   const members = answers.filter((one) => one.kind === 'member');
   if (members.some((one) => one.conf === older))
     return { kind: 'alone', reason: 'the cluster has returned to the file before it', line: null };
@@ -38,6 +38,6 @@ export function whyReturn({ conf, older }: Fruitless, self: number, answers: rea
   const nodes = new Set([self, ...fellows.map(({ nodeId }) => nodeId)]);
   if (!couldHaveQuorum(model(parse(older)), nodes)) return null;
   const names = ['this node', ...fellows.map(({ from }) => from)].join(', ');
-  const minutes = FRUITLESS_MS / 60_000;
+  const minutes = FALLBACK_AFTER_MS / 60_000;
   return { kind: 'alone', reason: `for ${minutes} minutes it has brought no quorum to ${names}`, line: null };
 }

@@ -8,10 +8,10 @@ import { messageOf } from '../../result.ts';
 import { versionOf } from '../../node/conf-write.ts';
 import type { News } from '../news/news.ts';
 import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.ts';
-import type { KeptRecord } from '../../node/conf-record.ts';
-import { fruitlessConf, whyReturn, type Fruitless } from './fallback.ts';
+import type { StoredRecord } from '../../node/conf-record.ts';
+import { fallbackConf, whyReturn, type Fallback } from './fallback.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
-import type { Calm } from '../../os/idle.ts';
+import type { Idle } from '../../os/idle.ts';
 import type { Instant } from '../../os/stored-deadline.ts';
 
 const LOOK_MS = 1_000;
@@ -25,7 +25,7 @@ export interface LastGoodPorts {
   engine(): EngineKind;
   /** This node's corosync.conf, restored if somebody removed it; null when this node is in no cluster. */
   conf(): string | null;
-  readonly record: KeptRecord;
+  readonly record: StoredRecord;
   /** A file is on trial: the apply rolls it back by its own clock. */
   onTrial(): boolean;
   restartEngine(): Promise<void>;
@@ -54,10 +54,10 @@ export class LastGood {
   }
 
   /** A confirmed file that has brought this node no quorum for long, or null. The others may ask for it. */
-  fruitless(): Fruitless | null {
+  fallback(): Fallback | null {
     const { monotonic, record } = this.#ports;
     if (this.#state === null || this.#state.quorate) return null;
-    return fruitlessConf(record.read(), this.#state.text, monotonic() - this.#state.since);
+    return fallbackConf(record.read(), this.#state.text, monotonic() - this.#state.since);
   }
 
   async look(): Promise<void> {
@@ -98,11 +98,11 @@ export class LastGood {
 
   async #returnTogether(): Promise<void> {
     const { ask, monotonic, status } = this.#ports;
-    const fruitless = this.fruitless();
-    if (fruitless === null || fruitless.conf !== this.#state?.text || monotonic() - this.#askedAt < ASK_MS) return;
+    const fallback = this.fallback();
+    if (fallback === null || fallback.conf !== this.#state?.text || monotonic() - this.#askedAt < ASK_MS) return;
     this.#askedAt = monotonic();
-    const fault = whyReturn(fruitless, status().localNode, await ask(fruitless.older));
-    if (fault !== null && fruitless.conf === this.#ports.conf()) await this.#giveUp(fruitless.conf, fault);
+    const fault = whyReturn(fallback, status().localNode, await ask(fallback.older));
+    if (fault !== null && fallback.conf === this.#ports.conf()) await this.#giveUp(fallback.conf, fault);
   }
 
   async #giveUp(text: string, fault: Fault): Promise<void> {
@@ -122,8 +122,8 @@ export class LastGood {
 
 /** Checks again and again until it is closed. */
 export function keepLastGood(
-  ports: LastGoodPorts & Pick<Calm, 'regularly'>,
-): Pick<LastGood, 'fruitless'> & { close(): void } {
+  ports: LastGoodPorts & Pick<Idle, 'regularly'>,
+): Pick<LastGood, 'fallback'> & { close(): void } {
   const lastGood = new LastGood(ports);
   let looking = false;
   const end = ports.regularly(LOOK_MS, () => {
@@ -134,5 +134,5 @@ export function keepLastGood(
       .catch((error: unknown) => ports.log('warning', `the last good corosync.conf: ${messageOf(error)}`))
       .finally(() => (looking = false));
   });
-  return { close: end, fruitless: () => lastGood.fruitless() };
+  return { close: end, fallback: () => lastGood.fallback() };
 }

@@ -30,14 +30,14 @@ const removed = z.object({
   atMs: z.nullable(z.number()),
 });
 /** A node without quorum, and the confirmed corosync.conf that has brought it none for long (rollout/last-good/fallback.ts). */
-const fruitless = z.object({ kind: z.literal('fruitless'), from: z.string(), nodeId: z.number(), conf: z.string() });
+const fallback = z.object({ kind: z.literal('fruitless'), from: z.string(), nodeId: z.number(), conf: z.string() });
 
-export const newsSchema = z.discriminatedUnion('kind', [member, leaving, removed, fruitless]);
+export const newsSchema = z.discriminatedUnion('kind', [member, leaving, removed, fallback]);
 export type News = z.infer<typeof newsSchema>;
 /** The engine and the corosync.conf of the cluster. */
 export type MemberNews = z.infer<typeof member>;
 export type RemovalNews = z.infer<typeof removed>;
-export type FruitlessNews = z.infer<typeof fruitless>;
+export type FallbackNews = z.infer<typeof fallback>;
 
 /** The node that asks, as it describes itself. */
 export interface Asker {

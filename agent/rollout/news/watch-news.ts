@@ -3,7 +3,7 @@ import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
-import type { Calm } from '../../os/idle.ts';
+import type { Idle } from '../../os/idle.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { slowdownFor } from '../../totem/crowd.ts';
 import { mayReturn, readRemoved, removalAmong } from './removed-nodes.ts';
@@ -14,7 +14,7 @@ import {
   newerFileIn,
   newsFor,
   removalIn,
-  type FruitlessNews,
+  type FallbackNews,
   type MemberNews,
   type News,
   type RemovalNews,
@@ -62,7 +62,7 @@ export async function askMembers(
   return { answers, removal: removalIn(answers, conf) };
 }
 
-export interface NewsPorts extends Pick<Calm, 'regularly'> {
+export interface NewsPorts extends Pick<Idle, 'regularly'> {
   readonly hostname: string;
   status(): EngineStatus;
   engine(): EngineKind;
@@ -72,7 +72,7 @@ export interface NewsPorts extends Pick<Calm, 'regularly'> {
   /** True while a file is on trial on this node, or while it leaves: it knows nothing for certain then. */
   isUnsettled(): boolean;
   /** The answer that this node gives when others ask why there is no quorum, and the address at which they ask. Null when it gives none. */
-  fruitless(): { readonly news: FruitlessNews; readonly address: string } | null;
+  fallback(): { readonly news: FallbackNews; readonly address: string } | null;
   /** The cluster has a newer corosync.conf, with which this node could meet it again. */
   newerFile(news: MemberNews): void;
   removed(news: RemovalNews): void;
@@ -91,8 +91,8 @@ export function watchNews(ports: NewsPorts): { close(): void } {
   const answer = async (asker: Parameters<typeof newsFor>[0]): Promise<News | null> => {
     const own = ports.own();
     if (own === null || ports.isUnsettled()) return null;
-    const fruitless = status().quorum.quorate ? null : ports.fruitless();
-    if (fruitless === null && !status().quorum.quorate) return null;
+    const fallback = status().quorum.quorate ? null : ports.fallback();
+    if (fallback === null && !status().quorum.quorate) return null;
     const news = newsFor(asker, {
       engine: ports.engine(),
       conf: own.conf,
@@ -105,9 +105,9 @@ export function watchNews(ports: NewsPorts): { close(): void } {
           : ((await readRemoved(tree, asker.nodeId)) ?? removalAmong(await endedRollouts(tree), asker.nodeId)),
       formerNames: asker === null ? [] : await formerNames(tree, asker.nodeId),
     });
-    if (fruitless === null) return news;
+    if (fallback === null) return news;
     // A node that was removed may still have a former key.
-    return asker !== null && news.kind === 'member' ? fruitless.news : null;
+    return asker !== null && news.kind === 'member' ? fallback.news : null;
   };
   const server = new NewsServer({ proofs: () => proofs, answer, log });
 
@@ -120,12 +120,12 @@ export function watchNews(ports: NewsPorts): { close(): void } {
       own !== null &&
       quorum.quorate &&
       (members.some(({ state }) => state === 'absent') || (await mayReturn(tree, listedNodes(own.conf).nodes)));
-    const fruitless = quorum.quorate || ports.isUnsettled() ? null : ports.fruitless();
-    if (own !== null && (isAsked || fruitless !== null)) {
+    const fallback = quorum.quorate || ports.isUnsettled() ? null : ports.fallback();
+    if (own !== null && (isAsked || fallback !== null)) {
       const present = own.key === null ? proofWithoutKey(listedNodes(own.conf).clusterName) : proofOf(own.key);
       proofs = [present, ...(await formerProofs(tree))];
     }
-    server.listen(isAsked ? address : (fruitless?.address ?? null));
+    server.listen(isAsked ? address : (fallback?.address ?? null));
     if (quorum.quorate) aloneSince = null;
     else aloneSince ??= monotonic();
     const isAlone = aloneSince !== null && monotonic() - aloneSince >= ALONE_MS + allowanceOf(status());

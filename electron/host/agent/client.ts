@@ -179,11 +179,11 @@ export async function openAgent(
         const { text, ...plan } = await calls.planConf(request);
         return { ...sanitized(plan), text };
       },
-      probeNetwork: async (operation, order) => parseProbeReports(await calls.probeNetwork(operation, order)),
+      probeNetwork: async (operation, request) => parseProbeReports(await calls.probeNetwork(operation, request)),
       probeReports: async (operation) => parseProbeReports(await calls.probeReports(operation)),
       guests: async (nodes) => parseGuests(await calls.guests(nodes)),
       guestMaterial: async () => parseMaterial(await calls.guestMaterial()),
-      changeGuest: async (operation, order) => sanitized(await calls.changeGuest(operation, order)),
+      changeGuest: async (operation, request) => sanitized(await calls.changeGuest(operation, request)),
       firewall: async () => sanitized(await calls.firewall()),
       reaches: async (question) => sanitized(await calls.reaches(question)),
       tasks: async (query) => parseTasks(await calls.tasks(query)),

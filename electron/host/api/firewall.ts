@@ -1,5 +1,5 @@
 /** Types for the firewall on the page. */
-import type { FirewallOrder } from '../../../agent/rpc/api.ts';
+import type { FirewallRequest } from '../../../agent/rpc/api.ts';
 
 export type {
   FirewallRefusal,
@@ -13,4 +13,4 @@ export type {
 } from '../../../agent/rpc/api.ts';
 
 /** The firewall files as the user has written them. */
-export type FirewallChange = Omit<FirewallOrder, 'author'>;
+export type FirewallChange = Omit<FirewallRequest, 'author'>;

@@ -18,7 +18,7 @@ export interface ClusterGuests {
 }
 
 /** `vmids`: several guests change one after the other, and those of different nodes at the same time. */
-export type GuestsOrder =
+export type GuestsRequest =
   | { readonly kind: 'start' | 'shut-down' | 'stop' | 'destroy'; readonly vmids: readonly number[] }
   /** `target`: the name of a node. */
   | { readonly kind: 'move'; readonly vmids: readonly number[]; readonly target: string }

@@ -1,14 +1,14 @@
 /** Types for high availability on the page. */
-import type { HaOrder, HaPlan, HaResource, HaRule, HaRuleOrder, HaState } from '../../../agent/rpc/api.ts';
+import type { HaRequest, HaPlan, HaResource, HaRule, HaRuleRequest, HaState } from '../../../agent/rpc/api.ts';
 
 export type {
-  FenceOrder,
+  FencingRequest,
   HaNode,
-  HaOrder,
+  HaRequest,
   HaPlan,
   HaResource,
   HaRule,
-  HaRuleOrder,
+  HaRuleRequest,
   HaState,
 } from '../../../agent/rpc/api.ts';
 
@@ -39,11 +39,11 @@ export interface HaCalls {
   /** The resources that are kept running, and their nodes. */
   haState(clusterId: string): Promise<HaView>;
   /** Plans what keeping these running needs, and changes nothing. */
-  planHa(clusterId: string, order: HaOrder): Promise<HaPlan>;
-  addToHa(clusterId: string, order: HaOrder): Promise<{ operation: string }>;
+  planHa(clusterId: string, request: HaRequest): Promise<HaPlan>;
+  addToHa(clusterId: string, request: HaRequest): Promise<{ operation: string }>;
   removeFromHa(clusterId: string, names: readonly string[]): Promise<{ operation: string }>;
   /** `isWanted`: false removes the rule. Resolves to a sentence. */
-  setHaRule(clusterId: string, rule: HaRuleOrder, isWanted: boolean): Promise<string>;
+  setHaRule(clusterId: string, rule: HaRuleRequest, isWanted: boolean): Promise<string>;
   /** While it is paused, nothing is started, stopped or reset. */
   pauseHa(clusterId: string, isPaused: boolean): Promise<void>;
 }

@@ -8,7 +8,7 @@ import { guestCalls } from './guests.ts';
 import { haCalls } from './ha.ts';
 import { hostCalls } from './hosts.ts';
 import { labCalls } from './lab.ts';
-import { maintenanceCalls } from './standby.ts';
+import { standbyCalls } from './standby.ts';
 import { membershipCalls } from './membership.ts';
 import { networkCalls } from './network.ts';
 import { operationCalls } from './operations.ts';
@@ -19,7 +19,7 @@ export const calls: Calls = {
   ...hostCalls,
   ...membershipCalls,
   ...confCalls,
-  ...maintenanceCalls,
+  ...standbyCalls,
   ...fileCalls,
   ...firewallCalls,
   ...guestCalls,

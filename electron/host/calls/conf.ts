@@ -22,7 +22,7 @@ const nodeAddresses = z
   .record(presentName, address)
   .refine((given) => Object.keys(given).length <= 400, words.tooManyNodes);
 
-const liveOrder = z.discriminatedUnion('kind', [
+const liveRequest = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('add-link'), link, addresses: nodeAddresses, priority }),
   z.object({ kind: z.literal('remove-link'), link }),
   z.object({ kind: z.literal('readdress'), link, addresses: nodeAddresses }),
@@ -76,12 +76,12 @@ export const confCalls = {
     run: starts(byDriver((driver) => driver.emergencyConf)),
   },
   planLiveChange: {
-    input: z.tuple([id, liveOrder]),
+    input: z.tuple([id, liveRequest]),
     permission: 'always',
     run: byDriver((driver) => driver.planLiveChange),
   },
   changeLive: {
-    input: z.tuple([id, liveOrder]),
+    input: z.tuple([id, liveRequest]),
     permission: 'changes',
     run: starts(byDriver((driver) => driver.changeLive)),
   },

@@ -22,7 +22,7 @@ const base64 = z
   .max(4 * 1024 * 1024, words.tooLong)
   .regex(/^[A-Za-z0-9+/]*={0,2}$/, words.notBase64);
 
-const guestsOrder = z.discriminatedUnion('kind', [
+const guestsRequest = z.discriminatedUnion('kind', [
   z.object({ kind: z.enum(['start', 'shut-down', 'stop', 'destroy']), vmids }),
   z.object({ kind: z.literal('move'), vmids, target: presentName }),
   z.object({
@@ -65,7 +65,7 @@ export const guestCalls = {
     run: byDriver((driver) => driver.guestMaterial),
   },
   changeGuests: {
-    input: z.tuple([id, guestsOrder]),
+    input: z.tuple([id, guestsRequest]),
     permission: 'changes',
     run: starts(byDriver((driver) => driver.changeGuests)),
   },

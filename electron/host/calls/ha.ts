@@ -6,9 +6,9 @@ import { id, nodeName, optionName, presentName, secret } from './schemas.ts';
 
 const resourceName = z
   .string()
-  .regex(/^(?:(?:vm|ct):)?[1-9][0-9]{2,8}$|^service:[A-Za-z0-9_.@\\:-]{1,200}$/, words.notAKeptName);
+  .regex(/^(?:(?:vm|ct):)?[1-9][0-9]{2,8}$|^service:[A-Za-z0-9_.@\\:-]{1,200}$/, words.notAnHaName);
 
-const haOrder = z.object({
+const haRequest = z.object({
   names: z.array(resourceName).min(1).max(100),
   fencing: z.union([
     z.null(),
@@ -34,12 +34,12 @@ export const haCalls = {
     run: byDriver((driver) => driver.haState),
   },
   planHa: {
-    input: z.tuple([id, haOrder]),
+    input: z.tuple([id, haRequest]),
     permission: 'always',
     run: byDriver((driver) => driver.planHa),
   },
   addToHa: {
-    input: z.tuple([id, haOrder]),
+    input: z.tuple([id, haRequest]),
     permission: 'changes',
     run: starts(byDriver((driver) => driver.addToHa)),
   },

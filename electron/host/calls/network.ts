@@ -22,6 +22,6 @@ export const networkCalls = {
       }),
     ]),
     permission: 'always',
-    run: ({ networkTests }, order) => ({ operation: networkTests.start(order) }),
+    run: ({ networkTests }, request) => ({ operation: networkTests.start(request) }),
   },
 } satisfies Partial<Calls>;

@@ -5,7 +5,7 @@ import { driverOf } from '../drivers/pick-driver.ts';
 import type { Calls } from './call.ts';
 import { id, nodeId } from './schemas.ts';
 
-export const maintenanceCalls = {
+export const standbyCalls = {
   askBeforeStop: {
     input: z.tuple([id, nodeId]),
     permission: 'always',

@@ -28,7 +28,7 @@ export async function followTrial(
       operations.endTrial(
         operation,
         kept
-          ? { state: 'done', result: words.versionKept(last.version, last.by) }
+          ? { state: 'done', result: words.versionConfirmed(last.version, last.by) }
           : {
               state: 'cancelled',
               error: words.versionRolledBack(last.version, last.reason.replace(/\.$/, '')),

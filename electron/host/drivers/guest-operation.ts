@@ -1,36 +1,37 @@
 /** Changes several guests as one operation, each on its own node. The driver says how one guest is changed. */
 import { messageOf } from '../../../agent/result.ts';
 import { words } from '../../words/index.ts';
-import type { ClusterGuests, GuestsOrder, GuestView } from '../api.ts';
+import type { ClusterGuests, GuestsRequest, GuestView } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';
 import type { Running } from '../operations.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import type { DriverContext } from './driver.ts';
 
-export type Making = Extract<GuestsOrder, { readonly node: string }>;
-export type Changing = Exclude<GuestsOrder, Making>;
-export type OwnOrder = Exclude<Changing, { readonly kind: 'spread' }>;
+export type Making = Extract<GuestsRequest, { readonly node: string }>;
+export type Changing = Exclude<GuestsRequest, Making>;
+export type OwnRequest = Exclude<Changing, { readonly kind: 'spread' }>;
 
 interface GuestWork {
   /** The guests of the cluster as they are now. */
   readonly guests: readonly GuestView[];
   readonly cancellable: boolean;
   /** Throws with a sentence when the guest cannot be changed. Nothing has begun then. */
-  prepare(guest: GuestView, order: OwnOrder): { readonly hostId: string; run(running: Running): Promise<void> };
+  prepare(guest: GuestView, request: OwnRequest): { readonly hostId: string; run(running: Running): Promise<void> };
 }
 
 /** Returns the id of the operation. Throws when a guest of the order is gone, or its node cannot be reached. */
 export function startGuestOperation(
   { operations }: DriverContext,
   clusterId: string,
-  order: Changing,
+  request: Changing,
   { cancellable, guests, prepare }: GuestWork,
 ): string {
-  const wanted = 'vmid' in order ? [order.vmid] : 'moves' in order ? order.moves.map(({ vmid }) => vmid) : order.vmids;
+  const wanted =
+    'vmid' in request ? [request.vmid] : 'moves' in request ? request.moves.map(({ vmid }) => vmid) : request.vmids;
   const chosen = wanted.map((vmid) => {
     const guest = guestIn({ guests }, vmid);
-    const own = orderFor(vmid, order);
+    const own = requestFor(vmid, request);
     if (own.kind === 'move' && guest.node === own.target)
       throw new Error(words.guestIsThere(labelOf(guest), guest.node));
     return { guest, ...prepare(guest, own) };
@@ -39,11 +40,11 @@ export function startGuestOperation(
   return operations.start(
     {
       kind: 'change-guests',
-      ...titlesOf(order, labels ?? words.severalGuests(chosen.length)),
+      ...titlesOf(request, labels ?? words.severalGuests(chosen.length)),
       cancellable,
       locks: wanted.map((vmid) => `${clusterId}/guest/${vmid}`),
       clusterId,
-      guests: { doing: order.kind, vmids: wanted },
+      guests: { doing: request.kind, vmids: wanted },
     },
     async (running) => {
       const nodes = Map.groupBy(chosen, ({ hostId }) => hostId);
@@ -73,10 +74,10 @@ export function guestIn({ guests }: Pick<ClusterGuests, 'guests'>, vmid: number)
 }
 
 /** Returns the part of the order that concerns this guest. */
-const orderFor = (vmid: number, order: Changing): OwnOrder =>
-  order.kind === 'spread'
-    ? { kind: 'move', vmids: [vmid], target: order.moves.find((one) => one.vmid === vmid)?.target ?? '' }
-    : order;
+const requestFor = (vmid: number, request: Changing): OwnRequest =>
+  request.kind === 'spread'
+    ? { kind: 'move', vmids: [vmid], target: request.moves.find((one) => one.vmid === vmid)?.target ?? '' }
+    : request;
 
 export const labelOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string => words.guest(name, vmid);
 
@@ -95,8 +96,8 @@ export function sshOfNode(fleet: Fleet, clusterId: string, node: string, what: s
   return ssh;
 }
 
-function titlesOf(order: Changing, guests: string): { readonly title: string; readonly result: string } {
-  switch (order.kind) {
+function titlesOf(request: Changing, guests: string): { readonly title: string; readonly result: string } {
+  switch (request.kind) {
     case 'start':
       return { title: words.startGuests(guests), result: words.guestsStarted(guests) };
     case 'shut-down':
@@ -106,7 +107,10 @@ function titlesOf(order: Changing, guests: string): { readonly title: string; re
     case 'destroy':
       return { title: words.destroyGuests(guests), result: words.guestsDestroyed(guests) };
     case 'move':
-      return { title: words.moveGuests(guests, order.target), result: words.guestsMoved(guests, order.target) };
+      return {
+        title: words.migrateGuests(guests, request.target),
+        result: words.guestsMigrated(guests, request.target),
+      };
     case 'spread':
       return { title: words.spreadGuests(guests), result: words.guestsSpread(guests) };
     case 'back-up':

@@ -5,7 +5,7 @@ import { clusterFindings, ownFindings } from '../../../agent/health/cluster/rule
 import { findingsIn } from '../../../agent/health/node/reported.ts';
 import { formatRingId } from '../../../agent/totem/ids.ts';
 import type { Departure, MemberStatus } from '../../../agent/engine/engine.ts';
-import type { NodeReport, NodeTrouble } from '../../../agent/rpc/api.ts';
+import type { NodeReport, HealthProblem } from '../../../agent/rpc/api.ts';
 import type { ClusterIsland, ClusterMember, ClusterState, ConnectionState, ShownReport } from '../api.ts';
 import { failuresOnBrokenPaths } from './broken-paths.ts';
 import { healthOf, whyDown } from './health.ts';
@@ -93,7 +93,7 @@ export function clusterView(
     const runs = answering !== null && answering.engine.state.kind !== 'down';
     const hostId = own?.hostId ?? hostByAddress(one, hosts);
     const findings = answering === null ? [] : findingsIn(answering);
-    const trouble = answering === null ? null : troubleOf(answering);
+    const trouble = answering === null ? null : healthProblemOf(answering);
     const shownName = one.name ?? one.addresses[0]?.address ?? words.node(one.nodeId);
     const host = hosts.find(({ id: known }) => known === hostId);
     return {
@@ -111,7 +111,7 @@ export function clusterView(
               connection: host?.connection ?? null,
               agentFailed: host?.agentFailed === true,
               engine: answering?.engine ?? null,
-              trouble: own === undefined || answering === null ? null : foundTrouble(own),
+              trouble: own === undefined || answering === null ? null : foundHealthProblem(own),
             })
           : null,
       hostId,
@@ -198,7 +198,7 @@ function sourcesOf(seen: readonly EngineReport[], members: readonly ClusterMembe
 }
 
 /** The part that is down on a reachable node. */
-function troubleOf(report: EngineReport['report']): ClusterMember['trouble'] {
+function healthProblemOf(report: EngineReport['report']): ClusterMember['trouble'] {
   const [first] = findingsIn(report);
   if (first?.part !== 'engine' && first?.part !== 'files') return null;
   return {
@@ -240,7 +240,7 @@ const byOwnClock = ({ atMs, reason }: Departure, from: HostReport): Departure =>
   reason,
 });
 
-function foundTrouble(from: EngineReport): NodeTrouble | null {
+function foundHealthProblem(from: EngineReport): HealthProblem | null {
   const { trouble = null } = from.report;
   return trouble === null || trouble.sinceMs === null
     ? trouble

@@ -1,7 +1,7 @@
 /** How healthy a cluster is, and why a member does not take part. Pure. */
 import type { Departure, EngineState, QuorumStatus } from '../../../agent/engine/engine.ts';
 import { isWitnessAway } from '../../../agent/health/cluster/collect.ts';
-import type { NodeReport, NodeTrouble } from '../../../agent/rpc/api.ts';
+import type { NodeReport, HealthProblem } from '../../../agent/rpc/api.ts';
 import { decidingOn, survivableFailures } from '../../../agent/quorum/failures.ts';
 import type { ClusterHealth, ClusterMember, ConnectionState, EngineKind, MemberDown } from '../api.ts';
 import { words } from '../../words/index.ts';
@@ -76,7 +76,7 @@ function machineWords(members: HealthFacts['members']): string | null {
 
 /** Counts the nodes that are away on purpose. */
 const awayWords = (changing: number, away: number): string =>
-  changing > 0 ? words.nodesChanging(changing) : words.nodesInMaintenance(away);
+  changing > 0 ? words.nodesChanging(changing) : words.nodesInStandby(away);
 
 const whyFilesHalt = ({ whyReadOnly = null }: HealthFacts): string =>
   whyReadOnly === null ? words.untilSynchronized : words.because(whyReadOnly);
@@ -118,7 +118,7 @@ interface AbsentMember {
   /** What its own agent says, while it is connected. */
   readonly engine: NonNullable<NodeReport['engine']> | null;
   /** What its agent has found, by this computer's clock; null when it has found nothing, or is older. */
-  readonly trouble: NodeTrouble | null;
+  readonly trouble: HealthProblem | null;
 }
 
 /** Combines what the ring says with what this app sees itself, which is newer and says more. */

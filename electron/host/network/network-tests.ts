@@ -4,7 +4,7 @@ import { resultOf, progressOf } from '../../../agent/probe/result.ts';
 import { enginePorts } from '../../../agent/probe/plan.ts';
 import { linksOf, networkFindings } from '../../../agent/health/network/rules.ts';
 import type { AgentClient } from '../agent/client.ts';
-import type { NetworkTest, NetworkTestOrder } from '../api.ts';
+import type { NetworkTest, NetworkTestRequest } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { Operations } from '../operations.ts';
 import { measure, type Measured } from './measure.ts';
@@ -28,8 +28,8 @@ export class NetworkTests {
   }
 
   /** Returns the id of the operation. Throws while another test of the same hosts runs. */
-  start(order: NetworkTestOrder): string {
-    const { clusterId, packets, intervalMs, soakS } = order;
+  start(request: NetworkTestRequest): string {
+    const { clusterId, packets, intervalMs, soakS } = request;
     const name = clusterId === null ? words.freeHosts : this.#fleet.cluster(clusterId).name;
     return this.#operations.start(
       // Other changes may run meanwhile, so this locks neither the cluster nor its hosts.
@@ -40,10 +40,10 @@ export class NetworkTests {
         cancellable: true,
         locks: [`network ${clusterId}`],
         ...(clusterId === null ? {} : { clusterId }),
-        again: () => this.start(order),
+        again: () => this.start(request),
       },
       async ({ id, signal, step }) => {
-        const participants = await this.#participants(order);
+        const participants = await this.#participants(request);
         const startedMs = Date.now();
         const show = (measured: Measured, progress: number, endedMs: number | null): void => {
           this.#tests.set(clusterId, {
@@ -67,7 +67,7 @@ export class NetworkTests {
           operation: id,
           signal,
           clientOf: (one) => this.#clientOf(one),
-          course: { packets, intervalMs, soakS, multicast: this.#hasMulticast(order) },
+          course: { packets, intervalMs, soakS, multicast: this.#hasMulticast(request) },
           onReports: (plan, reports) => {
             const result = resultOf(plan, reports);
             // The missing packets may still come.
@@ -87,7 +87,7 @@ export class NetworkTests {
     return hostId === null ? null : this.#fleet.host(hostId).client;
   }
 
-  async #participants({ clusterId, freeHostIds }: NetworkTestOrder): Promise<Participant[]> {
+  async #participants({ clusterId, freeHostIds }: NetworkTestRequest): Promise<Participant[]> {
     const hosts = this.#fleet.hosts();
     const free = hosts.filter(({ id, clusterId: of }) => freeHostIds.includes(id) && of === null);
     if (clusterId === null) return freeParticipants(free, enginePorts(null));
@@ -97,7 +97,7 @@ export class NetworkTests {
   }
 
   /** Multicast is tested when the cluster uses it. */
-  #hasMulticast({ clusterId, multicast }: NetworkTestOrder): boolean {
+  #hasMulticast({ clusterId, multicast }: NetworkTestRequest): boolean {
     return multicast || (clusterId !== null && this.#fleet.cluster(clusterId).transport === 'udp');
   }
 

@@ -17,7 +17,7 @@ import { texts } from '../../words/texts/guests.ts';
 import { fileOf, storagesFor, volumesOf } from '../images.ts';
 import { useMaterial } from '../material.ts';
 import { nodesByRoom } from '../node-room.ts';
-import { useOrder } from '../request.ts';
+import { useRequest } from '../request.ts';
 import { nameProblem, numberProblem } from '../typed.ts';
 import MoreSettings, { type MoreForm } from './MoreSettings.vue';
 import { creation, SIZES, usualSize, type SizeName } from './new-guest.ts';
@@ -27,7 +27,7 @@ import { useUpload } from './upload.ts';
 const { clusterId } = defineProps<{ clusterId: string }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
-const order = useOrder(clusterId, () => emit('close'));
+const request = useRequest(clusterId, () => emit('close'));
 const cluster = fleet.clusters.find(({ id }) => id === clusterId) ?? null;
 const rooms = nodesByRoom(cluster, fleet.reportOf);
 const { faults, found, read } = useMaterial(
@@ -123,7 +123,7 @@ async function create(): Promise<void> {
   const isGood = nameProblem(name.value) === null && Object.values(problems.value).every((one) => one === null);
   if (!isGood || image.value === null || more.storage === '') return;
   const { bridge, cores, disk, memory, node, onBoot, start, storage } = more;
-  await order.send(
+  await request.send(
     creation({
       name: name.value.trim(),
       image: image.value,
@@ -177,7 +177,7 @@ async function create(): Promise<void> {
         </Fold>
         <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>
       </template>
-      <Banner v-if="order.error.value !== null" tone="bad">{{ order.error.value }}</Banner>
+      <Banner v-if="request.error.value !== null" tone="bad">{{ request.error.value }}</Banner>
     </form>
     <template #actions>
       <span class="grows muted">{{ more.node === '' ? '' : texts.chosenNode(more.node) }}</span>
@@ -185,7 +185,7 @@ async function create(): Promise<void> {
       <Button
         variant="primary"
         :disabled="image === null || upload.progress.value !== null"
-        :busy="order.busy.value"
+        :busy="request.busy.value"
         data-testid="create-guest-ok"
         @click="create()"
         >{{ texts.create }}</Button

@@ -1,5 +1,5 @@
 /** The options of a new guest, as Proxmox VE names them, from what a person has chosen. Pure. */
-import type { GuestsOrder } from '../../../electron/host/api.ts';
+import type { GuestsRequest } from '../../../electron/host/api.ts';
 import type { PlacedVolume } from '../images.ts';
 
 export interface Size {
@@ -33,7 +33,7 @@ export interface GuestChoice {
   readonly start: boolean;
 }
 
-export function creation(choice: GuestChoice): Extract<GuestsOrder, { readonly kind: 'create' }> {
+export function creation(choice: GuestChoice): Extract<GuestsRequest, { readonly kind: 'create' }> {
   const { bridge, image, name, node, onBoot, size, start, storage } = choice;
   const { cores, disk, memory } = size;
   const common = { cores: `${cores}`, memory: `${memory}`, onboot: onBoot ? '1' : '0' };

@@ -138,7 +138,7 @@ export const texts = {
   overtaken: (path: Shown) => `Somebody else has changed ${path} since you began.`,
   hasErrors: (path: Shown) => `Fix the errors in ${path} first`,
   applyTo: (name: Shown) => `Apply the firewall to ${name}`,
-  everyNodeGoesBack: 'Every node loads the new rules, and goes back to the old ones by itself unless you keep them.',
+  everyNodeRollsBack: 'Every node loads the new rules, and goes back to the old ones by itself unless you keep them.',
   tryOnAllNodes: 'Apply with automatic rollback',
   warningAt: (path: Shown, line: Shown) => `${path}, line ${line}`,
   moreWarnings: (count: Shown) => `The page lists ${count} more.`,
@@ -157,6 +157,6 @@ export const texts = {
   firewallOf: (name: Shown, phase: Shown) => `The new firewall of ${name} ${phase}.`,
   isChecked: 'is being checked on every node',
   isLoaded: 'is being loaded on every node',
-  isUndone: 'is being rolled back on every node',
+  isRolledBack: 'is being rolled back on every node',
   startedByOn: (author: Shown, leader: Shown) => `Started by ${author} on ${leader}.`,
 } as const;

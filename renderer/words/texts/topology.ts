@@ -240,12 +240,12 @@ export const texts = {
   changesInEtcPve: 'Changes in /etc/pve, and starting or moving guests.',
   servicesThatNeedQuorum: 'Services that need quorum.',
   changing: 'Changing',
-  maintenance: 'Maintenance',
-  inMaintenance: 'In maintenance',
-  beginMaintenance: 'Begin maintenance…',
-  endMaintenance: 'End maintenance',
-  couldNotEndMaintenance: 'Could not end the maintenance',
-  beginMaintenanceOf: (name: Shown) => `Begin the maintenance of ${name}?`,
+  standby: 'Maintenance',
+  inStandby: 'In maintenance',
+  beginStandby: 'Begin maintenance…',
+  endStandby: 'End maintenance',
+  couldNotEndStandby: 'Could not end the maintenance',
+  beginStandbyOf: (name: Shown) => `Begin the maintenance of ${name}?`,
   noAlarmWhileItIsDown: (name: Shown) =>
     `This app gives no alarm while ${name} is down for maintenance. The node itself goes on until you restart it or switch it off.`,
   movesWhatItRuns: (manager: Shown, name: Shown) =>

@@ -1,5 +1,5 @@
 /** A node of a GuestWorld, with everything that the move of a guest can see and change. */
-import type { MachineState, MoveEnds, MoveJournal } from '../../../agent/guests/migration/migration-steps.ts';
+import type { MachineState, MigrationEnds, MigrationJournal } from '../../../agent/guests/migration/migration-steps.ts';
 import type { Chance } from '../chance.ts';
 
 export interface Disk {
@@ -26,19 +26,19 @@ export interface SimulatedHost {
   isFull: boolean;
   /** libvirt does not answer, but its machines go on. */
   isSilent: boolean;
-  journal: (MoveJournal & { readonly boot: number }) | null;
+  journal: (MigrationJournal & { readonly boot: number }) | null;
   /** The process that leads a move from this node. */
   leader: Leader | null;
   silentMs: number;
   copy: 'whole' | 'missing' | null;
 }
 
-export interface MovingWorld {
+export interface MigrationWorld {
   readonly chance: Chance;
   /** The node whose folder has the guest's file. */
   owner: string;
   /** The records of moves in the tree, by id. */
-  readonly records: Map<string, MoveEnds>;
+  readonly records: Map<string, MigrationEnds>;
   /** Names of the nodes that report that they run the guest. */
   readonly told: Set<string>;
   /** How many moves have ended at their target. */
@@ -47,6 +47,6 @@ export interface MovingWorld {
   hasQuorum(host: SimulatedHost): boolean;
   hears(one: SimulatedHost, other: SimulatedHost): boolean;
   /** Starts the guest. Returns false when it may not start now. */
-  start(host: SimulatedHost, isAfterMove: boolean): boolean;
+  start(host: SimulatedHost, isAfterMigration: boolean): boolean;
   say(text: string): void;
 }

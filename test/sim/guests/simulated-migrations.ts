@@ -2,19 +2,19 @@
 import {
   isSpent,
   mayDelete,
-  moveStep,
-  type MoveStep,
-  type SeenMove,
+  migrationStep,
+  type MigrationStep,
+  type SeenMigration,
 } from '../../../agent/guests/migration/migration-steps.ts';
-import type { Leader, MovingWorld, SimulatedHost } from './simulated-host.ts';
+import type { Leader, MigrationWorld, SimulatedHost } from './simulated-host.ts';
 
 const LOOK_MS = 1_000;
 
-export class SimulatedMoves {
-  readonly #world: MovingWorld;
-  #moves = 0;
+export class SimulatedMigrations {
+  readonly #world: MigrationWorld;
+  #migrations = 0;
 
-  constructor(world: MovingWorld) {
+  constructor(world: MigrationWorld) {
     this.#world = world;
   }
 
@@ -23,8 +23,8 @@ export class SimulatedMoves {
     if (from.leader !== null || from.journal !== null || from.name !== world.owner || !world.hasQuorum(from))
       return false;
     if (to.journal !== null || !world.hears(from, to) || from.isSilent || from.machine === 'paused') return false;
-    this.#moves += 1;
-    const id = `move ${this.#moves}`;
+    this.#migrations += 1;
+    const id = `move ${this.#migrations}`;
     const runs = from.machine === 'running';
     // A container is stopped for its move.
     const isLive = runs && world.chance.happens(0.7);
@@ -46,7 +46,7 @@ export class SimulatedMoves {
 
   lookAfter(host: SimulatedHost): void {
     const seen = this.#look(host);
-    if (seen !== null) this.#carryOut(host, moveStep(seen));
+    if (seen !== null) this.#carryOut(host, migrationStep(seen));
   }
 
   removeSpent(host: SimulatedHost): void {
@@ -55,7 +55,7 @@ export class SimulatedMoves {
     for (const [id, record] of records) if (isSpent(record, host.name)) records.delete(id);
   }
 
-  #look(host: SimulatedHost): SeenMove | null {
+  #look(host: SimulatedHost): SeenMigration | null {
     const { hasQuorum, owner, records } = this.#world;
     const { copy, disk, isSilent, journal, machine, name, silentMs } = host;
     if (journal === null) return null;
@@ -79,7 +79,7 @@ export class SimulatedMoves {
    */
   readonly #goesOn = (): boolean => !this.#world.chance.happens(0.1);
 
-  #carryOut(host: SimulatedHost, step: MoveStep): void {
+  #carryOut(host: SimulatedHost, step: MigrationStep): void {
     const world = this.#world;
     const { journal } = host;
     if (journal === null || step.kind === 'wait') return;

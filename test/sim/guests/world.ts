@@ -6,20 +6,20 @@
  * The guest's data is a number that grows while the guest runs. So a copy that is too old, or that runs twice, is noticed at
  * once.
  */
-import type { MoveEnds } from '../../../agent/guests/migration/migration-steps.ts';
+import type { MigrationEnds } from '../../../agent/guests/migration/migration-steps.ts';
 import type { Chance } from '../chance.ts';
-import type { MovingWorld, SimulatedHost } from './simulated-host.ts';
-import { SimulatedMoves } from './simulated-migrations.ts';
+import type { MigrationWorld, SimulatedHost } from './simulated-host.ts';
+import { SimulatedMigrations } from './simulated-migrations.ts';
 
 const NAMES = ['pve1', 'pve2', 'pve3'];
 
-export class GuestWorld implements MovingWorld {
+export class GuestWorld implements MigrationWorld {
   readonly hosts: readonly SimulatedHost[];
   readonly chance: Chance;
   /** The node whose folder has the guest's file. */
   owner = 'pve1';
   /** The records of moves in the tree, by id. */
-  readonly records = new Map<string, MoveEnds>();
+  readonly records = new Map<string, MigrationEnds>();
   /** Names of the nodes that report that they run the guest. */
   readonly told = new Set<string>();
   /** The newest data that the guest has written. */
@@ -29,13 +29,13 @@ export class GuestWorld implements MovingWorld {
   arrivals = 0;
   readonly trace: string[] = [];
   readonly #hands: boolean;
-  readonly #moves: SimulatedMoves;
+  readonly #migrations: SimulatedMigrations;
 
   /** `hands`: people rename the guest's file too. */
   constructor(chance: Chance, hands: boolean) {
     this.chance = chance;
     this.#hands = hands;
-    this.#moves = new SimulatedMoves(this);
+    this.#migrations = new SimulatedMigrations(this);
     this.hosts = NAMES.map((name) => ({
       name,
       isOn: true,
@@ -80,23 +80,23 @@ export class GuestWorld implements MovingWorld {
     for (const host of this.hosts) if (host.isOn && this.chance.happens(0.9)) this.#act(host);
   }
 
-  begin = (from: SimulatedHost, to: SimulatedHost): boolean => this.#moves.begin(from, to);
+  begin = (from: SimulatedHost, to: SimulatedHost): boolean => this.#migrations.begin(from, to);
 
   #act(host: SimulatedHost): void {
-    if (host.leader !== null) this.#moves.lead(host, host.leader);
-    else if (host.journal !== null) this.#moves.lookAfter(host);
+    if (host.leader !== null) this.#migrations.lead(host, host.leader);
+    else if (host.journal !== null) this.#migrations.lookAfter(host);
     else {
-      this.#moves.removeSpent(host);
+      this.#migrations.removeSpent(host);
       if (host.name === this.owner && host.machine !== 'running' && !this.isEnded) this.start(host);
     }
   }
 
   /** Starts the guest by the rules of start-guest.ts, as a start by hand. Returns false when it may not start now. */
-  start(host: SimulatedHost, isAfterMove = false): boolean {
+  start(host: SimulatedHost, isAfterMigration = false): boolean {
     if (!this.hasQuorum(host) || this.owner !== host.name || host.isSilent || host.disk === null) return false;
     const others = [...this.told].filter((name) => name !== host.name);
     // After a move, the new owner knows that an absent node has given the guest up. Otherwise an absent node may still run it.
-    if (others.some((name) => !isAfterMove || this.host(name).isConnected)) return false;
+    if (others.some((name) => !isAfterMigration || this.host(name).isConnected)) return false;
     this.told.add(host.name);
     if (host.machine !== 'paused') host.memory = host.disk.data;
     host.machine = 'running';

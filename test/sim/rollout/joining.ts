@@ -50,7 +50,7 @@ export function takeTicket(host: Newcomer, text: string): void {
     host.join = { ...host.join, isGoingBack: true };
     host.stopEngine();
     host.endProcess();
-    finishGoingBack(host);
+    finishRollback(host);
   }
 }
 
@@ -63,7 +63,7 @@ export function noteTold(host: Pick<Newcomer, 'join'>, change: (of: () => void) 
 /**
  * Called before pmxcfs and the engine start: restores a host that has no file of the cluster yet, or was going back.
  */
-export function finishGoingBack(host: Newcomer): void {
+export function finishRollback(host: Newcomer): void {
   if (host.join === null || (host.conf !== '' && !host.join.isGoingBack)) return;
   [host.conf, host.left, host.join] = ['', 'own', null];
 }
@@ -91,7 +91,7 @@ export function watchJoin(host: Newcomer, process: { readonly alive: boolean }):
     host.counted(process, () => void (host.join = { ...join, isGoingBack: true }));
     host.counted(process, () => host.stopEngine());
     host.endProcess();
-    finishGoingBack(host);
+    finishRollback(host);
   };
   const again = (): void => {
     if (!process.alive || host.join === null) return;

@@ -63,11 +63,11 @@ export function chooseStart(machine: Keeper): void {
 async function answersTo(machine: Keeper): Promise<readonly News[]> {
   const { answers } = await heardBy(machine);
   const others = machine.cluster.nodes.filter((other) => other !== machine && !machine.isCut && !other.isCut);
-  const fruitless = others.flatMap(({ id, lastGood }): News[] => {
-    const found = lastGood?.fruitless() ?? null;
+  const fallback = others.flatMap(({ id, lastGood }): News[] => {
+    const found = lastGood?.fallback() ?? null;
     return found === null ? [] : [{ kind: 'fruitless', from: `n${id}`, nodeId: id, conf: found.conf }];
   });
-  return [...answers, ...fruitless];
+  return [...answers, ...fallback];
 }
 
 interface Ports {

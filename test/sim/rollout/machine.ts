@@ -19,7 +19,7 @@ import { Tree } from '../../../agent/tree/tree.ts';
 import type { AnyOperation, Errno } from '../../../agent/tree/types.ts';
 import type { Schedule } from '../../unit/members-racing.ts';
 import { statusOf } from './engine-status.ts';
-import { finishGoingBack, type JoinNote } from './joining.ts';
+import { finishRollback, type JoinNote } from './joining.ts';
 import { chooseStart, keptText, rolloutEndedBy } from './last-good.ts';
 import { heardBy } from './leaving.ts';
 import { ENGINE_MS, OFF_MS, PROCESS_MS, type Options } from './options.ts';
@@ -127,7 +127,7 @@ export class Machine {
   boot(): void {
     const { schedule } = this.cluster;
     this.isOn = true;
-    finishGoingBack(this);
+    finishRollback(this);
     // A trial that ran out while the node was off is over (trial-disk.ts).
     const isOverdue = this.trial?.undone === false && schedule.now >= this.trial.deadlineWallMs;
     if (this.trial !== null && isOverdue && !isConfirmed(this.knownConfs, this.trial.change.after)) {

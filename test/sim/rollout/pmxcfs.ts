@@ -117,7 +117,7 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
     rank: () => status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
   });
   machine.follower = new Follower({
-    calm: { isCalm: false, stir: () => undefined },
+    idle: { isIdle: false, wake: () => undefined },
     self,
     agent: '1',
     interfaces: () => [],

@@ -5,7 +5,7 @@ import { listedNodes } from '../../../agent/engine/settings.ts';
 import { confStages, confirmApply } from '../../../agent/changes/edit-conf/apply.ts';
 import { KEY_STAGES } from '../../../agent/changes/replace-key/replace-key.ts';
 import { planAddresses } from '../../../agent/changes/addresses-and-names/addresses.ts';
-import { rolloutOf, type LiveOrder } from '../../../agent/changes/addresses-and-names/carry-out.ts';
+import { rolloutOf, type LiveRequest } from '../../../agent/changes/addresses-and-names/carry-out.ts';
 import { planNames } from '../../../agent/changes/addresses-and-names/names.ts';
 import { messageOf } from '../../../agent/result.ts';
 import type { Node } from '../../../agent/node/node.ts';
@@ -63,7 +63,7 @@ interface Joining {
 }
 
 export interface Scenario extends Partial<WatchedOptions> {
-  readonly change: ApplyMethod | 'engine' | 'key' | 'removal' | LiveOrder | ByHand | Joining;
+  readonly change: ApplyMethod | 'engine' | 'key' | 'removal' | LiveRequest | ByHand | Joining;
   /** A person confirms it once it runs everywhere. */
   readonly isConfirmed?: boolean;
   /** Hosts that lose their power as soon as they have their files, for longer than any node waits for them. */
@@ -81,7 +81,7 @@ function joinOf(nodes: number, joining: readonly number[]): Pick<Scenario, 'chan
   return { nodes, free: joining, conf: filesOfJoin(CONF, strangers).before, change: { kind: 'join', joining } };
 }
 
-const MOVED: LiveOrder = {
+const MOVED: LiveRequest = {
   kind: 'readdress',
   link: 0,
   addresses: { n1: '10.9.0.1', n2: '10.9.0.2', n3: '10.9.0.3' },

@@ -4,7 +4,7 @@
  */
 import { cidrOf, routesTo, type Addressing, type Card, type StaticAddress } from './cards.ts';
 import { FIRM_MARK, linesOf, MARK, section, textOf, withoutSections } from './marks.ts';
-import type { NetworkOrder, NetworkPlan, NetworkSystem } from './network-system.ts';
+import type { NetworkRequest, NetworkPlan, NetworkSystem } from './network-system.ts';
 import type { RootFiles } from './root-files.ts';
 
 const PATH = '/etc/network/interfaces';
@@ -23,7 +23,7 @@ interface Stanza {
   readonly lines: string[];
 }
 
-function plan({ cards, files }: NetworkOrder): NetworkPlan {
+function plan({ cards, files }: NetworkRequest): NetworkPlan {
   const isAlpine = files.has('/etc/alpine-release');
   const present = files.read(PATH);
   const text = textOf(withCards(stanzasOf(linesOf(present)), cards, isAlpine).flatMap(({ lines }) => lines));

@@ -4,7 +4,7 @@ import { FIRM_MARK, linesOf, MARK, section, textOf, withoutSections } from './ma
 import type { Dns } from './names.ts';
 import type { RootFiles } from './root-files.ts';
 
-export interface NetworkOrder {
+export interface NetworkRequest {
   readonly files: RootFiles;
   readonly cards: readonly Card[];
   readonly dns: Dns;
@@ -34,7 +34,7 @@ export interface NetworkSystem {
   readonly hasDns: boolean;
   startsAtBoot(files: RootFiles): boolean;
   /** Changes nothing. */
-  plan(order: NetworkOrder): NetworkPlan;
+  plan(request: NetworkRequest): NetworkPlan;
 }
 
 /** Adds the removal of our files for cards that are gone: the container would wait for those cards at each boot. */

@@ -2,7 +2,7 @@
 import { cidrOf, staticsOf, type Card } from './cards.ts';
 import { MARK, textOf } from './marks.ts';
 import type { Dns } from './names.ts';
-import { withRemovals, type NetworkOrder, type NetworkPlan, type NetworkSystem } from './network-system.ts';
+import { withRemovals, type NetworkRequest, type NetworkPlan, type NetworkSystem } from './network-system.ts';
 import type { RootFiles } from './root-files.ts';
 import { isEnabled } from './services.ts';
 
@@ -17,7 +17,7 @@ export const networkd: NetworkSystem = {
   plan,
 };
 
-function plan({ cards, dns, files, isNew }: NetworkOrder): NetworkPlan {
+function plan({ cards, dns, files, isNew }: NetworkRequest): NetworkPlan {
   const all = cards.map((card) => ({ path: `${FOLDER}/${card.name}.network`, text: unitText(card, dns) }));
   const owners = all.filter(({ path }) => !isNew && files.obstacle(path) === null && isOwners(files.read(path)));
   return {

@@ -5,7 +5,7 @@ import { versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { words } from '../../../words/index.ts';
-import type { ApplyOrder, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
+import type { ApplyConfRequest, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { TrialMeta } from '../../inspect/trial-state.ts';
 import type { PlacedStep } from '../../operations.ts';
@@ -13,10 +13,10 @@ import type { AdoptedHistory, BegunApply } from '../../task-log/adopted-history.
 import type { Fencing } from './fencing-state.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { planAdopted } from './plan.ts';
-import { askSbd, judgeReset, stepOf, whyNotWhileArmed } from './self-fencing.ts';
-import { digestOf, survey, whyNotChanged, type Ground, type GroundNode } from './survey.ts';
+import { askSbd, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.ts';
+import { digestOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from './survey.ts';
 import type { TrialTexts } from './trial/file-state.ts';
-import { confirmTrial, revertTrial } from './trial/trial-end.ts';
+import { confirmTrial, rollBackTrial } from './trial/trial-end.ts';
 import { awaitConfirmation, runTrial, trialSteps } from './trial/trial.ts';
 import { until } from './wait.ts';
 
@@ -24,11 +24,11 @@ const fileOf = (text: string): ConfFile => ({ text, digest: digestOf(text), conf
 
 /** The cluster's file, and what every node has. Rejects when no node answers. */
 export async function openAdopted(fleet: Fleet, clusterId: string): Promise<OpenedConf> {
-  const ground = await survey(fleet, clusterId);
-  const nodes = ground.view.members.map((member): NodeConf => {
-    const facts = ground.nodes.find(({ nodeId }) => nodeId === member.nodeId)?.facts ?? null;
+  const survey = await surveyCluster(fleet, clusterId);
+  const nodes = survey.view.members.map((member): NodeConf => {
+    const facts = survey.nodes.find(({ nodeId }) => nodeId === member.nodeId)?.facts ?? null;
     const { name: nodeName, hostId, runningVersion } = member;
-    const tree = facts === null ? null : facts.manager === 'proxmox' ? facts.treeConf : ground.present;
+    const tree = facts === null ? null : facts.manager === 'proxmox' ? facts.treeConf : survey.present;
     return {
       nodeName,
       hostId,
@@ -37,7 +37,7 @@ export async function openAdopted(fleet: Fleet, clusterId: string): Promise<Open
       runningVersion,
     };
   });
-  return { clusterId, file: fileOf(ground.present), nodes };
+  return { clusterId, file: fileOf(survey.present), nodes };
 }
 
 /** Plans an apply of this text. Changes nothing; rejects with why it cannot be done. */
@@ -46,21 +46,21 @@ export async function planAdoptedConf(
   history: AdoptedHistory,
   clusterId: string,
   wanted: { readonly text: string; readonly baseDigest: string },
-): Promise<{ ground: Ground; plan: ApplyPlan; fencing: Fencing | null }> {
-  const ground = await survey(fleet, clusterId);
-  const open = ground.view.apply;
+): Promise<{ survey: Survey; plan: ApplyPlan; fencing: Fencing | null }> {
+  const survey = await surveyCluster(fleet, clusterId);
+  const open = survey.view.apply;
   if (open !== null) throw new Error(words.trialIsOpen(open.version, open.author));
-  if (ground.view.firewallChange) throw new Error(words.anotherTrialIsOpen);
-  const why = whyNotChanged(ground);
+  if (survey.view.firewallChange) throw new Error(words.anotherTrialIsOpen);
+  const why = whyNotChanged(survey);
   if (why !== null) throw new Error(why);
-  const records = history.of(ground.view.name);
-  const plan = planAdopted(ground, { ...wanted, editedMs: null }, records, digestOf);
+  const records = history.of(survey.view.name);
+  const plan = planAdopted(survey, { ...wanted, editedMs: null }, records, digestOf);
   if (!plan.ok) throw new Error(plan.error);
-  const [sbd, fencing] = await Promise.all([askSbd(ground), askFencing(ground)]);
-  const { refusal, warnings } = await judgeReset(ground, stepOf(ground, plan.value), sbd);
+  const [sbd, fencing] = await Promise.all([askSbd(survey), askFencing(survey)]);
+  const { refusal, warnings } = await judgeFencing(survey, stepOf(survey, plan.value), sbd);
   if (refusal !== null) throw new Error(refusal);
   return {
-    ground,
+    survey,
     plan: { ...plan.value, warnings: [...plan.value.warnings, ...warnings] },
     fencing: withSbd(fencing, sbd),
   };
@@ -71,40 +71,40 @@ export async function applyAdopted(
   fleet: Fleet,
   history: AdoptedHistory,
   clusterId: string,
-  order: ApplyOrder & { readonly author: string },
+  request: ApplyConfRequest & { readonly author: string },
   watch: { readonly onStep: (step: PlacedStep) => void; readonly signal: AbortSignal },
 ): Promise<void> {
-  const { ground, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, order);
-  if (plan.method !== order.method) throw new Error(words.planHasChanged);
-  if (digestOf(ground.present) !== plan.baseDigest) throw new Error(words.confHasChanged);
-  const where = ground.nodes[0]?.name ?? ground.view.name;
-  const disarm = order.disarmHa === true ? (fencing?.disarm ?? null) : null;
-  const staysArmed = ground.manager === 'proxmox' && fencing !== null && disarm === null;
-  const reset = staysArmed ? whyNotWhileArmed(ground, stepOf(ground, plan)) : null;
+  const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request);
+  if (plan.method !== request.method) throw new Error(words.planHasChanged);
+  if (digestOf(survey.present) !== plan.baseDigest) throw new Error(words.confHasChanged);
+  const where = survey.nodes[0]?.name ?? survey.view.name;
+  const disarm = request.disarmHa === true ? (fencing?.disarm ?? null) : null;
+  const staysArmed = survey.manager === 'proxmox' && fencing !== null && disarm === null;
+  const reset = staysArmed ? whyNotWhileArmed(survey, stepOf(survey, plan)) : null;
   if (reset !== null) throw new Error(reset);
-  const procedure = new Procedure(trialSteps(ground, plan, disarm), {
+  const procedure = new Procedure(trialSteps(survey, plan, disarm), {
     onStep: (step) => watch.onStep({ ...step, where }),
     signal: watch.signal,
   });
-  const { author, confirmWithinMs } = order;
+  const { author, confirmWithinMs } = request;
   const listed = new Set(model(parse(plan.text)).nodelist.map(({ nodeId }) => nodeId));
-  const without = ground.nodes.filter(({ nodeId }) => !listed.has(nodeId)).map(({ nodeId }) => nodeId);
-  const texts = { before: ground.present, after: plan.text };
+  const without = survey.nodes.filter(({ nodeId }) => !listed.has(nodeId)).map(({ nodeId }) => nodeId);
+  const texts = { before: survey.present, after: plan.text };
   const begun: string[] = [];
   const onArmed = (meta: TrialMeta): void => {
-    history.begin(ground.view.name, { ...applyOf(meta), ...texts, confirmWithinMs });
+    history.begin(survey.view.name, { ...applyOf(meta), ...texts, confirmWithinMs });
     begun.push(meta.id);
   };
   const startedMs = Date.now();
   try {
     const trial = await runTrial(
-      ground,
+      survey,
       { plan, author, leader: hostname(), confirmWithinMs, without, disarm, onArmed },
       procedure,
       watch.signal,
     );
     await awaitConfirmation(trial);
-    await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
+    await Promise.all(survey.nodes.map(({ link }) => link.inspect().catch(() => null)));
   } catch (error) {
     const reason = messageOf(error);
     const { fromVersion, version, method } = plan;
@@ -121,7 +121,7 @@ export async function applyAdopted(
     };
     // How a trial ended is learned from the nodes (note-ended.ts).
     if (begun.length === 0) {
-      history.add(ground.view.name, {
+      history.add(survey.view.name, {
         ...unarmed,
         ...texts,
         endedMs: Date.now(),
@@ -143,28 +143,28 @@ function applyOf(meta: TrialMeta): Omit<BegunApply, 'before' | 'after' | 'confir
 interface OpenTrial {
   readonly meta: TrialMeta;
   readonly texts: TrialTexts;
-  readonly ground: Ground;
-  readonly nodes: readonly GroundNode[];
+  readonly survey: Survey;
+  readonly nodes: readonly SurveyedNode[];
   readonly ended: (outcome: EndedApply['outcome'], reason: string, by: string) => void;
 }
 
 /** The trial that waits on the nodes, whoever began it, and from whichever computer. */
 async function openTrial(fleet: Fleet, history: AdoptedHistory, clusterId: string): Promise<OpenTrial> {
-  const ground = await survey(fleet, clusterId);
-  const found = ground.nodes.find(({ facts }) => facts.trial?.decided === 'open')?.facts.trial ?? null;
+  const survey = await surveyCluster(fleet, clusterId);
+  const found = survey.nodes.find(({ facts }) => facts.trial?.decided === 'open')?.facts.trial ?? null;
   if (found === null || found.meta.firewall !== undefined) throw new Error(words.nothingOnTrial);
   const { meta } = found;
-  const nodes = ground.nodes.filter(({ facts }) => facts.trial?.meta.id === meta.id);
+  const nodes = survey.nodes.filter(({ facts }) => facts.trial?.meta.id === meta.id);
   const begun = history.open().find((one) => one.begun.id === meta.id)?.begun;
-  const texts = begun ?? { before: (await nodes[0]?.host.oldFile()) ?? '', after: ground.present };
+  const texts = begun ?? { before: (await nodes[0]?.host.oldFile()) ?? '', after: survey.present };
   return {
     meta,
     texts,
-    ground,
+    survey,
     nodes,
     ended: (outcome, reason, by) => {
       const { before, after } = texts;
-      history.add(ground.view.name, { ...applyOf(meta), endedMs: Date.now(), outcome, reason, by, before, after });
+      history.add(survey.view.name, { ...applyOf(meta), endedMs: Date.now(), outcome, reason, by, before, after });
     },
   };
 }
@@ -176,43 +176,43 @@ export async function confirmAdopted(
   clusterId: string,
   by: string,
 ): Promise<string> {
-  const { meta, nodes, ground, ended } = await openTrial(fleet, history, clusterId);
+  const { meta, nodes, survey, ended } = await openTrial(fleet, history, clusterId);
   if (nodes[0]?.facts.trial?.phase === 'effect') throw new Error(words.notYetEverywhere);
   // A node that takes part and is not told would go back alone.
   const told = new Set(nodes.filter(({ facts }) => facts.trial?.decided === 'open').map(({ nodeId }) => nodeId));
   const silent = meta.nodes.filter((nodeId) => !told.has(nodeId));
   if (silent.length > 0) {
     const nameOf = (nodeId: number): string =>
-      ground.view.members.find((member) => member.nodeId === nodeId)?.name ?? words.node(nodeId);
-    throw new Error(words.wouldGoBackAlone(silent.map(nameOf)));
+      survey.view.members.find((member) => member.nodeId === nodeId)?.name ?? words.node(nodeId);
+    throw new Error(words.wouldRollBackAlone(silent.map(nameOf)));
   }
   await confirmTrial(meta.id, nodes);
   ended('confirmed', '', by);
-  await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
+  await Promise.all(survey.nodes.map(({ link }) => link.inspect().catch(() => null)));
   const stays = words.confStays(nodes.map(({ name }) => name));
-  return meta.disarmed ? `${stays} ${await untilArmed(ground)}` : stays;
+  return meta.disarmed ? `${stays} ${await untilArmed(survey)}` : stays;
 }
 
 /** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
 const ARMED_MS = 60_000;
 
 /** The rollback timers arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
-const untilArmed = (ground: Ground): Promise<string> =>
-  until(ARMED_MS, async () => ((await askFencing(ground)) === null ? words.haNotArmedYet : null)).then(
+const untilArmed = (survey: Survey): Promise<string> =>
+  until(ARMED_MS, async () => ((await askFencing(survey)) === null ? words.haNotArmedYet : null)).then(
     () => words.haArmedAgain,
     () => words.haNotArmedYet,
   );
 
 /** Takes back what is not confirmed. Resolves to what the nodes have afterwards, and rejects with that unless all are back. */
-export async function revertAdopted(
+export async function rollBackAdopted(
   fleet: Fleet,
   history: AdoptedHistory,
   clusterId: string,
   by: string,
 ): Promise<string> {
-  const { meta, texts, ground, nodes, ended } = await openTrial(fleet, history, clusterId);
-  const { now, isBack } = await revertTrial(meta.id, words.rolledBackBy(by), nodes, texts);
+  const { meta, texts, survey, nodes, ended } = await openTrial(fleet, history, clusterId);
+  const { now, isBack } = await rollBackTrial(meta.id, words.rolledBackBy(by), nodes, texts);
   ended('reverted', `${words.rolledBackBy(by)} ${now}`, by);
   if (!isBack) throw new Error(words.notRolledBack(now));
-  return meta.disarmed ? `${now} ${await untilArmed(ground)}` : now;
+  return meta.disarmed ? `${now} ${await untilArmed(survey)}` : now;
 }

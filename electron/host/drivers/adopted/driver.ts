@@ -5,7 +5,7 @@
 import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';
 import { refused, type ClusterDriver } from '../driver.ts';
-import { confirmAdopted, openAdopted, revertAdopted } from './apply.ts';
+import { confirmAdopted, openAdopted, rollBackAdopted } from './apply.ts';
 import { applyConf, planConf } from './operations.ts';
 
 /** These differ for every kind of software. */
@@ -47,7 +47,7 @@ export const adoptedDriver: Omit<ClusterDriver, Own> = {
   planConf,
   applyConf,
   confirmConf: ({ fleet, history }, clusterId) => confirmAdopted(fleet, history, clusterId, author()),
-  rollBackConf: ({ fleet, history }, clusterId) => revertAdopted(fleet, history, clusterId, author()),
+  rollBackConf: ({ fleet, history }, clusterId) => rollBackAdopted(fleet, history, clusterId, author()),
   confHistory: async ({ fleet, history }, clusterId) => history.of(fleet.cluster(clusterId).name),
   emergencyConf: refused(() => words.emergencyByHand),
   planLiveChange: refused(words.changeUnderConfiguration),

@@ -8,14 +8,14 @@ import { words } from '../../../words/index.ts';
 import type { Fencing } from './fencing-state.ts';
 import { askPacemakerFencing } from './pacemaker/fencing.ts';
 import { askProxmoxFencing } from './proxmox/fencing.ts';
-import type { Ground, GroundNode } from './survey.ts';
+import type { Survey, SurveyedNode } from './survey.ts';
 
-type Asked = Pick<Ground, 'manager' | 'nodes'>;
+type Asked = Pick<Survey, 'manager' | 'nodes'>;
 
 /** Tries one node with HA after the other, until the work succeeds. Null without such a node. Rejects with every failure. */
 export async function onNodeWithHa<T>(
   { manager, nodes }: Asked,
-  work: (node: GroundNode) => Promise<T>,
+  work: (node: SurveyedNode) => Promise<T>,
 ): Promise<T | null> {
   const reasons: string[] = [];
   for (const node of nodes.filter(({ facts }) => manager === 'proxmox' || facts.running.pacemaker)) {

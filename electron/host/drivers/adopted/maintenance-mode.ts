@@ -22,15 +22,17 @@ export async function pauseHa(by: HaView['by'], ask: () => Promise<HaAnswer | nu
   await runOn(member, script, PAUSE_MS).catch((error: unknown) => {
     throw new Error(`${member.name}: ${messageOf(error)}`, { cause: error });
   });
-  await untilSeen(async () => pauseProgress((await ask())?.view ?? { by, isPaused: false, nodes: [] }, isPaused));
+  await untilSeen(async () =>
+    maintenanceModeProgress((await ask())?.view ?? { by, isPaused: false, nodes: [] }, isPaused),
+  );
 }
 
 /** Proxmox VE is armed again when each node has left the mode "disarm", a round after the manager. */
-export function pauseProgress(
+export function maintenanceModeProgress(
   { by, isPaused, nodes }: Pick<HaView, 'by' | 'isPaused' | 'nodes'>,
   isWanted: boolean,
 ): Progress {
   const isNodeDisarmed = by === 'proxmox' && nodes.some(({ state }) => state === 'maintenance');
-  if (isWanted) return isPaused ? SEEN : queued(words.haNotPausedYet);
-  return isPaused || isNodeDisarmed ? queued(words.haNotResumedYet) : SEEN;
+  if (isWanted) return isPaused ? SEEN : queued(words.haNotInMaintenanceModeYet);
+  return isPaused || isNodeDisarmed ? queued(words.haStillInMaintenanceMode) : SEEN;
 }

@@ -9,12 +9,12 @@ import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { askHost } from '../../inspect/ask.ts';
 import { isConfigured, type AdoptedFacts } from '../../inspect/facts.ts';
 import { expectedAt, reachCheck } from './reach-members.ts';
-import { survey, whyNotChanged, type Ground } from './survey.ts';
+import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
 import type { Watch } from './watch.ts';
 
 export interface NewNode {
-  readonly ground: Ground;
+  readonly survey: Survey;
   readonly name: string;
   readonly nodeId: number;
   readonly addresses: readonly LinkAddress[];
@@ -33,18 +33,18 @@ export async function describeNewNode(
   fleet: Fleet,
   clusterId: string,
   link: RemoteHost,
-  whyNotNow: (ground: Ground) => string | null = () => null,
+  whyNotNow: (survey: Survey) => string | null = () => null,
 ): Promise<NewNode> {
   if (link.ssh === null) throw new Error(words.notConnected(link.entry.name));
-  const ground = await survey(fleet, clusterId);
+  const survey = await surveyCluster(fleet, clusterId);
   const [newcomer, facts] = await Promise.all([newcomerFacts(link), askHost(link.ssh, null)]);
-  const conf = model(parse(ground.present));
+  const conf = model(parse(survey.present));
   const nodeId = Math.max(0, ...conf.nodelist.map((node) => node.nodeId ?? 0)) + 1;
   const offered = offer(link.entry.address, newcomer.addresses);
   const addresses = chooseAddresses(conf, { name: newcomer.name, addresses: [], offered }, new Map());
   const checks: Check[] = [
-    membersCheck(ground, whyNotChanged(ground) ?? whyNotNow(ground)),
-    corosyncCheck(ground, facts, newcomer.name),
+    membersCheck(survey, whyNotChanged(survey) ?? whyNotNow(survey)),
+    corosyncCheck(survey, facts, newcomer.name),
     freeCheck(facts, newcomer.name),
     ...(addresses.ok
       ? []
@@ -52,20 +52,20 @@ export async function describeNewNode(
   ];
   const chosen = addresses.ok ? addresses.value : [{ link: 0, address: link.entry.address }];
   const host = new TrialHost(newcomer.name, nodeId, link.ssh);
-  return { ground, name: newcomer.name, nodeId, addresses: chosen, facts, host, checks };
+  return { survey, name: newcomer.name, nodeId, addresses: chosen, facts, host, checks };
 }
 
-export const reachesMembers = async ({ ground, host }: NewNode): Promise<Check> =>
-  reachCheck(ground.view.name, host, await expectedAt(ground, model(parse(ground.present)).nodelist));
+export const reachesMembers = async ({ survey, host }: NewNode): Promise<Check> =>
+  reachCheck(survey.view.name, host, await expectedAt(survey, model(parse(survey.present)).nodelist));
 
-function membersCheck(ground: Ground, why: string | null): Check {
-  const check = { id: 'members', title: words.canBeChanged(ground.view.name) };
+function membersCheck(survey: Survey, why: string | null): Check {
+  const check = { id: 'members', title: words.canBeChanged(survey.view.name) };
   return why === null
-    ? { ...check, state: 'pass', detail: words.nodesAnswer(ground.nodes.length) }
+    ? { ...check, state: 'pass', detail: words.nodesAnswer(survey.nodes.length) }
     : { ...check, state: 'fail', detail: why };
 }
 
-function corosyncCheck({ nodes, manager }: Ground, facts: AdoptedFacts | null, name: string): Check {
+function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, name: string): Check {
   const check = { id: 'corosync', title: words.corosyncInstalled };
   if (facts === null || (facts.versions.corosync === null && !facts.versions.packages.has('corosync'))) {
     const what = manager === 'pacemaker' ? 'corosync pacemaker' : 'corosync';

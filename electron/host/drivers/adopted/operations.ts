@@ -1,6 +1,6 @@
 /** The procedures on an adopted cluster, as operations with live steps where they take time. */
 import { words } from '../../../words/index.ts';
-import type { ApplyOrder, ClusterMember, ConfPlan } from '../../api.ts';
+import type { ApplyConfRequest, ClusterMember, ConfPlan } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
@@ -8,7 +8,7 @@ import type { ClusterDriver, DriverContext } from '../driver.ts';
 import { followTrial } from '../follow-trial.ts';
 import { applyAdopted, planAdoptedConf } from './apply.ts';
 import type { PreparedJoin } from './new-node.ts';
-import { survey, whyNotChanged, type Ground } from './survey.ts';
+import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import type { Watch } from './watch.ts';
 
 export async function planConf(
@@ -23,7 +23,11 @@ export async function planConf(
   return { ...plan, ha: { sentence, advice, canDisarm } };
 }
 
-export function applyConf({ fleet, history, operations }: DriverContext, clusterId: string, order: ApplyOrder): string {
+export function applyConf(
+  { fleet, history, operations }: DriverContext,
+  clusterId: string,
+  request: ApplyConfRequest,
+): string {
   const { name } = fleet.cluster(clusterId);
   return operations.start(
     {
@@ -37,7 +41,7 @@ export function applyConf({ fleet, history, operations }: DriverContext, cluster
     async ({ id, step, signal }) => {
       const [earlier] = history.of(name);
       const watch = { onStep: step, signal };
-      await applyAdopted(fleet, history, clusterId, { ...order, author: author() }, watch);
+      await applyAdopted(fleet, history, clusterId, { ...request, author: author() }, watch);
       void followTrial(operations, id, () => Promise.resolve(history.of(name)), earlier?.id ?? null);
     },
   );
@@ -84,7 +88,7 @@ function join(context: DriverContext, clusterId: string, hostIds: readonly strin
   );
 }
 
-type Remove = (fleet: Fleet, ground: Ground, member: ClusterMember, watch: Watch) => Promise<void>;
+type Remove = (fleet: Fleet, survey: Survey, member: ClusterMember, watch: Watch) => Promise<void>;
 
 export const removalThrough =
   (remove: Remove): ClusterDriver['removeNodes'] =>
@@ -106,12 +110,12 @@ export const removalThrough =
         ...(hostId === null ? {} : { hostIds: [hostId] }),
       },
       async ({ step, signal }) => {
-        const ground = await survey(fleet, clusterId);
-        const leaving = ground.view.members.find((one) => one.nodeId === nodeId);
-        if (leaving === undefined) throw new Error(words.noSuchNode(ground.view.name, nodeId));
-        const why = whyNotChanged(ground);
+        const survey = await surveyCluster(fleet, clusterId);
+        const leaving = survey.view.members.find((one) => one.nodeId === nodeId);
+        if (leaving === undefined) throw new Error(words.noSuchNode(survey.view.name, nodeId));
+        const why = whyNotChanged(survey);
         if (why !== null) throw new Error(why);
-        await remove(fleet, ground, leaving, { onStep: step, signal, author: author() });
+        await remove(fleet, survey, leaving, { onStep: step, signal, author: author() });
       },
     );
   };

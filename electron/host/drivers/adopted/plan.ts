@@ -4,7 +4,7 @@ import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.t
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse } from '../../../../agent/conf/index.ts';
-import { keptSettings } from '../../../../agent/engine/startup-settings.ts';
+import { startupSettings } from '../../../../agent/engine/startup-settings.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import { err, ok, type Result } from '../../../../agent/result.ts';
@@ -13,7 +13,7 @@ import type { AdoptedFacts } from '../../inspect/facts.ts';
 import { strangeAddresses } from '../../../../agent/health/cluster/own-addresses.ts';
 import { words } from '../../../words/index.ts';
 
-export interface PlanGround {
+export interface PlanSurvey {
   readonly manager: AdoptedManager;
   readonly nodes: readonly { readonly name: string; readonly nodeId: number; readonly facts: AdoptedFacts }[];
   readonly status: EngineStatus;
@@ -22,12 +22,12 @@ export interface PlanGround {
 
 /** The plan, or why it cannot be done: ready for a person. `digest` gives SHA-256 in hexadecimal. */
 export function planAdopted(
-  ground: PlanGround,
+  survey: PlanSurvey,
   wanted: Wanted,
   history: readonly PastApply[],
   digest: (text: string) => string,
 ): Result<ApplyPlan, string> {
-  const { manager, nodes, status, present } = ground;
+  const { manager, nodes, status, present } = survey;
   const facts = factsOf(nodes, digest);
   const proxmox = manager === 'proxmox';
   const planned = planApply({ status, present, facts, history, digest, proxmox, hasTree: proxmox }, wanted);
@@ -38,7 +38,7 @@ export function planAdopted(
     const { name, link, address, own } = strange;
     return err(`${words.addressNotThere(name, link, address)} ${words.correctAddress(name, own)}`);
   }
-  const refusal = proxmox ? whyNotOnProxmox(ground, planned.value) : null;
+  const refusal = proxmox ? whyNotOnProxmox(survey, planned.value) : null;
   if (refusal !== null) return err(refusal);
   const older = nodes.filter(({ facts: { major } }) => major !== null && major < 3);
   const { transport } = model(parse(planned.value.text)).totem;
@@ -69,7 +69,7 @@ export function planAdopted(
  * Refuses a change after which a node of Proxmox VE would be without its cluster. Corosync ends on a node whose file is older than that of the others
  * (seen with 3.1.7), and its file system looks for each node by the name of the host.
  */
-function whyNotOnProxmox({ present }: PlanGround, { nodes, text }: ApplyPlan): string | null {
+function whyNotOnProxmox({ present }: PlanSurvey, { nodes, text }: ApplyPlan): string | null {
   const away = nodes.filter(({ state }) => state === 'absent').map(({ name }) => name);
   if (away.length > 0) return words.couldNotReturn(away.join(', '), away.length);
   const [old, next] = [model(parse(present)), model(parse(text))];
@@ -83,14 +83,14 @@ function whyNotOnProxmox({ present }: PlanGround, { nodes, text }: ApplyPlan): s
 
 /** Why a reload would fail to make this change now; null when it would work. */
 export const whyNoReloadAdopted = (
-  { nodes, status, present }: PlanGround,
+  { nodes, status, present }: PlanSurvey,
   digest: (text: string) => string,
 ): string | null => whyNoReload({ present, status, facts: factsOf(nodes, digest) });
 
-const factsOf = (nodes: PlanGround['nodes'], digest: (text: string) => string): Map<number, NodeFacts> =>
+const factsOf = (nodes: PlanSurvey['nodes'], digest: (text: string) => string): Map<number, NodeFacts> =>
   new Map(nodes.map((node) => [node.nodeId, nodeFacts(node, digest)]));
 
-function nodeFacts({ nodeId, name, facts }: PlanGround['nodes'][number], digest: (text: string) => string): NodeFacts {
+function nodeFacts({ nodeId, name, facts }: PlanSurvey['nodes'][number], digest: (text: string) => string): NodeFacts {
   const text = clusterConf(facts);
   const running = Number(facts.cmap.get('totem.config_version') ?? 'NaN');
   return {
@@ -98,13 +98,13 @@ function nodeFacts({ nodeId, name, facts }: PlanGround['nodes'][number], digest:
     name,
     disk: text === null ? null : { version: versionOf(text), digest: digest(text) },
     running: Number.isSafeInteger(running) ? running : null,
-    ...(facts.cmap.size > 0 && { kept: keptSettings((key) => facts.cmap.get(key) ?? null) }),
+    ...(facts.cmap.size > 0 && { kept: startupSettings((key) => facts.cmap.get(key) ?? null) }),
   };
 }
 
-function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanGround['nodes']): string[] {
+function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanSurvey['nodes']): string[] {
   if (manager === 'proxmox') {
-    return [words.goesBackThroughTree];
+    return [words.rollsBackThroughTree];
   }
   if (method === 'reload' || !nodes.some(({ facts }) => facts.running.pacemaker)) return [];
   return [words.pacemakerStopsResources];

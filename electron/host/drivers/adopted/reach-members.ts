@@ -6,7 +6,7 @@ import type { ConfNode } from '../../../../agent/conf/index.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import { words } from '../../../words/index.ts';
 import type { Check } from '../../api.ts';
-import type { Ground } from './survey.ts';
+import type { Survey } from './survey.ts';
 import type { TrialHost } from './trial/trial-host.ts';
 
 export interface Expected {
@@ -64,7 +64,7 @@ async function keysOf(host: TrialHost): Promise<string[]> {
 }
 
 /** Adds the host keys of each node that can be asked to its addresses. */
-export async function expectedAt({ nodes }: Pick<Ground, 'nodes'>, listed: readonly ConfNode[]): Promise<Expected[]> {
+export async function expectedAt({ nodes }: Pick<Survey, 'nodes'>, listed: readonly ConfNode[]): Promise<Expected[]> {
   const keys = new Map(await Promise.all(nodes.map(async (node) => [node.nodeId, await keysOf(node.host)] as const)));
   return listed.flatMap(({ nodeId, name, addresses }) =>
     addresses.map(({ address }) => {

@@ -3,15 +3,15 @@ import { type ConfStep, quorumRisk, type Ring } from '../../../../agent/pacemake
 import { readSbd, SBD_SHELL, secondsOf, type Sbd } from '../../../../agent/pacemaker/fencing/sbd.ts';
 import { whyNoNewcomer } from '../../../../agent/pacemaker/fencing/newcomer.ts';
 import {
-  judgeProxmoxReset,
-  judgeSelfReset,
+  judgeProxmoxFencing,
+  judgeSelfFencing,
   whyRollbackTooLate,
   type NodeSbd,
   type Verdict,
 } from '../../../../agent/pacemaker/fencing/self-fencing.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
 import { askFencing } from './fencing.ts';
-import type { Ground } from './survey.ts';
+import type { Survey } from './survey.ts';
 import { patienceS } from './trial/patience.ts';
 import type { TrialHost } from './trial/trial-host.ts';
 import { words } from '../../../words/index.ts';
@@ -21,17 +21,17 @@ const ASK_MS = 30_000;
 const sbdOf = async (host: TrialHost): Promise<Sbd | null> => readSbd(await host.shell(SBD_SHELL, ASK_MS));
 
 /** Asks every node, because each has settings of its own. Proxmox VE has a watchdog daemon of its own instead. */
-export const askSbd = async ({ manager, nodes }: Ground): Promise<NodeSbd[]> =>
+export const askSbd = async ({ manager, nodes }: Survey): Promise<NodeSbd[]> =>
   manager === 'proxmox'
     ? []
     : Promise.all(nodes.map(async ({ host, name }) => ({ node: name, sbd: await sbdOf(host) })));
 
-export async function judgeReset(ground: Ground, step: ConfStep, sbd?: readonly NodeSbd[]): Promise<Verdict> {
-  if (ground.manager !== 'proxmox')
-    return judgeSelfReset(ground.status, step, { keeper: 'administrator', nodes: sbd ?? (await askSbd(ground)) });
-  const verdict = judgeProxmoxReset(ground.status, step);
+export async function judgeFencing(survey: Survey, step: ConfStep, sbd?: readonly NodeSbd[]): Promise<Verdict> {
+  if (survey.manager !== 'proxmox')
+    return judgeSelfFencing(survey.status, step, { keeper: 'administrator', nodes: sbd ?? (await askSbd(survey)) });
+  const verdict = judgeProxmoxFencing(survey.status, step);
   const matters = verdict.refusal !== null || verdict.warnings.length > 0;
-  return matters && (await askFencing(ground)) === null ? { refusal: null, warnings: [] } : verdict;
+  return matters && (await askFencing(survey)) === null ? { refusal: null, warnings: [] } : verdict;
 }
 
 /** Why this trial is refused while HA of Proxmox VE stays armed, or null. */
@@ -40,29 +40,29 @@ export const whyNotWhileArmed = ({ status }: { readonly status: Ring }, step: Co
     ? null
     : whyRollbackTooLate([step.before, step.after], patienceS(step.before, step.after));
 
-export const stepOf = ({ present }: Ground, { method, text }: ApplyPlan): ConfStep => ({
+export const stepOf = ({ present }: Survey, { method, text }: ApplyPlan): ConfStep => ({
   before: present,
   after: text,
   restarts: method !== 'reload',
 });
 
 /** The checks of a join; none where no watchdog has a say. `startsPacemaker`: the join starts Pacemaker on the new node. */
-export async function resetChecks(
-  ground: Ground,
+export async function selfFencingChecks(
+  survey: Survey,
   step: ConfStep,
   newcomer: { readonly host: TrialHost; readonly startsPacemaker: boolean },
 ): Promise<Check[]> {
-  const { refusal, warnings } = await judgeReset(ground, step);
-  const check = { id: 'watchdog', title: words.noNodeResetsItself };
-  const why = refusal ?? (ground.manager === 'proxmox' ? null : await whyUnfit(ground, step, newcomer));
+  const { refusal, warnings } = await judgeFencing(survey, step);
+  const check = { id: 'watchdog', title: words.noNodeFencesItself };
+  const why = refusal ?? (survey.manager === 'proxmox' ? null : await whyUnfit(survey, step, newcomer));
   if (why !== null) return [{ ...check, state: 'fail', detail: why }];
   return warnings.length === 0 ? [] : [{ ...check, state: 'warn', detail: warnings.join(' ') }];
 }
 
 async function whyUnfit(
-  { nodes }: Ground,
+  { nodes }: Survey,
   { after }: ConfStep,
-  { host, startsPacemaker }: Parameters<typeof resetChecks>[2],
+  { host, startsPacemaker }: Parameters<typeof selfFencingChecks>[2],
 ): Promise<string | null> {
   const member = startsPacemaker ? nodes.find(({ facts }) => facts.running.pacemaker) : undefined;
   const wait = await member?.host.shell(

@@ -3,7 +3,7 @@ import { messageOf } from '../../../../agent/result.ts';
 import { words } from '../../../words/index.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { ClusterDriver, StandbyNode } from '../driver.ts';
-import { survey, type Ground } from './survey.ts';
+import { surveyCluster, type Survey } from './survey.ts';
 import { untilSeen, type Progress } from './until-seen.ts';
 
 const WITHIN_MS = 60_000;
@@ -21,21 +21,21 @@ export const NOT_OURS = 'not-ours';
 export type Look = (() => Promise<Progress>) | null;
 
 /** Hands the request to HA. */
-type StandbyRequest = (fleet: Fleet, ground: Ground, node: StandbyNode, begins: boolean) => Promise<Look>;
+type StandbyRequest = (fleet: Fleet, survey: Survey, node: StandbyNode, begins: boolean) => Promise<Look>;
 
 /** The wait is an operation, because a migration may take long. */
 export const standbyThrough =
   (request: StandbyRequest): ClusterDriver['standby'] =>
   async ({ fleet, operations }, clusterId, node, begins) => {
-    const look = await request(fleet, await survey(fleet, clusterId), node, begins);
+    const look = await request(fleet, await surveyCluster(fleet, clusterId), node, begins);
     if (look === null) return;
     // The request stands even if its result does not come, and the menu must offer to end it.
     if (begins) fleet.maintain(node.hostId, true);
     const { hostId, name } = node;
     const plan = {
       kind: 'keep-running',
-      title: begins ? words.beginMaintenance(name) : words.endMaintenance(name),
-      result: begins ? words.maintenanceBegun(name) : words.maintenanceEnded(name),
+      title: begins ? words.beginStandby(name) : words.endStandby(name),
+      result: begins ? words.standbyBegun(name) : words.standbyEnded(name),
       cancellable: false,
       locks: [],
       clusterId,
@@ -46,7 +46,7 @@ export const standbyThrough =
         const seen = untilSeen(look, ({ why }) => step({ ...shown, state: 'running', output: [why] })).then(
           () => step({ ...shown, state: 'done', output: [] }),
           (error: unknown) => {
-            throw begins ? new Error(words.maintenanceStands(messageOf(error), name), { cause: error }) : error;
+            throw begins ? new Error(words.standbyStands(messageOf(error), name), { cause: error }) : error;
           },
         );
         seen.then(resolve, reject);
@@ -56,7 +56,7 @@ export const standbyThrough =
   };
 
 /** Asks one node after the other until HA takes the request, and returns the lines. Null where HA runs on none of them. */
-export async function requestOnAnyNode({ nodes }: Ground, node: StandbyNode, script: string): Promise<string[] | null> {
+export async function requestOnAnyNode({ nodes }: Survey, node: StandbyNode, script: string): Promise<string[] | null> {
   // The node itself may be about to end, or not be back yet.
   const others = nodes.filter(({ nodeId }) => nodeId !== node.nodeId);
   const itself = nodes.filter(({ nodeId }) => nodeId === node.nodeId);
@@ -67,7 +67,7 @@ export async function requestOnAnyNode({ nodes }: Ground, node: StandbyNode, scr
       (error: unknown) => void reasons.push(messageOf(error)),
     );
     const last = lines?.at(-1);
-    if (last === ALONE) throw new Error(words.nowhereToMove(node.name));
+    if (last === ALONE) throw new Error(words.nowhereToMigrate(node.name));
     if (last === SILENT) reasons.push(words.pacemakerSilent(name));
     else if (lines !== undefined && last !== ABSENT) return lines;
   }

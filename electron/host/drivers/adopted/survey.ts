@@ -11,7 +11,7 @@ import type { AdoptedFacts } from '../../inspect/facts.ts';
 import { TrialHost } from './trial/trial-host.ts';
 import { words } from '../../../words/index.ts';
 
-export interface GroundNode {
+export interface SurveyedNode {
   readonly name: string;
   readonly nodeId: number;
   readonly link: RemoteHost;
@@ -19,11 +19,11 @@ export interface GroundNode {
   readonly host: TrialHost;
 }
 
-export interface Ground {
+export interface Survey {
   readonly view: ClusterView;
   readonly manager: AdoptedManager;
   /** Nodes that answer, the best informed first. */
-  readonly nodes: readonly GroundNode[];
+  readonly nodes: readonly SurveyedNode[];
   /** As the first of them sees the cluster. */
   readonly status: EngineStatus;
   /** The cluster's corosync.conf, of the first of them. */
@@ -33,10 +33,10 @@ export interface Ground {
 export const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex');
 
 /** Looks at every reachable node anew. Rejects with a sentence when nobody answers. */
-export async function survey(fleet: Fleet, clusterId: string): Promise<Ground> {
+export async function surveyCluster(fleet: Fleet, clusterId: string): Promise<Survey> {
   const view = fleet.cluster(clusterId);
   const looked = await Promise.all(
-    fleet.adoptedMembers(clusterId).map(async (link): Promise<GroundNode | null> => {
+    fleet.adoptedMembers(clusterId).map(async (link): Promise<SurveyedNode | null> => {
       const facts = await link.inspect().catch(() => null);
       const status = facts === null ? null : asReport(facts).engine;
       if (facts === null || status === null || link.ssh === null) return null;
@@ -56,18 +56,19 @@ export async function survey(fleet: Fleet, clusterId: string): Promise<Ground> {
 }
 
 /** A node that is stopped has its file to tell of, and nothing of the ring. */
-const knows = ({ facts }: GroundNode): number => (facts.quorum?.quorate === true ? 2 : facts.running.corosync ? 1 : 0);
+const knows = ({ facts }: SurveyedNode): number =>
+  facts.quorum?.quorate === true ? 2 : facts.running.corosync ? 1 : 0;
 
-const asked = (nodes: readonly GroundNode[]) => nodes.map(({ name, facts }) => ({ name, facts, live: true }));
+const asked = (nodes: readonly SurveyedNode[]) => nodes.map(({ name, facts }) => ({ name, facts, live: true }));
 
 /** The nodes that would miss a new corosync.conf now. */
-export const absentOf = ({ status }: Pick<Ground, 'status'>): { nodeId: number; name: string }[] =>
+export const absentOf = ({ status }: Pick<Survey, 'status'>): { nodeId: number; name: string }[] =>
   status.members.flatMap(({ nodeId, name, state }) =>
     state === 'absent' ? [{ nodeId, name: name ?? words.node(nodeId) }] : [],
   );
 
 /** Why this cluster cannot be changed from here; null when it can. */
-export function whyNotChanged({ nodes, status, manager }: Ground): string | null {
+export function whyNotChanged({ nodes, status, manager }: Survey): string | null {
   const readOnly = whyReadOnly(asked(nodes));
   if (readOnly !== null) return readOnly;
   const lacking = nodes.find(({ facts }) => facts.toolsMissing.length > 0);

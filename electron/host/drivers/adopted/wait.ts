@@ -4,15 +4,15 @@ import { until as poll } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
-import type { GroundNode } from './survey.ts';
+import type { SurveyedNode } from './survey.ts';
 import { words } from '../../../words/index.ts';
 
 const POLL_MS = 400;
 
 /** Looks at all nodes at once; null, or the first thing that is missing. */
 export async function firstMissing(
-  nodes: readonly GroundNode[],
-  missing: (node: GroundNode, facts: AdoptedFacts, status: EngineStatus) => string | null,
+  nodes: readonly SurveyedNode[],
+  missing: (node: SurveyedNode, facts: AdoptedFacts, status: EngineStatus) => string | null,
 ): Promise<string | null> {
   const found = await Promise.all(
     nodes.map(async (node) => {
@@ -25,15 +25,15 @@ export async function firstMissing(
 }
 
 /** Null once each of these nodes has quorum and sees that node in its ring. */
-export const notSeen = (nodes: readonly GroundNode[], nodeId: number, name: string): Promise<string | null> =>
+export const notSeen = (nodes: readonly SurveyedNode[], nodeId: number, name: string): Promise<string | null> =>
   firstMissing(nodes, (node, { quorum }) => {
     if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return words.doesNotSee(node.name, name);
     return quorum.quorate ? null : words.hasNoQuorum(node.name);
   });
 
 /** The awaited state cannot come any more. */
-export class WentBack extends Error {
-  override readonly name = 'WentBack';
+export class RolledBack extends Error {
+  override readonly name = 'RolledBack';
 }
 
 /** Looks until nothing is missing. Rejects with what was, and at once when a node has gone back. */
@@ -41,7 +41,7 @@ export async function until(withinMs: number, look: () => Promise<string | null>
   let missing: string | null = null;
   const isThere = async (): Promise<boolean> => {
     missing = await look().catch((error: unknown) => {
-      if (error instanceof WentBack) throw error;
+      if (error instanceof RolledBack) throw error;
       return messageOf(error);
     });
     return missing === null;

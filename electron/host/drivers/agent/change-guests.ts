@@ -1,33 +1,33 @@
 /** Creates, restores and changes guests through the agents of their nodes. */
 import { words } from '../../../words/index.ts';
-import type { GuestOrder, GuestsOrder, GuestView } from '../../api.ts';
+import type { GuestRequest, GuestsRequest, GuestView } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Running } from '../../operations.ts';
 import type { DriverContext } from '../driver.ts';
-import { hostOfNode, labelOf, startGuestOperation, type Making, type OwnOrder } from '../guest-operation.ts';
+import { hostOfNode, labelOf, startGuestOperation, type Making, type OwnRequest } from '../guest-operation.ts';
 import { listGuests } from './list-guests.ts';
 import { agentOn } from './members.ts';
 
 /** Returns the id of the operation. Rejects when a guest of the order is gone, or its node cannot be reached. */
-export async function changeGuests(context: DriverContext, clusterId: string, order: GuestsOrder): Promise<string> {
-  if ('node' in order) return makeGuest(context, clusterId, order);
+export async function changeGuests(context: DriverContext, clusterId: string, request: GuestsRequest): Promise<string> {
+  if ('node' in request) return makeGuest(context, clusterId, request);
   const { guests } = await listGuests(context, clusterId);
-  return startGuestOperation(context, clusterId, order, {
+  return startGuestOperation(context, clusterId, request, {
     guests,
     cancellable: true,
     prepare: (guest, own) => {
       const hostId = hostOfNode(context.fleet, clusterId, guest.node, labelOf(guest)).id;
       return {
         hostId,
-        run: (running) => throughAgent(context, running, hostId, `g${guest.vmid}`, agentOrder(guest, own)),
+        run: (running) => throughAgent(context, running, hostId, `g${guest.vmid}`, agentRequest(guest, own)),
       };
     },
   });
 }
 
-function makeGuest(context: DriverContext, clusterId: string, order: Making): string {
-  const { kind, node } = order;
-  const name = kind === 'create' ? order.name : order.archive;
+function makeGuest(context: DriverContext, clusterId: string, request: Making): string {
+  const { kind, node } = request;
+  const name = kind === 'create' ? request.name : request.archive;
   const hostId = hostOfNode(context.fleet, clusterId, node, name).id;
   return context.operations.start(
     {
@@ -38,42 +38,42 @@ function makeGuest(context: DriverContext, clusterId: string, order: Making): st
       locks: [],
       clusterId,
     },
-    (running) => throughAgent(context, running, hostId, 'new', makingOrder(order)),
+    (running) => throughAgent(context, running, hostId, 'new', makingRequest(request)),
   );
 }
 
-function makingOrder(order: Making): GuestOrder {
-  const { start, storage } = order;
+function makingRequest(request: Making): GuestRequest {
+  const { start, storage } = request;
   const common = { vmid: null, storage, start, by: author() };
-  if (order.kind === 'restore')
-    return { kind: 'restore', restore: { ...common, archive: order.archive, unique: order.unique } };
-  const named = { [order.guest === 'vm' ? 'name' : 'hostname']: order.name };
-  return { kind: 'create', guest: { ...common, kind: order.guest, options: { ...order.options, ...named } } };
+  if (request.kind === 'restore')
+    return { kind: 'restore', restore: { ...common, archive: request.archive, unique: request.unique } };
+  const named = { [request.guest === 'vm' ? 'name' : 'hostname']: request.name };
+  return { kind: 'create', guest: { ...common, kind: request.guest, options: { ...request.options, ...named } } };
 }
 
 const isAtWork = ({ state }: GuestView): boolean => state === 'running' || state === 'paused';
 
-function agentOrder(guest: GuestView, order: OwnOrder): GuestOrder {
+function agentRequest(guest: GuestView, request: OwnRequest): GuestRequest {
   const { vmid } = guest;
   const by = author();
-  switch (order.kind) {
+  switch (request.kind) {
     case 'move': {
       // A running container cannot move: it is stopped here, and started on the other node.
       const online = guest.kind === 'vm' && isAtWork(guest);
-      return { kind: 'move', vmid, move: { target: order.target, online, storage: null } };
+      return { kind: 'move', vmid, move: { target: request.target, online, storage: null } };
     }
     case 'back-up':
       return {
         kind: 'back-up',
         vmid,
-        backup: { mode: order.mode, to: order.to, compress: 'zstd', prune: null, by },
+        backup: { mode: request.mode, to: request.to, compress: 'zstd', prune: null, by },
       };
     case 'destroy':
       return { kind: 'destroy', vmid, destroy: { purge: true, by } };
     case 'change':
-      return { kind: 'change', vmid, change: { set: order.set, remove: order.remove, by } };
+      return { kind: 'change', vmid, change: { set: request.set, remove: request.remove, by } };
     default:
-      return { kind: order.kind, vmid, by };
+      return { kind: request.kind, vmid, by };
   }
 }
 
@@ -83,14 +83,14 @@ async function throughAgent(
   { id, signal, step }: Running,
   hostId: string,
   part: string,
-  order: GuestOrder,
+  request: GuestRequest,
 ): Promise<void> {
   const agent = agentOn(fleet, hostId);
   const operation = `${id}.${part}`;
   const cancel = (): void => void agent.cancel(operation).catch(() => undefined);
   signal.addEventListener('abort', cancel);
   try {
-    const notes = await agent.changeGuest(operation, order);
+    const notes = await agent.changeGuest(operation, request);
     const shown = {
       id: `${part}-notes`,
       title: words.guestNotes,
@@ -99,7 +99,7 @@ async function throughAgent(
       hostId,
     };
     // The steps of a start show these notes already.
-    if (notes.length > 0 && order.kind !== 'start') step({ ...shown, state: 'done', output: notes });
+    if (notes.length > 0 && request.kind !== 'start') step({ ...shown, state: 'done', output: notes });
   } finally {
     signal.removeEventListener('abort', cancel);
   }

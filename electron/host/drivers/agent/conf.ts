@@ -1,6 +1,6 @@
 /** Opens and applies the corosync.conf of a cluster with our agent. */
 import { words } from '../../../words/index.ts';
-import type { ApplyOrder, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
+import type { ApplyConfRequest, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { DriverContext } from '../driver.ts';
 import { followTrial } from '../follow-trial.ts';
@@ -24,7 +24,7 @@ export async function openConf({ fleet }: DriverContext, clusterId: string): Pro
 const copyOf = (file: { digest: string; configVersion: number | null } | null | undefined): NodeConf['tree'] =>
   file === null || file === undefined ? null : { digest: file.digest, configVersion: file.configVersion };
 
-export function applyConf({ fleet, operations }: DriverContext, clusterId: string, order: ApplyOrder): string {
+export function applyConf({ fleet, operations }: DriverContext, clusterId: string, request: ApplyConfRequest): string {
   const { name } = fleet.cluster(clusterId);
   const member = memberOf(fleet, clusterId);
   const history = (): Promise<EndedApply[]> => memberOf(fleet, clusterId).confHistory();
@@ -41,7 +41,7 @@ export function applyConf({ fleet, operations }: DriverContext, clusterId: strin
     },
     async (running) => {
       const [earlier] = await history();
-      await cancellable(running, [member], () => member.applyConf(running.id, { ...order, author: author() }));
+      await cancellable(running, [member], () => member.applyConf(running.id, { ...request, author: author() }));
       void followTrial(operations, running.id, ended, earlier?.id ?? null);
     },
   );

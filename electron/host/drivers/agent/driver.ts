@@ -100,7 +100,7 @@ export const agentDriver: ClusterDriver = {
   openGuestScreen,
 
   haState,
-  planHa: async ({ fleet }, clusterId, order) => sanitized(await memberOf(fleet, clusterId).planHa(order)),
+  planHa: async ({ fleet }, clusterId, request) => sanitized(await memberOf(fleet, clusterId).planHa(request)),
   addToHa,
   removeFromHa,
   setHaRule: ({ fleet }, clusterId, rule, isWanted) =>

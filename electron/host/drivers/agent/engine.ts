@@ -1,6 +1,6 @@
 /** Changes the engine of a cluster, and restarts that of one node. */
 import type { EngineKind } from '../../../../agent/os/engine-preference.ts';
-import type { MovePlan } from '../../../../agent/rpc/api.ts';
+import type { EngineMovePlan } from '../../../../agent/rpc/api.ts';
 import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';
 import type { DriverContext } from '../driver.ts';
@@ -9,7 +9,7 @@ import { agentOn, agentsOf, cancellable, memberOf, stopWhenCancelled } from './m
 const ENGINE_NAMES: Readonly<Record<EngineKind, string>> = { totem: words.bundledEngine, corosync: 'Corosync' };
 
 /** Plans the change of the engine. Changes nothing; rejects with the reason when it is impossible. */
-export async function planMove({ fleet }: DriverContext, clusterId: string, to: EngineKind): Promise<MovePlan> {
+export async function planMove({ fleet }: DriverContext, clusterId: string, to: EngineKind): Promise<EngineMovePlan> {
   return memberOf(fleet, clusterId).planMove(to);
 }
 

@@ -4,7 +4,7 @@
  */
 import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
-import type { FileHistory, HistoryEntry, KeptVersion } from '../../api.ts';
+import type { FileHistory, HistoryEntry, StoredVersion } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { agentOn } from './members.ts';
 
@@ -15,7 +15,7 @@ export async function fileHistory(fleet: Fleet, hostId: string, path: string): P
   return mergeHistories([first, ...rest.flatMap((one) => one ?? [])]);
 }
 
-export async function fileVersion(fleet: Fleet, hostId: string, id: string): Promise<KeptVersion> {
+export async function fileVersion(fleet: Fleet, hostId: string, id: string): Promise<StoredVersion> {
   for (const agent of agentsBeside(fleet, hostId)) {
     const version = await agent.fileVersion(id).catch(() => null);
     if (version !== null) return version;

@@ -43,9 +43,9 @@ export function applyFirewall(context: DriverContext, clusterId: string, change:
       clusterId,
     },
     async (running) => {
-      const order = { ...change, author: author() };
+      const request = { ...change, author: author() };
       const agent = firewallAgent(context, clusterId, member);
-      await cancellable(running, [agent], () => agent.applyFirewall(running.id, order));
+      await cancellable(running, [agent], () => agent.applyFirewall(running.id, request));
       void followTrial(context, clusterId, running.id, change.confirmWithinMs);
     },
   );
@@ -70,8 +70,8 @@ async function followTrial(
     context.operations.endTrial(
       operation,
       outcome === 'confirmed'
-        ? { state: 'done', result: words.firewallKept(by) }
-        : { state: 'cancelled', error: words.firewallUndone(reason.replace(/\.$/, '')) },
+        ? { state: 'done', result: words.firewallConfirmed(by) }
+        : { state: 'cancelled', error: words.firewallRolledBack(reason.replace(/\.$/, '')) },
     );
     return;
   }

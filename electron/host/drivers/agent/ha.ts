@@ -13,13 +13,13 @@ export async function haState({ fleet }: DriverContext, clusterId: string): Prom
   return { ...sanitized(await member.haState()), by: 'pacemaker', canChange: true };
 }
 
-export const addToHa: ClusterDriver['addToHa'] = (context, clusterId, order) => {
-  const about = { title: words.keepRunning(order.names.join(', ')), result: words.keptRunning };
-  return start(context, clusterId, about, (agent, id) => agent.addToHa(id, { order, author: author() }));
+export const addToHa: ClusterDriver['addToHa'] = (context, clusterId, request) => {
+  const about = { title: words.addToHa(request.names.join(', ')), result: words.addedToHa };
+  return start(context, clusterId, about, (agent, id) => agent.addToHa(id, { order: request, author: author() }));
 };
 
 export const removeFromHa: ClusterDriver['removeFromHa'] = (context, clusterId, names) => {
-  const about = { title: words.letGo(names.join(', ')), result: words.runsAlone };
+  const about = { title: words.removeFromHa(names.join(', ')), result: words.runsAlone };
   return start(context, clusterId, about, (agent, id) => agent.removeFromHa(id, { names, author: author() }));
 };
 

@@ -34,7 +34,7 @@ interface JoinOptions {
 const FILES_MS = 15_000;
 
 /** Suffix of the operation id while a failed join is undone: the member has used its step ids already. */
-const UNDO = '.undo';
+const ROLLBACK = '.undo';
 
 /**
  * How long to wait for a read-only cluster, in milliseconds. During another join a small cluster has no quorum for a
@@ -72,7 +72,7 @@ export async function joinHosts(options: JoinOptions): Promise<void> {
         name: member.greeting.hostname,
         addNode: (first, more) =>
           more.length === 0 ? member.addNode(operation, first) : member.addNode(operation, first, more),
-        undoAddNode: (nodeId) => member.undoAddNode(`${operation}${UNDO}`, { nodeId }),
+        undoAddNode: (nodeId) => member.undoAddNode(`${operation}${ROLLBACK}`, { nodeId }),
       },
       hosts: newcomers.map(({ agent, request }) => ({
         request,

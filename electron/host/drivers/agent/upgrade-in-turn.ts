@@ -68,8 +68,8 @@ async function upgrade(options: UpgradeOptions, node: UpgradedNode, former: stri
   } catch (error) {
     const reason = messageOf(error);
     if (former === null || (await node.version()) === former) throw error;
-    const undo = { id: 'former', title: words.returnToFormer(node.name, former) };
-    await watched(options, node, undo, async () => {
+    const rollback = { id: 'former', title: words.returnToFormer(node.name, former) };
+    await watched(options, node, rollback, async () => {
       await node.returnTo(former);
       return null;
     });

@@ -14,8 +14,8 @@ import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import { describeNewNode, reachesMembers, type NewNode, type PreparedJoin } from '../new-node.ts';
 import { planAdopted } from '../plan.ts';
-import { resetChecks, stepOf } from '../self-fencing.ts';
-import { digestOf, type Ground } from '../survey.ts';
+import { selfFencingChecks, stepOf } from '../self-fencing.ts';
+import { digestOf, type Survey } from '../survey.ts';
 import { confirmTrial, takeBack } from '../trial/trial-end.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { holdTrial, runTrial, trialSteps } from '../trial/trial.ts';
@@ -32,13 +32,13 @@ const PACEMAKER_MS = 90_000;
 
 export async function prepareCorosyncJoin(fleet: Fleet, clusterId: string, link: RemoteHost): Promise<PreparedJoin> {
   const node = await describeNewNode(fleet, clusterId, link);
-  const { addresses, facts, ground, host, name, nodeId } = node;
-  const checks = [...node.checks, ...managerChecks(ground, facts, name), await reachesMembers(node)];
-  const planned = checks.some(({ state }) => state === 'fail') ? null : planAddition(ground, name, nodeId, addresses);
-  if (planned !== null) checks.push(changeCheck(ground, planned, name));
+  const { addresses, facts, survey, host, name, nodeId } = node;
+  const checks = [...node.checks, ...managerChecks(survey, facts, name), await reachesMembers(node)];
+  const planned = checks.some(({ state }) => state === 'fail') ? null : planAddition(survey, name, nodeId, addresses);
+  if (planned !== null) checks.push(changeCheck(survey, planned, name));
   if (planned?.ok === true) {
     const startsPacemaker = facts?.versions.packages.has('pacemaker') ?? false;
-    checks.push(...(await resetChecks(ground, stepOf(ground, planned.value), { host, startsPacemaker })));
+    checks.push(...(await selfFencingChecks(survey, stepOf(survey, planned.value), { host, startsPacemaker })));
   }
   const run = async (watch: Watch): Promise<void> => {
     if (planned?.ok !== true) throw new Error(words.cannotBePlanned);
@@ -48,33 +48,33 @@ export async function prepareCorosyncJoin(fleet: Fleet, clusterId: string, link:
 }
 
 function planAddition(
-  ground: Ground,
+  survey: Survey,
   name: string,
   nodeId: number,
   addresses: NewNode['addresses'],
 ): Result<ApplyPlan, string> {
   const valid = checkPlainName(name);
   if (!valid.ok) return valid;
-  const added = addNode(ground.present, { nodeId, name, votes: 1, addresses });
+  const added = addNode(survey.present, { nodeId, name, votes: 1, addresses });
   if (!added.ok) return added;
   // votequorum(5): two_node is for two.
-  const text = model(parse(ground.present)).quorum.twoNode ? removeKey(added.value, 'quorum', 'two_node') : added.value;
-  const wanted = { text, baseDigest: digestOf(ground.present), editedMs: null, joining: [nodeId] };
-  return planAdopted(ground, wanted, [], digestOf);
+  const text = model(parse(survey.present)).quorum.twoNode ? removeKey(added.value, 'quorum', 'two_node') : added.value;
+  const wanted = { text, baseDigest: digestOf(survey.present), editedMs: null, joining: [nodeId] };
+  return planAdopted(survey, wanted, [], digestOf);
 }
 
 /** With one node, both are needed afterwards: from the moment it loads the file until the second one is there. */
-const pausesQuorum = ({ status }: Pick<Ground, 'status'>, { text }: ApplyPlan): boolean => {
+const pausesQuorum = ({ status }: Pick<Survey, 'status'>, { text }: ApplyPlan): boolean => {
   const { nodelist, quorum } = model(parse(text));
   const votes = nodelist.reduce((sum, node) => sum + node.votes, 0);
   return !quorum.twoNode && status.quorum.totalVotes < Math.floor((quorum.expectedVotes ?? votes) / 2) + 1;
 };
 
-function changeCheck(ground: Ground, planned: Result<ApplyPlan, string>, name: string): Check {
+function changeCheck(survey: Survey, planned: Result<ApplyPlan, string>, name: string): Check {
   const check = { id: 'change', title: words.canTakeNode };
   if (!planned.ok) return { ...check, state: 'fail', detail: planned.error };
   const { method, version } = planned.value;
-  if (method === 'reload' && pausesQuorum(ground, planned.value)) {
+  if (method === 'reload' && pausesQuorum(survey, planned.value)) {
     const detail = words.pausesQuorum(version, name);
     return { ...check, state: 'warn', detail };
   }
@@ -87,7 +87,7 @@ function changeCheck(ground: Ground, planned: Result<ApplyPlan, string>, name: s
       };
 }
 
-function managerChecks({ manager }: Ground, facts: AdoptedFacts | null, name: string): Check[] {
+function managerChecks({ manager }: Survey, facts: AdoptedFacts | null, name: string): Check[] {
   if (facts?.manager === 'proxmox') {
     const detail = words.joinsProxmoxOnly(name);
     return [{ id: 'foreign', title: words.inNoSoftware, state: 'fail', detail }];
@@ -112,15 +112,15 @@ async function joinOnTrial(
   plan: ApplyPlan,
   watch: Watch,
 ): Promise<void> {
-  const { ground, host, name } = newcomer;
-  const where = ground.nodes[0]?.name ?? '';
+  const { survey, host, name } = newcomer;
+  const where = survey.nodes[0]?.name ?? '';
   const own = new Set(['start', 'undo']);
   const pacemaker = newcomer.facts?.versions.packages.has('pacemaker') ?? false;
   const joinsPacemaker =
-    pacemaker && newcomer.facts?.systemd === true && ground.nodes.some(({ facts }) => facts.running.pacemaker);
+    pacemaker && newcomer.facts?.systemd === true && survey.nodes.some(({ facts }) => facts.running.pacemaker);
   const procedure = new Procedure(
     [
-      ...trialSteps(ground, plan),
+      ...trialSteps(survey, plan),
       {
         id: 'start',
         title: words.startNewcomer(name),
@@ -132,15 +132,15 @@ async function joinOnTrial(
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: own.has(step.id) ? name : where }) },
   );
-  const quorumComesLater = pausesQuorum(ground, plan);
-  const order = { plan, author: watch.author, leader: hostname(), confirmWithinMs: 120_000, quorumComesLater };
-  const trial = await runTrial(ground, order, procedure, watch.signal);
+  const quorumComesLater = pausesQuorum(survey, plan);
+  const request = { plan, author: watch.author, leader: hostname(), confirmWithinMs: 120_000, quorumComesLater };
+  const trial = await runTrial(survey, request, procedure, watch.signal);
   let started = false;
   const mark = newMark();
   try {
     await holdTrial(trial, 180);
     await procedure.step('start', async (say) => {
-      const key = await authkey(ground);
+      const key = await authkey(survey);
       started = true;
       await startNewcomer(host, { text: plan.text, key, pacemaker, mark });
       say(key === null ? words.confWithoutKey : words.confAndKey);
@@ -150,17 +150,17 @@ async function joinOnTrial(
   } catch (error) {
     const reason = messageOf(error);
     const back = await takeBack(trial, reason, procedure);
-    const undone = started ? await undoNewcomer(host, mark, procedure) : '';
-    throw new Error(`${reason}${/[.!?]$/.test(reason) ? '' : '.'} ${back}${undone}`, { cause: error });
+    const rolledBack = started ? await rollBackNewcomer(host, mark, procedure) : '';
+    throw new Error(`${reason}${/[.!?]$/.test(reason) ? '' : '.'} ${back}${rolledBack}`, { cause: error });
   }
   // When this fails the host's files keep their longer names. Nothing is lost.
   await host.shell(`cd /etc/corosync && ${nameOwnFiles(mark)}`, 10_000).catch(() => undefined);
-  await Promise.all([...ground.nodes.map((node) => node.link), link].map((one) => one.inspect().catch(() => null)));
-  if (joinsPacemaker) await procedure.step('pacemaker', () => untilInPacemaker(fleet, ground.view.id, name));
+  await Promise.all([...survey.nodes.map((node) => node.link), link].map((one) => one.inspect().catch(() => null)));
+  if (joinsPacemaker) await procedure.step('pacemaker', () => untilInPacemaker(fleet, survey.view.id, name));
 }
 
 /** The members' key in base64, or null where there is none. It goes through this app and is kept nowhere. */
-async function authkey({ nodes }: Ground): Promise<string | null> {
+async function authkey({ nodes }: Survey): Promise<string | null> {
   const host = nodes[0]?.host;
   if (host === undefined) return null;
   const key = await host.shell(
@@ -194,8 +194,8 @@ pidof corosync >/dev/null || { echo 'Corosync did not start; its log says why'; 
   await host.shell(script, 150_000, stdin);
 }
 
-async function undoNewcomer(host: TrialHost, mark: string, procedure: Procedure): Promise<string> {
-  const planned = { id: 'undo', title: words.undoNewcomer(host.name), command: null };
+async function rollBackNewcomer(host: TrialHost, mark: string, procedure: Procedure): Promise<string> {
+  const planned = { id: 'undo', title: words.rollBackNewcomer(host.name), command: null };
   const script = `if [ -d /run/systemd/system ]; then systemctl disable --now pacemaker corosync 2>/dev/null || systemctl stop corosync
 else limited 60 service corosync stop >/dev/null 2>&1; fi
 cd /etc/corosync || exit 0
@@ -203,7 +203,7 @@ ${restoreOwnFiles(mark)} || exit 82
 for _ in 1 2 3 4 5 6 7 8 9 10; do pidof corosync >/dev/null || exit 0; sleep 1; done
 echo 'Corosync does not stop'; exit 81`;
   try {
-    await procedure.undo(planned, () => host.shell(script, (PACEMAKER_STOP_S + 120) * 1000));
+    await procedure.rollBack(planned, () => host.shell(script, (PACEMAKER_STOP_S + 120) * 1000));
     return ` ${words.newcomerRestored(host.name)}`;
   } catch (error) {
     return ` ${words.newcomerNotRestored(host.name, messageOf(error))}`;

@@ -1,9 +1,9 @@
 /** Asks whether Pacemaker would reset a node that loses its quorum, or stop its resources. */
 import { words } from '../../../../words/index.ts';
 import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
-import type { GroundNode } from '../survey.ts';
+import type { SurveyedNode } from '../survey.ts';
 
-export async function askPacemakerFencing(node: GroundNode): Promise<Fencing | null> {
+export async function askPacemakerFencing(node: SurveyedNode): Promise<Fencing | null> {
   const said = await node.host.shell(
     `limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || { echo 'Pacemaker does not answer'; exit 1; }
 property() { echo "$1=$(limited 8 crm_attribute --type crm_config --name "$1" --query --quiet 2>/dev/null)"; }
@@ -27,7 +27,7 @@ export function fencingOfPacemaker(answer: string): Fencing | null {
   const said = value('fencing-enabled') || value('stonith-enabled');
   const fences = !isFalse(said);
   return {
-    sentence: fences ? words.pacemakerResets(count) : words.pacemakerStops(count),
+    sentence: fences ? words.pacemakerFencesNodes(count) : words.pacemakerStops(count),
     advice: null,
     canDisarm: true,
     disarm: { by: 'pacemaker', before: /^[A-Za-z0-9]*$/.test(before) ? before : '' },

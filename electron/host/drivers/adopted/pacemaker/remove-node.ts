@@ -12,8 +12,8 @@ import type { ApplyPlan, ClusterMember } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { onNodeWithHa } from '../fencing.ts';
 import { planAdopted, whyNoReloadAdopted } from '../plan.ts';
-import { judgeReset, stepOf } from '../self-fencing.ts';
-import { digestOf, survey, type Ground, type GroundNode } from '../survey.ts';
+import { judgeFencing, stepOf } from '../self-fencing.ts';
+import { digestOf, surveyCluster, type Survey, type SurveyedNode } from '../survey.ts';
 import { confirmTrial } from '../trial/trial-end.ts';
 import { runTrial, trialSteps } from '../trial/trial.ts';
 import { firstMissing, until } from '../wait.ts';
@@ -24,21 +24,21 @@ import { PACEMAKER_STOP_S, STOP_SHELL } from './stop-shell.ts';
 const GONE_MS = 30_000;
 
 /** Rejects with a sentence; a node that was stopped for it is started again. */
-export async function removeOnTrial(fleet: Fleet, ground: Ground, member: ClusterMember, watch: Watch): Promise<void> {
+export async function removeOnTrial(fleet: Fleet, survey: Survey, member: ClusterMember, watch: Watch): Promise<void> {
   const { name, nodeId } = member;
-  const leaving = ground.nodes.find((node) => node.nodeId === nodeId) ?? null;
-  const waits = whyNoReloadAdopted(ground, digestOf);
+  const leaving = survey.nodes.find((node) => node.nodeId === nodeId) ?? null;
+  const waits = whyNoReloadAdopted(survey, digestOf);
   if (waits !== null) throw new Error(waits);
-  const staying = ground.nodes.filter((node) => node.nodeId !== nodeId);
+  const staying = survey.nodes.filter((node) => node.nodeId !== nodeId);
   if (staying.length === 0) throw new Error(words.onlyNodeLeft(name));
-  const { totalVotes, quorum } = ground.status.quorum;
+  const { totalVotes, quorum } = survey.status.quorum;
   const pausesQuorum = member.state === 'member' && totalVotes - member.votes < quorum;
   // The file without it has quorum again, or planned() refuses. Pacemaker would stop all resources until then.
-  if (pausesQuorum && ground.nodes.some(({ facts }) => facts.running.pacemaker)) {
+  if (pausesQuorum && survey.nodes.some(({ facts }) => facts.running.pacemaker)) {
     throw new Error(words.wouldLoseQuorum(name, quorum));
   }
-  const first = await planned(ground, nodeId);
-  const { refusal } = await judgeReset(ground, stepOf(ground, first));
+  const first = await planned(survey, nodeId);
+  const { refusal } = await judgeFencing(survey, stepOf(survey, first));
   if (refusal !== null) throw new Error(refusal);
   const hasPacemaker = staying.some(({ facts }) => facts.running.pacemaker);
   const sketch: Pick<ApplyPlan, 'method'> = { method: 'reload' };
@@ -48,7 +48,7 @@ export async function removeOnTrial(fleet: Fleet, ground: Ground, member: Cluste
     [
       { id: 'stop', title: words.stopCorosync(name), command: 'systemctl disable --now pacemaker corosync' },
       { id: 'gone', title: words.waitUntilGone(name), command: 'corosync-quorumtool -l' },
-      ...trialSteps(ground, { ...first, ...sketch }),
+      ...trialSteps(survey, { ...first, ...sketch }),
       { id: 'keep', title: words.confirmEverywhere, command: null },
       ...(hasPacemaker
         ? [{ id: 'forget', title: words.pacemakerForgets(name), command: `crm_node -R ${quote(name)} --force` }]
@@ -74,10 +74,10 @@ export async function removeOnTrial(fleet: Fleet, ground: Ground, member: Cluste
       return say(pausesQuorum ? words.stoppedWithoutQuorum : 'stopped');
     });
     await procedure.step('gone', () => until(GONE_MS, () => stillSeen(staying, nodeId, name)));
-    const after = await survey(fleet, ground.view.id);
+    const after = await surveyCluster(fleet, survey.view.id);
     const plan = await planned(after, nodeId);
-    const order = { plan, author: watch.author, leader: hostname(), confirmWithinMs: 120_000, without: [nodeId] };
-    const trial = await runTrial(after, order, procedure, watch.signal);
+    const request = { plan, author: watch.author, leader: hostname(), confirmWithinMs: 120_000, without: [nodeId] };
+    const trial = await runTrial(after, request, procedure, watch.signal);
     await procedure.step('keep', () => confirmTrial(trial.meta.id, trial.nodes));
   } catch (error) {
     procedure.end();
@@ -94,11 +94,11 @@ export async function removeOnTrial(fleet: Fleet, ground: Ground, member: Cluste
     );
     return say(words.endInRemoved);
   });
-  await Promise.all(ground.nodes.map(({ link }) => link.inspect().catch(() => null)));
+  await Promise.all(survey.nodes.map(({ link }) => link.inspect().catch(() => null)));
 }
 
 /** Without this it stays in Pacemaker's list as lost. The others have the change from the one that is told. */
-async function forget(staying: readonly GroundNode[], name: string, say: Say): Promise<void> {
+async function forget(staying: readonly SurveyedNode[], name: string, say: Say): Promise<void> {
   const command = `crm_node -R ${quote(name)} --force`;
   // crm_node only sends the request.
   const script = `limited 30 ${command} 2>&1 || exit
@@ -116,21 +116,21 @@ echo 'it is still in the configuration'; exit 1`;
   }
 }
 
-async function planned(ground: Ground, nodeId: number): Promise<ApplyPlan> {
-  const edited = removeNode(ground.present, nodeId);
+async function planned(survey: Survey, nodeId: number): Promise<ApplyPlan> {
+  const edited = removeNode(survey.present, nodeId);
   if (!edited.ok) throw new Error(edited.error);
   // Seen as if it had left: whether it has is looked at when it matters.
-  const members = ground.status.members.map((one) =>
+  const members = survey.status.members.map((one) =>
     one.nodeId === nodeId ? { ...one, state: 'absent' as const } : one,
   );
-  const asIf = { ...ground, status: { ...ground.status, members } };
-  const wanted = { text: edited.value, baseDigest: digestOf(ground.present), editedMs: null };
+  const asIf = { ...survey, status: { ...survey.status, members } };
+  const wanted = { text: edited.value, baseDigest: digestOf(survey.present), editedMs: null };
   const plan = planAdopted(asIf, wanted, [], digestOf);
   if (!plan.ok) throw new Error(plan.error);
   return plan.value;
 }
 
-async function startAgain({ host, name }: GroundNode, procedure: Procedure): Promise<string> {
+async function startAgain({ host, name }: SurveyedNode, procedure: Procedure): Promise<string> {
   const planned = { id: 'undo', title: words.startCorosyncAgain(name), command: 'systemctl enable --now corosync' };
   const script = `if [ -d /run/systemd/system ]; then
   systemctl enable corosync 2>/dev/null; limited 90 systemctl start corosync
@@ -138,7 +138,7 @@ async function startAgain({ host, name }: GroundNode, procedure: Procedure): Pro
 else restart_engine; fi
 pidof corosync >/dev/null`;
   try {
-    await procedure.undo(planned, () => host.shell(script, 150_000));
+    await procedure.rollBack(planned, () => host.shell(script, 150_000));
     return ` ${words.startedAgain(name)}`;
   } catch {
     return ` ${words.startByHand(name)}`;
@@ -146,7 +146,7 @@ pidof corosync >/dev/null`;
 }
 
 /** The last node of two has no quorum now. It gets quorum with the new file, whose plan has counted the votes. */
-const stillSeen = (staying: readonly GroundNode[], nodeId: number, name: string): Promise<string | null> =>
+const stillSeen = (staying: readonly SurveyedNode[], nodeId: number, name: string): Promise<string | null> =>
   firstMissing(staying, (node, _facts, { members }) =>
     members.some((one) => one.nodeId === nodeId && one.state === 'member') ? words.stillSees(node.name, name) : null,
   );

@@ -13,7 +13,7 @@ export function pacemakerBegins(before: HaView, { nodes, resources }: HaView, no
   const busy = moved.filter((one) => ['starting', 'stopping', 'moving'].includes(one.state));
   if (busy.length > 0) {
     const withinMs = busy.some((one) => one.state === 'moving') ? MIGRATION_MS : START_STOP_MS;
-    return working(words.haMovesAway(ids(busy), node), withinMs);
+    return working(words.haMigratesAway(ids(busy), node), withinMs);
   }
   const stuck = left.filter((one) => !one.isManaged || one.state === 'blocked');
   if (stuck.length > 0) return failed(words.pacemakerLeavesAlone(ids(stuck), node));

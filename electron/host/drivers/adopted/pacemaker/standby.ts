@@ -4,22 +4,22 @@ import { words } from '../../../../words/index.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { StandbyNode } from '../../driver.ts';
 import { ABSENT, ALONE, NOT_OURS, requestOnAnyNode, SILENT, type Look } from '../standby.ts';
-import type { Ground } from '../survey.ts';
+import type { Survey } from '../survey.ts';
 import { pacemakerHa } from './ha.ts';
 import { pacemakerBegins, pacemakerEnds } from './standby-progress.ts';
 
 export async function requestPacemakerStandby(
   fleet: Fleet,
-  ground: Ground,
+  survey: Survey,
   node: StandbyNode,
   begins: boolean,
 ): Promise<Look> {
-  if (ground.manager === 'plain') return null;
-  const state = () => pacemakerHa(fleet, ground.view.id);
+  if (survey.manager === 'plain') return null;
+  const state = () => pacemakerHa(fleet, survey.view.id);
   const before = await state();
-  if (begins && before.isPaused && before.resources.length > 0) throw new Error(words.haIsPaused);
+  if (begins && before.isPaused && before.resources.length > 0) throw new Error(words.haInMaintenanceMode);
   const said = await requestOnAnyNode(
-    ground,
+    survey,
     node,
     `${pacemakerShell(node)}\n${begins ? PACEMAKER_BEGINS : PACEMAKER_ENDS}`,
   );

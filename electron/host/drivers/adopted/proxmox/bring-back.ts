@@ -7,7 +7,7 @@ import { author } from '../../../author.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { LOCAL_CONF } from '../../../inspect/questions.ts';
 import type { DriverContext } from '../../driver.ts';
-import { digestOf, survey, type GroundNode } from '../survey.ts';
+import { digestOf, surveyCluster, type SurveyedNode } from '../survey.ts';
 import { firstMissing, until } from '../wait.ts';
 import type { Watch } from '../watch.ts';
 
@@ -32,8 +32,8 @@ export function bringBack({ fleet, operations }: DriverContext, clusterId: strin
 }
 
 async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {
-  const ground = await survey(fleet, clusterId);
-  const found = strandedOf(ground.nodes).find((one) => one.nodeId === nodeId);
+  const survey = await surveyCluster(fleet, clusterId);
+  const found = strandedOf(survey.nodes).find((one) => one.nodeId === nodeId);
   if (found === undefined) throw new Error(words.isNotStranded);
   const { node, source, text, version } = found;
   const { host, name } = node;
@@ -59,14 +59,14 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
       say(words.oldConfIsKept(kept));
     });
     await procedure.step('restart', () => host.shell('restart_engine 2>&1', 120_000));
-    const ring = [node, ...ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true)];
+    const ring = [node, ...survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true)];
     await procedure.step('verify', () => until(SEEN_MS, () => notBack(ring, nodeId, name, text)));
   } finally {
     procedure.end();
   }
 }
 
-async function treeVersion({ host, name }: GroundNode): Promise<number> {
+async function treeVersion({ host, name }: SurveyedNode): Promise<number> {
   const said = await host.shell(`limited 10 ${TREE_VERSION} 2>&1; exit 0`, 20_000);
   if (!/^\d+$/.test(said)) throw new Error(words.treeVersionUnknown(name, said));
   return Number(said);
@@ -79,7 +79,7 @@ cp -p ${LOCAL_CONF} $new && cat > $new || exit 74
 [ "$(digest ${LOCAL_CONF})" = ${before} ] || { echo 'its corosync.conf is another by now'; exit 75; }
 cp -p ${LOCAL_CONF} ${kept} && durable $new ${kept} && mv -f $new ${LOCAL_CONF}`;
 
-const notBack = (ring: readonly GroundNode[], nodeId: number, name: string, text: string): Promise<string | null> =>
+const notBack = (ring: readonly SurveyedNode[], nodeId: number, name: string, text: string): Promise<string | null> =>
   firstMissing(ring, (asked, { quorum, treeConf }) => {
     if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return words.doesNotSee(asked.name, name);
     if (!quorum.quorate) return words.hasNoQuorum(asked.name);

@@ -1,7 +1,7 @@
 /** Changes a guest of Proxmox VE with its own tools, and follows the change until the cluster shows it. */
 import { messageOf } from '../../../../../agent/result.ts';
 import { words } from '../../../../words/index.ts';
-import type { GuestsOrder, GuestView } from '../../../api.ts';
+import type { GuestsRequest, GuestView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { askMembers } from '../../../inspect/ask-members.ts';
 import type { Running } from '../../../operations.ts';
@@ -10,7 +10,7 @@ import { hostOfNode, labelOf, startGuestOperation } from '../../guest-operation.
 import { membersOf } from '../members.ts';
 import { untilSeen, type Waiting } from '../until-seen.ts';
 import { progressOf, taskError, whyRefused } from './guest-progress.ts';
-import { proxmoxCommand, runOnProxmox, type ProxmoxOrder } from './guests.ts';
+import { proxmoxCommand, runOnProxmox, type ProxmoxRequest } from './guests.ts';
 import { isMigrating, serviceOfGuest } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
 
@@ -19,43 +19,43 @@ interface ProxmoxChange {
   /** The host of the guest's node. */
   readonly hostId: string;
   readonly guest: GuestView;
-  readonly order: ProxmoxOrder;
+  readonly request: ProxmoxRequest;
 }
 
 const LIST_TASKS = 'limited 20 pvesh get /cluster/tasks --output-format json';
 
-const isProxmoxOrder = (order: GuestsOrder): order is Extract<GuestsOrder, ProxmoxOrder> =>
-  ['start', 'shut-down', 'stop', 'move'].includes(order.kind);
+const isProxmoxRequest = (request: GuestsRequest): request is Extract<GuestsRequest, ProxmoxRequest> =>
+  ['start', 'shut-down', 'stop', 'move'].includes(request.kind);
 
-export async function changeGuests(context: DriverContext, clusterId: string, order: GuestsOrder): Promise<string> {
+export async function changeGuests(context: DriverContext, clusterId: string, request: GuestsRequest): Promise<string> {
   const { fleet } = context;
   const refusal = words.proxmoxDoesThat(fleet.cluster(clusterId).name);
-  if ('node' in order) throw new Error(refusal);
-  const state = await proxmoxState(fleet, clusterId, order.kind === 'move');
-  return startGuestOperation(context, clusterId, order, {
+  if ('node' in request) throw new Error(refusal);
+  const state = await proxmoxState(fleet, clusterId, request.kind === 'move');
+  return startGuestOperation(context, clusterId, request, {
     guests: state.guests,
     cancellable: false,
     prepare: (guest, own) => {
-      if (!isProxmoxOrder(own)) throw new Error(refusal);
+      if (!isProxmoxRequest(own)) throw new Error(refusal);
       // A spread migrates the guests that it can, and names the others at its end.
-      const why = order.kind === 'spread' ? null : whyRefused(state, guest.vmid, own);
+      const why = request.kind === 'spread' ? null : whyRefused(state, guest.vmid, own);
       if (why !== null) throw new Error(`${labelOf(guest)}: ${why}`);
       const hostId = hostOfNode(fleet, clusterId, guest.node, labelOf(guest)).id;
-      return { hostId, run: (running) => throughProxmox(fleet, running, { clusterId, hostId, guest, order: own }) };
+      return { hostId, run: (running) => throughProxmox(fleet, running, { clusterId, hostId, guest, request: own }) };
     },
   });
 }
 
 async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxChange): Promise<void> {
-  const { clusterId, guest, hostId, order } = change;
+  const { clusterId, guest, hostId, request } = change;
   const { vmid } = guest;
-  const before = await proxmoxState(fleet, clusterId, order.kind === 'move');
+  const before = await proxmoxState(fleet, clusterId, request.kind === 'move');
   const now = before.guests.find((one) => one.vmid === vmid) ?? guest;
   const service = serviceOfGuest(before.ha, vmid);
   // HA takes a guest along when it migrates another one that must run on the same node.
-  const isTakenAlong = order.kind === 'move' && (now.node === order.target || (service && isMigrating(service)));
+  const isTakenAlong = request.kind === 'move' && (now.node === request.target || (service && isMigrating(service)));
   if (!isTakenAlong) {
-    const why = whyRefused(before, vmid, order);
+    const why = whyRefused(before, vmid, request);
     if (why !== null) throw new Error(why);
     await runCommand(fleet, running, { ...change, guest: now });
   }
@@ -66,7 +66,7 @@ async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxCha
     output.push(why);
     running.step({ ...shown, state: 'running', output: [...output], ...(kind === 'queued' && { queuedGuest: vmid }) });
   };
-  const progress = progressOf(now, order);
+  const progress = progressOf(now, request);
   try {
     await untilSeen(async () => progress(await proxmoxState(fleet, clusterId, false)), tell);
     running.step({ ...shown, state: 'done', output });
@@ -79,10 +79,10 @@ async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxCha
   }
 }
 
-async function runCommand(fleet: Fleet, { step }: Running, { guest, hostId, order }: ProxmoxChange): Promise<void> {
+async function runCommand(fleet: Fleet, { step }: Running, { guest, hostId, request }: ProxmoxChange): Promise<void> {
   const { entry, ssh } = fleet.host(hostId);
   if (ssh === null) throw new Error(words.notConnected(entry.name));
-  const command = proxmoxCommand(guest, order);
+  const command = proxmoxCommand(guest, request);
   const shown = { id: `${guest.vmid}`, title: command, command, where: guest.node, hostId };
   let output: readonly string[] = [];
   step({ ...shown, state: 'running', output });

@@ -12,7 +12,7 @@ import { prepareProxmoxJoin } from './add-node.ts';
 import { bringBack } from './bring-back.ts';
 import { changeGuests } from './change-guest.ts';
 import { applyProxmoxFirewall } from './firewall-operation.ts';
-import { keepFirewall, undoFirewall } from './firewall-trial-end.ts';
+import { confirmFirewallTrial, undoFirewall } from './firewall-trial-end.ts';
 import { firewallState, reaches } from './firewall.ts';
 import { guestsOnProxmox } from './guests.ts';
 import { askProxmoxHa } from './ha.ts';
@@ -38,12 +38,12 @@ export const proxmoxDriver: ClusterDriver = {
   expectVotes: expectVotesThrough('pvecm expected'),
   ...joinThrough(prepareProxmoxJoin),
   planRemoval,
-  removeNodes: removalThrough((_fleet, ground, { name, nodeId }, watch) => removeProxmox(ground, nodeId, name, watch)),
+  removeNodes: removalThrough((_fleet, survey, { name, nodeId }, watch) => removeProxmox(survey, nodeId, name, watch)),
   askBeforeStop: async ({ fleet }, clusterId, { name }) => sanitized(await askProxmox(fleet, clusterId, name)),
 
   firewall: ({ fleet }, clusterId) => firewallState(fleet, clusterId),
   applyFirewall: applyProxmoxFirewall,
-  confirmFirewall: ({ fleet }, clusterId) => keepFirewall(fleet, clusterId),
+  confirmFirewall: ({ fleet }, clusterId) => confirmFirewallTrial(fleet, clusterId),
   rollBackFirewall: ({ fleet }, clusterId) => undoFirewall(fleet, clusterId, author()),
   reaches: ({ fleet }, clusterId, question) => reaches(fleet, clusterId, question),
 

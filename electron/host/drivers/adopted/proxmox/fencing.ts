@@ -1,9 +1,9 @@
 /** Asks whether HA of Proxmox VE would reset a node that loses its quorum. */
 import { words } from '../../../../words/index.ts';
 import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
-import type { GroundNode } from '../survey.ts';
+import type { SurveyedNode } from '../survey.ts';
 
-export async function askProxmoxFencing(node: GroundNode): Promise<Fencing | null> {
+export async function askProxmoxFencing(node: SurveyedNode): Promise<Fencing | null> {
   const said = await node.host.shell(
     `command -v ha-manager >/dev/null || exit 0
 dpkg-query -W -f='\${Version}\\n' pve-ha-manager 2>/dev/null || echo
@@ -26,7 +26,7 @@ export function fencingOfProxmox(version: string, status: string): Fencing | nul
       ? /^(service |lrm \S+ \((active|lost_agent_lock)\b)/m.test(status)
       : fencing.startsWith('armed') || /^lrm .*\bwatchdog active\b/m.test(status);
   if (!isActive) return null;
-  const sentence = words.haResets;
+  const sentence = words.haFencesNodes;
   return isAtLeast(version, [5, 1, 3])
     ? { sentence, advice: null, canDisarm: true, disarm: { by: 'proxmox' } }
     : {

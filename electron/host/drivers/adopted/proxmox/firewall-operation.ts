@@ -48,8 +48,8 @@ async function follow(
       return operations.endTrial(
         operation,
         (await hasFilesOf(fleet, clusterId, meta))
-          ? { state: 'done', result: words.rulesWereKept }
-          : { state: 'cancelled', error: words.rulesWereNotKept },
+          ? { state: 'done', result: words.rulesWereConfirmed }
+          : { state: 'cancelled', error: words.rulesWereNotConfirmed },
       );
     } catch {
       // No node may be reachable at this moment.

@@ -2,17 +2,17 @@
 import { messageOf } from '../../../../../agent/result.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { words } from '../../../../words/index.ts';
-import { type Ground, type GroundNode, survey } from '../survey.ts';
+import { type Survey, type SurveyedNode, surveyCluster } from '../survey.ts';
 import { confirmTrial, onAll } from '../trial/trial-end.ts';
 import type { TrialState } from '../../../inspect/trial-state.ts';
 
 /** Nodes to which the app logs in at the same time. */
 const AT_ONCE = 8;
 /** A node may wait for its ring, and then for pve-firewall, in milliseconds. */
-const BACK_MS = 90_000;
+const ROLLBACK_WAIT_MS = 90_000;
 
 /** An open connection goes on working under rules that let nobody in again (conntrack). So only a new one proves anything. */
-export async function logInAnew(nodes: readonly GroundNode[]): Promise<void> {
+export async function logInAnew(nodes: readonly SurveyedNode[]): Promise<void> {
   for (let from = 0; from < nodes.length; from += AT_ONCE) {
     const tried = await Promise.all(
       nodes.slice(from, from + AT_ONCE).map(async ({ link, name }) => ({ name, why: await link.whyNoNewLogin() })),
@@ -31,10 +31,10 @@ export async function logInAnew(nodes: readonly GroundNode[]): Promise<void> {
 }
 
 /** Has every node go back now. Resolves to what the nodes report. */
-export async function rollBackFirewall(id: string, reason: string, nodes: readonly GroundNode[]): Promise<string> {
+export async function rollBackFirewall(id: string, reason: string, nodes: readonly SurveyedNode[]): Promise<string> {
   const byReport = new Map<string, string[]>();
   const failures: string[] = [];
-  const results = await Promise.allSettled(nodes.map(({ host }) => host.revert(id, reason, BACK_MS)));
+  const results = await Promise.allSettled(nodes.map(({ host }) => host.rollBack(id, reason, ROLLBACK_WAIT_MS)));
   for (const [index, { link, name }] of nodes.entries()) {
     const result = results[index];
     if (result?.status !== 'fulfilled') {
@@ -54,23 +54,23 @@ export async function rollBackFirewall(id: string, reason: string, nodes: readon
 async function openTrial(
   fleet: Fleet,
   clusterId: string,
-): Promise<{ ground: Ground; trial: TrialState; nodes: GroundNode[] }> {
-  const ground = await survey(fleet, clusterId);
-  const trials = ground.nodes.flatMap(({ facts }) => facts.trial ?? []);
+): Promise<{ survey: Survey; trial: TrialState; nodes: SurveyedNode[] }> {
+  const survey = await surveyCluster(fleet, clusterId);
+  const trials = survey.nodes.flatMap(({ facts }) => facts.trial ?? []);
   const trial = trials.find(({ decided, meta }) => decided === 'open' && meta.firewall !== undefined);
   if (trial === undefined) throw new Error(words.noRulesOnTrial);
-  return { ground, trial, nodes: ground.nodes.filter(({ facts }) => facts.trial?.meta.id === trial.meta.id) };
+  return { survey, trial, nodes: survey.nodes.filter(({ facts }) => facts.trial?.meta.id === trial.meta.id) };
 }
 
 /** Keeps the rules, if every node of the trial still has them and lets this computer in anew. */
-export async function keepFirewall(fleet: Fleet, clusterId: string): Promise<string> {
-  const { ground, trial, nodes } = await openTrial(fleet, clusterId);
+export async function confirmFirewallTrial(fleet: Fleet, clusterId: string): Promise<string> {
+  const { survey, trial, nodes } = await openTrial(fleet, clusterId);
   const { meta, phase } = trial;
   if (phase === 'effect') throw new Error(words.notYetEverywhere);
   const silent = meta.nodes.filter((id) => !nodes.some(({ nodeId }) => nodeId === id));
   const nameOf = (id: number): string =>
-    ground.view.members.find(({ nodeId }) => nodeId === id)?.name ?? words.node(id);
-  if (silent.length > 0) throw new Error(words.wouldGoBackAlone(silent.map(nameOf)));
+    survey.view.members.find(({ nodeId }) => nodeId === id)?.name ?? words.node(id);
+  if (silent.length > 0) throw new Error(words.wouldRollBackAlone(silent.map(nameOf)));
   await logInAnew(nodes);
   await onAll(nodes, ({ host }) => host.seeFirewallFiles(meta.id));
   await confirmTrial(meta.id, nodes);

@@ -15,12 +15,12 @@ import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
 import { hostOption, readLoading } from './firewall-rules.ts';
 import { logInAnew, rollBackFirewall } from './firewall-trial-end.ts';
-import { absentOf, type Ground, type GroundNode, survey, whyNotChanged } from '../survey.ts';
+import { absentOf, type Survey, type SurveyedNode, surveyCluster, whyNotChanged } from '../survey.ts';
 import { patienceS } from '../trial/patience.ts';
 import { onAll } from '../trial/trial-end.ts';
 import { TrialOver } from '../trial/trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
-import { until, WentBack } from '../wait.ts';
+import { until, RolledBack } from '../wait.ts';
 import type { Watch } from '../watch.ts';
 
 /** pve-firewall loads the files every 10 s, and needs some seconds more for many guests. Milliseconds. */
@@ -50,10 +50,10 @@ export async function tryFirewall(
   change: FirewallChange,
   watch: Watch,
 ): Promise<TrialMeta> {
-  const ground = await survey(fleet, clusterId);
-  const nodes = ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true).sort((a, b) => a.nodeId - b.nodeId);
+  const survey = await surveyCluster(fleet, clusterId);
+  const nodes = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true).sort((a, b) => a.nodeId - b.nodeId);
   const [first] = nodes;
-  const why = whyNotChanged(ground);
+  const why = whyNotChanged(survey);
   if (why !== null || first === undefined) throw new Error(why ?? words.noQuorumForTree);
   if (nodes.some(({ facts }) => facts.trial?.decided === 'open')) throw new Error(words.anotherTrialIsOpen);
   const procedure = new Procedure(
@@ -68,10 +68,10 @@ export async function tryFirewall(
   );
   let armed: { readonly meta: TrialMeta; readonly edits: readonly Edit[] } | null = null;
   try {
-    const { edits, skipped } = await procedure.step('check', (say) => check(ground, nodes, first, change, say));
+    const { edits, skipped } = await procedure.step('check', (say) => check(survey, nodes, first, change, say));
     const files = edits.map(({ path, before, after }) => ({ path, before: digestOf(before), after: digestOf(after) }));
-    const meta = metaOf(ground, nodes, files, { author: watch.author, confirmWithinMs: change.confirmWithinMs });
-    await procedure.step('arm', () => arm(ground, nodes, meta, edits));
+    const meta = metaOf(survey, nodes, files, { author: watch.author, confirmWithinMs: change.confirmWithinMs });
+    await procedure.step('arm', () => arm(survey, nodes, meta, edits));
     armed = { meta, edits };
     await procedure.step('install', async () => {
       await onAll(nodes, ({ host }) => host.markInstalled(meta.id));
@@ -90,7 +90,7 @@ export async function tryFirewall(
     procedure.end();
     if (armed === null) throw error;
     const { meta, edits } = armed;
-    const back = await procedure.undo({ id: 'back', title: words.returnToOldRules, command: null }, async () => {
+    const back = await procedure.rollBack({ id: 'back', title: words.returnToOldRules, command: null }, async () => {
       const said = await rollBackFirewall(meta.id, fullSentence(error), nodes);
       // A node may have gone back just before the files were written. Where they are old already, this changes nothing.
       await Promise.allSettled(edits.map(({ path, before, after }) => replace(first, path, after, before)));
@@ -102,12 +102,12 @@ export async function tryFirewall(
   }
 }
 
-function filesOf({ name, link: { ssh } }: GroundNode): ProxmoxNode {
+function filesOf({ name, link: { ssh } }: SurveyedNode): ProxmoxNode {
   if (ssh === null) throw new Error(words.notConnected(name));
   return { name, ssh };
 }
 
-async function contentsOf(node: GroundNode, path: string): Promise<Buffer | null> {
+async function contentsOf(node: SurveyedNode, path: string): Promise<Buffer | null> {
   try {
     return Buffer.from(await readFile(filesOf(node), path), 'base64');
   } catch (error) {
@@ -116,7 +116,7 @@ async function contentsOf(node: GroundNode, path: string): Promise<Buffer | null
   }
 }
 
-async function replace(node: GroundNode, path: string, old: Buffer | null, next: Buffer | null): Promise<void> {
+async function replace(node: SurveyedNode, path: string, old: Buffer | null, next: Buffer | null): Promise<void> {
   const outcome = await (next === null
     ? removeFile(filesOf(node), path, digestOf(old))
     : writeFile(filesOf(node), path, next.toString('base64'), digestOf(old)));
@@ -126,9 +126,9 @@ async function replace(node: GroundNode, path: string, old: Buffer | null, next:
 
 /** Refuses what cannot be tried. `skipped` has the lines that pve-firewall skips already. */
 async function check(
-  { present, status }: Ground,
-  nodes: readonly GroundNode[],
-  first: GroundNode,
+  { present, status }: Survey,
+  nodes: readonly SurveyedNode[],
+  first: SurveyedNode,
   { files }: FirewallChange,
   say: Say,
 ): Promise<{ edits: Edit[]; skipped: Set<string> }> {
@@ -171,13 +171,13 @@ async function check(
 }
 
 function metaOf(
-  { status: { configVersion } }: Ground,
-  nodes: readonly GroundNode[],
+  { status: { configVersion } }: Survey,
+  nodes: readonly SurveyedNode[],
   firewall: Files,
-  order: Pick<TrialMeta, 'author' | 'confirmWithinMs'>,
+  request: Pick<TrialMeta, 'author' | 'confirmWithinMs'>,
 ): TrialMeta {
   return {
-    ...order,
+    ...request,
     id: randomUUID(),
     leader: hostname(),
     startedMs: Date.now(),
@@ -193,8 +193,8 @@ function metaOf(
 
 /** When a node cannot be armed, the others are let go. */
 async function arm(
-  { present }: Ground,
-  nodes: readonly GroundNode[],
+  { present }: Survey,
+  nodes: readonly SurveyedNode[],
   meta: TrialMeta,
   edits: readonly Edit[],
 ): Promise<void> {
@@ -212,18 +212,18 @@ async function arm(
     await onAll(nodes, ({ host, nodeId }) => {
       const undo = edits.flatMap((edit, number): [string, string | Buffer][] => [
         [`before.${number}`, edit.before ?? ''],
-        [`undo.${number}`, undoScript(edit, `${nodeId}-${meta.id}`)],
+        [`undo.${number}`, rollbackScript(edit, `${nodeId}-${meta.id}`)],
       ]);
       const files = { ...Object.fromEntries(undo), files: list.join(''), peers: peers.join('') };
       return host.armForFirewall(meta, files, { patienceS: patienceS(present, present), withinS: EFFECT_S });
     });
   } catch (error) {
-    await Promise.allSettled(nodes.map(({ host }) => host.revert(meta.id, words.notEveryNodeTookPart, 5_000)));
+    await Promise.allSettled(nodes.map(({ host }) => host.rollBack(meta.id, words.notEveryNodeTookPart, 5_000)));
     throw error;
   }
 }
 
-function undoScript({ path, before, after }: Edit, unique: string): string {
+function rollbackScript({ path, before, after }: Edit, unique: string): string {
   const [digest, seen] = [digestOf(before), digestOf(after)];
   return fileScript(
     digest === null ? { kind: 'remove', path, seen: seen ?? '' } : { kind: 'write', path, seen, digest },
@@ -233,16 +233,16 @@ function undoScript({ path, before, after }: Edit, unique: string): string {
 
 /** Null once the node has the new files, and its pve-firewall has loaded them. */
 async function notLoaded(
-  { host, name }: GroundNode,
+  { host, name }: SurveyedNode,
   id: string,
   files: Files,
   skippedBefore: ReadonlySet<string>,
 ): Promise<string | null> {
   await host.seeFirewallFiles(id).catch((error: unknown) => {
-    throw error instanceof TrialOver ? new WentBack(error.message) : error;
+    throw error instanceof TrialOver ? new RolledBack(error.message) : error;
   });
   const { state, skipped } = readLoading(await host.shell(STATUS, STATUS_MS));
   const line = skipped.find(({ path, what }) => !skippedBefore.has(what) && files.some((one) => one.path === path));
-  if (line !== undefined) throw new WentBack(words.pveFirewallSkips(line.path, line.line, line.reason));
+  if (line !== undefined) throw new RolledBack(words.pveFirewallSkips(line.path, line.line, line.reason));
   return state === 'loaded' ? null : words.rulesAreNotLoaded(name);
 }

@@ -3,7 +3,7 @@
  * with 0 (vm_start, vm_shutdown and migrate_vm in src/PVE/API2/Qemu.pm of qemu-server). Pure.
  */
 import { z } from 'zod';
-import type { ProxmoxOrder } from './guests.ts';
+import type { ProxmoxRequest } from './guests.ts';
 import { failed, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progress } from '../until-seen.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { GuestView } from '../../../api.ts';
@@ -16,39 +16,39 @@ import { words } from '../../../../words/index.ts';
 const REPORTED_MS = 60_000;
 
 /** Why the order would not be carried out, or not last; null when nothing speaks against it. */
-export function whyRefused({ ha }: ProxmoxState, vmid: number, order: ProxmoxOrder): string | null {
+export function whyRefused({ ha }: ProxmoxState, vmid: number, request: ProxmoxRequest): string | null {
   const service = serviceOfGuest(ha, vmid);
   if (service === undefined) return null;
   if (service.state === 'error') return words.haGaveUp(service.sid);
   // A start would wait, and surprise whoever resumes HA. The manager forgets the other requests.
-  if (ha.isDisarmed) return words.haIsPaused;
-  return order.kind === 'move' ? whyNotMigrated(ha, service, order.target) : null;
+  if (ha.isDisarmed) return words.haInMaintenanceMode;
+  return request.kind === 'move' ? whyNotMigrated(ha, service, request.target) : null;
 }
 
 const isAtWork = ({ state }: GuestView): boolean => state === 'running' || state === 'paused';
 
 /** `before`: the guest when the order was given. Give the returned function each later state, in order. */
-export function progressOf(before: GuestView, order: ProxmoxOrder): (state: ProxmoxState) => Progress {
+export function progressOf(before: GuestView, request: ProxmoxRequest): (state: ProxmoxState) => Progress {
   let hasMigrated = false;
   return ({ guests, ha }) => {
     const guest = guests.find(({ vmid }) => vmid === before.vmid);
     if (guest === undefined) return failed(words.guestGone(before.vmid));
     const service = serviceOfGuest(ha, guest.vmid);
     hasMigrated ||= service !== undefined && isMigrating(service);
-    const ofHa = service === undefined ? null : haProgress(service, order, hasMigrated);
-    if (ofHa !== null) return ofHa.kind === 'queued' && ha.isDisarmed ? failed(words.haIsPaused) : ofHa;
+    const ofHa = service === undefined ? null : haProgress(service, request, hasMigrated);
+    if (ofHa !== null) return ofHa.kind === 'queued' && ha.isDisarmed ? failed(words.haInMaintenanceMode) : ofHa;
     const mustRun = service === undefined ? isAtWork(before) : service.wanted === 'started';
     const isShown =
-      order.kind === 'move'
-        ? guest.node === order.target && isAtWork(guest) === mustRun
-        : guest.state === (order.kind === 'start' ? 'running' : 'off');
+      request.kind === 'move'
+        ? guest.node === request.target && isAtWork(guest) === mustRun
+        : guest.state === (request.kind === 'start' ? 'running' : 'off');
     if (isShown && guest.state !== 'unknown') return SEEN;
     return working(guest.detail ?? words.proxmoxShows(guest.state, guest.node), REPORTED_MS);
   };
 }
 
 /** Null when HA has done its part. */
-function haProgress(service: Service, order: ProxmoxOrder, hasMigrated: boolean): Progress | null {
+function haProgress(service: Service, request: ProxmoxRequest, hasMigrated: boolean): Progress | null {
   const { sid, state, verbose } = service;
   const node = service.node ?? '';
   if (state === 'error') return failed(words.haGaveUp(sid));
@@ -59,9 +59,9 @@ function haProgress(service: Service, order: ProxmoxOrder, hasMigrated: boolean)
   const starts = working(words.haStartsOn(node), START_STOP_MS);
   const stops = working(words.haStopsOn(node), START_STOP_MS);
   const waits = queued(words.haQueued);
-  if (order.kind === 'start') return isStarting ? starts : verbose === 'started' ? null : waits;
-  if (order.kind !== 'move') return state === 'request_stop' ? stops : state === 'stopped' ? null : waits;
-  if (node !== order.target) return hasMigrated ? failed(words.haLeftItOn(node)) : waits;
+  if (request.kind === 'start') return isStarting ? starts : verbose === 'started' ? null : waits;
+  if (request.kind !== 'move') return state === 'request_stop' ? stops : state === 'stopped' ? null : waits;
+  if (node !== request.target) return hasMigrated ? failed(words.haLeftItOn(node)) : waits;
   return isStarting ? starts : null;
 }
 

@@ -93,19 +93,19 @@ export async function guestsOnProxmox(fleet: Fleet, clusterId: string): Promise<
   return (await askMembers(membersOf(fleet, clusterId), LIST_GUESTS, read)).sort((a, b) => a.vmid - b.vmid);
 }
 
-export type ProxmoxOrder =
+export type ProxmoxRequest =
   | { readonly kind: 'start' | 'shut-down' | 'stop' }
   | { readonly kind: 'move'; readonly target: string };
 
 /** qm(1) and pct(1). */
 export function proxmoxCommand(
   { kind, state, vmid }: Pick<GuestView, 'kind' | 'state' | 'vmid'>,
-  order: ProxmoxOrder,
+  request: ProxmoxRequest,
 ): string {
   const tool = kind === 'vm' ? 'qm' : 'pct';
-  if (order.kind !== 'move') return `${tool} ${order.kind === 'shut-down' ? 'shutdown' : order.kind} ${vmid}`;
+  if (request.kind !== 'move') return `${tool} ${request.kind === 'shut-down' ? 'shutdown' : request.kind} ${vmid}`;
   const running = kind === 'vm' ? ' --online --with-local-disks' : ' --restart';
-  return `${tool} migrate ${vmid} ${quote(order.target)}${state === 'running' || state === 'paused' ? running : ''}`;
+  return `${tool} migrate ${vmid} ${quote(request.target)}${state === 'running' || state === 'paused' ? running : ''}`;
 }
 
 const KEPT_LINES = 40;

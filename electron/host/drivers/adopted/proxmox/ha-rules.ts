@@ -118,7 +118,7 @@ export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string
     if (rival !== undefined) return words.haKeepsApart(name, rival.sid, target);
   }
   const state = ha.nodes.find(({ name }) => name === target)?.state ?? 'online';
-  if (state === 'standby') return words.haTargetInMaintenance(target);
+  if (state === 'standby') return words.haTargetInStandby(target);
   return state === 'offline' || state === 'unclean' ? words.haTargetOffline(target) : null;
 }
 
@@ -136,7 +136,7 @@ export function whyNotMigrated(ha: RuledHa, service: Service, target: string): s
     const best = online.filter(({ priority }) => priority === online[0]?.priority).map(({ name }) => name);
     const free = best.filter((node) => whyBarred(ha, service, node) === null);
     if (free.length > 0 && !best.includes(target))
-      return words.haMovesBack(words.haRuleName(rule.id, rule.isGroup), free);
+      return words.haMigratesBack(words.haRuleName(rule.id, rule.isGroup), free);
   }
   return null;
 }

@@ -6,7 +6,7 @@ import type { LinkAddress } from '../../../../../agent/changes/join/new-node.ts'
 import { words } from '../../../../words/index.ts';
 import type { Check } from '../../../api.ts';
 import type { Watch } from '../watch.ts';
-import type { Ground, GroundNode } from '../survey.ts';
+import type { Survey, SurveyedNode } from '../survey.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { until, firstMissing, notSeen } from '../wait.ts';
 import { messageOf } from '../../../../../agent/result.ts';
@@ -19,14 +19,14 @@ const LISTED_MS = 45_000;
 /** ssh(1) must neither add a member's other keys to known_hosts (UpdateHostKeys) nor leave a master process behind. */
 const SSH = 'ssh -o BatchMode=yes -o ConnectTimeout=5 -o UpdateHostKeys=no -o ControlMaster=no -o ControlPath=none';
 
-const memberOf = ({ nodes }: Pick<Ground, 'nodes'>): string => nodes[0]?.link.entry.address ?? '';
+const memberOf = ({ nodes }: Pick<Survey, 'nodes'>): string => nodes[0]?.link.entry.address ?? '';
 
 /**
  * Checks whether root can log in at a member. Otherwise pvecm would ask for a password, and nobody is at its terminal. The
  * member's host key may be unknown here: the join adds it, and not this check.
  */
-export async function loginCheck(ground: Pick<Ground, 'nodes'>, host: TrialHost): Promise<Check> {
-  const member = memberOf(ground);
+export async function loginCheck(survey: Pick<Survey, 'nodes'>, host: TrialHost): Promise<Check> {
+  const member = memberOf(survey);
   return loginResult(await host.shell(loginScript(member), 30_000), host.name, member);
 }
 
@@ -57,7 +57,7 @@ export function loginResult(said: string, name: string, member: string): Check {
 }
 
 export interface ProxmoxAddition {
-  readonly ground: Ground;
+  readonly survey: Survey;
   readonly name: string;
   /** Given explicitly, because pvecm would take the lowest free number, which may have been that of a removed node. */
   readonly nodeId: number;
@@ -68,15 +68,15 @@ export interface ProxmoxAddition {
 
 /** pvecm(1): run on the new node. Since Proxmox VE 6 a link is `--link0`, before it was `-ring0_addr`. */
 export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, watch: Watch): Promise<void> {
-  const { ground, name, nodeId, addresses, version } = addition;
-  const member = memberOf(ground);
+  const { survey, name, nodeId, addresses, version } = addition;
+  const member = memberOf(survey);
   const old = Number.parseInt(version ?? '6', 10) < 6;
   const links = addresses.map(({ link, address }) =>
     old ? `-ring${link}_addr ${quote(address)}` : `--link${link} ${quote(address)}`,
   );
   const command = ['pvecm add', quote(member), `--nodeid ${nodeId}`, ...links, '--use_ssh 1'].join(' ');
   const trust = `${SSH} -o StrictHostKeyChecking=accept-new root@${quote(member)} true`;
-  const where = ground.nodes[0]?.name ?? '';
+  const where = survey.nodes[0]?.name ?? '';
   const procedure = new Procedure(
     [
       { id: 'trust', title: words.trustHostKey(name, member), command: `ssh ${quote(`root@${member}`)} true` },
@@ -94,7 +94,7 @@ export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, wa
       if (refusal !== null) throw new Error(words.pvecmRefuses(refusal));
     });
     await procedure.step('verify', async () => {
-      const ring = ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
+      const ring = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
       await until(LISTED_MS, () => notListed(ring, name));
       // pvecm writes the file before the new node starts Corosync, so the file alone shows no join.
       await until(LISTED_MS, async () => (await notSeen(ring, nodeId, name)) ?? notInTree(host)).catch(
@@ -121,7 +121,7 @@ export function refusalOf(said: string): string | null {
   return /^(?:.*\b(?:failed|aborted)!|unable to .*|can't .*|error: .*|TASK ERROR: .*)$/m.exec(said)?.[0] ?? null;
 }
 
-const notListed = (ring: readonly GroundNode[], name: string): Promise<string | null> =>
+const notListed = (ring: readonly SurveyedNode[], name: string): Promise<string | null> =>
   firstMissing(ring, (_node, { treeConf }) =>
     model(parse(treeConf ?? '')).nodelist.some((node) => node.name === name) ? null : words.notListedInTree(name),
   );

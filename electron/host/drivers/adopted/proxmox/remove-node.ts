@@ -9,7 +9,7 @@ import { quote } from '../../../../../agent/shell-word.ts';
 import { words } from '../../../../words/index.ts';
 import type { RemovalPlan } from '../../../api.ts';
 import type { DriverContext } from '../../driver.ts';
-import { absentOf, survey, whyNotChanged, type Ground, type GroundNode } from '../survey.ts';
+import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
 import { until, firstMissing } from '../wait.ts';
 import type { Watch } from '../watch.ts';
 import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
@@ -26,7 +26,7 @@ interface Guest {
 
 /** Why this node cannot be removed now; null when it can. */
 export function whyNotRemoved(
-  { nodes, status, present }: Pick<Ground, 'nodes' | 'status' | 'present'>,
+  { nodes, status, present }: Pick<Survey, 'nodes' | 'status' | 'present'>,
   nodeId: number,
   name: string,
 ): string | null {
@@ -43,7 +43,7 @@ export function whyNotRemoved(
   return device === null ? null : words.qdeviceBeforeRemoval(device.host, name, quote(name));
 }
 
-async function guestsOf({ host }: GroundNode, name: string): Promise<Guest[]> {
+async function guestsOf({ host }: SurveyedNode, name: string): Promise<Guest[]> {
   const script = `cd /etc/pve/nodes/${quote(name)} 2>/dev/null || exit 0
 for one in qemu-server/*.conf lxc/*.conf; do [ ! -e "$one" ] || echo "$one"; done`;
   return readGuests(await host.shell(script, 10_000));
@@ -69,14 +69,14 @@ export function guestsLeft(guests: readonly Guest[], name: string, to: string): 
 }
 
 /** Says what the removal would do. Rejects with why it cannot be done. Changes nothing. */
-export async function planProxmoxRemoval(ground: Ground, nodeId: number, name: string): Promise<RemovalPlan> {
-  const why = whyNotRemoved(ground, nodeId, name);
+export async function planProxmoxRemoval(survey: Survey, nodeId: number, name: string): Promise<RemovalPlan> {
+  const why = whyNotRemoved(survey, nodeId, name);
   if (why !== null) throw new Error(why);
-  const [first] = ground.nodes;
+  const [first] = survey.nodes;
   if (first === undefined) throw new Error(words.noNodeReachable);
   const guests = await guestsOf(first, name);
-  const { totalVotes, expectedVotes, quorum } = ground.status.quorum;
-  const votes = ground.status.members.find((one) => one.nodeId === nodeId)?.votes ?? 0;
+  const { totalVotes, expectedVotes, quorum } = survey.status.quorum;
+  const votes = survey.status.members.find((one) => one.nodeId === nodeId)?.votes ?? 0;
   const expected = expectedVotes - votes;
   const left = guestsLeft(guests, name, first.name);
   return {
@@ -104,10 +104,10 @@ export function whyStillThere(
   return Number(cmap.get('totem.config_version')) === versionOf(treeConf) ? null : words.notLoadedOn(asked);
 }
 
-export async function removeProxmox(ground: Ground, nodeId: number, name: string, watch: Watch): Promise<void> {
-  const why = whyNotRemoved(ground, nodeId, name);
+export async function removeProxmox(survey: Survey, nodeId: number, name: string, watch: Watch): Promise<void> {
+  const why = whyNotRemoved(survey, nodeId, name);
   if (why !== null) throw new Error(why);
-  const [first] = ground.nodes;
+  const [first] = survey.nodes;
   if (first === undefined) throw new Error(words.noNodeReachable);
   const command = `pvecm delnode ${quote(name)}`;
   const procedure = new Procedure(
@@ -124,7 +124,7 @@ export async function removeProxmox(ground: Ground, nodeId: number, name: string
       // pvecm tries to stop Corosync on the node, which fails when the node is off.
       if (said !== '') say(/CS_ERR_NOT_EXIST/.test(said) ? words.wasOffAlready(name) : said);
     });
-    const ring = ground.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
+    const ring = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
     await procedure.step('verify', () =>
       until(GONE_MS, () => firstMissing(ring, (node, facts) => whyStillThere(node.name, facts, name))),
     );
@@ -144,10 +144,10 @@ export async function planRemoval(
   nodeIds: readonly number[],
 ): Promise<RemovalPlan> {
   const [nodeId = 0] = nodeIds;
-  const ground = await survey(fleet, clusterId);
-  const why = whyNotChanged(ground);
+  const survey = await surveyCluster(fleet, clusterId);
+  const why = whyNotChanged(survey);
   if (why !== null) throw new Error(why);
-  const member = ground.view.members.find((one) => one.nodeId === nodeId);
-  if (member === undefined) throw new Error(words.noSuchNode(ground.view.name, nodeId));
-  return planProxmoxRemoval(ground, nodeId, member.name);
+  const member = survey.view.members.find((one) => one.nodeId === nodeId);
+  if (member === undefined) throw new Error(words.noSuchNode(survey.view.name, nodeId));
+  return planProxmoxRemoval(survey, nodeId, member.name);
 }

@@ -15,7 +15,7 @@ export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
   let count = Infinity;
   const ran = new Set<string>();
   return ({ ha }) => {
-    if (ha.isDisarmed) return failed(words.haIsPaused);
+    if (ha.isDisarmed) return failed(words.haInMaintenanceMode);
     for (const one of ha.services) if (one.node === node && one.state !== 'error') ran.add(one.sid);
     if (!ha.nodes.some(({ name, state }) => name === node && state === 'standby')) return queued(words.haQueued);
     // Services that are stopped, or in error, stay on the node: next_state_stopped in src/PVE/HA/Manager.pm.
@@ -28,7 +28,7 @@ export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
     stalls = left.length < count ? 0 : stalls + Number(wasMigrating && !migrates);
     [wasMigrating, count] = [migrates, left.length];
     if (stalls >= MOST_TRIES) return failed(words.stillRunOn(names, node));
-    if (migrates) return working(words.haMovesAway(names, node), MIGRATION_MS);
+    if (migrates) return working(words.haMigratesAway(names, node), MIGRATION_MS);
     const others = ha.nodes.filter(({ name }) => name !== node);
     const isTied = (one: Service): boolean => others.every(({ name }) => whyBarred(ha, one, name) !== null);
     return left.every(isTied)

@@ -5,30 +5,30 @@ import type { Fleet } from '../../../fleet/fleet.ts';
 import type { StandbyNode } from '../../driver.ts';
 import { silentNodes } from '../members.ts';
 import { ABSENT, requestOnAnyNode, type Look } from '../standby.ts';
-import type { Ground } from '../survey.ts';
+import type { Survey } from '../survey.ts';
 import { proxmoxState } from './ha.ts';
 import { proxmoxBegins, proxmoxEnds } from './standby-progress.ts';
 
 export async function requestProxmoxStandby(
   fleet: Fleet,
-  ground: Ground,
+  survey: Survey,
   node: StandbyNode,
   begins: boolean,
 ): Promise<Look> {
   const { name } = node;
-  const { ha } = await proxmoxState(fleet, ground.view.id, false);
+  const { ha } = await proxmoxState(fleet, survey.view.id, false);
   const hasServices = ha.services.length > 0;
   // The manager ignores the request in both cases, and ha-manager ends with 0: update_crm_commands in Manager.pm.
-  if (begins && ha.isDisarmed && hasServices) throw new Error(words.haIsPaused);
-  if (begins && ground.view.members.some((one) => one.name === name && one.state === 'absent')) return null;
-  if (begins && hasServices && silentNodes(ground.view).has(name)) throw new Error(words.haSilentOn(name));
+  if (begins && ha.isDisarmed && hasServices) throw new Error(words.haInMaintenanceMode);
+  if (begins && survey.view.members.some((one) => one.name === name && one.state === 'absent')) return null;
+  if (begins && hasServices && silentNodes(survey.view).has(name)) throw new Error(words.haSilentOn(name));
   const script = `command -v ha-manager >/dev/null || { echo ${ABSENT}; exit 0; }
 limited 30 ha-manager crm-command node-maintenance ${begins ? 'enable' : 'disable'} ${quote(name)} 2>&1`;
   // Without services there is nothing to move, and no manager may be awake to read the request.
-  if ((await requestOnAnyNode(ground, node, script)) === null || !hasServices) return null;
+  if ((await requestOnAnyNode(survey, node, script)) === null || !hasServices) return null;
   const progress = proxmoxBegins(name);
   return async () => {
-    const state = await proxmoxState(fleet, ground.view.id, begins);
+    const state = await proxmoxState(fleet, survey.view.id, begins);
     return begins ? progress(state) : proxmoxEnds(state, name);
   };
 }

@@ -29,7 +29,7 @@ export const isRolledBack = (nodes: readonly SeenNode[], { before }: TrialTexts)
   nodes.every(({ facts }) => has(facts, before) && facts?.quorum?.quorate === true);
 
 /** Sentences, one for each thing that is to be said. */
-export function whereabouts(nodes: readonly SeenNode[], { before, after }: TrialTexts): string {
+export function fileState(nodes: readonly SeenNode[], { before, after }: TrialTexts): string {
   const of = (which: (facts: AdoptedFacts | null) => boolean): string[] =>
     nodes.filter(({ facts }) => which(facts)).map(({ name }) => name);
   const back = of((facts) => has(facts, before));

@@ -1,8 +1,8 @@
 /** The end of a trial on an adopted cluster: the file stays, or every node goes back. */
 import type { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
-import type { Ground, GroundNode } from '../survey.ts';
-import { type TrialTexts, whereabouts, isRolledBack } from './file-state.ts';
+import type { Survey, SurveyedNode } from '../survey.ts';
+import { type TrialTexts, fileState, isRolledBack } from './file-state.ts';
 import type { RollbackTimerSettings } from './rollback-timer.ts';
 import { TrialOver } from './trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
@@ -10,23 +10,23 @@ import { words } from '../../../../words/index.ts';
 
 export interface RunningTrial {
   readonly meta: TrialMeta;
-  readonly nodes: readonly GroundNode[];
+  readonly nodes: readonly SurveyedNode[];
   readonly settings: ReadonlyMap<number, RollbackTimerSettings>;
   /** The file on each node before the trial, by node id. */
   readonly before: ReadonlyMap<number, string>;
   readonly after: string;
-  readonly ground: Ground;
+  readonly survey: Survey;
   readonly quorumComesLater: boolean;
 }
 
 /** A node may wait for a ring, restart Corosync, and wait for another one, in milliseconds. */
-const BACK_MS = 90_000;
+const ROLLBACK_WAIT_MS = 90_000;
 
 /**
  * The file stays, on every node. Each is asked first whether it can be reached: one that is not told would go back
  * alone. Rejects with who was not told.
  */
-export async function confirmTrial(id: string, nodes: readonly Pick<GroundNode, 'host' | 'name'>[]): Promise<void> {
+export async function confirmTrial(id: string, nodes: readonly Pick<SurveyedNode, 'host' | 'name'>[]): Promise<void> {
   await onAll(nodes, ({ host }) => host.extend(id, 60, 'confirm'));
   await onAll(nodes, ({ host }) => host.seeRingWhole(id));
   const results = await Promise.allSettled(nodes.map(({ host }) => retried(3, () => host.confirm(id))));
@@ -36,36 +36,38 @@ export async function confirmTrial(id: string, nodes: readonly Pick<GroundNode, 
   }
 }
 
-type Told = Pick<GroundNode, 'host' | 'name' | 'link'>;
+type Told = Pick<SurveyedNode, 'host' | 'name' | 'link'>;
 
 /** Every node goes back now. Resolves to what each of them did, and to what they have afterwards. */
-export async function revertTrial(
+export async function rollBackTrial(
   id: string,
   reason: string,
   nodes: readonly Told[],
   texts: TrialTexts,
 ): Promise<{ readonly did: readonly string[]; readonly now: string; readonly isBack: boolean }> {
   const did = await Promise.all(
-    nodes.map(({ host, name }) => host.revert(id, reason, BACK_MS).then((words) => `${name}: ${words}`, messageOf)),
+    nodes.map(({ host, name }) =>
+      host.rollBack(id, reason, ROLLBACK_WAIT_MS).then((words) => `${name}: ${words}`, messageOf),
+    ),
   );
   const seen = await Promise.all(
     nodes.map(async ({ name, link }) => ({ name, facts: await link.inspect().catch(() => null) })),
   );
   const known = nodes.filter(({ name }) => seen.some((one) => one.name === name && one.facts !== null));
   await Promise.allSettled(known.map(({ host }) => host.release(id)));
-  return { did, now: whereabouts(seen, texts), isBack: isRolledBack(seen, texts) };
+  return { did, now: fileState(seen, texts), isBack: isRolledBack(seen, texts) };
 }
 
 /** Has every node go back, as a step of the way back. Resolves to what they have afterwards. */
 export async function takeBack(
-  { meta, nodes, ground, after }: RunningTrial,
+  { meta, nodes, survey, after }: RunningTrial,
   reason: string,
   procedure: Procedure,
 ): Promise<string> {
   procedure.end();
   const planned = { id: 'back', title: words.returnToOldFile, command: null };
-  return procedure.undo(planned, async (say) => {
-    const { did, now } = await revertTrial(meta.id, reason, nodes, { before: ground.present, after });
+  return procedure.rollBack(planned, async (say) => {
+    const { did, now } = await rollBackTrial(meta.id, reason, nodes, { before: survey.present, after });
     for (const line of did) say(line);
     return now;
   });

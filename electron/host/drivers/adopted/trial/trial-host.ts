@@ -13,7 +13,7 @@ import { firewallSettingsFile, settingsFile, ROLLBACK_TIMER } from './rollback-t
 import type { RollbackTimerSettings } from './rollback-timer.ts';
 import { words } from '../../../../words/index.ts';
 
-export interface ArmOrder {
+export interface ArmRequest {
   readonly meta: TrialMeta;
   readonly settings: RollbackTimerSettings;
   /** SHA-256 of the file that lies there now: another one is refused. */
@@ -37,9 +37,9 @@ const DISARM_MS = 110_000;
 const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().slice(0, 400);
 
 /** Exit codes of the steps. */
-const EXIT = { otherTrial: 72, wentBack: 78 } as const;
+const EXIT = { otherTrial: 72, rolledBack: 78 } as const;
 
-const NOT_GONE_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has gone back already'; exit ${EXIT.wentBack}; }`;
+const NOT_ROLLED_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has gone back already'; exit ${EXIT.rolledBack}; }`;
 
 /** The node has gone back already, or another trial has begun there: trying again does not help. */
 export class TrialOver extends Error {
@@ -61,7 +61,7 @@ export class TrialHost {
    * Checks that the node would take the file, and starts its rollback timer. Resolves to what Corosync itself says of the
    * file. Rejects with why not; nothing is left there then.
    */
-  async arm({ meta, settings, before, afterText, backText, withinS }: ArmOrder): Promise<string> {
+  async arm({ meta, settings, before, afterText, backText, withinS }: ArmRequest): Promise<string> {
     const conf = settings.proxmox ? TREE_CONF : LOCAL_CONF;
     const files = {
       settings: settingsFile(settings),
@@ -157,12 +157,12 @@ durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
 
   /** From now on going back means to restore the firewall files. */
   async markInstalled(id: string): Promise<void> {
-    await this.#step(id, `${NOT_GONE_BACK}\ntouch ${dir}/installed; durable ${dir}`, STEP_MS);
+    await this.#step(id, `${NOT_ROLLED_BACK}\ntouch ${dir}/installed; durable ${dir}`, STEP_MS);
   }
 
   /** Rejects unless /etc/pve has the firewall files of the trial here. Notes when they were written. */
   async seeFirewallFiles(id: string): Promise<void> {
-    const script = `${FIREWALL_SHELL}${NOT_GONE_BACK}
+    const script = `${FIREWALL_SHELL}${NOT_ROLLED_BACK}
 while read -r _ _ new path; do
   [ "$(state_of "$path")" = "$new" ] || { echo "$path is not the file on trial"; exit 75; }
 done < ${dir}/files
@@ -200,14 +200,14 @@ durable ${dir}/mtime.*`;
 
   /** Puts the deadline off, to so many seconds from now. */
   async extend(id: string, withinS: number, phase: 'effect' | 'confirm'): Promise<void> {
-    const script = `${NOT_GONE_BACK}
+    const script = `${NOT_ROLLED_BACK}
 echo $(( $(now) + ${Math.ceil(withinS)} )) > ${dir}/deadline.new && mv ${dir}/deadline.new ${dir}/deadline && echo ${phase} > ${dir}/phase`;
     await this.#step(id, script, STEP_MS);
   }
 
   /** Rejects while the ring lacks what it had before the trial. The rollback timer is patient with that, and a confirmation would end it. */
   async seeRingWhole(id: string): Promise<void> {
-    const script = `${NOT_GONE_BACK}
+    const script = `${NOT_ROLLED_BACK}
 for _ in 1 2 3; do
   lacks=$(ring_lacks "$(cat ${dir}/ring)" "$(ring)")
   [ -n "$lacks" ] || exit 0
@@ -226,13 +226,13 @@ echo "$lacks"; exit 77`;
   async confirm(id: string): Promise<void> {
     await this.#step(
       id,
-      `decide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has gone back already'; exit ${EXIT.wentBack}; }`,
+      `decide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has gone back already'; exit ${EXIT.rolledBack}; }`,
       STEP_MS,
     );
   }
 
   /** The rollback timer takes the file back now, for this reason. Resolves to what it did. */
-  async revert(id: string, reason: string, withinMs: number): Promise<string> {
+  async rollBack(id: string, reason: string, withinMs: number): Promise<string> {
     const seconds = Math.ceil(withinMs / 1000);
     const script = `echo ${quote(oneLine(reason))} > ${dir}/revert.new && mv ${dir}/revert.new ${dir}/revert
 end=$(( $(now) + ${seconds} ))
@@ -272,7 +272,7 @@ rollback_timer_runs || leave_no_trace`;
     const { code, text } = await this.#run(script, withinMs, stdin);
     if (code === 0) return text;
     const reason = `${this.name}: ${text === '' ? words.stepFailed(code) : text}`;
-    throw code === EXIT.otherTrial || code === EXIT.wentBack ? new TrialOver(reason) : new Error(reason);
+    throw code === EXIT.otherTrial || code === EXIT.rolledBack ? new TrialOver(reason) : new Error(reason);
   }
 
   async #run(script: string, withinMs: number, stdin = ''): Promise<{ code: number; text: string }> {

@@ -10,12 +10,12 @@ import { setConfigVersion } from '../../../../../agent/conf/index.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
-import { digestOf, type Ground, type GroundNode } from '../survey.ts';
+import { digestOf, type Survey, type SurveyedNode } from '../survey.ts';
 import { onNodeWithHa } from '../fencing.ts';
 import { patienceS } from './patience.ts';
 import { onAll, type RunningTrial, takeBack } from './trial-end.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
-import { firstMissing, until, WentBack } from '../wait.ts';
+import { firstMissing, until, RolledBack } from '../wait.ts';
 import type { Disarmed, Method, RollbackTimerSettings } from './rollback-timer.ts';
 import { words } from '../../../../words/index.ts';
 
@@ -28,7 +28,7 @@ const PMXCFS_MS = 15_000;
 /** Until every node of Proxmox VE has released its watchdog, in seconds. */
 const DISARM_S = 110;
 
-export interface TrialOrder {
+export interface TrialRequest {
   readonly plan: ApplyPlan;
   readonly author: string;
   readonly leader: string;
@@ -46,7 +46,7 @@ export interface TrialOrder {
 
 /** The steps of a trial, for the procedure's list. */
 export function trialSteps(
-  { manager }: Pick<Ground, 'manager'>,
+  { manager }: Pick<Survey, 'manager'>,
   { method }: ApplyPlan,
   disarm: Disarmed | null = null,
 ) {
@@ -82,15 +82,15 @@ const DISARM_STEP = {
 } as const;
 
 /** Arms every node. When one cannot, those that are armed are let go and nothing is changed. */
-export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Promise<RunningTrial> {
-  const { plan, confirmWithinMs, without = [], quorumComesLater = false, disarm = null } = order;
-  const proxmox = ground.manager === 'proxmox';
+export async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promise<RunningTrial> {
+  const { plan, confirmWithinMs, without = [], quorumComesLater = false, disarm = null } = request;
+  const proxmox = survey.manager === 'proxmox';
   // A node that is not in the ring keeps its old file, as the plan says.
-  const nodes = ground.nodes.filter(({ nodeId, facts }) => !without.includes(nodeId) && facts.running.corosync);
+  const nodes = survey.nodes.filter(({ nodeId, facts }) => !without.includes(nodeId) && facts.running.corosync);
   const meta: TrialMeta = {
     id: randomUUID(),
-    author: order.author,
-    leader: order.leader,
+    author: request.author,
+    leader: request.leader,
     startedMs: Date.now(),
     fromVersion: plan.fromVersion,
     version: plan.version,
@@ -105,7 +105,7 @@ export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Pro
     INSTALL_S +
     EFFECT_S[plan.method] * (plan.method === 'rolling-restart' ? nodes.length : 1);
   // pmxcfs takes a higher config_version only (measured): what it goes back to is the old file under a new number.
-  const backText = proxmox ? setConfigVersion(ground.present, plan.version + 1) : null;
+  const backText = proxmox ? setConfigVersion(survey.present, plan.version + 1) : null;
   const settings = new Map<number, RollbackTimerSettings>();
   const before = new Map<number, string>();
   for (const [index, { nodeId, facts }] of nodes.entries()) {
@@ -119,13 +119,13 @@ export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Pro
       backVersion: versionOf(backText ?? own) ?? 0,
       // The first one waits until the others have loaded the old file too.
       staggerS: plan.method === 'rolling-restart' ? 3 + index * 12 : 0,
-      patienceS: patienceS(ground.present, plan.text),
+      patienceS: patienceS(survey.present, plan.text),
       quorumComesLater,
       // A node without Pacemaker could never arm it again.
       disarmed: proxmox || facts.running.pacemaker ? disarm : null,
     });
   }
-  const trial: RunningTrial = { meta, nodes, settings, before, after: plan.text, ground, quorumComesLater };
+  const trial: RunningTrial = { meta, nodes, settings, before, after: plan.text, survey, quorumComesLater };
   const results = await Promise.allSettled(
     nodes.map(async ({ host, nodeId, name }) => {
       const own = settingsOf(trial, nodeId);
@@ -136,13 +136,13 @@ export async function armTrial(ground: Ground, order: TrialOrder, say: Say): Pro
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   try {
     if (failed.length === 0) {
-      order.onArmed?.(meta);
+      request.onArmed?.(meta);
       return trial;
     }
   } catch (error) {
     failed.push(messageOf(error));
   }
-  await Promise.allSettled(nodes.map(({ host }) => host.revert(meta.id, words.notEveryNodeTookPart, 5_000)));
+  await Promise.allSettled(nodes.map(({ host }) => host.rollBack(meta.id, words.notEveryNodeTookPart, 5_000)));
   throw new Error(failed.join('; '));
 }
 
@@ -154,8 +154,8 @@ function settingsOf({ settings }: RunningTrial, nodeId: number): RollbackTimerSe
 
 /** Puts the file on every node. */
 export async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
-  const { nodes, before, ground, after } = trial;
-  if (ground.manager !== 'proxmox') {
+  const { nodes, before, survey, after } = trial;
+  if (survey.manager !== 'proxmox') {
     await onAll(nodes, async ({ host, nodeId, name }) => {
       await host.install(settingsOf(trial, nodeId), before.get(nodeId) ?? '', true);
       say(words.isOnDisk(name));
@@ -177,13 +177,13 @@ export async function installTrial(trial: RunningTrial, say: Say): Promise<void>
 
 /** Brings it into effect: by a reload, or by restarts. */
 export async function effectTrial(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
-  const { nodes, meta, ground } = trial;
+  const { nodes, meta, survey } = trial;
   const { id, method } = meta;
   if (method === 'reload') {
     await onAll(nodes, ({ host }) => host.markLoaded(id));
     const [first] = nodes;
-    if (ground.manager !== 'proxmox') await first?.host.reload(id);
-    say(ground.manager === 'proxmox' ? words.loadedByPmxcfs : `${first?.name ?? ''}: corosync-cfgtool -R`);
+    if (survey.manager !== 'proxmox') await first?.host.reload(id);
+    say(survey.manager === 'proxmox' ? words.loadedByPmxcfs : `${first?.name ?? ''}: corosync-cfgtool -R`);
     return;
   }
   if (method === 'whole-restart') {
@@ -223,11 +223,11 @@ export async function holdTrial(trial: RunningTrial, seconds: number): Promise<v
 
 function stillOnTrial({ meta }: RunningTrial, name: string, { trial }: AdoptedFacts): void {
   if (trial?.meta.id === meta.id && trial.decided === 'reverted')
-    throw new WentBack(words.nodeWentBack(name, trial.why));
+    throw new RolledBack(words.nodeRolledBack(name, trial.why));
 }
 
 /** Null, or what a node does not run yet. */
-const notRunning = (trial: RunningTrial, nodes: readonly GroundNode[]): Promise<string | null> =>
+const notRunning = (trial: RunningTrial, nodes: readonly SurveyedNode[]): Promise<string | null> =>
   firstMissing(nodes, ({ name }, facts, status) => {
     stillOnTrial(trial, name, facts);
     const found = readBackCorosync(trial.after, status, (key) => facts.cmap.get(key) ?? null);
@@ -240,8 +240,8 @@ const ringNotWhole = (trial: RunningTrial): Promise<string | null> =>
     stillOnTrial(trial, name, facts);
     const inRing = new Set(members.flatMap(({ nodeId, state }) => (state === 'member' ? [Number(nodeId)] : [])));
     // pmxcfs also gives the file to members that this app does not reach.
-    const unreached = trial.ground.status.members.filter(
-      ({ nodeId, state }) => state === 'member' && !trial.ground.nodes.some((node) => node.nodeId === nodeId),
+    const unreached = trial.survey.status.members.filter(
+      ({ nodeId, state }) => state === 'member' && !trial.survey.nodes.some((node) => node.nodeId === nodeId),
     );
     const away = [...trial.nodes, ...unreached]
       .filter(({ nodeId }) => !inRing.has(nodeId))
@@ -252,14 +252,14 @@ const ringNotWhole = (trial: RunningTrial): Promise<string | null> =>
 
 /** Runs a planned trial up to the moment in which it waits for its confirmation; goes back when something fails. */
 export async function runTrial(
-  ground: Ground,
-  order: TrialOrder,
+  survey: Survey,
+  request: TrialRequest,
   procedure: Procedure,
   signal: AbortSignal,
 ): Promise<RunningTrial> {
-  const trial = await procedure.step('arm', (say) => armTrial(ground, order, say));
+  const trial = await procedure.step('arm', (say) => armTrial(survey, request, say));
   try {
-    const asked = { manager: ground.manager, nodes: trial.nodes };
+    const asked = { manager: survey.manager, nodes: trial.nodes };
     if (trial.meta.disarmed)
       await procedure.step('disarm', () => onNodeWithHa(asked, ({ host }) => host.disarm(trial.meta.id)));
     await procedure.step('install', (say) => installTrial(trial, say));
