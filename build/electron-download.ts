@@ -101,7 +101,7 @@ interface Progress {
 }
 
 /** The silence is counted in looks, so that a laptop that slept or a busy process does not take its own pause for that of the server. */
-const SILENT_LOOKS = 10;
+const SILENT_POLLS = 10;
 
 function watchProgress(
   say: (line: string) => void,
@@ -112,8 +112,8 @@ function watchProgress(
   let saidMs = -Infinity;
   const timer = setInterval(() => {
     silentLooks += 1;
-    if (silentLooks > SILENT_LOOKS) silence.abort();
-  }, silentMs / SILENT_LOOKS);
+    if (silentLooks > SILENT_POLLS) silence.abort();
+  }, silentMs / SILENT_POLLS);
   return {
     silence: silence.signal,
     arrived: async ({ total, transferred }) => {

@@ -14,7 +14,7 @@ const OPENERS: Readonly<Record<string, readonly [string, ...string[]]>> = {
 };
 
 /** The file is removed after this time, in milliseconds: long enough for a browser that starts from a slow disk. */
-const KEPT_MS = 60_000;
+const MAX_AGE_MS = 60_000;
 
 /** Resolves to false without a display, without a program that opens files, or when the file cannot be written. */
 export function openInBrowser(address: string): Promise<boolean> {
@@ -36,7 +36,7 @@ export function openInBrowser(address: string): Promise<boolean> {
     });
     child.on('spawn', () => {
       child.unref();
-      setTimeout(remove, KEPT_MS).unref();
+      setTimeout(remove, MAX_AGE_MS).unref();
       process.once('exit', remove);
       resolve(true);
     });

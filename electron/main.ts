@@ -36,7 +36,7 @@ import { words } from './words/index.ts';
 /** dist/: this file is bundled to dist/electron/main.cjs. */
 const dist = join(import.meta.dirname, '..');
 /** Longer messages from the page are dropped, in characters. */
-const LARGEST_MESSAGE = 4 * 1024 * 1024;
+const MAX_MESSAGE_SIZE = 4 * 1024 * 1024;
 
 protocol.registerSchemesAsPrivileged([{ scheme: SCHEME, privileges: schemePrivileges }]);
 // enableSandbox() would undo --no-sandbox, without which root sees no page (build/start.ts).
@@ -152,7 +152,7 @@ function connect(window: BrowserWindow, host: HostApp): void {
         },
         on: (handler) => (receive = handler),
       });
-    } else if (typeof line === 'string' && line.length <= LARGEST_MESSAGE) receive(line);
+    } else if (typeof line === 'string' && line.length <= MAX_MESSAGE_SIZE) receive(line);
   });
   webContents.on('destroyed', () => disconnect());
 }

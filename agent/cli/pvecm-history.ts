@@ -98,11 +98,11 @@ function endWords({ end, endedMs, endedBy, renamedTo, leftOut }: FormerVersion):
   return `${end}${to} ${time(endedMs)} by ${endedBy ?? 'unknown'}${before}`;
 }
 
-const MOST_LINES = 6;
+const MAX_LINES = 6;
 
 function lineWords(lines: HistoryEntry['lines']): string[] {
   if (lines === null) return [];
   const all = [...lines.removed.map((line) => `    - ${line}`), ...lines.added.map((line) => `    + ${line}`)];
-  const more = all.length - MOST_LINES;
-  return more <= 1 ? all : [...all.slice(0, MOST_LINES), `    and ${more} more lines`];
+  const more = all.length - MAX_LINES;
+  return more <= 1 ? all : [...all.slice(0, MAX_LINES), `    and ${more} more lines`];
 }

@@ -73,7 +73,7 @@ function progressWords(plan: ProbePlan, reports: readonly HostReport[]): string 
 }
 
 /** Wider tables do not fit a terminal; then only the problems and a summary are shown. */
-const MOST_COLUMNS = 8;
+const MAX_COLUMNS = 8;
 
 export function formatTest({ plan, result, findings }: TestedNetwork): string {
   const lines = findings.flatMap(({ severity, message, remedy }) => [
@@ -83,7 +83,7 @@ export function formatTest({ plan, result, findings }: TestedNetwork): string {
   if (findings.length === 0) lines.push('No problems found.');
   const { hosts } = plan;
   const width = Math.max(18, ...hosts.map(({ name }) => name.length + 2));
-  for (const link of hosts.length > MOST_COLUMNS ? [] : linksOf(plan)) {
+  for (const link of hosts.length > MAX_COLUMNS ? [] : linksOf(plan)) {
     lines.push(
       '',
       `Link ${link}: median and 99th percentile of the round trip in ms, loss; from the row to the column`,

@@ -49,12 +49,12 @@ const HOLD_PART = 0.24;
  * While a file with another token timeout is being loaded, nodes have different timeouts for a moment. This bound keeps a
  * node with a long timeout from holding an idle token longer than another node's timeout.
  */
-const LONGEST_HOLD = TOKEN * HOLD_PART;
+const MAX_HOLD = TOKEN * HOLD_PART;
 const JOIN = 50;
 const MERGE = 200;
 /** The token is sent again this often within its timeout. */
 const RETRANSMITS = 12;
-const LEAST_RETRANSMIT = 10;
+const MIN_RETRANSMIT = 10;
 
 /** The timers of the bundled engine. As in Corosync, 0 means the default, and the token timeout grows with the nodelist. */
 export function bundledTimers(conf: CorosyncConf): BundledTimers {
@@ -64,8 +64,8 @@ export function bundledTimers(conf: CorosyncConf): BundledTimers {
   const parts = totem.retransmitsBeforeLoss ? totem.retransmitsBeforeLoss + 0.2 : RETRANSMITS;
   return {
     token,
-    retransmit: totem.tokenRetransmit || Math.max(LEAST_RETRANSMIT, Math.round(token / parts)),
-    hold: totem.hold || Math.round(Math.min(LONGEST_HOLD, token * HOLD_PART)),
+    retransmit: totem.tokenRetransmit || Math.max(MIN_RETRANSMIT, Math.round(token / parts)),
+    hold: totem.hold || Math.round(Math.min(MAX_HOLD, token * HOLD_PART)),
     join: totem.join || JOIN,
     consensus: totem.consensus || Math.round(token * CONSENSUS_PART),
     merge: totem.merge || MERGE,
@@ -141,7 +141,7 @@ const DEFAULT_COEFFICIENT = 650;
 const DEFAULT_RETRANSMITS = 4;
 const DEFAULT_JOIN = 50;
 /** The value that an overflow of a signed 32-bit number results in (measured). */
-const LONGEST = 2 ** 31;
+const OVERFLOW_VALUE = 2 ** 31;
 /** `hold` is shorter by one tick of a kernel at 100 Hz. */
 const TICK = 10;
 
@@ -162,7 +162,7 @@ export function effectiveTimers(document: ConfDocument, dialect: Dialect = 'coro
     token,
     retransmit,
     hold: value('hold') || Math.floor(retransmit * 0.8 - TICK),
-    consensus: value('consensus') || Math.min(Math.floor(token * 1.2), LONGEST),
+    consensus: value('consensus') || Math.min(Math.floor(token * 1.2), OVERFLOW_VALUE),
     join: value('join') || DEFAULT_JOIN,
   };
 }

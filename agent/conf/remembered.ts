@@ -1,8 +1,8 @@
 /** A daemon asks for the same few files every second. */
-const MOST = 4;
+const MAX_REMEMBERED = 4;
 
 /** Returns a function like `read` that keeps its results for the last texts. `read` must depend on the text only. */
-export function remembered<T>(read: (text: string) => T, most = MOST): (text: string) => T {
+export function remembered<T>(read: (text: string) => T, most = MAX_REMEMBERED): (text: string) => T {
   const known = new Map<string, { readonly result: T }>();
   return (text) => {
     const found = known.get(text);

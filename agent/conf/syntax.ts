@@ -60,9 +60,9 @@ export interface ConfDocument {
  * The longest name that Corosync stores, in characters: the names of the sections down to a key and its own, with a dot
  * between them.
  */
-export const LONGEST_PATH = 255;
+export const MAX_PATH_LENGTH = 255;
 /** A deeper section has too long a name even where each one is a single brace. It counts as one of this depth. */
-const DEEPEST = LONGEST_PATH + 1;
+const DEEPEST = MAX_PATH_LENGTH + 1;
 
 const BLANK = /^[ \t]*$/;
 

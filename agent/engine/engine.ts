@@ -152,13 +152,13 @@ export type Place = 'ordered' | 'remainder' | 'direct';
 export interface Group {
   readonly name: string;
   /**
-   * Queues one message of up to LARGEST_PAYLOAD bytes. Resolves when it is queued (not delivered); waits while the engine's window is
+   * Queues one message of up to MAX_PAYLOAD_SIZE bytes. Resolves when it is queued (not delivered); waits while the engine's window is
    * full. Rejects with EngineDown when the engine is gone.
    */
   multicast(payload: Uint8Array): Promise<void>;
   /** `direct` works. Corosync has no such messages. */
   readonly hasDirect: boolean;
-  /** Sends up to MOST_DIRECT bytes to one member, outside of the common order. They may be lost. */
+  /** Sends up to MAX_DIRECT bytes to one member, outside of the common order. They may be lost. */
   direct(to: NodeId, payload: Uint8Array): void;
   onDeliver(handler: (message: Delivery) => void): Unsubscribe;
   onView(handler: (view: View) => void): Unsubscribe;
@@ -168,9 +168,9 @@ export interface Group {
 }
 
 /** Bytes of the largest message of a group. */
-export const LARGEST_PAYLOAD = 1024 * 1024 + 64 * 1024;
+export const MAX_PAYLOAD_SIZE = 1024 * 1024 + 64 * 1024;
 /** Bytes of the largest direct message: it fits into one packet of every network. */
-export const MOST_DIRECT = 512;
+export const MAX_DIRECT = 512;
 
 /** What each process of the node may ask of its engine. */
 export interface Engine {

@@ -4,18 +4,18 @@
  */
 import { cmapOf, removeKey, setValue, whyNotValue } from '../conf/index.ts';
 
-const KEPT = ['cluster_name', 'ip_version', 'netmtu', 'transport', 'version'] as const;
+const STARTUP_ONLY = ['cluster_name', 'ip_version', 'netmtu', 'transport', 'version'] as const;
 
 /** The values that one node's Corosync started with, by their names in the section `totem`. Null: it has none. */
 export type StartupSettings = Readonly<Record<string, string | null>>;
 
 export const startupSettings = (cmap: (key: string) => string | null): StartupSettings =>
-  Object.fromEntries(KEPT.map((name) => [name, cmap(`totem.${name}`)]));
+  Object.fromEntries(STARTUP_ONLY.map((name) => [name, cmap(`totem.${name}`)]));
 
 /** The names of the settings that this file gives another value than Corosync has kept. */
 export const waitingSettings = (text: string, startup: StartupSettings): string[] => {
   const keys = cmapOf(text);
-  return KEPT.filter((name) => {
+  return STARTUP_ONLY.filter((name) => {
     const wanted = keys.get(`totem.${name}`);
     const runs = startup[name];
     return wanted !== undefined && runs !== undefined && runs !== wanted && !isSameNumber(runs, wanted);

@@ -48,7 +48,7 @@ interface Look {
 
 const NOTHING: Look = { atMs: -Infinity, local: new Map(), usage: new Map(), faults: new Map() };
 /** Look at most this often, because several desktops may ask and each look starts programs. Milliseconds. */
-const LOOK_EVERY_MS = 1_500;
+const POLL_MS = 1_500;
 
 interface ReporterPorts extends Pick<GuestPorts, 'clock' | 'node' | 'present' | 'tree'> {
   readonly runners: Readonly<Record<GuestKind, Pick<GuestRunner, 'list' | 'usage' | 'whyNot'>>>;
@@ -99,7 +99,7 @@ export class GuestReporter {
   }
 
   async #look(kinds: ReadonlySet<GuestKind>): Promise<void> {
-    if (this.#ports.clock.monotonic() - this.#last.atMs < LOOK_EVERY_MS) return;
+    if (this.#ports.clock.monotonic() - this.#last.atMs < POLL_MS) return;
     this.#looking ??= this.#lookNow(kinds).finally(() => (this.#looking = null));
     await this.#looking;
   }

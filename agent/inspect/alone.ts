@@ -10,7 +10,7 @@ import type { Node } from '../node/node.ts';
 /** A member on the same network answers within some milliseconds. */
 const ANSWER_MS = 1_000;
 /** The node asks no more nodes than this. */
-const MOST_ASKED = 8;
+const MAX_ASKED = 8;
 
 interface Questions {
   /** Asks another node for news. */
@@ -34,7 +34,7 @@ export async function whyAlone(
   const own = endpointFault(endpoint);
   if (own !== null) return own;
   const answers = await Promise.all(
-    others.slice(0, MOST_ASKED).map(async (other) => {
+    others.slice(0, MAX_ASKED).map(async (other) => {
       const address = other.addresses[0]?.address;
       return answerOf(other, address === undefined ? { kind: 'silent' } : await ask(address), status);
     }),

@@ -22,12 +22,12 @@ import { machineFacts } from './machine.ts';
 /** pmxcfs renews its sign of life once a second. */
 const LATE_MS = 3_500;
 /** Some checks ask other nodes, or run Corosync. Their results are kept for this time. Milliseconds. */
-const KEPT_MS = 6_000;
+const CACHE_MS = 6_000;
 /** A program that ends at each start is started again within this time. */
 const RECENT_MS = 40_000;
-const MOST_EVENTS = 50;
+const MAX_EVENTS = 50;
 /** A node without any finding looks at its machine too, and should stay idle. */
-const MACHINE_KEPT_MS = 20_000;
+const MACHINE_CACHE_MS = 20_000;
 
 interface Look {
   readonly status: EngineStatus | null;
@@ -40,7 +40,7 @@ export type InspectNode = (look: Look) => Promise<NodeFinding[]>;
 
 /** The returned function never rejects. It may be called every second. */
 export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
-  const [keep, keepLong] = [keeper(KEPT_MS), keeper(MACHINE_KEPT_MS)];
+  const [keep, keepLong] = [keeper(CACHE_MS), keeper(MACHINE_CACHE_MS)];
   const find = async ({ status, services, fileSystem }: Look): Promise<NodeFinding | null> => {
     if (status === null) return null;
     const isOwn = status.engine === 'totem';
@@ -109,7 +109,7 @@ async function whyNoStart(layout: NodeLayout, node: Node, status: EngineStatus):
 
 /** Returns the last line that pmxcfs logged before it ended. */
 function lastError(layout: NodeLayout, nowMs: number): string | null {
-  const errors = readEvents(layout, MOST_EVENTS).filter(
+  const errors = readEvents(layout, MAX_EVENTS).filter(
     ({ source, severity, timeMs }) =>
       source === 'pmxcfs' && severity === 'error' && Math.abs(nowMs - timeMs) < RECENT_MS,
   );

@@ -5,15 +5,15 @@ import type { StopFacts, StopGuest } from './facts.ts';
 import { costs, fact } from './reasons.ts';
 import { spread } from './spread.ts';
 
-const MOST_NAMES = 5;
+const MAX_NAMES = 5;
 
 const nameOf = ({ name, vmid }: StopGuest): string => (name === null ? `${vmid}` : `${name} (${vmid})`);
 
 /** "web (101), db (102) and 3 more" */
 function namesOf(guests: readonly StopGuest[]): string {
   const names = guests.map(nameOf);
-  if (names.length <= MOST_NAMES + 1) return listed(names);
-  return `${names.slice(0, MOST_NAMES).join(', ')} and ${names.length - MOST_NAMES} more`;
+  if (names.length <= MAX_NAMES + 1) return listed(names);
+  return `${names.slice(0, MAX_NAMES).join(', ')} and ${names.length - MAX_NAMES} more`;
 }
 
 const counted = (guests: readonly StopGuest[]): string =>

@@ -11,7 +11,7 @@ const [SOCK_RAW, SOCK_NONBLOCK, SOCK_CLOEXEC] = [3, 0o4000, 0o2000000];
 const [RTMGRP_LINK, RTMGRP_IPV4_IFADDR, RTMGRP_IPV6_IFADDR] = [0x1, 0x10, 0x100];
 const EAGAIN = 11;
 /** The socket is read at most this often in one call; the next call reads the rest. */
-const MOST_REPORTS = 1_000;
+const MAX_REPORTS = 1_000;
 
 export interface AddressText {
   /** All addresses, as a text that changes with them. Throws when the process has no descriptor left. */
@@ -55,7 +55,7 @@ function openReports(): { readonly fd: number; takeAll(): boolean } | null {
     const take = (): boolean => Number(receive(fd, null, 0, 0)) >= 0 || koffi.errno() !== EAGAIN;
     const takeAll = (): boolean => {
       let taken = 0;
-      while (taken < MOST_REPORTS && take()) taken += 1;
+      while (taken < MAX_REPORTS && take()) taken += 1;
       return taken > 0;
     };
     return { fd, takeAll };

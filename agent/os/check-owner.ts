@@ -7,14 +7,14 @@ import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from './foreign-sof
 import { runProgramSync } from './run-program.ts';
 
 /** Milliseconds for the script, which only reads a few files, on a busy host. */
-const LOOK_MS = 20_000;
+const SCRIPT_TIMEOUT_MS = 20_000;
 
 /** Why nothing may be installed on this host, or null. Throws when that cannot be found out. */
 export function whyForeign({ root }: Pick<NodeLayout, 'root'>): string | null {
   if (root !== '') return null;
   let [printed, why] = ['', 'the answer is incomplete'];
   try {
-    printed = runProgramSync('sh', ['-c', SIGNS_SCRIPT], { timeoutMs: LOOK_MS, inheritsEnv: true });
+    printed = runProgramSync('sh', ['-c', SIGNS_SCRIPT], { timeoutMs: SCRIPT_TIMEOUT_MS, inheritsEnv: true });
   } catch (error) {
     why = messageOf(error);
   }

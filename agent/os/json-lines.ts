@@ -6,7 +6,7 @@ import type { Readable, Writable } from 'node:stream';
 import type { ChannelOptions } from 'birpc';
 
 /** Characters of the longest line: more than any call needs (a 1 MiB file in base64). */
-const LONGEST_LINE = 8 * 1024 * 1024;
+const MAX_LINE_LENGTH = 8 * 1024 * 1024;
 
 /** Calls that are begun in one turn of the event loop. Each may take a millisecond, and the ring waits for all of them. */
 const AT_ONCE = 8;
@@ -100,7 +100,7 @@ export function jsonLines(input: Readable, output: Writable, onBroken: (reason: 
         }
         parts.push(chunk.slice(start));
         length += chunk.length - start;
-        if (length > LONGEST_LINE)
+        if (length > MAX_LINE_LENGTH)
           return breakOff(new Error('a line of the connection is too long: the other side is not a Ringmaster agent'));
         takeSome();
       });

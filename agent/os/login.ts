@@ -12,7 +12,7 @@ export interface Login {
 }
 
 /** No process has more processes above it. */
-const MOST_ABOVE = 64;
+const MAX_ABOVE = 64;
 /** The kernel's value for a process that no login began (audit, `-1` as an unsigned number). */
 const NO_LOGIN = 4_294_967_295;
 
@@ -47,7 +47,7 @@ function userOf(pid: number, read: ReadFile): string {
 /** sshd sets SSH_CONNECTION: the client's address and port, and the server's (ssh(1)). */
 function clientOf(pid: number, read: ReadFile): string | null {
   let at = pid;
-  for (let above = 0; at > 1 && above < MOST_ABOVE; above += 1) {
+  for (let above = 0; at > 1 && above < MAX_ABOVE; above += 1) {
     const connection = variable(at, 'SSH_CONNECTION', read);
     if (connection !== null) return connection.split(' ')[0] ?? null;
     at = Number(/^PPid:\s+(\d+)/m.exec(read(`/proc/${at}/status`))?.[1] ?? 0);

@@ -14,7 +14,7 @@ const [POLLIN, POLLOUT] = [1, 4];
 /** A struct pollfd has four words of 16 bits: two for the descriptor, the wanted events, and the present ones. */
 const [POLLFD_WORDS, REVENTS] = [4, 3];
 /** The largest timeout that setInterval and poll(2) accept. Milliseconds. */
-const LONGEST_MS = 2 ** 31 - 1;
+const MAX_MS = 2 ** 31 - 1;
 
 export interface DescriptorWatch {
   /** Chooses whether room to write counts as ready too. */
@@ -89,7 +89,7 @@ class Watch implements DescriptorWatch {
     native ??= load();
     this.fd = fd;
     this.ready = ready;
-    this.#keepsAlive = setInterval(() => undefined, LONGEST_MS);
+    this.#keepsAlive = setInterval(() => undefined, MAX_MS);
     setWatches([...watches, this]);
     plan();
   }
@@ -190,7 +190,7 @@ const isUnused = (): boolean => watches.length + alarms.length === 0;
 /** Marks the watches that are ready. Returns true when Node has something to do. */
 function wait(calls: NativeCalls): boolean {
   const nodeMs = calls.nodeTimeout();
-  let ms = nodeMs < 0 ? LONGEST_MS : nodeMs;
+  let ms = nodeMs < 0 ? MAX_MS : nodeMs;
   let latest = Infinity;
   for (const alarm of alarms) latest = Math.min(latest, alarm.latest);
   if (latest !== Infinity) ms = Math.min(ms, msUntil(latest));
@@ -221,4 +221,4 @@ function callDue(): void {
   }
 }
 
-const msUntil = (at: number): number => Math.min(LONGEST_MS, Math.max(0, Math.ceil(at - performance.now())));
+const msUntil = (at: number): number => Math.min(MAX_MS, Math.max(0, Math.ceil(at - performance.now())));

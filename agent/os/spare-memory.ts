@@ -8,7 +8,7 @@ import { loadLibc } from './native-calls.ts';
 import { processorShare } from './processor-share.ts';
 import { regularly } from './regularly.ts';
 
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 /** A busy process returns memory each time that it has grown by this much. Bytes. */
 const MUCH = 8 * 1024 * 1024;
 /** A major collection is due when the buffers have grown by this much since the last one. Bytes. */
@@ -31,7 +31,7 @@ export function returnSpareMemory(): () => void {
   let before = process.memoryUsage.rss();
   const share = processorShare();
   let wasBusy = false;
-  return regularly(LOOK_MS, () => {
+  return regularly(POLL_MS, () => {
     const isBusy = share() > BUSY;
     // Also once after a busy time, because most memory is free only then.
     const isDue = isBusy ? process.memoryUsage.rss() >= before + MUCH : wasBusy;

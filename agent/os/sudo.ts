@@ -40,7 +40,7 @@ interface RootCaller {
 }
 
 /** The longest word. The C shell of BSD takes no longer one than 8192 characters. */
-const LONGEST_WORD = 1000;
+const MAX_WORD_LENGTH = 1000;
 
 /**
  * A script as words that all login shells read alike. They differ in quotes, backslashes, exclamation marks and line ends,
@@ -53,7 +53,7 @@ function inWords(script: string): string {
     const safe = /^[ -~]$/.test(character) && !/['\\!]/.test(character);
     const next = safe ? character : `\\0${byte.toString(8).padStart(3, '0')}`;
     const last = words.at(-1) ?? '';
-    if (last.length + next.length > LONGEST_WORD) words.push(next);
+    if (last.length + next.length > MAX_WORD_LENGTH) words.push(next);
     else words[words.length - 1] = last + next;
   }
   return words.map((word) => `'${word}'`).join(' ');

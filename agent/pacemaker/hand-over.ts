@@ -6,8 +6,8 @@ import type { Clock } from '../node/node.ts';
 import { lookAtPacemaker, setStandby } from './pacemaker.ts';
 
 /** Guests with much memory take a while to move. Milliseconds. */
-const MOST_MS = 900_000;
-const LOOK_MS = 1_000;
+const TIMEOUT_MS = 900_000;
+const POLL_MS = 1_000;
 
 export interface HandedOver {
   /** The resources that have moved, by the names that people use. */
@@ -33,7 +33,7 @@ export async function handOver(
   if (before.length > 0) say(`${node} hands over ${before.join(', ')}`);
   else if (how === 'until it restarts') return { gone: [], left: [] };
   await setStandby(node, true, how);
-  for (const last = clock.monotonic() + MOST_MS; ; await clock.sleep(LOOK_MS)) {
+  for (const last = clock.monotonic() + TIMEOUT_MS; ; await clock.sleep(POLL_MS)) {
     const left = await here();
     if (left.length === 0 || clock.monotonic() > last)
       return { gone: before.filter((one) => !left.includes(one)), left };

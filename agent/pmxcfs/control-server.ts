@@ -143,9 +143,9 @@ const failure = (errno: CheckedErrno, path: string): Error => new Error(`${errno
  */
 const COLLECT_MS = 100;
 /** When more paths change in this time, the clients only hear that there were many. */
-const MOST_PATHS = 1_000;
+const MAX_PATHS = 1_000;
 /** A client with so many unread bytes hears of no changes until it has read them. */
-const MOST_UNREAD = 1024 * 1024;
+const MAX_UNREAD = 1024 * 1024;
 /** How often the socket's file gets the present time. */
 const TURN_MS = 1_000;
 
@@ -162,7 +162,7 @@ const ALL_PATHS = '';
 function tellChanges(watcher: Watcher, paths: readonly string[]): void {
   const { events, socket } = watcher;
   if (watcher.isBehind) return;
-  if (socket.writableLength < MOST_UNREAD) return paths.forEach((path) => events.changed(path));
+  if (socket.writableLength < MAX_UNREAD) return paths.forEach((path) => events.changed(path));
   watcher.isBehind = true;
   socket.once('drain', () => {
     watcher.isBehind = false;
@@ -217,7 +217,7 @@ export class ControlServer {
     this.#changedPaths.add(path);
     this.#timer ??= setTimeout(() => {
       this.#timer = null;
-      const paths = this.#changedPaths.size > MOST_PATHS ? [ALL_PATHS] : [...this.#changedPaths];
+      const paths = this.#changedPaths.size > MAX_PATHS ? [ALL_PATHS] : [...this.#changedPaths];
       this.#changedPaths.clear();
       for (const watcher of this.#watchers) tellChanges(watcher, paths);
     }, COLLECT_MS);

@@ -7,7 +7,7 @@ import type { ListedPart, TreeEntry } from './control.ts';
 /** Listing and writing so many entries takes about a millisecond. */
 const ENTRIES = 500;
 /** Lists that one client has begun and not read to the end; the oldest is dropped first. */
-const MOST_OPEN = 16;
+const MAX_OPEN = 16;
 
 /** Lets everything else that waits have its turn. */
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
@@ -55,7 +55,7 @@ export class OpenLists {
     this.#last += 1;
     this.#open.set(this.#last, partsOf(entries));
     const [oldest] = this.#open.keys();
-    if (this.#open.size > MOST_OPEN && oldest !== undefined) this.#open.delete(oldest);
+    if (this.#open.size > MAX_OPEN && oldest !== undefined) this.#open.delete(oldest);
     return this.next(this.#last);
   }
 

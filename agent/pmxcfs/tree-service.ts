@@ -31,15 +31,15 @@ export const GROUP = 'pmxcfs';
 
 /** Records that no acknowledgement waits for are collected for this time, or up to this many bytes. */
 const GATHER_MS = 20;
-const MOST_GATHERED = 1024 * 1024;
+const MAX_GATHERED = 1024 * 1024;
 /** Most bytes that may wait for the disk: the group does not wait for a slow disk of this node. */
-const MOST_UNSTORED = 128 * 1024 * 1024;
+const MAX_UNSTORED = 128 * 1024 * 1024;
 /** How long close() waits for a disk that hangs. */
 const CLOSE_MS = 5_000;
 const WAY_FORWARD = '`pmxcfs check` says more, `pmxcfs restore --list` shows the backups.';
 /** How often the nodes compare their trees. */
 const COMPARE_MS = 300_000;
-const LOOK_FOR_SPACE_MS = 2_000;
+const SPACE_POLL_MS = 2_000;
 
 /** For states sent to joining nodes. The fastest level: what it leaves uncompressed is sent in milliseconds. */
 export const DEFLATE: Compression = {
@@ -320,7 +320,7 @@ export class TreeService {
     if (this.#diskFault !== null) return;
     this.#jobs.push(job);
     this.#unstored += sizeOf(job);
-    if (this.#unstored > MOST_UNSTORED) return this.#withoutDisk('its disk is slower than the cluster writes', false);
+    if (this.#unstored > MAX_UNSTORED) return this.#withoutDisk('its disk is slower than the cluster writes', false);
   }
 
   /**
@@ -329,7 +329,7 @@ export class TreeService {
    */
   #commitSoon(): void {
     if (this.#jobs.length === 0 || this.#isCommitting || this.#closed) return;
-    if (this.#isAwaited || this.#unstored > MOST_GATHERED) return this.#flush();
+    if (this.#isAwaited || this.#unstored > MAX_GATHERED) return this.#flush();
     this.#gathering ??= setTimeout(() => {
       this.#isAwaited = true;
       this.#commitSoon();
@@ -428,7 +428,7 @@ export class TreeService {
       void store.hasSpace().then((has) => {
         if (has && !this.#closed) events.fault('there is space on the disk again: pmxcfs starts anew');
       });
-    }, LOOK_FOR_SPACE_MS);
+    }, SPACE_POLL_MS);
   }
 }
 

@@ -10,7 +10,7 @@ const STOPS: ReadonlySet<string> = new Set(['no-packets', 'engine-port', 'clock'
 const title = 'The network between the hosts';
 
 /** Most tests before one change. */
-const MOST_TESTS = 3;
+const MAX_TESTS = 3;
 
 interface Tested {
   readonly result: ProbeResult;
@@ -30,7 +30,7 @@ export async function testedBeforeChange(test: () => Promise<Tested>): Promise<T
     const { findings, result } = await test();
     const isConfirmed = (found: NetworkFinding): boolean => !stops(found) || before.has(wayOf(found));
     const isClear = findings.every((found) => isConfirmed(found) && found.id !== 'unmeasured');
-    if (isClear || count === MOST_TESTS) return { result, findings: findings.filter(isConfirmed) };
+    if (isClear || count === MAX_TESTS) return { result, findings: findings.filter(isConfirmed) };
     before = new Set(findings.filter(stops).map(wayOf));
   }
 }

@@ -18,9 +18,9 @@ import { comingPacket, decodePacket, invitedTo, testKeyOf } from './packet.ts';
 import { DOOR_PORT, type ProbePlan } from './plan.ts';
 
 /** How often the addresses and the key are read again. Milliseconds. */
-const LOOK_MS = 5_000;
+const POLL_MS = 5_000;
 /** Ids of former tests that are remembered, so that a recorded packet does not begin one again. */
-const MOST_KNOWN = 1_000;
+const MAX_KNOWN = 1_000;
 
 export interface DoorOptions {
   readonly self: number;
@@ -42,7 +42,7 @@ export function openDoor({ self, files, log, regularly }: DoorOptions): { close(
     const isInvited = plan.leader !== null && plan.leader !== self && plan.hosts.some(({ id }) => id === self);
     if (running !== null || known.has(plan.id) || !isInvited) return;
     known.add(plan.id);
-    for (const id of known) if (known.size > MOST_KNOWN) known.delete(id);
+    for (const id of known) if (known.size > MAX_KNOWN) known.delete(id);
     const [program = '', ...args] = ownCommand('probe');
     const child = spawn(program, args, { stdio: ['pipe', 'ignore', 'ignore'] });
     running = child;
@@ -115,7 +115,7 @@ export function openDoor({ self, files, log, regularly }: DoorOptions): { close(
       },
     );
   lookOrSay();
-  const end = regularly(LOOK_MS, lookOrSay);
+  const end = regularly(POLL_MS, lookOrSay);
   return {
     close: () => {
       isClosed = true;

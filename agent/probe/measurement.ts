@@ -35,19 +35,19 @@ const LINGER_MS = 200;
 const LEASE_MS = 5_000;
 /** The hosts wait for a busy host after the planned end of the test, but no longer than this. */
 const PATIENCE_MS = 15_000;
-const MOST_LAG_MS = 5_000;
+const MAX_LAG_MS = 5_000;
 /** A host that is coming says so several times a second. */
 const COMING_MS = 2_000;
 /** A host that has nothing to do for longer was late. */
 const LATE_MS = 15;
 /** How many of the moments are remembered at which packets were sent. */
-const MOST_MOMENTS = 50;
+const MAX_MOMENTS = 50;
 const REPORT_MS = 500;
 /**
  * After an interruption a host catches up in portions. More at once would overflow the queues of network cards, and 1000
  * packets that of Linux (net.core.netdev_max_backlog): the test would find a loss that it has caused.
  */
-const MOST_AT_ONCE = 100;
+const MAX_AT_ONCE = 100;
 
 export interface Moment {
   /** Milliseconds of a clock that never jumps. */
@@ -252,7 +252,7 @@ export class Measurement {
     }
     if (age === null) return;
     const ownAge = age - this.#lagMs;
-    const most = this.#next + Math.ceil(MOST_AT_ONCE / this.#paths.length);
+    const most = this.#next + Math.ceil(MAX_AT_ONCE / this.#paths.length);
     // The last number tells the others that nothing more comes, so that it waits for all other packets.
     const last = packetsOf(plan) - (this.#hasSentOthers ? 0 : 1);
     for (const end = Math.min(packetsBy(plan, ownAge), most, last); this.#next < end; this.#next += 1)
@@ -276,7 +276,7 @@ export class Measurement {
     const last = this.#moments.at(-1);
     if (last === undefined || now.wallMs - last.wallMs >= HELLO_MS)
       this.#moments.push({ wallMs: now.wallMs, next: this.#next });
-    if (this.#moments.length > MOST_MOMENTS) this.#moments.shift();
+    if (this.#moments.length > MAX_MOMENTS) this.#moments.shift();
     if (age === null) return;
     this.#heldUpMs = Math.max(this.#heldUpMs, late);
     if (late > LATE_MS && age - late < lastsMs(this.#options.plan)) this.#lateMs += late;
@@ -380,7 +380,7 @@ export class Measurement {
     if (this.#begunAt !== null && begunAt >= this.#begunAt) return;
     this.#lagMs += (this.#begunAt ?? now.ms) - begunAt;
     this.#begunAt = begunAt;
-    if (this.#lagMs <= MOST_LAG_MS) return;
+    if (this.#lagMs <= MAX_LAG_MS) return;
     // The others would wait too long for this host, so that it leaves out what is over.
     this.#lagMs = 0;
     this.#first = this.#next = Math.min(packetsBy(this.#options.plan, ageMs), packetsOf(this.#options.plan) - 1);

@@ -100,7 +100,7 @@ const macOf = (key: KeyObject, bytes: Uint8Array): Buffer =>
 // --- values in the text of a packet ---
 
 /** Bytes of the largest value: the report of hundreds of hosts with eight links. */
-const LARGEST = 4 * 1024 * 1024;
+const MAX_SIZE = 4 * 1024 * 1024;
 const INVITATION = 'plan ';
 
 /** Compressed, so that the plan of a large cluster still fits one packet. */
@@ -109,7 +109,7 @@ export const pack = (value: object): string => deflateRawSync(JSON.stringify(val
 /** Null when it is not what `pack` has made. */
 export function unpack(text: string): unknown {
   try {
-    const bytes = inflateRawSync(Buffer.from(text, 'base64'), { maxOutputLength: LARGEST });
+    const bytes = inflateRawSync(Buffer.from(text, 'base64'), { maxOutputLength: MAX_SIZE });
     return JSON.parse(bytes.toString('utf8'));
   } catch {
     return null;

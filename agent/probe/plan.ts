@@ -14,9 +14,9 @@ export const TEST_PORT = 5411;
 export const DOOR_PORT = 5412;
 
 /** Packets that a host sends in one second at most, to all others together. */
-const MOST_EACH_SECOND = 5_000;
-const MOST_PACKETS = 1_000_000;
-const MOST_SOAK_S = 24 * 3600;
+const MAX_EACH_SECOND = 5_000;
+const MAX_PACKETS = 1_000_000;
+const MAX_SOAK_S = 24 * 3600;
 /** Between two packets of the slow part. */
 const SOAK_INTERVAL_MS = 1_000;
 
@@ -44,10 +44,10 @@ const plan = z.object({
   id: z.string().check(z.regex(/^[0-9a-f]{16}$/)),
   hosts: z.array(host).check(z.minLength(2), z.maxLength(400)),
   /** From each host to each other on each link. */
-  packets: z.number().check(z.int(), z.minimum(1), z.maximum(MOST_PACKETS)),
+  packets: z.number().check(z.int(), z.minimum(1), z.maximum(MAX_PACKETS)),
   intervalMs: z.number().check(z.minimum(0.1), z.maximum(10_000)),
   /** For this time one packet a second follows. It finds what fails only after minutes. */
-  soakS: z.number().check(z.int(), z.minimum(0), z.maximum(MOST_SOAK_S)),
+  soakS: z.number().check(z.int(), z.minimum(0), z.maximum(MAX_SOAK_S)),
   multicast: z.boolean(),
   /** Tests only the paths from and to this host; null tests all. */
   centre: z.nullable(z.number()),
@@ -80,7 +80,7 @@ export function readPlan(value: unknown): ProbePlan | null {
 /** Milliseconds between two packets on one path with which no host sends too much. */
 export function leastInterval({ hosts }: Pick<ProbePlan, 'hosts'>): number {
   const links = Math.max(...hosts.map(({ addresses }) => addresses.length));
-  return Math.max(0.1, (links * (hosts.length - 1) * 1000) / MOST_EACH_SECOND);
+  return Math.max(0.1, (links * (hosts.length - 1) * 1000) / MAX_EACH_SECOND);
 }
 
 /** The paths from `self`: every other host on every link that both have. */

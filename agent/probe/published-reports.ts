@@ -8,7 +8,7 @@ import { readReport, type HostReport } from './report.ts';
 /** Characters of one part. With the head it fits the smallest MTU of IPv6 (RFC 8200, section 5). */
 const PART = 900;
 /** Parts of the largest report: hundreds of hosts with eight links. */
-const MOST_PARTS = 1_000;
+const MAX_PARTS = 1_000;
 
 interface Published {
   readonly version: number;
@@ -58,7 +58,7 @@ export class PublishedReports {
   take(text: string, self: number): HostReport | null {
     const [host = NaN, version = NaN, at = NaN, count = NaN] = text.split(' ', 4).map(Number);
     const part = text.split(' ')[4] ?? '';
-    if (!(count >= 1 && count <= MOST_PARTS && at >= 0 && at < count) || host === self) return null;
+    if (!(count >= 1 && count <= MAX_PARTS && at >= 0 && at < count) || host === self) return null;
     if (version <= (this.#published.get(host)?.version ?? 0)) return null;
     let arriving = this.#arriving.get(host);
     if (arriving === undefined || arriving.version < version) {

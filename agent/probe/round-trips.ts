@@ -9,7 +9,7 @@ import type { Latency } from './report.ts';
 /** Sending takes some microseconds, or some tens on a busy host. A longer time was an interruption. */
 const LATE_MS = 0.5;
 /** Late packets that are remembered until the other host has answered them. */
-const MOST_LATE = 1_000;
+const MAX_LATE = 1_000;
 
 /** The fastest of this many round trips shows the distance. With fewer, a busy host may have delayed all of them. */
 const ENOUGH = 20;
@@ -44,7 +44,7 @@ export class RoundTrips {
     this.#wasLate = leftAt - sentAt > LATE_MS;
     if (!this.#wasLate) return;
     this.#late.add(sentAt);
-    for (const old of this.#late) if (this.#late.size > MOST_LATE) this.#late.delete(old);
+    for (const old of this.#late) if (this.#late.size > MAX_LATE) this.#late.delete(old);
   }
 
   /** `counts`: false for packets that only help to find the offset of the clocks. */

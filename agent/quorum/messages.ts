@@ -31,8 +31,8 @@ const HAS_BASE = 1;
 const INCOMPLETE = 2;
 const FORCED = 4;
 
-/** More than a node ever sends (MOST_UNDECIDED in quorum.ts). */
-const MOST_VIEWS = 64;
+/** More than a node ever sends (MAX_UNDECIDED in quorum.ts). */
+const MAX_VIEWS = 64;
 
 export function encodeQuorumMessage(message: QuorumMessage): Uint8Array {
   const out = new ByteWriter();
@@ -117,7 +117,7 @@ function readReport(input: ByteReader): QuorumReport {
   if ((flags & FORCED) === 0 && forced !== 0) throw new Malformed('forced votes without their flag');
   const base = (flags & HAS_BASE) === 0 ? null : readElectorate(input);
   const count = input.u8();
-  if (count > MOST_VIEWS) throw new Malformed(`${count} undecided views`);
+  if (count > MAX_VIEWS) throw new Malformed(`${count} undecided views`);
   const undecided = Array.from({ length: count }, () => readElectorate(input));
   const incomplete = (flags & INCOMPLETE) !== 0;
   return { ring, base, undecided, incomplete, forced: (flags & FORCED) === 0 ? null : forced, expected };

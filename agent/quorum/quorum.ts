@@ -155,7 +155,7 @@ export interface QuorumState {
 const NO_CONTACTS: ReadonlyMap<NodeId, boolean> = new Map();
 
 /** After more undecided views than this, a node gives up its electorate and counts as one that has just started. */
-const MOST_UNDECIDED = 16;
+const MAX_UNDECIDED = 16;
 
 /** The state when the engine starts, before the first view. A node without a memory is treated as incomplete. */
 export function startQuorum(
@@ -296,7 +296,7 @@ function onView(state: QuorumState, input: ViewInput): QuorumState {
   const continues = base !== null && [base, ...undecided].every((one) => canContinue(rules, one, one.holders));
   const quorate = continues || hasPlainMajority(state, members);
   // After a loss of quorum, wait_for_all waits again (measured).
-  const givesUp = (rules.waitForAll && !quorate) || state.undecided.length >= MOST_UNDECIDED;
+  const givesUp = (rules.waitForAll && !quorate) || state.undecided.length >= MAX_UNDECIDED;
   const electorate: HeldElectorate = { ring: input.ring, members, expected: votesOf(rules, members), holders: members };
   // Note it before the view is decided: other members may decide it, and lower expected votes, before this node knows.
   const isIncomplete = state.base !== null && electorate.expected < rules.allVotes;

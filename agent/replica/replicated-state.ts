@@ -57,7 +57,7 @@ export class Sessions {
 // --- the shared state ---
 
 /** Closed epochs that are remembered. A node that was away for longer sets its state aside even without need. */
-const LONGEST_LINEAGE = 256;
+const MAX_LINEAGE_LENGTH = 256;
 
 /** An operation with everything that members must agree on to apply it. */
 export interface DeliveredOperation {
@@ -126,7 +126,7 @@ export class ReplicatedState {
   /** Closes the present epoch and begins the next one. */
   beginEpoch(epoch: number, branch: string): RecordOf<'epoch'> {
     const closed: ClosedEpoch = { epoch: this.version.epoch, branch: this.branch, end: this.version.index };
-    this.lineage = [...this.lineage, closed].slice(-LONGEST_LINEAGE);
+    this.lineage = [...this.lineage, closed].slice(-MAX_LINEAGE_LENGTH);
     this.currentVersion = { epoch, index: 0 };
     this.currentBranch = branch;
     return { kind: 'epoch', version: this.version, branch, lineage: this.lineage };

@@ -29,7 +29,7 @@ type TransferConfig = Pick<ReplicaConfig, 'hash' | 'pieceBytes' | 'compression'>
  * Pieces in flight at once. With only one, every piece would wait for a whole rotation of the token. Four take 10 ms of a
  * 100 Mbit/s link that carries them to two members, and an operation or an ack may wait behind four.
  */
-const MOST_IN_FLIGHT = 4;
+const MAX_IN_FLIGHT = 4;
 
 /** Regroups chunks into pieces of at most `most` bytes and `mostChunks` chunks. Takes chunks only as they are needed. */
 export function* inPieces(chunks: Iterable<Uint8Array>, most: number, mostChunks = Infinity): Generator<Uint8Array> {
@@ -65,7 +65,7 @@ export class PieceSender {
   /** The pieces to send now. */
   due(): Piece[] {
     const due: Piece[] = [];
-    while (!this.ended && this.inFlight < MOST_IN_FLIGHT) {
+    while (!this.ended && this.inFlight < MAX_IN_FLIGHT) {
       const bytes = this.following ?? new Uint8Array();
       this.following = this.pieces.next().value;
       this.ended = this.following === undefined;
@@ -102,7 +102,7 @@ export class PieceReceiver {
 /** Bytes compressed at once: 1 ms of the leader's processor, between operations. */
 export const BLOCK_BYTES = 64 * 1024;
 /** Without this limit, highly compressible data would keep the leader busy for tens of milliseconds per piece of 16 KiB. */
-export const MOST_BLOCKS_PER_PIECE = 4;
+export const MAX_BLOCKS_PER_PIECE = 4;
 const LENGTH_BYTES = 4;
 
 /**
@@ -120,7 +120,7 @@ export function* compressed(chunks: Iterable<Uint8Array>, { compress }: Compress
 }
 
 /** A compressed block is hardly longer than its contents. */
-const MOST_COMPRESSED = BLOCK_BYTES + 1024;
+const MAX_COMPRESSED = BLOCK_BYTES + 1024;
 
 /**
  * Decompresses each block as soon as it is there. With a full tree the last piece would otherwise cause so much work that this
@@ -147,7 +147,7 @@ export class Decompressor {
     while (!this.isDamaged && at + LENGTH_BYTES <= all.length) {
       const from = at + LENGTH_BYTES;
       const to = from + view.getUint32(at);
-      this.isDamaged = to - from > MOST_COMPRESSED;
+      this.isDamaged = to - from > MAX_COMPRESSED;
       if (this.isDamaged || to > all.length) break;
       const block = this.compression.decompress(all.subarray(from, to), BLOCK_BYTES);
       if (block === null) this.isDamaged = true;
@@ -256,7 +256,7 @@ export class StateSender {
     this.difference =
       compression === undefined
         ? new PieceSender(difference, pieceBytes)
-        : new PieceSender(compressed(difference, compression), pieceBytes, MOST_BLOCKS_PER_PIECE);
+        : new PieceSender(compressed(difference, compression), pieceBytes, MAX_BLOCKS_PER_PIECE);
     return this.difference.due();
   }
 
@@ -267,7 +267,7 @@ export class StateSender {
 }
 
 /** Most bytes of operations that are buffered during a transfer. */
-const MOST_BUFFERED = 256 * 1024 * 1024;
+const MAX_BUFFERED = 256 * 1024 * 1024;
 
 export interface BufferedOperation {
   readonly sender: NodeId;
@@ -311,7 +311,7 @@ export class StateReceiver {
   buffer(sender: NodeId, message: OperationMessage): boolean {
     this.bufferedBytes += message.bytes.length + 256;
     this.buffered.push({ sender, message: { ...message, bytes: message.bytes.slice() } });
-    return this.bufferedBytes <= MOST_BUFFERED;
+    return this.bufferedBytes <= MAX_BUFFERED;
   }
 
   /** Null while pieces are missing. Then `state` is set, or the result says what is wrong with the received bytes. */

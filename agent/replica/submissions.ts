@@ -40,7 +40,7 @@ export interface Submission {
  * Most bytes of operations that are multicast and not delivered yet. Further operations stay queued: they can still be
  * refused as not carried out, and they do not delay later messages such as acks and state summaries.
  */
-const MOST_IN_FLIGHT = 2 * 1024 * 1024;
+const MAX_IN_FLIGHT = 2 * 1024 * 1024;
 /** Size of an operation message without the operation. */
 const HEADER_BYTES = 128;
 
@@ -149,9 +149,9 @@ export class Submissions {
     this.sendQueued(round);
   }
 
-  /** Sends queued operations in the order of submission, up to MOST_IN_FLIGHT. */
+  /** Sends queued operations in the order of submission, up to MAX_IN_FLIGHT. */
   sendQueued({ tag, round }: RoundId): void {
-    const { session, inFlightBytes = MOST_IN_FLIGHT } = this.config;
+    const { session, inFlightBytes = MAX_IN_FLIGHT } = this.config;
     if (this.firstQueued === this.nextCounter) return;
     const floor = this.floor();
     this.firstQueued = Math.max(this.firstQueued, floor);

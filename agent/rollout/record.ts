@@ -186,7 +186,7 @@ export const TASKS = `${FOLDER}/tasks`;
 export const ROLLOUT_FORMAT = 1;
 
 /** Facts of so many nodes are remembered. */
-const MOST_NODES = 256;
+const MAX_NODES = 256;
 const formatOnly = z.object({ format: z.number() });
 /** The number of a format that this agent does not know yet; null for any other text. */
 export function newerFormat(text: string): number | null {
@@ -199,7 +199,7 @@ export const readRollout = remembered((text): Rollout | null =>
   newerFormat(text) === null ? parsed(rollout, text) : null,
 );
 /** Null for what is no such document: another version's, or damaged. It is then as if there were none. */
-export const readFacts = remembered((text): NodeFacts | null => parsed(facts, text), MOST_NODES);
+export const readFacts = remembered((text): NodeFacts | null => parsed(facts, text), MAX_NODES);
 
 function parsed<T>(schema: z.ZodMiniType<T>, text: string): T | null {
   try {

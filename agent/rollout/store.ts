@@ -24,7 +24,7 @@ import {
 import { idIn, nameAtEnd, oldestFirst } from './record-names.ts';
 
 /** Ended rollouts that are kept. */
-const KEPT = 50;
+const MAX_ENDED = 50;
 
 const textOf = (value: object): string => `${JSON.stringify(value)}\n`;
 const recordText = (rollout: Rollout): string => textOf({ format: ROLLOUT_FORMAT, ...rollout });
@@ -134,7 +134,7 @@ export async function fileEnded(tree: TreeAccess, ended: Rollout): Promise<void>
   const names = await namesIn(tree, HISTORY);
   const own = nameAtEnd(ended, names);
   await tree.write(`${HISTORY}/${own}`, toBase64(recordText(ended)));
-  for (const name of oldestFirst([...new Set([...names, own])]).slice(0, -KEPT))
+  for (const name of oldestFirst([...new Set([...names, own])]).slice(0, -MAX_ENDED))
     await tree.remove(`${HISTORY}/${name}`).catch(() => undefined);
 }
 

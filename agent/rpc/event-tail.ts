@@ -3,7 +3,7 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { eventFile, eventFiles, type LoggedEvent } from '../os/event-log.ts';
 import type { NodeLayout } from '../os/layout.ts';
 
-const LOOK_EVERY_MS = 200;
+const POLL_MS = 200;
 
 /** Calls `onEvent` for each new event. Returns the function that stops it. */
 export function tailEvents(layout: NodeLayout, onEvent: (event: LoggedEvent) => void): () => void {
@@ -36,7 +36,7 @@ export function tailEvents(layout: NodeLayout, onEvent: (event: LoggedEvent) => 
     if (now.size < offset) offset = 0;
     if (now.size > offset) take(file);
   };
-  const timer = setInterval(look, LOOK_EVERY_MS);
+  const timer = setInterval(look, POLL_MS);
   return () => clearInterval(timer);
 }
 

@@ -56,7 +56,7 @@ import { monotonicMs } from '../os/monotonic.ts';
 /** Changes within this time make one report: a membership change alone causes several. */
 const COALESCE_MS = 50;
 /** Each of N nodes reports on N nodes, so that those of a large cluster collect changes for longer. */
-const LONGEST_COALESCE_MS = 1_000;
+const MAX_COALESCE_MS = 1_000;
 /** The state of services and files is polled, so it is at most this old. */
 const REPORT_EVERY_MS = 2_000;
 
@@ -108,7 +108,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     }
   };
   const coalesceMs = (): number =>
-    Math.min(LONGEST_COALESCE_MS, COALESCE_MS * slowdownFor((engine.status()?.members.length ?? 1) - 1) ** 2);
+    Math.min(MAX_COALESCE_MS, COALESCE_MS * slowdownFor((engine.status()?.members.length ?? 1) - 1) ** 2);
   const soon = (): void => {
     if (watching) due ??= setTimeout(() => void push(), coalesceMs());
   };

@@ -2,7 +2,7 @@
 import type { NodeId } from './ids.ts';
 
 /** Longest pause, in token timeouts, before a node that did not join is invited again. */
-const LONGEST_WAIT = 8;
+const MAX_WAIT = 8;
 /** Milliseconds between two reports that a node is kept out. */
 const REPORT_INTERVAL = 30_000;
 
@@ -26,7 +26,7 @@ export class AbsentNodes {
   /** A ring was formed without it, though it was invited. `token` is the token timeout in milliseconds. */
   failed(node: NodeId, now: number, token: number): void {
     const before = this.tried.get(node)?.wait ?? 0;
-    const wait = Math.min(Math.max(1, before * 2), LONGEST_WAIT);
+    const wait = Math.min(Math.max(1, before * 2), MAX_WAIT);
     this.tried.set(node, { wait, until: now + wait * token });
   }
   /** It has joined or become reachable: forgets the failed attempts. */

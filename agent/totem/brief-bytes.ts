@@ -8,14 +8,14 @@
 
 const BLOCK_BYTES = 32 * 1024;
 /** A larger array gets memory of its own. */
-const LARGEST = 2 * 1024;
+const MAX_SIZE = 2 * 1024;
 
 let block = new ArrayBuffer(BLOCK_BYTES);
 let used = 0;
 
 /** Returns an array of `length` zeros. Later calls never reuse its memory. */
 export function briefBytes(length: number): Uint8Array {
-  if (length > LARGEST) return new Uint8Array(length);
+  if (length > MAX_SIZE) return new Uint8Array(length);
   if (used + length > BLOCK_BYTES) {
     block = new ArrayBuffer(BLOCK_BYTES);
     used = 0;

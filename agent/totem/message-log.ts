@@ -15,7 +15,7 @@ export interface LoggedMessage {
  * Most messages in the log. Flow control keeps a ring far below it; a packet with a higher number is damaged or forged, and
  * must not make the log grow.
  */
-export const MOST_LOGGED = 16_384;
+export const MAX_LOGGED = 16_384;
 const FIRST_SLOTS = 256;
 const NOTHING: readonly number[] = [];
 
@@ -33,7 +33,7 @@ export class MessageLog {
   /** Stores a message. False when it is here already, or its number is impossible. */
   put(message: LoggedMessage): boolean {
     const { seq } = message;
-    if (seq <= this.discarded || seq > this.discarded + MOST_LOGGED) return false;
+    if (seq <= this.discarded || seq > this.discarded + MAX_LOGGED) return false;
     while (seq > this.discarded + this.slots.length) this.grow();
     const slot = seq & (this.slots.length - 1);
     if (this.slots[slot] !== undefined) return false;

@@ -102,7 +102,7 @@ export const MESSAGE_OVERHEAD = HEADER_BYTES + 10 + 6 + 1;
 /** Bytes of a token without missing numbers, and of each missing number. */
 export const TOKEN_BYTES = HEADER_BYTES + 10 + 18 + 14;
 export const MISSING_BYTES = 6;
-const MOST_NODES = 1024;
+const MAX_NODES = 1024;
 const ENCAPSULATED = 1;
 const SAFE = 2;
 
@@ -139,7 +139,7 @@ const readRing = (input: ByteReader): RingId => ({ representative: readNode(inpu
 
 function readNodes(input: ByteReader): NodeId[] {
   const count = input.items16(4);
-  if (count > MOST_NODES) throw MALFORMED;
+  if (count > MAX_NODES) throw MALFORMED;
   return Array.from({ length: count }, () => readNode(input));
 }
 
@@ -267,7 +267,7 @@ function read(input: ByteReader, tag: number): Packet | null {
     case 'commit': {
       const ring = readRing(input);
       const count = input.u16();
-      if (count > MOST_NODES) throw MALFORMED;
+      if (count > MAX_NODES) throw MALFORMED;
       const entries = Array.from({ length: count }, (): CommitEntry => {
         const node = readNode(input);
         if (!input.flag()) return { node, old: null };

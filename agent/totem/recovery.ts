@@ -1,6 +1,6 @@
 /** Plans which messages of the old ring a node resends on the new one (Totem, section 5.3). */
 import { sameRing, type NodeId, type RingId } from './ids.ts';
-import { MOST_LOGGED, type LoggedMessage, type MessageLog } from './message-log.ts';
+import { MAX_LOGGED, type LoggedMessage, type MessageLog } from './message-log.ts';
 import { encode, type CommitEntry } from './packet.ts';
 
 export interface RecoveryPlan {
@@ -29,7 +29,7 @@ export function planRecovery(
   const high = Math.max(log.high, ...mates.map((mate) => mate.high));
   const stable = Math.max(0, ...mates.map((mate) => mate.stable));
   const resend: Uint8Array[] = [];
-  for (let seq = Math.max(low + 1, log.high - MOST_LOGGED); seq <= Math.min(high, log.high); seq += 1) {
+  for (let seq = Math.max(low + 1, log.high - MAX_LOGGED); seq <= Math.min(high, log.high); seq += 1) {
     const message = log.get(seq);
     // One node whose aru covers the message resends it. Beyond every aru, each node resends what it has.
     const keeper = mates.find((mate) => mate.aru >= seq)?.node ?? self;

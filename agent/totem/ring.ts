@@ -6,7 +6,7 @@
 import { Delivery } from './delivery.ts';
 import { nextSequence, sameRing, type NodeId, type RingId } from './ids.ts';
 import { JoinSender } from './join-sender.ts';
-import { MessageLog, MOST_LOGGED } from './message-log.ts';
+import { MessageLog, MAX_LOGGED } from './message-log.ts';
 import {
   decode,
   type CommitEntry,
@@ -453,7 +453,7 @@ export class Ring {
     const members = commit.entries.map((entry) => entry.node);
     if (commit.sender !== predecessorOf(self, members)) return;
     const complete = commit.entries.every((entry) => entry.old !== null);
-    if (commit.entries.some(({ old }) => old !== null && Math.abs(old.high - old.aru) > MOST_LOGGED)) return;
+    if (commit.entries.some(({ old }) => old !== null && Math.abs(old.high - old.aru) > MAX_LOGGED)) return;
     if (phase === 'gather') {
       const agreed = this.joins.gathering.candidates();
       const same = agreed.length === members.length && agreed.every((node, index) => node === members[index]);

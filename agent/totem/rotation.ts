@@ -4,11 +4,11 @@ import type { MessageLog } from './message-log.ts';
 import { MISSING_BYTES, TOKEN_BYTES, type TokenPacket } from './packet.ts';
 
 /** Most messages that some member may lack: limits memory and the burst of a recovery. */
-const MOST_UNCONFIRMED = 2000;
+const MAX_UNCONFIRMED = 2000;
 /** The same in bytes, for large packets. */
-const MOST_UNCONFIRMED_BYTES = 32 * 1024 * 1024;
+const MAX_UNCONFIRMED_BYTES = 32 * 1024 * 1024;
 /** Most missing messages that one token asks for. */
-const MOST_MISSING = 60;
+const MAX_MISSING = 60;
 /** With at most so many messages in a rotation, the token may rest. */
 const FEW = 2;
 const NOTHING: ReadonlySet<number> = new Set();
@@ -102,7 +102,7 @@ export class Rotation {
     const overdue = visitor.patient && !visitor.recovering ? Math.min(seq, this.lastSeq) : seq;
     this.lastSeq = seq;
     const room = Math.floor((visitor.datagram - TOKEN_BYTES) / MISSING_BYTES);
-    const missing = withOwn(stillMissing, log, overdue, Math.min(MOST_MISSING, room));
+    const missing = withOwn(stillMissing, log, overdue, Math.min(MAX_MISSING, room));
     // All members have seen the aru of the last visit and not lowered it.
     if (!rested) this.aruBefore = this.lastAru;
     const stable = Math.min(aru, this.aruBefore);
@@ -166,7 +166,7 @@ function allowance(token: TokenPacket, visitor: Visitor, used: number, waiting: 
   const { window, members, datagram } = visitor;
   const own = Math.floor((window * waiting) / backlog);
   const sure = Math.max(1, Math.floor(window / (2 * members)));
-  const unconfirmed = Math.min(MOST_UNCONFIRMED, Math.max(2 * window, Math.floor(MOST_UNCONFIRMED_BYTES / datagram)));
+  const unconfirmed = Math.min(MAX_UNCONFIRMED, Math.max(2 * window, Math.floor(MAX_UNCONFIRMED_BYTES / datagram)));
   return Math.min(Math.max(sure, Math.min(own, window - used)), unconfirmed - (token.seq - token.aru));
 }
 

@@ -6,7 +6,7 @@ import { Bundles } from './bundles.ts';
 import { slowdownFor } from './crowd.ts';
 import type { Delivery } from './delivery.ts';
 import { sameRing, type NodeId, type RingId } from './ids.ts';
-import { MOST_LOGGED, type MessageLog } from './message-log.ts';
+import { MAX_LOGGED, type MessageLog } from './message-log.ts';
 import { encode, headMessage, MESSAGE_OVERHEAD, type CommitPacket, type TokenPacket } from './packet.ts';
 import { mayRest, Rotation, type NextBody, type Visitor } from './rotation.ts';
 import type { RingContext } from './ring-context.ts';
@@ -17,7 +17,7 @@ import type { RingContext } from './ring-context.ts';
  */
 const BRIEF_HOLD = 4;
 /** A node that sends one message after the other passes the token on after so many milliseconds. */
-const LONGEST_STAY = 50;
+const MAX_STAY = 50;
 
 /** A ring and the log of its messages. */
 export interface Course {
@@ -149,7 +149,7 @@ export class TokenHolder {
   private take(token: TokenPacket): boolean {
     const { ring, log } = this.course;
     if (!sameRing(token.ring, ring) || token.hop <= this.lastHop) return false;
-    if (token.aru > token.seq || token.seq - Math.min(token.aru, log.aru) > MOST_LOGGED) return false;
+    if (token.aru > token.seq || token.seq - Math.min(token.aru, log.aru) > MAX_LOGGED) return false;
     this.lastHop = token.hop;
     this.isLate = this.context.now - this.cameAt > this.context.timeouts.token / 2;
     this.cameAt = this.context.now;
@@ -262,7 +262,7 @@ export class TokenHolder {
   hurry(): void {
     if (this.others.length === 0) this.sendAlone();
     else if (this.held !== null) {
-      if (this.context.now - this.cameAt > LONGEST_STAY * this.slowdown) this.rotation.stir();
+      if (this.context.now - this.cameAt > MAX_STAY * this.slowdown) this.rotation.stir();
       this.visitHeld(this.held);
     } else if (mayRest(this.lastFlow)) {
       const asleep = this.restingPlaces().filter((node) => !this.woken.has(node));

@@ -9,11 +9,11 @@ import type { Terminal } from './ssh/terminal.ts';
 import { words } from '../words/index.ts';
 
 /** Characters that are kept of each console. */
-const KEPT = 400_000;
+const MAX_SCROLLBACK = 400_000;
 /** Characters that are read from the host before the page has asked for them. */
 const AHEAD = 200_000;
 /** Characters of one answer. */
-const MOST = 100_000;
+const MAX_ANSWER_LENGTH = 100_000;
 /** A read without new output is answered after this time, so that a page that is gone is noticed. */
 const ANSWER_WITHIN_MS = 25_000;
 /** A console that no page has read for this time is closed. The time in which this computer sleeps does not count. */
@@ -53,7 +53,7 @@ export class Consoles {
     const decoder = new StringDecoder('utf8');
     const take = (text: string): void => {
       one.text += text;
-      const surplus = one.text.length - KEPT;
+      const surplus = one.text.length - MAX_SCROLLBACK;
       if (surplus > 0) {
         one.text = one.text.slice(surplus);
         one.start += surplus;
@@ -78,7 +78,7 @@ export class Consoles {
     if (endOf(one) - one.shown <= AHEAD) one.terminal.output.resume();
     if (endOf(one) <= from && one.ended === null) await changeOf(one);
     const at = Math.max(from, one.start);
-    const text = one.text.slice(at - one.start, at - one.start + MOST);
+    const text = one.text.slice(at - one.start, at - one.start + MAX_ANSWER_LENGTH);
     return { at, text, ended: at + text.length >= endOf(one) ? one.ended : null };
   }
 

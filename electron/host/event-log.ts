@@ -3,7 +3,7 @@ import type { EventEntry } from '../../agent/rpc/api.ts';
 import type { HostEvent } from './api.ts';
 import { words } from '../words/index.ts';
 
-const MOST = 1000;
+const MAX_EVENTS = 1000;
 
 interface EventLog {
   /** Adds an event; null when it is a duplicate: after a reconnect a host sends its past events again. */
@@ -26,13 +26,13 @@ export function emptyEventLog(): EventLog {
       const { timeMs, severity, source, message } = entry;
       const event: HostEvent = { id: nextId++, hostId, hostName, timeMs, severity, source, message };
       events.push(event);
-      if (events.length > MOST + 100) {
-        for (const old of events.slice(0, -MOST)) seen.delete(key(old.hostId, old));
-        events = events.slice(-MOST);
+      if (events.length > MAX_EVENTS + 100) {
+        for (const old of events.slice(0, -MAX_EVENTS)) seen.delete(key(old.hostId, old));
+        events = events.slice(-MAX_EVENTS);
       }
       return event;
     },
-    all: () => events.slice(-MOST).sort((a, b) => a.timeMs - b.timeMs || a.id - b.id),
+    all: () => events.slice(-MAX_EVENTS).sort((a, b) => a.timeMs - b.timeMs || a.id - b.id),
   };
 }
 

@@ -45,7 +45,7 @@ interface Entry {
 }
 
 /** Ended operations kept in the list. */
-const KEPT = 30;
+const MAX_ENDED = 30;
 
 export class Operations {
   readonly #entries = new Map<string, Entry>();
@@ -193,6 +193,6 @@ export class Operations {
 
   #forgetOld(): void {
     const ended = [...this.#entries.values()].filter(({ view }) => view.state !== 'running');
-    for (const { view } of ended.slice(0, Math.max(0, ended.length - KEPT))) this.#entries.delete(view.id);
+    for (const { view } of ended.slice(0, Math.max(0, ended.length - MAX_ENDED))) this.#entries.delete(view.id);
   }
 }

@@ -12,7 +12,7 @@ import { words } from '../words/index.ts';
  * machine that crashed. Milliseconds.
  */
 const LEFT_BEHIND_MS = 10_000;
-const LOOK_MS = 10;
+const POLL_MS = 10;
 const pause = new Int32Array(new SharedArrayBuffer(4));
 
 /** Runs the work while no other process changes this file in the same way: two apps may share their settings. */
@@ -20,7 +20,7 @@ export function oneAtATime<T>(file: string, work: () => T): T {
   const lock = `${file}.lock`;
   while (!take(lock)) {
     if (isLeftBehind(lock)) rmSync(lock, { force: true });
-    else Atomics.wait(pause, 0, 0, LOOK_MS);
+    else Atomics.wait(pause, 0, 0, POLL_MS);
   }
   try {
     return work();

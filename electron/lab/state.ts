@@ -49,7 +49,7 @@ export const CONTENTS = ['nodes', 'runtimes', 'ssh', 'init.sh', 'lab.json', MARK
  * Paths of Unix sockets are limited to 107 bytes (unix(7)). The longest one of a rootless node is
  * nodes/spare1/run/ringmaster/supervisor.sock below the lab's directory.
  */
-const LONGEST_DIRECTORY = 58;
+const MAX_DIRECTORY_LENGTH = 58;
 
 export interface LabPaths {
   readonly directory: string;
@@ -108,9 +108,9 @@ export async function claimDirectory(directory: string): Promise<LabPaths> {
   if (readdirSync(paths.directory).length > 0) {
     throw new Error(`${paths.directory} is not empty and holds no lab. Give an empty directory with --dir.`);
   }
-  if (paths.directory.length > LONGEST_DIRECTORY) {
+  if (paths.directory.length > MAX_DIRECTORY_LENGTH) {
     throw new Error(
-      `The path ${paths.directory} is too long: a lab's directory may have ${LONGEST_DIRECTORY} characters, ` +
+      `The path ${paths.directory} is too long: a lab's directory may have ${MAX_DIRECTORY_LENGTH} characters, ` +
         `because the sockets below it have to fit into 107.`,
     );
   }

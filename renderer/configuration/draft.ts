@@ -151,7 +151,7 @@ export function useDraft(
       const [edited, file] = [applied.value, opened.value];
       if (edited === null || file === null) return;
       // A trial may still end in a rollback, and nothing in the file says so.
-      const mayGoBack = Date.now() - edited.savedMs < LONGEST_TRIAL_MS;
+      const mayGoBack = Date.now() - edited.savedMs < MAX_TRIAL_MS;
       if (hasEdit(file.file.text, edited) && mayGoBack) return;
       drafts.remove(edited.key);
       applied.value = null;
@@ -192,7 +192,7 @@ const EARLIER = 'corosync.conf (earlier)';
 const APPLIED = 'corosync.conf (applied)';
 
 /** The longest time that can be given for a confirmation, and some more. */
-const LONGEST_TRIAL_MS = 65 * 60_000;
+const MAX_TRIAL_MS = 65 * 60_000;
 
 /** Whether the cluster's file has all that was edited. Somebody else may have changed more. */
 function hasEdit(present: string, { baseText = present, text }: StoredDraft): boolean {
@@ -233,11 +233,11 @@ export function changedPart(
 }
 
 /** In bytes; far more than any corosync.conf. */
-const LARGEST_FILE = 1_000_000;
+const MAX_FILE_SIZE = 1_000_000;
 
 /** The text of a local file. Rejects with a sentence when it is too large or not text. */
 export async function readConf(file: File): Promise<string> {
-  if (file.size > LARGEST_FILE) throw new Error(texts.isTooLargeForCorosync(file.name));
+  if (file.size > MAX_FILE_SIZE) throw new Error(texts.isTooLargeForCorosync(file.name));
   const bytes = new Uint8Array(await file.arrayBuffer());
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: false }).decode(bytes);

@@ -35,11 +35,11 @@ useShortcuts([
   },
 ]);
 
-const LEAST = 120;
+const MIN_HEIGHT = 120;
 const STEP = 24;
-const most = (): number => Math.max(LEAST, window.innerHeight - 200);
+const most = (): number => Math.max(MIN_HEIGHT, window.innerHeight - 200);
 const setHeight = (pixels: number): void => {
-  consoles.height = Math.round(Math.min(most(), Math.max(LEAST, pixels)));
+  consoles.height = Math.round(Math.min(most(), Math.max(MIN_HEIGHT, pixels)));
 };
 
 function drag(start: PointerEvent): void {
@@ -74,7 +74,7 @@ const entries = computed<MenuEntry[]>(() =>
       :aria-label="texts.heightOfConsoles"
       tabindex="0"
       :aria-valuenow="consoles.height"
-      :aria-valuemin="LEAST"
+      :aria-valuemin="MIN_HEIGHT"
       :aria-valuemax="most()"
       @pointerdown="drag"
       @keydown.up.prevent="setHeight(consoles.height + STEP)"

@@ -23,7 +23,7 @@ const place = useTemplateRef<HTMLElement>('place');
 const ended = ref<string | null>(null);
 
 /** Characters per call; a long paste is sent in parts. */
-const MOST_INPUT = 50_000;
+const MAX_INPUT = 50_000;
 /** Pause before the back end is asked again after its connection was lost, in milliseconds. */
 const RETRY_MS = 500;
 
@@ -45,8 +45,8 @@ let input = Promise.resolve();
 terminal.onData((text) => {
   if (isReplaying || tab.consoleId === null || ended.value !== null) return;
   const { consoleId } = tab;
-  for (let at = 0; at < text.length; at += MOST_INPUT) {
-    const part = text.slice(at, at + MOST_INPUT);
+  for (let at = 0; at < text.length; at += MAX_INPUT) {
+    const part = text.slice(at, at + MAX_INPUT);
     input = input.then(() => backend.writeConsole(consoleId, part)).catch(() => undefined);
   }
 });

@@ -40,8 +40,8 @@ export interface Drafts {
 export const draftKey = (cluster: string, path: string): string => `${encodeURIComponent(cluster)}/${path}`;
 
 /** Browsers store about 5 million characters for a page. */
-const LARGEST_TOTAL = 3_000_000;
-const KEPT_MS = 90 * 24 * 60 * 60 * 1000;
+const MAX_TOTAL_SIZE = 3_000_000;
+const MAX_AGE_MS = 90 * 24 * 60 * 60 * 1000;
 const PREFIX = 'ringmaster.draft.';
 /** Raise this number when an older version would misread a draft. Drafts of the first release have no number. */
 const FORMAT = 1;
@@ -62,7 +62,7 @@ export function openDrafts(storage: Stored, now: () => number): Drafts {
       const line = storage.getItem(name) ?? '';
       if (isNewer(line)) continue;
       const draft = read(key, line);
-      if (draft === null || now() - draft.savedMs > KEPT_MS) {
+      if (draft === null || now() - draft.savedMs > MAX_AGE_MS) {
         storage.removeItem(name);
         continue;
       }
@@ -76,7 +76,7 @@ export function openDrafts(storage: Stored, now: () => number): Drafts {
     const line = JSON.stringify({ format: FORMAT, ...rest });
     const total = [...stored].reduce((sum, [other, length]) => sum + (other === key ? 0 : length), line.length);
     // Private keys and passwords are never written to this computer's disk.
-    if (isSecretPath(path) || total > LARGEST_TOTAL || isNewer(storage.getItem(PREFIX + key))) return false;
+    if (isSecretPath(path) || total > MAX_TOTAL_SIZE || isNewer(storage.getItem(PREFIX + key))) return false;
     try {
       storage.setItem(PREFIX + key, line);
     } catch {

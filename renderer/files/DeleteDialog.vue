@@ -32,7 +32,7 @@ interface Loss {
 }
 
 /** Each file is read first, so that none is deleted unseen. */
-const MOST_FILES = 500;
+const MAX_FILES = 500;
 const SHOWN = 6;
 
 const loss = shallowRef<Loss | null>(null);
@@ -61,13 +61,13 @@ const look = (): void =>
     const folders = [path];
     // The list grows while it is walked.
     for (const folder of folders) {
-      const { entries } = await backend.listPage(hostId, folder, { from: 0, most: MOST_FILES + 1 });
+      const { entries } = await backend.listPage(hostId, folder, { from: 0, most: MAX_FILES + 1 });
       for (const entry of entries) {
         const below = `${folder}/${entry.name}`;
         if (entry.kind === 'directory') folders.push(below);
         else files.push(await seenFile(below));
-        if (files.length > MOST_FILES) {
-          throw new Error(texts.hasMoreThanFilesDelete(path, MOST_FILES));
+        if (files.length > MAX_FILES) {
+          throw new Error(texts.hasMoreThanFilesDelete(path, MAX_FILES));
         }
       }
     }

@@ -9,7 +9,7 @@ import Loading from '../ui/Loading.vue';
 import { bytes as bytesWords, count } from '../words/time.ts';
 import { base64Of, bytesOf, digestOf } from './decode.ts';
 import { entryAt } from './listings.ts';
-import { errnoWords, LARGEST_FILE } from '../words/file-words.ts';
+import { errnoWords, MAX_FILE_SIZE } from '../words/file-words.ts';
 import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/files.ts';
 
@@ -43,7 +43,7 @@ void looking.run(async () => {
       const present = await entryAt(hostId, path);
       const upload = { file, path, seen: null };
       if (path === 'corosync.conf') return { ...upload, fault: texts.openItOnConfigurationPage };
-      if (file.size > LARGEST_FILE) return { ...upload, fault: errnoWords('EFBIG') };
+      if (file.size > MAX_FILE_SIZE) return { ...upload, fault: errnoWords('EFBIG') };
       if (present === null) return { ...upload, fault: null };
       if (present.kind !== 'file') return { ...upload, fault: errnoWords('EEXIST') };
       return { ...upload, seen: await digestOf(bytesOf(await backend.readFile(hostId, path))), fault: null };

@@ -12,7 +12,7 @@ interface Tree {
 }
 
 /** This list has only the first files of a larger folder. The page Files finds the others. */
-const MOST_IN_FOLDER = 5_000;
+const MAX_IN_FOLDER = 5_000;
 /** Calls at the same time, which leaves the connection free for others. */
 const AT_ONCE = 6;
 
@@ -56,7 +56,7 @@ export async function readPaths(clusterId: string, hostId: string): Promise<void
 
 async function namesIn(hostId: string, folder: string): Promise<readonly string[] | null> {
   try {
-    const { entries } = await backend.listPage(hostId, folder, { from: 0, most: MOST_IN_FOLDER });
+    const { entries } = await backend.listPage(hostId, folder, { from: 0, most: MAX_IN_FOLDER });
     // The links in /etc/pve lead to directories that are listed anyway.
     return entries
       .filter(({ kind }) => kind !== 'link')

@@ -11,11 +11,11 @@ const { warnings } = defineProps<{ warnings: readonly { readonly path: string; r
 const emit = defineEmits<{ fix: [path: string, problem: Diagnostic] }>();
 
 /** More would push the difference out of the dialog. */
-const MOST_SHOWN = 3;
+const MAX_SHOWN = 3;
 const shown = computed(() =>
   warnings
     .toSorted((a, b) => Number(b.problem.rule === 'ssh-open') - Number(a.problem.rule === 'ssh-open'))
-    .slice(0, MOST_SHOWN),
+    .slice(0, MAX_SHOWN),
 );
 </script>
 

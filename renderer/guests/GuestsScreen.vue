@@ -35,16 +35,16 @@ const isReadOnly = computed(() => cluster.value?.writability === 'read-only');
 const opened = computed(() => (/^[1-9][0-9]*$/.test(route.value.rest) ? Number(route.value.rest) : null));
 
 /** `#/guests/kept` is high availability. */
-const KEPT = 'kept';
+const HA = 'kept';
 const VIEWS = [
   { value: 'all', text: haTexts.guestsView, icon: Monitor },
-  { value: KEPT, text: haTexts.title, icon: HeartPulse },
+  { value: HA, text: haTexts.title, icon: HeartPulse },
 ] as const;
 /** Where Pacemaker or Corosync run alone, there are no guests that this app could show. */
 const hasGuests = computed(() => cluster.value?.capabilities.listGuests ?? true);
-const view = computed<'all' | typeof KEPT>({
-  get: () => (route.value.rest === KEPT || !hasGuests.value ? KEPT : 'all'),
-  set: (chosenView) => goTo({ screen: 'guests', rest: chosenView === KEPT ? KEPT : '', query: route.value.query }),
+const view = computed<'all' | typeof HA>({
+  get: () => (route.value.rest === HA || !hasGuests.value ? HA : 'all'),
+  set: (chosenView) => goTo({ screen: 'guests', rest: chosenView === HA ? HA : '', query: route.value.query }),
 });
 
 const STATES = [
@@ -117,7 +117,7 @@ const ask = (kind: 'create' | 'restore'): void => {
         >
       </template>
     </template>
-    <HaPage v-if="view === KEPT && cluster !== null" :key="cluster.id" :cluster="cluster" />
+    <HaPage v-if="view === HA && cluster !== null" :key="cluster.id" :cluster="cluster" />
     <div v-else class="page stack-0 full-height" @keydown.esc="chosen = new Set()">
       <div v-if="all.length > 0" class="filter-bar" role="search" :aria-label="texts.filterGuests">
         <SearchField

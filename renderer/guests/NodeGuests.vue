@@ -9,11 +9,11 @@ import { useGuests } from './guests.ts';
 
 /** The guests of one node by name. Each can be dragged to another node. */
 const { node } = defineProps<{ node: string }>();
-const MOST = 12;
+const MAX_SHOWN = 12;
 const store = useGuests();
 const guests = computed(() => store.on(node).toSorted((a, b) => Number(runs(b)) - Number(runs(a)) || a.vmid - b.vmid));
 const shown = computed(() =>
-  guests.value.slice(0, MOST).map((guest) => {
+  guests.value.slice(0, MAX_SHOWN).map((guest) => {
     const { label, tone } = store.stateNow(guest);
     return { vmid: guest.vmid, name: nameOf(guest), label, tone };
   }),
@@ -35,9 +35,9 @@ const shown = computed(() =>
         <span class="state">{{ label }}</span>
       </button>
     </li>
-    <li v-if="guests.length > MOST">
+    <li v-if="guests.length > MAX_SHOWN">
       <Button size="s" variant="ghost" @click="goTo({ screen: 'guests', rest: '', query: { text: node } })">{{
-        texts.andMore(guests.length - MOST)
+        texts.andMore(guests.length - MAX_SHOWN)
       }}</Button>
     </li>
   </ul>

@@ -16,9 +16,9 @@ const fleet = useFleet();
 const drawer = useDrawer();
 const toasts = useToasts();
 
-const MOST = 5;
+const MAX_SHOWN = 5;
 const showsAll = ref(false);
-const shown = computed(() => (showsAll.value ? cluster.findings : cluster.findings.slice(0, MOST)));
+const shown = computed(() => (showsAll.value ? cluster.findings : cluster.findings.slice(0, MAX_SHOWN)));
 const isBusy = computed(() =>
   fleet.operations.some(({ clusterId, state }) => clusterId === cluster.id && state === 'running'),
 );

@@ -10,9 +10,9 @@ const { test, link } = defineProps<{ test: NetworkTest; link: number }>();
 const chosen = defineModel<string | null>({ required: true });
 
 /** With more hosts a cell only shows its colour. */
-const MOST_WITH_WORDS = 12;
+const MAX_WITH_WORDS = 12;
 
-const isCompact = computed(() => test.hosts.length > MOST_WITH_WORDS);
+const isCompact = computed(() => test.hosts.length > MAX_WITH_WORDS);
 const hosts = computed(() => (isCompact.value ? worstFirst(test) : test.hosts));
 const rows = computed(() => {
   const tones = cellTones(test.findings);

@@ -1,7 +1,7 @@
 /** What was chosen in the palette lately, the newest first. */
 
 const RECENT = 'ringmaster.recent';
-const KEPT = 12;
+const MAX_RECENT = 12;
 
 export function recentIds(): readonly string[] {
   try {
@@ -13,5 +13,5 @@ export function recentIds(): readonly string[] {
 }
 
 export function rememberRecent(id: string): void {
-  localStorage.setItem(RECENT, JSON.stringify([id, ...recentIds().filter((one) => one !== id)].slice(0, KEPT)));
+  localStorage.setItem(RECENT, JSON.stringify([id, ...recentIds().filter((one) => one !== id)].slice(0, MAX_RECENT)));
 }

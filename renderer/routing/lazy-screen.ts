@@ -3,7 +3,7 @@ import { defineAsyncComponent, type Component } from 'vue';
 import Loading from '../ui/Loading.vue';
 
 const RELOADS = 'ringmaster.reloads-for-a-screen';
-const MOST_RELOADS = 3;
+const MAX_RELOADS = 3;
 
 /**
  * Chromium breaks downloads off when a network interface of the computer changes, and never asks again for a module that has failed.
@@ -23,7 +23,7 @@ export const lazyScreen = (load: () => Promise<{ default: Component }>): Compone
           ({ ok }) => ok,
           () => false,
         );
-        if (!isServed || reloads >= MOST_RELOADS) throw error;
+        if (!isServed || reloads >= MAX_RELOADS) throw error;
         sessionStorage.setItem(RELOADS, String(reloads + 1));
         window.location.reload();
         return Loading;

@@ -5,7 +5,7 @@ import type { HostEvent } from '../../electron/host/api.ts';
 import { useFleet } from './fleet.ts';
 
 /** Events kept in the page. */
-const KEPT = 3000;
+const MAX_EVENTS = 3000;
 
 export const useEventLog = defineStore('event-log', () => {
   const received = shallowRef<readonly HostEvent[]>([]);
@@ -35,7 +35,7 @@ export const useEventLog = defineStore('event-log', () => {
 
   /** Replaces the log after a reconnect. A restarted back end numbers events from 1 again. */
   function take(log: readonly HostEvent[]): void {
-    received.value = [...log].sort(newestFirst).slice(0, KEPT);
+    received.value = [...log].sort(newestFirst).slice(0, MAX_EVENTS);
     const newest = Math.max(0, ...log.map(({ id }) => id));
     if (!loaded) seenId.value = newest;
     loaded = true;
@@ -44,11 +44,11 @@ export const useEventLog = defineStore('event-log', () => {
 
   function add(event: HostEvent): void {
     if (received.value.some(({ id }) => id === event.id)) return;
-    received.value = [event, ...received.value].sort(newestFirst).slice(0, KEPT);
+    received.value = [event, ...received.value].sort(newestFirst).slice(0, MAX_EVENTS);
   }
 
   function markSeen(): void {
-    seenId.value = Math.max(seenId.value, ...entries.value.slice(0, KEPT).map(({ id }) => id));
+    seenId.value = Math.max(seenId.value, ...entries.value.slice(0, MAX_EVENTS).map(({ id }) => id));
   }
 
   return { entries, unseenProblems, take, add, markSeen };

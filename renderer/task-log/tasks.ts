@@ -6,7 +6,7 @@ import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 
 const PAGE = 100;
-const LOOK_MS = 3_000;
+const POLL_MS = 3_000;
 /** After the last key. */
 const TYPING_MS = 250;
 
@@ -49,7 +49,7 @@ export function useTasks(text: () => string): ShownTasks {
       void read();
     }, TYPING_MS);
   });
-  const looking = setInterval(() => void (busy.value || read()), LOOK_MS);
+  const looking = setInterval(() => void (busy.value || read()), POLL_MS);
   onScopeDispose(() => {
     clearTimeout(typing);
     clearInterval(looking);

@@ -11,7 +11,7 @@ import { texts } from '../words/texts/topology.ts';
 const { nodes } = defineProps<{ nodes: readonly NodeFacts[] }>();
 const emit = defineEmits<{ select: [nodeId: number, event: MouseEvent] }>();
 
-const MOST = 5;
+const MAX_SHOWN = 5;
 const troubled = computed(() => sorted(nodes, 'state', false).filter(({ tone }) => tone === 'bad' || tone === 'warn'));
 </script>
 
@@ -24,7 +24,7 @@ const troubled = computed(() => sorted(nodes, 'state', false).filter(({ tone }) 
   >
     <h2 id="attention-title">{{ texts.needsAttention }}</h2>
     <button
-      v-for="node in troubled.slice(0, MOST)"
+      v-for="node in troubled.slice(0, MAX_SHOWN)"
       :key="node.nodeId"
       type="button"
       class="node"
@@ -38,8 +38,8 @@ const troubled = computed(() => sorted(nodes, 'state', false).filter(({ tone }) 
         {{ node.words }}</span
       >
     </button>
-    <p v-if="troubled.length > MOST" class="rest muted small-text">
-      {{ texts.and(count(troubled.length - MOST, texts.moreNode)) }}
+    <p v-if="troubled.length > MAX_SHOWN" class="rest muted small-text">
+      {{ texts.and(count(troubled.length - MAX_SHOWN, texts.moreNode)) }}
     </p>
   </section>
 </template>

@@ -24,7 +24,7 @@ const { layout, nodeIds, live, links, broken, size, tone, turning, failing } = d
   failing: number | null;
 }>();
 
-const MOST_LINES = 4;
+const MAX_LINES = 4;
 
 const isLive = computed(() =>
   layout.places.map((_, index) => {
@@ -33,7 +33,7 @@ const isLive = computed(() =>
   }),
 );
 const ring = computed(() => hops(layout, isLive.value));
-const drawn = computed(() => (links.length === 0 ? [0] : links.slice(0, MOST_LINES)));
+const drawn = computed(() => (links.length === 0 ? [0] : links.slice(0, MAX_LINES)));
 const between = (a: number | undefined, b: number | undefined): readonly number[] =>
   broken.find(({ nodes }) => nodes.includes(a ?? -1) && nodes.includes(b ?? -1))?.links ?? [];
 

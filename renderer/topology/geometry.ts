@@ -40,7 +40,7 @@ export const CARD: Readonly<Record<Density, Size>> = {
   mark: { width: 46, height: 26 },
 };
 
-const LARGEST_RADIUS: Point = { x: 360, y: 300 };
+const MAX_RADIUS: Point = { x: 360, y: 300 };
 const MARGIN = 20;
 /** Distances of a single card and of the text from the centre between them. */
 const ABOVE_TEXT = 56;
@@ -82,8 +82,8 @@ function withDensity(count: number, box: Box, density: Density): RingLayout {
     count === 1
       ? { x: ABOVE_TEXT, y: ABOVE_TEXT }
       : {
-          x: Math.max(60, Math.min(LARGEST_RADIUS.x, x, y * 1.5)),
-          y: Math.max(60, Math.min(LARGEST_RADIUS.y, y, x * 1.5)),
+          x: Math.max(60, Math.min(MAX_RADIUS.x, x, y * 1.5)),
+          y: Math.max(60, Math.min(MAX_RADIUS.y, y, x * 1.5)),
         };
   const text = count === 1 ? { x: centre.x, y: centre.y + BELOW_CARD } : centre;
   const bare = { box, centre, radius, density, text, isGrid: false };
@@ -323,7 +323,7 @@ interface VoteBar {
 }
 
 /** With more votes than this only the text is shown. */
-const MOST_BARS = 12;
+const MAX_BARS = 12;
 
 /** Present votes first, then missing ones. */
 export function voteBars({
@@ -332,6 +332,6 @@ export function voteBars({
   quorum,
 }: Pick<QuorumStatus, 'totalVotes' | 'expectedVotes' | 'quorum'>): VoteBar[] {
   const length = Math.max(expectedVotes, totalVotes);
-  if (length > MOST_BARS) return [];
+  if (length > MAX_BARS) return [];
   return Array.from({ length }, (_, index) => ({ present: index < totalVotes, enough: index === quorum - 1 }));
 }

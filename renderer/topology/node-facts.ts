@@ -42,9 +42,9 @@ export interface NodeFacts {
   readonly here: boolean;
 }
 
-const LONGEST_ON_CARD = 18;
-const LONGEST_ON_SMALL_CARD = 11;
-const LONGEST_ON_MARK = 5;
+const MAX_LENGTH_ON_CARD = 18;
+const MAX_LENGTH_ON_SMALL_CARD = 11;
+const MAX_LENGTH_ON_MARK = 5;
 
 /** `reportOf`: what the node on this host says of itself now; null while it cannot be reached. */
 export function nodeFacts(
@@ -53,7 +53,7 @@ export function nodeFacts(
   reportOf: (hostId: string | null) => ShownReport | null,
 ): NodeFacts[] {
   const names = cluster.members.map(({ name }) => name);
-  const [short, brief, marks] = [LONGEST_ON_CARD, LONGEST_ON_SMALL_CARD, LONGEST_ON_MARK].map((most) =>
+  const [short, brief, marks] = [MAX_LENGTH_ON_CARD, MAX_LENGTH_ON_SMALL_CARD, MAX_LENGTH_ON_MARK].map((most) =>
     shortNames(names, most),
   );
   const latencies = fastest(cluster.links);
@@ -71,7 +71,7 @@ export function nodeFacts(
       guests,
       shortName: short?.get(name) ?? name,
       briefName: brief?.get(name) ?? name,
-      mark: (marks?.get(name) ?? name).slice(-LONGEST_ON_MARK),
+      mark: (marks?.get(name) ?? name).slice(-MAX_LENGTH_ON_MARK),
       address: addresses[0]?.address ?? '',
       ...stateOf(member, cluster, links),
       downSinceMs: down === null ? null : (member.maintenanceMs ?? down.sinceMs),

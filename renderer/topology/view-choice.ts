@@ -5,7 +5,7 @@ import type { ComputedRef } from 'vue';
 export type TopologyView = 'ring' | 'list';
 
 /** With more nodes the cards of a ring no longer say enough. */
-export const MOST_ON_RING = 12;
+export const MAX_ON_RING = 12;
 const keyOf = (isLarge: boolean): string => `ringmaster.topology-view.${isLarge ? 'large' : 'small'}`;
 
 const read = (isLarge: boolean): TopologyView => {
@@ -18,7 +18,7 @@ export function useTopologyView(count: () => number): {
   view: ComputedRef<TopologyView>;
   choose: (view: TopologyView) => void;
 } {
-  const isLarge = computed(() => count() > MOST_ON_RING);
+  const isLarge = computed(() => count() > MAX_ON_RING);
   return {
     view: computed(() => (isLarge.value ? chosen.value.large : chosen.value.small)),
     choose: (view) => {

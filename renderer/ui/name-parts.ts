@@ -4,8 +4,8 @@
 const SHORT = 14;
 /** Characters of the end that stay, because numbered names differ there: from the beginning of a word if there is one. */
 const END = 9;
-const LONGEST_END = 11;
-const SHORTEST_END = 4;
+const MAX_END = 11;
+const MIN_END = 4;
 
 export interface NameParts {
   readonly start: string;
@@ -20,6 +20,6 @@ export function partsOfName(name: string): NameParts {
   const own = name.slice(0, name.length - domain.length);
   if (own.length <= SHORT) return { start: own, end: '', domain };
   const words = [...own.matchAll(/(?<![\p{L}\p{N}])[\p{L}\p{N}]/gu)].map(({ index }) => own.length - index);
-  const length = words.find((one) => one <= LONGEST_END && one >= SHORTEST_END) ?? END;
+  const length = words.find((one) => one <= MAX_END && one >= MIN_END) ?? END;
   return { start: own.slice(0, -length), end: own.slice(-length), domain };
 }

@@ -2,7 +2,7 @@
 import type { FileHistory, HistoryEntry } from '../../electron/host/api.ts';
 import { count, moment } from './time.ts';
 
-export const LARGEST_FILE = 1024 * 1024;
+export const MAX_FILE_SIZE = 1024 * 1024;
 
 const ERRORS: Readonly<Record<string, string>> = {
   EACCES: 'The cluster is read-only now, or this entry cannot be changed. Nothing was written.',

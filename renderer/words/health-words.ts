@@ -41,7 +41,7 @@ export function shortHealth({ health: { level, headline }, members }: ClusterVie
 }
 
 /** Nodes named one by one; more are counted. */
-const MOST_NAMED = 2;
+const MAX_NAMED = 2;
 
 /** A sentence or two for each trouble: `pve3 went down at 13:02. SSH refused.` */
 export function healthProblemWords(cluster: ClusterView, hosts: readonly HostView[]): string {
@@ -56,14 +56,14 @@ export function healthProblemWords(cluster: ClusterView, hosts: readonly HostVie
   const down = members.filter((member) => member.down !== null && member.changing === undefined);
   const deadFiles = members.filter(({ trouble }) => trouble?.part === 'files');
   return [
-    ...(down.length > MOST_NAMED ? [`${nameList(down)} are down.`] : joined(down).map(downWords)),
+    ...(down.length > MAX_NAMED ? [`${nameList(down)} are down.`] : joined(down).map(downWords)),
     ...deadFiles
       .slice(0, 1)
       .map(({ trouble }) => `/etc/pve does not work on ${nameList(deadFiles)}: ${trouble?.reason}`),
     ...brokenLinkWords(cluster),
     ...members
       .flatMap(({ machineFault, name }) => (machineFault === undefined ? [] : `${name}: ${machineFault}.`))
-      .slice(0, MOST_NAMED),
+      .slice(0, MAX_NAMED),
     ...waitingWords(cluster, hosts),
   ].join(' ');
 }

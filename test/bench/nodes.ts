@@ -21,7 +21,7 @@ type Part = (typeof PARTS)[number];
 /** V8 compiles and collects garbage for a while after the last work, and pmxcfs warms up 30 s after its start. */
 const [SETTLE_MS, IDLE_MS] = [35_000, 20_000];
 /** Corosync takes 50 s to notice that one of 32 nodes is dead. */
-const LONGEST_MS = 240_000;
+const MAX_MS = 240_000;
 const WRITE = `${IN_THE_MOUNT} && echo x | dd of=bench-$(uname -n) conv=fsync status=none`;
 
 const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
@@ -156,7 +156,7 @@ class NodesBench {
   }
 
   #writable(node: string, script = WRITE): Promise<unknown> {
-    return until(`a write on ${node}`, LONGEST_MS, () => this.#lab.shell(node, script).catch(() => null));
+    return until(`a write on ${node}`, MAX_MS, () => this.#lab.shell(node, script).catch(() => null));
   }
 
   #usedMs(nodes: readonly string[]): number {

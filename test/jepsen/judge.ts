@@ -51,7 +51,7 @@ export function counts({ operations }: Pick<History, 'operations'>): Count[] {
 }
 
 /** A run in which nothing succeeded proves nothing. By action, the required number of successes per minute. */
-const LEAST_A_MINUTE: Readonly<Record<Action['f'], number>> = {
+const MIN_PER_MINUTE: Readonly<Record<Action['f'], number>> = {
   write: 60,
   read: 200,
   append: 30,
@@ -66,7 +66,7 @@ const LEAST_A_MINUTE: Readonly<Record<Action['f'], number>> = {
 
 export function tooFew(history: Pick<History, 'operations'>, minutes: number): string[] {
   const found = new Map(counts(history).map((count) => [count.action, count.ok]));
-  return Object.entries(LEAST_A_MINUTE).flatMap(([action, least]) => {
+  return Object.entries(MIN_PER_MINUTE).flatMap(([action, least]) => {
     const ok = found.get(action as Action['f']) ?? 0;
     return ok >= least * minutes ? [] : [`${action}: ${ok} were done; less than ${least * minutes} show little`];
   });

@@ -16,7 +16,7 @@ const IFF_TAP = 0x0002;
 const IFF_NO_PI = 0x1000;
 const FRAME_BYTES = 65_536;
 /** Packets kept by a recording, at most. */
-const MOST_RECORDED = 1000;
+const MAX_RECORDED = 1000;
 /** A second copy comes at most this late, in milliseconds. */
 const SECOND_COPY = 10;
 
@@ -115,7 +115,7 @@ function connect(cables: readonly Cable[]): void {
       for (const other of place === undefined ? others : [place]) {
         other.put(frame, impairment, now);
         if (recording !== null && isUdp4(frame)) recording.push({ port: other, frame });
-        if ((recording?.length ?? 0) > MOST_RECORDED) recording?.shift();
+        if ((recording?.length ?? 0) > MAX_RECORDED) recording?.shift();
       }
       flush();
     });

@@ -4,7 +4,7 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { command, npmPackageSuite, project } from './npm-package-suite.ts';
 
-const LARGEST_BYTES = 40_000_000;
+const MAX_BYTES = 40_000_000;
 
 npmPackageSuite('the package of "npm pack"', ['processes', 'namespaces'], async (folder) => {
   const name = (await command(project, 'npm', 'pack', '--silent', '--pack-destination', folder))
@@ -12,6 +12,6 @@ npmPackageSuite('the package of "npm pack"', ['processes', 'namespaces'], async 
     .split('\n')
     .at(-1);
   const file = join(folder, name ?? '');
-  assert.ok(statSync(file).size < LARGEST_BYTES);
+  assert.ok(statSync(file).size < MAX_BYTES);
   return file;
 });

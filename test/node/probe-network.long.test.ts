@@ -16,7 +16,7 @@ import { until } from './lab-nodes.ts';
 
 /** On a busy machine, the right answer may be that nothing could be measured. */
 const BUSY = /^(The network|How long packets take) .+ could not be measured: .+ (was|were) busy\.$/;
-const MOST_TESTS = 4;
+const MAX_TESTS = 4;
 
 const main = join(import.meta.dirname, '../../agent/cli/main.ts');
 
@@ -84,7 +84,7 @@ class ProbeHosts {
   async probe(from: number, ...options: string[]): Promise<string[]> {
     for (let count = 1; ; count += 1) {
       const found = await this.#probe(from, options);
-      if (count === MOST_TESTS || found.length === 0 || !found.every((sentence) => BUSY.test(sentence))) return found;
+      if (count === MAX_TESTS || found.length === 0 || !found.every((sentence) => BUSY.test(sentence))) return found;
     }
   }
 

@@ -18,7 +18,7 @@ const NAMES = ['pve1', 'pve2', 'pve3'];
 const FILE = 'firewall/cluster.fw';
 const HOST_FILE = 'nodes/pve2/host.fw';
 const rules = (...lines: readonly string[]): string => `[OPTIONS]\nenable: 1\n[RULES]\n${lines.join('\n')}\n`;
-const KEPT = rules('IN DROP -p tcp -dport 3128');
+const CONFIRMED = rules('IN DROP -p tcp -dport 3128');
 
 /** Writes what pmxcfs tells of the quorum in .members (cfs_create_memberlist_msg in src/pmxcfs/status.c). */
 const MEMBERS = `for _ in $(seq 400); do
@@ -122,7 +122,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
   });
 
   test('rules are in force when the question comes, and are kept only over a new login', async () => {
-    const operation = await onTrial(KEPT);
+    const operation = await onTrial(CONFIRMED);
     for (const loaded of await kernel()) assert.match(loaded, /3128 -j DROP/);
     assert.deepEqual([on.cluster.firewallChange?.phase, on.cluster.apply], ['confirm', null]);
     await assert.rejects(on.app.api.confirmConf(on.cluster.id), /No file is on trial/);
@@ -138,7 +138,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     await until('the result', 20_000, () => on.endedOperation(operation)?.result === 'The new rules are kept.');
     const traces = (): boolean => NAMES.some((name) => existsSync(hosts.path(name, 'var/lib/ringmaster-trial')));
     await until('no trace of the trial', 20_000, () => !traces());
-    assert.ok(everywhere(KEPT));
+    assert.ok(everywhere(CONFIRMED));
   });
 
   test('"enable: 0" in host.fw shows that node as off', async () => {
@@ -156,18 +156,18 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     await hosts.run('pve3', 'rm /run/serves');
     assert.match((await apply(rules())).error ?? '', /pve-firewall does not run on pve3/);
     await hosts.run('pve3', 'touch /run/serves');
-    assert.ok(everywhere(KEPT));
+    assert.ok(everywhere(CONFIRMED));
   });
 
   test('a line that pve-firewall skips ends the trial', async () => {
     assert.match((await apply(rules('IN Pong(ACCEPT)'))).error ?? '', /skips line 4 of firewall\/cluster\.fw/);
-    assert.ok(everywhere(KEPT));
+    assert.ok(everywhere(CONFIRMED));
   });
 
   test('without the app the nodes go back by their own clocks', async () => {
     await onTrial(rules('IN DROP -p tcp -dport 8006'), 5_000);
     on.app.close();
-    await until('the old file', 30_000, () => everywhere(KEPT));
+    await until('the old file', 30_000, () => everywhere(CONFIRMED));
     on.reopen();
     await until('the cluster', 30_000, () => on.ringOf(3) && on.knowsAllFiles());
     await isOver();
@@ -176,7 +176,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
 
   test('a rollback leaves a file alone that somebody else has written since', async () => {
     await onTrial(rules('IN DROP -p tcp -dport 8006'));
-    const theirs = `${KEPT}# theirs\n`;
+    const theirs = `${CONFIRMED}# theirs\n`;
     write('pve2', FILE, theirs);
     await until('their file', 5_000, () => everywhere(theirs));
     await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /is not the file on trial/);

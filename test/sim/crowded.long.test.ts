@@ -15,7 +15,7 @@ const MACHINE = { cores: 2, packetMs: 0.1, wakeMs: 0.15 };
 const RELOAD_MS = 40;
 /** The slow node needs so many times as long for a packet. It still answers within the token timeout. */
 const SLOWNESS = 8;
-const MOST_RINGS = 2;
+const MAX_RINGS = 2;
 const WATCH_MS = 8_000;
 
 class Crowd {
@@ -55,7 +55,7 @@ class Crowd {
         [],
         `${what} cost healthy members their place`,
       );
-      assert.ok(views.length <= events * MOST_RINGS, `${what} made ${views.length} rings`);
+      assert.ok(views.length <= events * MAX_RINGS, `${what} made ${views.length} rings`);
     }
     assert.ok(this.#areInRing(members), `${what} left no whole ring`);
     return (processors?.packets ?? 0) - packets;

@@ -2,7 +2,7 @@
 import { nodeId, type NodeId } from '../../agent/totem/ids.ts';
 
 const HEAD_BYTES = 16;
-export const SMALLEST_MESSAGE = HEAD_BYTES;
+export const MIN_MESSAGE_SIZE = HEAD_BYTES;
 
 export interface Message {
   /** Identifies sender, life and number. */
@@ -21,7 +21,7 @@ export type Draft = Omit<Message, 'id'>;
 
 const idOf = (sender: number, life: number, number: number): number => (sender * 4096 + life) * 2 ** 26 + number;
 
-/** A payload of `bytes` bytes, at least SMALLEST_MESSAGE, with a pattern that shows lost and repeated pieces. */
+/** A payload of `bytes` bytes, at least MIN_MESSAGE_SIZE, with a pattern that shows lost and repeated pieces. */
 export function writeMessage(draft: Draft, bytes: number): { readonly message: Message; readonly payload: Uint8Array } {
   const payload = new Uint8Array(Math.max(bytes, HEAD_BYTES));
   const view = new DataView(payload.buffer);

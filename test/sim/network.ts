@@ -4,7 +4,7 @@ import type { Chance } from './chance.ts';
 import type { Faults } from './plan.ts';
 
 /** Recorded packets that can be replayed. */
-const KEPT = 400;
+const MAX_RECORDED = 400;
 
 export interface Arrival {
   /** Milliseconds from now. */
@@ -101,8 +101,8 @@ export class Network {
 
   private keep(packet: Uint8Array): void {
     this.seen += 1;
-    if (this.kept.length < KEPT) this.kept.push(packet);
-    else if (this.seen % 7 === 0) this.kept[this.chance.below(KEPT)] = packet;
+    if (this.kept.length < MAX_RECORDED) this.kept.push(packet);
+    else if (this.seen % 7 === 0) this.kept[this.chance.below(MAX_RECORDED)] = packet;
   }
 }
 

@@ -9,7 +9,7 @@ import { seeded, type Chance } from './chance.ts';
 import { checkers } from './checkers/all.ts';
 import { showRing, type Checker, type Invariant } from './checkers/checker.ts';
 import { EventQueue } from './event-queue.ts';
-import { readMessage, showMessage, SMALLEST_MESSAGE, writeMessage } from './messages.ts';
+import { readMessage, showMessage, MIN_MESSAGE_SIZE, writeMessage } from './messages.ts';
 import { Network } from './network.ts';
 import type { Plan } from './plan.ts';
 import { Processors } from './processors.ts';
@@ -51,9 +51,9 @@ type Happening =
 
 const TAG = clusterTag('sim');
 /** Packets that a socket's buffer holds. */
-const MOST_WAITING = 400;
+const MAX_WAITING = 400;
 /** Most steps of a run. More means that packets cause packets without end. */
-const MOST_STEPS = 3_000_000;
+const MAX_STEPS = 3_000_000;
 /** The time at which every run begins. */
 const DAWN = Date.UTC(2026, 10, 25);
 const WORD_BYTES = 24;
@@ -114,7 +114,7 @@ export class Simulation {
       if (next === null) break;
       this.now = next.at;
       this.steps += 1;
-      if (this.steps > MOST_STEPS) return this.report('liveness', `no rest after ${MOST_STEPS} steps`);
+      if (this.steps > MAX_STEPS) return this.report('liveness', `no rest after ${MAX_STEPS} steps`);
       this.dispatch(next.what);
     }
     this.now = Math.max(this.now, until);
@@ -219,7 +219,7 @@ export class Simulation {
   say(node: SimulatedNode, bytes: number, safe: boolean): boolean {
     if (!node.up || this.now < node.pausedUntil || node.ring.backlog > 60_000) return false;
     const draft = { sender: node.id, life: node.life, number: ++node.sent, safe, word: null };
-    const { message, payload } = writeMessage(draft, Math.max(bytes, SMALLEST_MESSAGE));
+    const { message, payload } = writeMessage(draft, Math.max(bytes, MIN_MESSAGE_SIZE));
     for (const checker of this.checkers) checker.said?.(message, payload);
     this.feed(node, { kind: 'multicast', payload, safe });
     return true;
@@ -309,7 +309,7 @@ export class Simulation {
 
   private wait(node: SimulatedNode, input: Waiting): void {
     const isPacket = input.kind === 'packet' || input.kind === 'arrival';
-    if (!isPacket || node.inbox.length < MOST_WAITING) node.inbox.push(input);
+    if (!isPacket || node.inbox.length < MAX_WAITING) node.inbox.push(input);
   }
 
   private meshed(node: SimulatedNode, effects: readonly MeshEffect[]): void {

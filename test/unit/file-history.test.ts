@@ -16,8 +16,8 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import {
   HistoryArchive,
-  MOST_AGE_MS,
-  MOST_BYTES,
+  MAX_AGE_MS,
+  MAX_BYTES,
   recentVersions,
   versionsOf,
   versionWith,
@@ -185,16 +185,16 @@ describe('the archive', () => {
   test('deletes the oldest versions to make room', async () => {
     const [folder, paths] = archiveOf([
       [4000, 1000],
-      [3000, MOST_BYTES / 2],
-      [2000, MOST_BYTES / 4],
-      [1000, MOST_BYTES / 4],
+      [3000, MAX_BYTES / 2],
+      [2000, MAX_BYTES / 4],
+      [1000, MAX_BYTES / 4],
     ]);
     await appendAt(folder, now);
     assert.deepEqual(paths.map(existsSync), [false, false, true, true]);
   });
 
   test('keeps no version for longer than 400 days', async () => {
-    const ages = [MOST_AGE_MS + 1000, ...Array.from({ length: 10 }, (_, index) => MOST_AGE_MS - index * 40 * DAY_MS)];
+    const ages = [MAX_AGE_MS + 1000, ...Array.from({ length: 10 }, (_, index) => MAX_AGE_MS - index * 40 * DAY_MS)];
     const [folder, paths] = archiveOf(ages.map((ageMs) => [ageMs, 10]));
     await appendAt(folder, now);
     assert.deepEqual(paths.filter(existsSync), paths.slice(1));
@@ -202,15 +202,15 @@ describe('the archive', () => {
 
   test('deletes nothing because the clock jumps ahead and back', async () => {
     const [folder, paths] = archiveOf([[DAY_MS, 10]]);
-    for (const nowMs of [now + 2 * MOST_AGE_MS, now + 2 * MOST_AGE_MS + 1, now, now + 1])
+    for (const nowMs of [now + 2 * MAX_AGE_MS, now + 2 * MAX_AGE_MS + 1, now, now + 1])
       paths.push(await appendAt(folder, nowMs));
     assert.deepEqual(paths.filter(existsSync), paths);
   });
 
   test('makes room with the oldest versions also after the clock was set back', async () => {
-    const [folder, paths] = archiveOf([[1000, MOST_BYTES / 2]]);
+    const [folder, paths] = archiveOf([[1000, MAX_BYTES / 2]]);
     const later = await appendAt(folder, now - 10 * DAY_MS);
-    truncateSync(later, MOST_BYTES / 2);
+    truncateSync(later, MAX_BYTES / 2);
     await appendAt(folder, now - 9 * DAY_MS);
     assert.deepEqual([...paths, later].map(existsSync), [false, true]);
   });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { compileHere } from '../../agent/changes/firewall/compile.ts';
-import { diagnoseFirewall, MOST_RULES, readRange } from '../../agent/firewall/conf/index.ts';
+import { diagnoseFirewall, MAX_RULES, readRange } from '../../agent/firewall/conf/index.ts';
 import { addressElements } from '../../agent/firewall/rules/ranges.ts';
 
 const AROUND = {
@@ -53,13 +53,13 @@ describe('a large firewall file', () => {
 
   test('groups that make too many rules are refused at the line that passes the limit', () => {
     const file = (uses: number): string =>
-      `${ON}[group big]\n${lines(MOST_RULES / 100, () => 'IN DROP -p udp')}[RULES]\n|GROUP big\n${lines(uses, () => 'GROUP big')}`;
+      `${ON}[group big]\n${lines(MAX_RULES / 100, () => 'IN DROP -p udp')}[RULES]\n|GROUP big\n${lines(uses, () => 'GROUP big')}`;
     const found = (uses: number): unknown[] =>
       diagnoseFirewall(file(uses), { file: 'cluster.fw', cluster: '' })
         .filter(({ rule }) => rule !== 'never-asked')
         .map(({ line, rule }) => [line, rule]);
     assert.deepEqual(found(100), []);
-    assert.deepEqual(found(150), [[MOST_RULES / 100 + 106, 'too-many-rules']]);
+    assert.deepEqual(found(150), [[MAX_RULES / 100 + 106, 'too-many-rules']]);
     const made = compileHere({ cluster: file(150), host: '' }, AROUND);
     assert.match(made.ok ? '' : made.error.message, /limit of 100000 rules/);
   });

@@ -22,7 +22,7 @@ import { ROOT_INODE, type Operation } from '../../agent/tree/types.ts';
 const RENAMER = 11;
 const READER = 12;
 /** The longest time that the kernel caches a name, and a second more. */
-const KEPT_MS = 11_000;
+const CACHE_MS = 11_000;
 
 /** A file or directory that another node has renamed from `old` to `new`. */
 class Mount {
@@ -122,7 +122,7 @@ describe('the new name of a file that another node has renamed', () => {
 
   test('leads to the alias as long as the kernel may have the old name cached', () => {
     const mount = new Mount();
-    for (let passed = 0; passed < KEPT_MS; passed += 500) mount.wait(500);
+    for (let passed = 0; passed < CACHE_MS; passed += 500) mount.wait(500);
     assert.equal(mount.isSecond(RENAMER), true);
     mount.wait(1);
     assert.equal(mount.isSecond(RENAMER), false);
@@ -130,7 +130,7 @@ describe('the new name of a file that another node has renamed', () => {
 
   test('leads to the alias after a pause too: the requests may be old', () => {
     const mount = new Mount();
-    mount.wait(10 * KEPT_MS);
+    mount.wait(10 * CACHE_MS);
     assert.equal(mount.isSecond(RENAMER), true);
     mount.wait(1_000);
     assert.equal(mount.isSecond(RENAMER), true);
@@ -143,7 +143,7 @@ describe('the new name of a file that another node has renamed', () => {
     const seen = [mount.inode];
     for (let moves = 0; moves < 5; moves += 1) {
       seen.push(mount.leads(RENAMER).node);
-      mount.wait(moves === 2 ? KEPT_MS + 500 : 5);
+      mount.wait(moves === 2 ? CACHE_MS + 500 : 5);
       mount.renames.note(mount.inode);
     }
     assert.equal(new Set(seen).size, 6);
@@ -154,7 +154,7 @@ describe('the new name of a file that another node has renamed', () => {
     const mount = new Mount();
     mount.wait(1_000);
     mount.renames.note(mount.inode);
-    for (let passed = 0; passed < KEPT_MS; passed += 500) mount.wait(500);
+    for (let passed = 0; passed < CACHE_MS; passed += 500) mount.wait(500);
     assert.equal(mount.isSecond(RENAMER), true);
   });
 

@@ -7,7 +7,7 @@ import {
   BLOCK_BYTES,
   compressed,
   Decompressor,
-  MOST_BLOCKS_PER_PIECE,
+  MAX_BLOCKS_PER_PIECE,
   PieceReceiver,
   PieceSender,
   StateReceiver,
@@ -274,10 +274,10 @@ describe('compression of a transfer', () => {
     function* chunks(): Generator<Uint8Array> {
       for (; made < 100; made += 1) yield new Uint8Array(BLOCK_BYTES);
     }
-    const sender = new PieceSender(compressed(chunks(), DEFLATE), PIECE_BYTES, MOST_BLOCKS_PER_PIECE);
+    const sender = new PieceSender(compressed(chunks(), DEFLATE), PIECE_BYTES, MAX_BLOCKS_PER_PIECE);
     const before = made;
     sender.delivered();
-    assert.ok(before <= MOST_BLOCKS_PER_PIECE && made - before <= 6 * MOST_BLOCKS_PER_PIECE, `${before}, ${made}`);
+    assert.ok(before <= MAX_BLOCKS_PER_PIECE && made - before <= 6 * MAX_BLOCKS_PER_PIECE, `${before}, ${made}`);
   });
 
   test('damaged and truncated bytes, and blocks that are too large, are refused and never throw', () => {

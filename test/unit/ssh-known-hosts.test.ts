@@ -11,7 +11,7 @@ import {
   hostLabel,
   judgeKey,
   keyTypeOf,
-  LARGEST_KNOWN_HOSTS,
+  MAX_KNOWN_HOSTS_SIZE,
   knownHostsLine,
   parseKnownHosts,
   recordedTypes,
@@ -122,7 +122,7 @@ test('a known_hosts beyond the limit is refused with the way out, before any con
   const folder = mkdtempSync(join(tmpdir(), "ringmaster's-known-hosts-"));
   const file = join(folder, 'known_hosts');
   writeFileSync(file, '');
-  truncateSync(file, LARGEST_KNOWN_HOSTS + 1);
+  truncateSync(file, MAX_KNOWN_HOSTS_SIZE + 1);
   const options = { knownHostsFiles: [file], timeoutMs: 1_000, userConfig: '', agent: null };
   const target = { address: '127.0.0.1', port: 1, user: 'ann', identityFile: null };
   const opened = await openSession(target, options);

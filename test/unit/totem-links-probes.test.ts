@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { nodeId } from '../../agent/totem/ids.ts';
-import { decodeProbe, encodeProbe, isProbe, SMALLEST_ASK, type Probe } from '../../agent/totem/links/probe.ts';
+import { decodeProbe, encodeProbe, isProbe, MIN_ASK_SIZE, type Probe } from '../../agent/totem/links/probe.ts';
 import { LinkNetwork } from './totem-links-network.ts';
 
 const id = fc.integer({ min: 0, max: 0xffffffff });
@@ -13,7 +13,7 @@ const probe: fc.Arbitrary<Probe> = fc.oneof(
     kind: fc.constantFrom('ask' as const, 'cast' as const),
     id,
     sentAt,
-    bytes: fc.integer({ min: SMALLEST_ASK, max: 9_000 }),
+    bytes: fc.integer({ min: MIN_ASK_SIZE, max: 9_000 }),
   }),
   fc.record({ kind: fc.constantFrom('answer' as const, 'cast-answer' as const), id, sentAt, bytes: id }),
 );

@@ -33,7 +33,7 @@ export interface FileHistory {
 
 type TreeOfNode = Pick<Node, 'tree'> & { readonly paths: Pick<Node['paths'], 'tree'> };
 
-const MOST_RECENT = 200;
+const MAX_RECENT = 200;
 
 /** `path`: a file or a folder, which may be gone; '' for all files. */
 export async function fileHistory({ tree, paths }: TreeOfNode, path: string): Promise<FileHistory> {
@@ -42,7 +42,7 @@ export async function fileHistory({ tree, paths }: TreeOfNode, path: string): Pr
   const archive = historyFolder(paths.tree);
   const versions = path === '' ? [] : await versionsOf(archive, path);
   if (versions.length === 0) {
-    const below = await recentVersions(archive, path === '' ? '' : `${path}/`, MOST_RECENT);
+    const below = await recentVersions(archive, path === '' ? '' : `${path}/`, MAX_RECENT);
     return { rule, versions: below.map((version) => ({ ...version, lines: null })) };
   }
   const present = await tree.read(path).catch(() => null);
@@ -66,11 +66,11 @@ export async function restoreVersion({ tree }: Pick<Node, 'tree'>, path: string,
 }
 
 /** Texts above this size are not compared, because that takes too long. */
-const LARGEST = 128 * 1024;
+const MAX_SIZE = 128 * 1024;
 
 /** Compares two texts, which are given in base64. */
 function changedLines(before: string, after: string): ChangedLines | null {
-  if (before.length + after.length > LARGEST) return null;
+  if (before.length + after.length > MAX_SIZE) return null;
   const [left, right] = [before, after].map((base64) => Buffer.from(base64, 'base64').toString('utf8'));
   if (left === undefined || right === undefined || left.includes('\0') || right.includes('\0')) return null;
   const regions: { buffer1Content: string[]; buffer2Content: string[] }[] = diffIndices(

@@ -9,9 +9,9 @@ import type { TreeAccess } from '../../node/node.ts';
 import { errnoOf } from '../../node/tree/tree-files.ts';
 
 /** Folders that are kept; the oldest is dropped first. */
-const MOST_FOLDERS = 32;
+const MAX_FOLDERS = 32;
 /** After more changes than this, reading the whole folder again is quicker. */
-const MOST_CHANGED = 1_000;
+const MAX_CHANGED = 1_000;
 
 interface Folder {
   /** In order. */
@@ -59,14 +59,14 @@ export class FolderPages {
     const folder: Folder = { entries: [], changed: new Set(), isWhole: false, ready: Promise.resolve() };
     if (isKept) this.#folders.set(path, folder);
     const [oldest] = this.#folders.keys();
-    if (this.#folders.size > MOST_FOLDERS && oldest !== undefined) this.#folders.delete(oldest);
+    if (this.#folders.size > MAX_FOLDERS && oldest !== undefined) this.#folders.delete(oldest);
     return folder;
   }
 
   async #renew(path: string, folder: Folder): Promise<void> {
     const names = new Set(folder.changed);
     folder.changed.clear();
-    if (!folder.isWhole || names.size > MOST_CHANGED) {
+    if (!folder.isWhole || names.size > MAX_CHANGED) {
       folder.entries = (await this.#tree.list(path)).sort(inOrder);
       folder.isWhole = true;
       return;

@@ -27,7 +27,7 @@ export type Compile = (texts: FirewallTexts, around: Around) => Promise<Result<C
 export const COMPILE_COMMAND = 'firewall-rules';
 const ANSWER_MS = 60_000;
 /** Results to remember: a node asks for its present rules every second, and now and then for former ones. */
-const MOST_KNOWN = 4;
+const MAX_KNOWN = 4;
 
 export function compileHere(texts: FirewallTexts, around: Around): Result<Compiled, Mistake> {
   const plan = planFirewall(texts, { ...around, loggedIn: [] });
@@ -43,7 +43,7 @@ export function compileApart(): Compile {
     const found = known.get(request) ?? ask(request);
     known.delete(request);
     known.set(request, found);
-    for (const old of [...known.keys()].slice(0, -MOST_KNOWN)) known.delete(old);
+    for (const old of [...known.keys()].slice(0, -MAX_KNOWN)) known.delete(old);
     found.catch(() => known.delete(request));
     return found;
   };

@@ -42,7 +42,7 @@ const WATCH_MS = 12_000;
 /** Try again after this time, when a name server or the package server may work again. Milliseconds. */
 const AGAIN_MS = 60_000;
 /** Wait this long before a person is asked to confirm: the bundled engine notices a lost node within this time. */
-const FIRST_LOOK_MS = 2_000;
+const FIRST_POLL_MS = 2_000;
 
 export class FirewallPart implements Part {
   readonly #ports: FirewallPartPorts;
@@ -171,7 +171,7 @@ export class FirewallPart implements Part {
       log('notice', `the firewall of ${rollout.author} is on trial on this node`);
       return null;
     }
-    return forMs < FIRST_LOOK_MS ? null : { state: 'done', detail: 'it has the new rules' };
+    return forMs < FIRST_POLL_MS ? null : { state: 'done', detail: 'it has the new rules' };
   }
 
   rollBack(why: string): Promise<string> {

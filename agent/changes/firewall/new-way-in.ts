@@ -8,7 +8,7 @@ import { loginOf, type ReadFile } from '../../os/login.ts';
 
 /** sshd has one process for each connection; since OpenSSH 9.8 that process is called sshd-session. */
 const SERVERS = ['sshd', 'sshd-session', 'dropbear'];
-const MOST_ABOVE = 64;
+const MAX_ABOVE = 64;
 
 const readOrEmpty: ReadFile = (path) => {
   try {
@@ -34,7 +34,7 @@ export function whyNoNewWayIn(
   if (from !== null && nodes.includes(from))
     return 'this SSH connection comes from another node, which is always let in. Connect from your own computer, and confirm there.';
   let at = pid;
-  for (let above = 0; at > 1 && above < MOST_ABOVE; above += 1) {
+  for (let above = 0; at > 1 && above < MAX_ABOVE; above += 1) {
     const stat = read(`/proc/${at}/stat`);
     if (SERVERS.includes(read(`/proc/${at}/comm`).trimEnd()))
       return startTimeIn(stat) >= since

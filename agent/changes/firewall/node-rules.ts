@@ -36,9 +36,9 @@ export const refusedWords = ({ line, path, reason }: Refused): string =>
   path === null ? reason : `${path}${line === null ? '' : ` line ${line}`}: ${reason}`;
 
 /** Check this often whether our table is still there: "nft flush ruleset" removes it. Milliseconds. */
-const LOOK_MS = 30_000;
+const POLL_MS = 30_000;
 /** The most that a trial may take, whatever the wall clock says. */
-const LONGEST_MS = 3_600_000;
+const MAX_MS = 3_600_000;
 
 export class NodeRules {
   readonly #ports: RulesPorts;
@@ -66,7 +66,7 @@ export class NodeRules {
     if (trial === null) return;
     // The machine has restarted since the trial began, and loaded the old rules.
     if (trial.boot !== ports.boot) this.#note({ trial: null });
-    else this.#deadline = ports.monotonic() + Math.min(trialLeftMs(trial, ports), LONGEST_MS);
+    else this.#deadline = ports.monotonic() + Math.min(trialLeftMs(trial, ports), MAX_MS);
   }
 
   get stored(): StoredFirewall {
@@ -214,7 +214,7 @@ export class NodeRules {
     }
     if (!compiled.ok) return this.#say(refusedWords(compiled.error));
     const { isOn, text } = compiled.value;
-    const isDue = this.#ports.monotonic() - this.#lookedAt >= LOOK_MS;
+    const isDue = this.#ports.monotonic() - this.#lookedAt >= POLL_MS;
     if (text === this.#loaded && (!isOn || !isDue)) return;
     const isGone = isOn && text === this.#loaded && !(await this.#ports.kernel.isLoaded());
     this.#lookedAt = this.#ports.monotonic();
@@ -233,7 +233,7 @@ export class NodeRules {
     this.#say(refusedWords(this.#held));
     // The cluster may get other nodes and addresses meanwhile.
     const text = former + (this.#around === null ? '' : clusterRulesText({ ...this.#around, loggedIn: [] }));
-    if (text === this.#loaded && monotonic() - this.#lookedAt < LOOK_MS) return;
+    if (text === this.#loaded && monotonic() - this.#lookedAt < POLL_MS) return;
     this.#lookedAt = monotonic();
     if (text === this.#loaded && (await kernel.isLoaded())) return;
     await kernel.load(text + loginsText(await kernel.loggedIn()));

@@ -103,14 +103,14 @@ export async function checkGuestFiles({ tree }: Cluster, changed: NewTexts): Pro
 }
 
 const LOAD_MS = 15_000;
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 /** Waits until the running guests whose files are on trial have their rules. Resolves to the reason why one has not, or to null. */
 export async function whyGuestsLag(cluster: Cluster & Pick<Node, 'clock'>, changed: NewTexts): Promise<string | null> {
   const { clock, tree } = cluster;
   const numbers = changed.flatMap(({ path }) => guestOfFile(path) ?? []);
   if (numbers.length === 0) return null;
-  for (const last = clock.monotonic() + LOAD_MS; ; await clock.sleep(LOOK_MS)) {
+  for (const last = clock.monotonic() + LOAD_MS; ; await clock.sleep(POLL_MS)) {
     const published = await allPublished(tree);
     const running = (await guestFirewalls(cluster)).filter(
       ({ node, vmid }) => numbers.includes(vmid) && published.get(node)?.guests[vmid]?.state === 'running',

@@ -145,7 +145,7 @@ async function install(reached: readonly ReachedNode[], running: readonly string
 
 /** Pacemaker starts them one after the other, at most some at a time. */
 const RUNNING_MS = 300_000;
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 async function create(
   node: Node,
@@ -175,7 +175,7 @@ async function create(
   });
   node.log('notice', `Pacemaker keeps ${items.map(itemName).join(', ')} running`);
   const { clock } = node;
-  for (const last = clock.monotonic() + RUNNING_MS; ; await clock.sleep(LOOK_MS, signal)) {
+  for (const last = clock.monotonic() + RUNNING_MS; ; await clock.sleep(POLL_MS, signal)) {
     throwIfCancelled(signal);
     const { resources } = await lookAtPacemaker();
     const own = items.map((item) => ({ item, seen: resources.find(({ id }) => id === item.id) }));

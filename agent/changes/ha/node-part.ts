@@ -72,7 +72,7 @@ const SBD = { names: ['sbd'], what: 'sbd, which feeds the watchdog' } as const;
 const AGENTS = { names: ['fence-agents', 'ipmitool'], what: 'the agents for fencing' } as const;
 
 const READY_MS = 90_000;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 export function nodePart(node: Node, say: Say): HaNodePart {
   const { clock, hostname, log, packages, services } = node;
@@ -125,7 +125,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
     restartEngine: (author) => restartEngine(node, author, UNWATCHED),
     startPacemaker: async () => {
       await services.start('pacemaker');
-      for (const last = clock.monotonic() + READY_MS; ; await clock.sleep(LOOK_MS)) {
+      for (const last = clock.monotonic() + READY_MS; ; await clock.sleep(POLL_MS)) {
         const seen = await lookAtPacemaker().catch(() => null);
         if (seen?.nodes.find(({ name }) => name === hostname)?.state === 'online') return;
         if (clock.monotonic() > last)

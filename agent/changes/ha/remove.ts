@@ -12,7 +12,7 @@ import type { Node } from '../../node/node.ts';
 import { findResource } from './find-resource.ts';
 
 const FORGOTTEN_MS = 30_000;
-const LOOK_MS = 300;
+const POLL_MS = 300;
 
 export function removeFromHa(
   node: Node,
@@ -55,7 +55,7 @@ async function forget(node: Node, configuration: Configuration, resources: reado
     }
     for (const id of ids) await refreshResource(id);
     const { clock } = node;
-    for (const last = clock.monotonic() + FORGOTTEN_MS; ; await clock.sleep(LOOK_MS)) {
+    for (const last = clock.monotonic() + FORGOTTEN_MS; ; await clock.sleep(POLL_MS)) {
       const left = await storedHistory();
       if (!ids.some((id) => left.has(id))) return;
       if (clock.monotonic() > last) throw new Error(`Pacemaker does not forget ${ids.join(', ')}: try again`);

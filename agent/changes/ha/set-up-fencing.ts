@@ -17,9 +17,9 @@ import type { FencingRequest } from './ha-requests.ts';
 import type { NodeWith } from './reach-nodes.ts';
 
 /** Ask this many devices at a time, because a management controller takes few connections. */
-const MOST_ASKING = 3;
+const MAX_ASKING = 3;
 const WORKS_MS = 60_000;
-const LOOK_MS = 500;
+const POLL_MS = 500;
 
 type AskingNode = NodeWith<'askDevice' | 'installFenceAgent' | 'ownController'>;
 type FenceAgentRequest = Extract<FencingRequest, { kind: 'agent' }>;
@@ -100,7 +100,7 @@ async function tryFromOthers(
 ): Promise<TriedDevice[]> {
   const ownController = await part.ownController();
   const tried: TriedDevice[] = [];
-  for (const other of reached.filter((one) => one.name !== name).slice(0, MOST_ASKING)) {
+  for (const other of reached.filter((one) => one.name !== name).slice(0, MAX_ASKING)) {
     const answer = await other.part.askDevice(agent, name, own);
     tried.push({ node: name, options: own, answer, ownController });
   }
@@ -115,5 +115,5 @@ export async function allowFencing(): Promise<void> {
 }
 
 export async function until(otherwise: string, look: () => Promise<boolean>): Promise<void> {
-  if (!(await poll(look, WORKS_MS, LOOK_MS))) throw new Error(otherwise);
+  if (!(await poll(look, WORKS_MS, POLL_MS))) throw new Error(otherwise);
 }

@@ -4,12 +4,12 @@
  */
 import { Help, type Command } from 'commander';
 import { LIMITS as CONF_LIMITS } from '../../conf/index.ts';
-import { MOST_RULES } from '../../firewall/conf/index.ts';
+import { MAX_RULES } from '../../firewall/conf/index.ts';
 import { TABLES } from '../../guests/conf/guest-options.ts';
 import { JOB_TABLE } from '../../guests/conf/tables/job-table.ts';
 import { STORAGE_TABLE } from '../../guests/conf/tables/storage-table.ts';
 import type { Handling, Table } from '../../guests/conf/tables/table.ts';
-import { MOST_AGE_MS, MOST_BYTES } from '../../pmxcfs/history/archive.ts';
+import { MAX_AGE_MS, MAX_BYTES } from '../../pmxcfs/history/archive.ts';
 import { DATABASE_FORMAT } from '../../pmxcfs/store/store.ts';
 import { GENERATION } from '../../replica/messages.ts';
 import { ROLLOUT_FORMAT } from '../../rollout/record.ts';
@@ -59,8 +59,8 @@ const facts = (): Record<string, string> => ({
   'options of a storage': optionsOf(STORAGE_TABLE),
   'limits of corosync.conf': blocks(CONF_LIMITS.map((limit) => `- ${limit}`).join('\n')),
   'limits of the tree': `${grouped(TREE_LIMITS.entries)} files and folders, ${TREE_LIMITS.file / MIB} MiB a file, ${TREE_LIMITS.bytes / MIB} MiB together`,
-  'limits of the history': `${MOST_BYTES / MIB} MiB of compressed text and ${MOST_AGE_MS / DAY_MS} days`,
-  'limit of firewall rules': grouped(MOST_RULES),
+  'limits of the history': `${MAX_BYTES / MIB} MiB of compressed text and ${MAX_AGE_MS / DAY_MS} days`,
+  'limit of firewall rules': grouped(MAX_RULES),
   'warning about shared storage': blocks(SHARED_STORAGE_WARNING),
   'warnings about a restore': blocks(RESTORE_IN_CLUSTER, RESTORE_FROM_CLUSTER),
   'formats of a node': blocks(

@@ -14,8 +14,8 @@ import {
 import { type Report, type Subject, removingLines, replacing } from './report.ts';
 
 /** Sizes of an IP packet in bytes: what every IPv4 host accepts (RFC 791), and the largest possible one. */
-const LEAST_NETMTU = 576;
-const MOST_NETMTU = 65_535;
+const MIN_NETMTU = 576;
+const MAX_NETMTU = 65_535;
 /** Milliseconds. */
 const LONG_TOKEN = 20_000;
 
@@ -33,11 +33,11 @@ export function checkBundled({ document }: Subject, transport: string, report: R
     }
   } else checkRings(conf, transport, document, report);
   const { netmtu } = conf.totem;
-  if (netmtu !== null && (netmtu < LEAST_NETMTU || netmtu > MOST_NETMTU)) {
+  if (netmtu !== null && (netmtu < MIN_NETMTU || netmtu > MAX_NETMTU)) {
     report.error({
       rule: 'netmtu-range',
       at: at('netmtu'),
-      message: `netmtu is the size of an IP packet in bytes: ${LEAST_NETMTU} to ${MOST_NETMTU}.`,
+      message: `netmtu is the size of an IP packet in bytes: ${MIN_NETMTU} to ${MAX_NETMTU}.`,
       why: 'The bundled engine would not start. Without the line it is 1500.',
     });
   }

@@ -166,8 +166,8 @@ function checkNetworkEdges(nodes: readonly StoredNode[], { ips }: Environment, r
 }
 
 /** Bytes of a cluster key (totemconfig.c). Corosync reads the beginning of a longer file; the bundled engine refuses it. */
-const SHORTEST_KEY = 128;
-const LONGEST_KEY = 4096;
+const MIN_KEY_LENGTH = 128;
+const MAX_KEY_LENGTH = 4096;
 const AUTHKEY = '/etc/corosync/authkey';
 
 const folderOf = (path: string): string => path.replace(/\/[^/]*$/, '') || '/';
@@ -231,10 +231,10 @@ function checkPaths({ document, dialect }: Subject, paths: Readonly<Record<strin
   }
 }
 
-function whyNoKey({ kind, bytes = SHORTEST_KEY }: PathFact, bundled: boolean): string | null {
+function whyNoKey({ kind, bytes = MIN_KEY_LENGTH }: PathFact, bundled: boolean): string | null {
   if (kind === 'missing') return 'is not there';
   if (kind === 'folder') return 'is a folder, not a file';
   if (kind === 'unreadable') return 'cannot be read';
-  if (bytes < SHORTEST_KEY) return `has ${bytes} bytes; a key has at least ${SHORTEST_KEY}`;
-  return bundled && bytes > LONGEST_KEY ? `has ${bytes} bytes; a key has at most ${LONGEST_KEY}` : null;
+  if (bytes < MIN_KEY_LENGTH) return `has ${bytes} bytes; a key has at least ${MIN_KEY_LENGTH}`;
+  return bundled && bytes > MAX_KEY_LENGTH ? `has ${bytes} bytes; a key has at most ${MAX_KEY_LENGTH}` : null;
 }

@@ -1,22 +1,22 @@
 /** A corosync.conf must not exceed these limits. A larger one gets one finding at once, and no other rule reads it. */
-import { type ConfDocument, LONGEST_PATH, allSections, lineRange, nameRange, print, sectionsAt } from '../syntax.ts';
+import { type ConfDocument, MAX_PATH_LENGTH, allSections, lineRange, nameRange, print, sectionsAt } from '../syntax.ts';
 import type { Mistake } from './report.ts';
 
 /** /etc/pve holds no larger file. Bytes. */
-const LARGEST_FILE = 1024 * 1024;
+const MAX_FILE_SIZE = 1024 * 1024;
 /** PROCESSOR_COUNT_MAX of Corosync's totem.h. It does not check the number, and writes beyond its memory (seen with 390). */
-const MOST_NODES = 384;
+const MAX_NODES = 384;
 
 export const LIMITS = [
-  `At most ${MOST_NODES} nodes.`,
+  `At most ${MAX_NODES} nodes.`,
   'At most 510 bytes in a line.',
-  `Less than ${LONGEST_PATH} characters in the names of nested sections together, with a dot between them.`,
+  `Less than ${MAX_PATH_LENGTH} characters in the names of nested sections together, with a dot between them.`,
   'At most 1 MiB in all.',
 ];
 
 /** Null for a file within the limits. */
 export function exceeded(document: ConfDocument): Mistake | null {
-  if (new TextEncoder().encode(print(document)).length > LARGEST_FILE) {
+  if (new TextEncoder().encode(print(document)).length > MAX_FILE_SIZE) {
     return {
       rule: 'file-too-large',
       at: lineRange(document, 1),
@@ -26,7 +26,7 @@ export function exceeded(document: ConfDocument): Mistake | null {
   }
   for (const section of allSections(document.root)) {
     // Corosync takes one character less for a section that is in no other.
-    const longest = section.path === section.name ? LONGEST_PATH - 2 : LONGEST_PATH - 1;
+    const longest = section.path === section.name ? MAX_PATH_LENGTH - 2 : MAX_PATH_LENGTH - 1;
     if (section.path.length <= longest) continue;
     return {
       rule: 'sections-too-deep',
@@ -36,12 +36,12 @@ export function exceeded(document: ConfDocument): Mistake | null {
     };
   }
   const nodes = sectionsAt(document, 'nodelist.node');
-  const extra = nodes[MOST_NODES];
+  const extra = nodes[MAX_NODES];
   if (extra === undefined) return null;
   return {
     rule: 'too-many-nodes',
     at: nameRange(extra),
-    message: `There are ${nodes.length} nodes, and a cluster has at most ${MOST_NODES}.`,
+    message: `There are ${nodes.length} nodes, and a cluster has at most ${MAX_NODES}.`,
     why: 'Corosync does not check their number, and fails in ways that nobody can foresee.',
   };
 }

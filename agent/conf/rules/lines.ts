@@ -3,7 +3,7 @@ import { storedEntries } from '../cmap.ts';
 import {
   type ConfDocument,
   type Line,
-  LONGEST_PATH,
+  MAX_PATH_LENGTH,
   type Section,
   allSections,
   lineRange,
@@ -13,17 +13,17 @@ import {
 import { type Fix, type Report, type Subject, removingLines, replacing } from './report.ts';
 
 /** In bytes, without the line feed. */
-const LONGEST_LINE = 510;
+const MAX_LINE_LENGTH = 510;
 const STORED = /^[A-Za-z0-9._/:-]*$/;
 
 export function checkLines({ document }: Subject, report: Report): void {
   for (const line of document.lines) {
     const at = lineRange(document, line.line);
-    if (new TextEncoder().encode(line.text.replace(/\r$/, '')).length > LONGEST_LINE) {
+    if (new TextEncoder().encode(line.text.replace(/\r$/, '')).length > MAX_LINE_LENGTH) {
       report.error({
         rule: 'line-too-long',
         at,
-        message: `This line is longer than ${LONGEST_LINE} bytes.`,
+        message: `This line is longer than ${MAX_LINE_LENGTH} bytes.`,
         why: 'Corosync refuses the whole file, also when the line is a comment.',
       });
     }
@@ -95,7 +95,7 @@ export function checkNames({ document }: Subject, report: Report): void {
       ? 'holds a character that no name may have'
       : key.length < 3
         ? 'is too short'
-        : key.length > LONGEST_PATH
+        : key.length > MAX_PATH_LENGTH
           ? 'is too long'
           : null;
     if (fault === null) continue;

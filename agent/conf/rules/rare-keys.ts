@@ -17,8 +17,8 @@ import { transportOf } from '../defaults.ts';
 import { keyFact } from '../keys.ts';
 
 /** The length of a cluster key in corosync.conf itself, in characters. */
-const SHORTEST_KEY = 128;
-const LONGEST_KEY = 4096;
+const MIN_KEY_LENGTH = 128;
+const MAX_KEY_LENGTH = 4096;
 
 export function checkRareKeys(subject: Subject, report: Report): void {
   const { document } = subject;
@@ -50,11 +50,11 @@ export function checkRareKeys(subject: Subject, report: Report): void {
 
 function checkKey({ document }: Pick<Subject, 'document'>, used: boolean, report: Report): void {
   const key = entryAt(document, 'totem', 'key');
-  if (key === null || !used || (key.value.length >= SHORTEST_KEY && key.value.length <= LONGEST_KEY)) return;
+  if (key === null || !used || (key.value.length >= MIN_KEY_LENGTH && key.value.length <= MAX_KEY_LENGTH)) return;
   report.error({
     rule: 'key-length',
     at: valueRange(key),
-    message: `A key in the file has ${SHORTEST_KEY} to ${LONGEST_KEY} characters; this one has ${key.value.length}.`,
+    message: `A key in the file has ${MIN_KEY_LENGTH} to ${MAX_KEY_LENGTH} characters; this one has ${key.value.length}.`,
     why: 'Corosync refuses the file. Better keep the key in a file of its own: see keyfile.',
   });
 }

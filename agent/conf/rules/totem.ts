@@ -17,7 +17,7 @@ import { checkBundled } from './bundled.ts';
 import { type Report, type Subject, removingLines, replacing } from './report.ts';
 
 /** Smallest values in milliseconds; 0 means the default. */
-const LEAST: Readonly<Record<string, number>> = {
+const MIN_VALUES: Readonly<Record<string, number>> = {
   token_retransmit: 30,
   hold: 14,
   join: 30,
@@ -26,7 +26,7 @@ const LEAST: Readonly<Record<string, number>> = {
   downcheck: 30,
   max_network_delay: 30,
 };
-const LEAST_TIMER = 30;
+const MIN_TIMER = 30;
 /** Processes on busy machines stand still for some 200 ms now and then. */
 const SHORT_TOKEN = 250;
 
@@ -81,7 +81,7 @@ export function checkTotem(subject: Subject, report: Report): void {
 function checkTimers({ document, dialect }: Subject, report: Report): void {
   const entry = (name: string): Entry | null => entryAt(document, 'totem', name);
   const value = (name: string): number => wholeNumber(entry(name)?.value ?? null) ?? 0;
-  for (const [name, least] of Object.entries(LEAST)) {
+  for (const [name, least] of Object.entries(MIN_VALUES)) {
     const found = entry(name);
     const given = value(name);
     if (found === null || given === 0 || given >= least) continue;
@@ -101,8 +101,8 @@ function checkTimers({ document, dialect }: Subject, report: Report): void {
   } = dialect === 'ringmaster' ? timersOf(document) : effectiveTimers(document, dialect);
   const retransmits = value('token_retransmits_before_loss_const') || 4;
   const tokenEntry = entry('token') ?? entry('token_retransmits_before_loss_const');
-  const derived = dialect !== 'ringmaster' && value('token_retransmit') === 0 && retransmit < LEAST_TIMER;
-  if (tokenEntry !== null && (token < LEAST_TIMER || derived)) {
+  const derived = dialect !== 'ringmaster' && value('token_retransmit') === 0 && retransmit < MIN_TIMER;
+  if (tokenEntry !== null && (token < MIN_TIMER || derived)) {
     report.error({
       rule: 'token-too-short',
       at: valueRange(tokenEntry),
@@ -209,13 +209,13 @@ function checkInterfaces({ document, dialect }: Subject, transport: string, repo
  */
 
 /** netmtu: at 90 and below, and at 1200000 and above, every node crashes or hangs at its start. */
-const LEAST_NETMTU = 91;
-const MOST_NETMTU = 1_048_576;
+const MIN_NETMTU = 91;
+const MAX_NETMTU = 1_048_576;
 /** knet_mtu: with 100 no packet of the ring gets through, with 200 they do. */
-const LEAST_KNET_MTU = 200;
+const MIN_KNET_MTU = 200;
 const ETHERNET_MTU = 1500;
 /** On a busy machine links stayed down with a timeout of 100 ms. pcs also requires 200. */
-const LEAST_PING_TIMEOUT = 200;
+const MIN_PING_TIMEOUT = 200;
 
 /** In milliseconds. Above these values three nodes had formed no ring after 15 s. */
 const SLOW = { token: 20_000, merge: 10_000, send_join: 2_000 };
@@ -226,7 +226,7 @@ export function checkForming({ document, dialect }: Subject, report: Report): vo
   const numberOf = (entry: Entry | null): number => wholeNumber(entry?.value ?? null) ?? 0;
   const netmtu = entryAt(document, 'totem', 'netmtu');
   const packet = numberOf(netmtu);
-  if (netmtu !== null && packet !== 0 && (packet < LEAST_NETMTU || packet > MOST_NETMTU)) {
+  if (netmtu !== null && packet !== 0 && (packet < MIN_NETMTU || packet > MAX_NETMTU)) {
     report.error({
       rule: 'netmtu-range',
       at: valueRange(netmtu),
@@ -238,13 +238,13 @@ export function checkForming({ document, dialect }: Subject, report: Report): vo
   }
   const knetMtu = entryAt(document, 'totem', 'knet_mtu');
   const frame = numberOf(knetMtu);
-  if (knetMtu !== null && frame !== 0 && (frame < LEAST_KNET_MTU || frame > ETHERNET_MTU)) {
-    const say = frame < LEAST_KNET_MTU ? report.error : report.warn;
+  if (knetMtu !== null && frame !== 0 && (frame < MIN_KNET_MTU || frame > ETHERNET_MTU)) {
+    const say = frame < MIN_KNET_MTU ? report.error : report.warn;
     say({
       rule: 'knet-mtu',
       at: valueRange(knetMtu),
       message:
-        frame < LEAST_KNET_MTU
+        frame < MIN_KNET_MTU
           ? `With a knet_mtu of ${frame} no packet of the ring gets through.`
           : `With a knet_mtu of ${frame} no ring forms, unless every network between the nodes takes packets as large.`,
       why: 'Corosync says nothing. Without the line it measures what the network takes.',
@@ -289,7 +289,7 @@ function checkPings(document: ConfDocument, report: Report): void {
       });
     }
     const entry = interval ?? timeout ?? find('knet_pong_count');
-    if (entry === undefined || (every < lost && lost >= LEAST_PING_TIMEOUT)) continue;
+    if (entry === undefined || (every < lost && lost >= MIN_PING_TIMEOUT)) continue;
     report.warn({
       rule: 'ping-timeout',
       at: valueRange(entry),

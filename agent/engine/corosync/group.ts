@@ -1,6 +1,6 @@
 /** A CPG group with its own connection. Its events are held back until the quorum of their ring is known. */
 import { nodeId, sameRing, type NodeId, type RingId } from '../../totem/ids.ts';
-import { EngineDown, LARGEST_PAYLOAD, type Delivery, type Group, type Unsubscribe, type View } from '../engine.ts';
+import { EngineDown, MAX_PAYLOAD_SIZE, type Delivery, type Group, type Unsubscribe, type View } from '../engine.ts';
 import { Listeners } from '../listeners.ts';
 import { CS, type Opened } from './corosync-calls.ts';
 import { Assembly, Outbox } from './outbox.ts';
@@ -82,8 +82,8 @@ export class CpgGroup implements Group {
 
   multicast(payload: Uint8Array): Promise<void> {
     if (!this.#joined) return Promise.reject(new EngineDown(GONE));
-    if (payload.length > LARGEST_PAYLOAD)
-      return Promise.reject(new RangeError(`a group message has at most ${LARGEST_PAYLOAD} bytes`));
+    if (payload.length > MAX_PAYLOAD_SIZE)
+      return Promise.reject(new RangeError(`a group message has at most ${MAX_PAYLOAD_SIZE} bytes`));
     return this.#outbox.put(payload);
   }
 

@@ -116,8 +116,8 @@ export const cryptoKey = (algorithm: CipherGCMTypes, key: KeyObject): GcmKey => 
 });
 
 /** Bytes. Corosync's limits: at least 1024 bits, and at most the 4096 bytes of knet. */
-export const SHORTEST_KEY = 128;
-export const LONGEST_KEY = 4096;
+export const MIN_KEY_LENGTH = 128;
+export const MAX_KEY_LENGTH = 4096;
 
 interface KeyFiles {
   /** /etc/corosync/authkey: encrypts and decrypts. */
@@ -155,9 +155,9 @@ function readKey(file: string): Result<Uint8Array | null, string> {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return ok(null);
     return err(`${file} cannot be read (${messageOf(error)}): ${COPY}`);
   }
-  if (bytes.length < SHORTEST_KEY)
-    return err(`${file} has ${bytes.length * 8} bits, and a cluster key has at least ${SHORTEST_KEY * 8}: ${COPY}`);
-  if (bytes.length > LONGEST_KEY)
-    return err(`${file} has ${bytes.length} bytes, and a cluster key has at most ${LONGEST_KEY}: ${COPY}`);
+  if (bytes.length < MIN_KEY_LENGTH)
+    return err(`${file} has ${bytes.length * 8} bits, and a cluster key has at least ${MIN_KEY_LENGTH * 8}: ${COPY}`);
+  if (bytes.length > MAX_KEY_LENGTH)
+    return err(`${file} has ${bytes.length} bytes, and a cluster key has at most ${MAX_KEY_LENGTH}: ${COPY}`);
   return ok(bytes);
 }

@@ -9,7 +9,7 @@ import type { PacketCounts } from './traffic.ts';
 const JSON_FRAME = 1;
 const HEAD = 5;
 /** Bytes of the longest frame. */
-const LONGEST = 8 * 1024 * 1024;
+const MAX_FRAME_SIZE = 8 * 1024 * 1024;
 
 export function frameOf(value: EngineRequest | EngineEvent): Buffer {
   const text = Buffer.from(JSON.stringify(value));
@@ -32,7 +32,7 @@ export class FrameReader {
     this.#bytes = Buffer.concat([this.#bytes, chunk]);
     while (this.#bytes.length >= HEAD) {
       const [size, type] = [this.#bytes.readUInt32BE(0), this.#bytes[4]];
-      if (size > LONGEST || type !== JSON_FRAME)
+      if (size > MAX_FRAME_SIZE || type !== JSON_FRAME)
         throw new NotFrames(`a frame of type ${type} and ${size} bytes is not of this protocol`);
       if (this.#bytes.length < HEAD + size) return;
       const text = this.#bytes.toString('utf8', HEAD, HEAD + size);

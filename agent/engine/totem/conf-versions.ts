@@ -159,7 +159,7 @@ export class ConfVersions {
 const ASK = 64;
 const OFFER = 65;
 /** Bytes. One datagram, which IP may fragment: it is rare, and asked for again when it is lost. */
-const LONGEST_CONF = 60_000;
+const MAX_CONF_LENGTH = 60_000;
 /** Milliseconds between two asks. */
 const ASK_INTERVAL = 1000;
 
@@ -212,7 +212,7 @@ class ConfExchange {
     if (payload[0] === ASK && payload.length === 5) {
       const theirs = new DataView(payload.buffer, payload.byteOffset).getUint32(1);
       const own = this.own();
-      if (own === null || own.version <= theirs || own.conf.length > LONGEST_CONF) return [];
+      if (own === null || own.version <= theirs || own.conf.length > MAX_CONF_LENGTH) return [];
       return [{ kind: 'send', to: sender, payload: offer(own.conf) }];
     }
     if (payload[0] === OFFER && this.askedFor !== null) {

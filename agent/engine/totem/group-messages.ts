@@ -14,13 +14,13 @@ const words = new TextDecoder();
 
 /** The bytes of each group's name, because every message needs them. */
 const known = new Map<string, Uint8Array>();
-const MOST_NAMES = 1000;
+const MAX_NAMES = 1000;
 
 function nameBytes(group: string): Uint8Array {
   const bytes = known.get(group);
   if (bytes !== undefined) return bytes;
   const made = text.encode(group);
-  if (known.size < MOST_NAMES) known.set(group, made);
+  if (known.size < MAX_NAMES) known.set(group, made);
   return made;
 }
 

@@ -9,8 +9,8 @@ import { messageOf } from '../../result.ts';
 import type { NodeId, RingId } from '../../totem/ids.ts';
 import {
   EngineDown,
-  LARGEST_PAYLOAD,
-  MOST_DIRECT,
+  MAX_PAYLOAD_SIZE,
+  MAX_DIRECT,
   type GroupEngine,
   type EngineStatus,
   type Group,
@@ -24,10 +24,10 @@ import { DATA, groupMessage } from './group-messages.ts';
 import { JoinedGroup } from './joined-group.ts';
 import type { EngineCore, TotemEngine } from './totem-engine.ts';
 
-const [FIRST_DELAY_MS, LONGEST_DELAY_MS] = [250, 15_000];
+const [FIRST_DELAY_MS, MAX_DELAY_MS] = [250, 15_000];
 /** Bytes that wait for the ring, above which senders are told to wait. */
-const MOST_WAITING = 4 * 1024 * 1024;
-const LOOK_MS = 5;
+const MAX_WAITING = 4 * 1024 * 1024;
+const POLL_MS = 5;
 
 export interface OwnEngineState {
   readonly state: 'running' | 'stopped' | 'failed';
@@ -115,7 +115,7 @@ export class OwnEngine implements GroupEngine {
         this.#restarts += 1;
         void this.#change(() => this.#begin());
       }, this.#delayMs);
-      this.#delayMs = Math.min(this.#delayMs * 2, LONGEST_DELAY_MS);
+      this.#delayMs = Math.min(this.#delayMs * 2, MAX_DELAY_MS);
     }
   }
 
@@ -148,7 +148,7 @@ export class OwnEngine implements GroupEngine {
     const group: JoinedGroup = new JoinedGroup(name, {
       send: (payload) => this.#send(name, payload),
       direct: (to, payload) => {
-        if (payload.length > MOST_DIRECT) throw new RangeError(`a direct message has at most ${MOST_DIRECT} bytes`);
+        if (payload.length > MAX_DIRECT) throw new RangeError(`a direct message has at most ${MAX_DIRECT} bytes`);
         this.#running?.core.direct(to, groupMessage(DATA, name, payload));
       },
       leave: () => {
@@ -177,15 +177,15 @@ export class OwnEngine implements GroupEngine {
   }
 
   #send(group: string, payload: Uint8Array): Promise<void> {
-    if (payload.length > LARGEST_PAYLOAD)
-      return Promise.reject(new RangeError(`a group message has at most ${LARGEST_PAYLOAD} bytes`));
+    if (payload.length > MAX_PAYLOAD_SIZE)
+      return Promise.reject(new RangeError(`a group message has at most ${MAX_PAYLOAD_SIZE} bytes`));
     const core = this.#running?.core;
     if (core === undefined) return Promise.reject(new EngineDown(this.#reason));
     core.multicast(groupMessage(DATA, group, payload));
-    return core.waiting() < MOST_WAITING ? TAKEN : this.#room(core);
+    return core.waiting() < MAX_WAITING ? TAKEN : this.#room(core);
   }
   async #room(core: EngineCore): Promise<void> {
-    while (core.waiting() >= MOST_WAITING && this.#running?.core === core) await sleep(LOOK_MS);
+    while (core.waiting() >= MAX_WAITING && this.#running?.core === core) await sleep(POLL_MS);
   }
 
   #core(): EngineCore {

@@ -10,7 +10,7 @@ import { ALIVE_INTERVAL, type EngineEvent, FrameReader, frameOf } from './client
 import type { PacketCounts } from './traffic.ts';
 
 /** Unread bytes after which a client is disconnected: it does not read any more. */
-const MOST_UNREAD = 64 * 1024 * 1024;
+const MAX_UNREAD = 64 * 1024 * 1024;
 
 /** What clients may ask of the engine. */
 export interface ServedEngine {
@@ -112,7 +112,7 @@ export class EngineServer {
   #tell(client: Socket, frame: Buffer): void {
     if (client.destroyed) return;
     client.write(frame);
-    if (client.writableLength < MOST_UNREAD) return;
+    if (client.writableLength < MAX_UNREAD) return;
     this.#log('error', 'a client does not read what the engine tells it and was cut off');
     client.destroy();
   }

@@ -8,7 +8,7 @@ export const TEST_VERSION = 1;
 export const TEST_MAC_BYTES = 16;
 export const TEST_HEAD_BYTES = 72;
 
-const MOST_LINKS = 8;
+const MAX_LINKS = 8;
 const ALL_FLAGS = 7;
 /** Offset of the time at which it was sent, in the head. Milliseconds since 1970. */
 const SENT_AT = 48;
@@ -23,7 +23,7 @@ export function isTestPacket(bytes: Uint8Array): boolean {
   return (
     head.getUint32(0) <= bytes.length - TEST_MAC_BYTES - TEST_HEAD_BYTES &&
     head.getUint8(4) === TEST_VERSION &&
-    head.getUint8(5) < MOST_LINKS &&
+    head.getUint8(5) < MAX_LINKS &&
     head.getUint8(6) <= ALL_FLAGS &&
     head.getUint8(7) === 0 &&
     sentAt > EARLIEST &&

@@ -41,7 +41,7 @@ import { EngineWitness } from './witness.ts';
 const FIRST_DATAGRAM = 1100;
 /** Bytes that all nodes send in one rotation of the token, and the bounds of that number in packets. */
 const ROTATION_BYTES = 384 * 1024;
-const [LEAST_WINDOW, MOST_WINDOW] = [32, 320];
+const [MIN_WINDOW, MAX_WINDOW] = [32, 320];
 /** Most bytes that wait in the ring for the token. The rest waits in the groups, where a new ring can reorder it. */
 const RING_BACKLOG = 2 * ROTATION_BYTES;
 /** Milliseconds between two looks at the latency of the links, which clients are told. */
@@ -506,4 +506,4 @@ function looksLike(path: PathStatus, shown: PathStatus | undefined): boolean {
 
 /** `asked`: window_size of corosync.conf, or null. */
 const windowFor = (datagram: number, asked: number | null): number =>
-  asked ?? Math.max(LEAST_WINDOW, Math.min(MOST_WINDOW, Math.floor(ROTATION_BYTES / datagram)));
+  asked ?? Math.max(MIN_WINDOW, Math.min(MAX_WINDOW, Math.floor(ROTATION_BYTES / datagram)));

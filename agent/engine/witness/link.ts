@@ -6,7 +6,7 @@ import type { WitnessQuestion } from '../../quorum/witness.ts';
 import { readAnswer, TLS, type RingAnswer } from './wire.ts';
 
 /** Milliseconds. The question is repeated, so that a lost witness is noticed. */
-const [LOOK_MS, REPEAT_MS, SILENT_MS, RETRY_MS] = [1_000, 2_000, 6_000, 1_000];
+const [POLL_MS, REPEAT_MS, SILENT_MS, RETRY_MS] = [1_000, 2_000, 6_000, 1_000];
 
 export interface WitnessTarget {
   readonly host: string;
@@ -38,7 +38,7 @@ export class WitnessLink {
 
   constructor(ports: WitnessLinkPorts) {
     this.#ports = ports;
-    this.#end = regularly(LOOK_MS, () => this.look());
+    this.#end = regularly(POLL_MS, () => this.look());
   }
 
   /** The witness answers this node. */

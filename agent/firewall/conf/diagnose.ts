@@ -9,7 +9,7 @@ import { openSsh } from './open-ssh.ts';
 import { OPTIONS_OF, readLogLimit, type OptionFact } from './options.ts';
 import { parseFirewall, type FirewallFile, type Rule, type RuleOption, type Word } from './parse.ts';
 import { aliasOf, isSdnSet, resolveGroupLine, resolveRule, type Match, type Names } from './resolve.ts';
-import { linesOf, MOST_RULES } from './rule-lines.ts';
+import { linesOf, MAX_RULES } from './rule-lines.ts';
 import type { AddressMatch } from './set-members.ts';
 
 export interface FirewallSubject {
@@ -201,7 +201,7 @@ function rules({ groups, rules: written }: FirewallFile, names: Names, file: Mat
     if (found.ok) {
       const before = count;
       if (rule.isOn && outer === null) count += found.value.length;
-      return before <= MOST_RULES && count > MOST_RULES ? tooMany(rule) : mixedFamilies(rule, found.value);
+      return before <= MAX_RULES && count > MAX_RULES ? tooMany(rule) : mixedFamilies(rule, found.value);
     }
     // A rule that is switched off may use names that do not exist yet.
     const severity = rule.isOn ? 'error' : 'info';
@@ -214,7 +214,7 @@ const tooMany = (rule: Rule): Diagnostic =>
     'error',
     'too-many-rules',
     rule,
-    `This line passes the limit of ${MOST_RULES} rules in a file. A group or a macro counts with all of its rules at each use.`,
+    `This line passes the limit of ${MAX_RULES} rules in a file. A group or a macro counts with all of its rules at each use.`,
     NOTHING_CHANGES,
   );
 

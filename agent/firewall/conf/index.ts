@@ -20,7 +20,7 @@ export {
   type Match,
   type Names,
 } from './resolve.ts';
-export { linesOf, MOST_RULES } from './rule-lines.ts';
+export { linesOf, MAX_RULES } from './rule-lines.ts';
 export { byLongestPrefix, type AddressMatch } from './set-members.ts';
 export { shadowsOf } from './shadows.ts';
 export { joined, spansOf } from './spans.ts';

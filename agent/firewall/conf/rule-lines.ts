@@ -3,7 +3,7 @@ import type { Rule } from './parse.ts';
 import { resolveRule, type Match, type Names } from './resolve.ts';
 
 /** Each use of a group repeats its rules, so a small file can ask for more rules than a node has memory for. */
-export const MOST_RULES = 100_000;
+export const MAX_RULES = 100_000;
 
 export interface RuleLine {
   readonly rule: Rule;
@@ -18,7 +18,7 @@ export function linesOf(names: Names, file: Match['file'], rules: readonly Rule[
     const found = resolveRule(names, file, rule);
     if (!found.ok) continue;
     count += found.value.length;
-    if (count > MOST_RULES) return [];
+    if (count > MAX_RULES) return [];
     lines.push({ rule, matches: found.value });
   }
   return lines;

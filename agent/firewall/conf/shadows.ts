@@ -9,7 +9,7 @@ import { holds, holdsAll, spansOf } from './spans.ts';
  * Comparing each rule with all earlier ones takes time in the square of their number. After this many steps, which is after about
  * a thousand rules, only a rule that matches everything hides others.
  */
-const MOST_STEPS = 1_000_000;
+const MAX_STEPS = 1_000_000;
 const FAMILIES = [4, 6] as const;
 
 /** Returns for each match the earlier one that hides it, or null. */
@@ -28,7 +28,7 @@ export function shadowsOf(matches: readonly Match[]): (Match | null)[] {
     outer === null ||
     (inner?.every(({ first, last }) => {
       steps += outer.length;
-      return steps < MOST_STEPS && outer.some((one) => one.first <= first && last <= one.last);
+      return steps < MAX_STEPS && outer.some((one) => one.first <= first && last <= one.last);
     }) ??
       false);
   const hasTraffic = (outer: Traffic | null, inner: Traffic | null): boolean =>
@@ -54,7 +54,7 @@ export function shadowsOf(matches: readonly Match[]): (Match | null)[] {
         families.every((one) => hasAddresses(outer.source, source, one) && hasAddresses(outer.target, target, one))
       );
     };
-    const first = steps < MOST_STEPS && families.length > 0 ? reached.find(hides) : undefined;
+    const first = steps < MAX_STEPS && families.length > 0 ? reached.find(hides) : undefined;
     const shadow = first ?? whole.get(direction) ?? null;
     if (shadow === null) reached.push(inner);
     if (shadow === null && matchesAll(inner)) whole.set(direction, inner);

@@ -100,13 +100,13 @@ function packetsOf({ direction, iface, source, target, traffic }: Match): string
 }
 
 /** A set may have many thousands of addresses. */
-const MOST_SHOWN = 16;
+const MAX_SHOWN = 16;
 
 function addressesOf(match: AddressMatch): string {
   const shown = ([4, 6] as const)
     .flatMap((family) =>
       spansOf(match, family)
-        .slice(0, MOST_SHOWN)
+        .slice(0, MAX_SHOWN)
         .map(({ first, last }) => {
           const [from, to] = [first, last].map((bits) =>
             addressText(bits, family).replace(/(?::0){2,}$|(?::0){2,}:/, '::'),
@@ -117,7 +117,7 @@ function addressesOf(match: AddressMatch): string {
           return isNetwork ? `${from}/${(family === 4 ? 33 : 129) - size.toString(2).length}` : `${from}-${to}`;
         }),
     )
-    .slice(0, MOST_SHOWN);
+    .slice(0, MAX_SHOWN);
   const more = spansOf(match, 4).length + spansOf(match, 6).length - shown.length;
   return shown.length === 0 ? 'no address' : `${shown.join(', ')}${more > 0 ? ` and ${more} more` : ''}`;
 }

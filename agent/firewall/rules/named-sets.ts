@@ -6,7 +6,7 @@ import type { AddressMatch, PortRange } from '../conf/index.ts';
 import { addressElements, portElements } from './ranges.ts';
 
 /** A list up to this many characters stays in its rule, where people who read `nft list ruleset` look for it. */
-const MOST_INLINE = 200;
+const MAX_INLINE = 200;
 
 export class NamedSets {
   readonly #declarations: string[] = [];
@@ -43,7 +43,7 @@ export class NamedSets {
   }
 
   #refer(type: string, elements: string): string {
-    if (elements.length <= MOST_INLINE) return `{ ${elements} }`;
+    if (elements.length <= MAX_INLINE) return `{ ${elements} }`;
     const name = `list-${this.#digest?.(elements) ?? this.#declarations.length + 1}`;
     // Without ranges the kernel can use a hash table, which it fills and searches faster.
     const flags = elements.includes('-') ? ' flags interval;' : '';

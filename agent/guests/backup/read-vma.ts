@@ -12,8 +12,8 @@ import {
   HEADER,
   MAGIC,
   MEMORY,
-  MOST_DISKS,
-  MOST_FILES,
+  MAX_DISKS,
+  MAX_FILES,
 } from './vma-format.ts';
 
 export interface StoredDisk {
@@ -39,7 +39,7 @@ export interface OpenVma {
 
 const DAMAGED = 'the archive is damaged';
 /** The largest size of a header: the texts of 256 files and the names of all disks. */
-const MOST_HEADER = HEADER + MOST_FILES * 2 * 65_538;
+const MAX_HEADER = HEADER + MAX_FILES * 2 * 65_538;
 
 export async function openVma(source: AsyncIterable<Buffer>): Promise<OpenVma> {
   const input = new Input(source);
@@ -49,7 +49,7 @@ export async function openVma(source: AsyncIterable<Buffer>): Promise<OpenVma> {
   const version = start.readUInt32BE(AT.version);
   if (version !== 1) throw new Error(`the archive has version ${version}, and only 1 is known here`);
   const length = start.readUInt32BE(AT.length);
-  const rest = length >= HEADER && length <= MOST_HEADER ? await input.take(length - HEADER) : null;
+  const rest = length >= HEADER && length <= MAX_HEADER ? await input.take(length - HEADER) : null;
   if (rest === null) throw new Error(DAMAGED);
   const header = Buffer.concat([start, rest]);
   if (!checksumOf(header, AT.checksum).equals(header.subarray(AT.checksum, AT.checksum + 16))) throw new Error(DAMAGED);
@@ -61,13 +61,13 @@ export async function openVma(source: AsyncIterable<Buffer>): Promise<OpenVma> {
   };
   const nameAt = (at: number): string | null => textAt(at)?.toString('utf8').replace(/\0$/, '') ?? null;
   const files = new Map<string, string>();
-  for (let index = 0; index < MOST_FILES; index++) {
+  for (let index = 0; index < MAX_FILES; index++) {
     const name = nameAt(header.readUInt32BE(AT.fileNames + 4 * index));
     const text = textAt(header.readUInt32BE(AT.fileContents + 4 * index));
     if (name !== null && text !== null) files.set(name, text.toString('utf8'));
   }
   const disks = new Map<number, StoredDisk>();
-  for (let id = 1; id <= MOST_DISKS; id++) {
+  for (let id = 1; id <= MAX_DISKS; id++) {
     const at = AT.disks + 32 * id;
     const [name, size] = [nameAt(header.readUInt32BE(at)), Number(header.readBigUInt64BE(at + 8))];
     if (name !== null && size > 0) disks.set(id, { name, size });

@@ -27,9 +27,9 @@ export const EXTENT_AT = { blocks: 6, uuid: 8, checksum: 24, clusters: 40 } as c
 
 export const MAGIC = 'VMA\0';
 export const EXTENT_MAGIC = 'VMAE';
-export const MOST_FILES = 256;
+export const MAX_FILES = 256;
 /** 0 stands for no disk. */
-export const MOST_DISKS = 254;
+export const MAX_DISKS = 254;
 /** Proxmox VE reserves this name for the memory of a guest. */
 export const MEMORY = 'vmstate';
 

@@ -11,7 +11,7 @@ import {
   EXTENT_MAGIC,
   HEADER,
   MAGIC,
-  MOST_DISKS,
+  MAX_DISKS,
 } from './vma-format.ts';
 
 export interface ArchivedDisk {
@@ -91,7 +91,7 @@ class Extent {
 }
 
 function headerOf({ atMs, disks, files, uuid }: VmaContents): Buffer {
-  if (disks.length > MOST_DISKS) throw new Error(`an archive has room for ${MOST_DISKS} disks`);
+  if (disks.length > MAX_DISKS) throw new Error(`an archive has room for ${MAX_DISKS} disks`);
   // The first byte stays unused, because 0 stands for "no text".
   const texts: Buffer[] = [Buffer.alloc(1)];
   let length = 1;

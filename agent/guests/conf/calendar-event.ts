@@ -89,7 +89,7 @@ function numbersIn(text: string, least: number, most: number): number[] {
 }
 
 /** A leap day falls on the same weekday again after 40 years at the latest. */
-const MOST_YEARS = 40;
+const MAX_YEARS = 40;
 
 /**
  * The first time of the event after `sinceMs`; null when there is none. A time that daylight saving time skips happens an hour
@@ -100,7 +100,7 @@ export function nextEvent(event: CalendarEvent, sinceMs: number): number | null 
   const [thisYear, thisMonth, today] = event.isUtc
     ? [since.getUTCFullYear(), since.getUTCMonth() + 1, since.getUTCDate()]
     : [since.getFullYear(), since.getMonth() + 1, since.getDate()];
-  const years = event.years ?? Array.from({ length: MOST_YEARS + 1 }, (_, index) => thisYear + index);
+  const years = event.years ?? Array.from({ length: MAX_YEARS + 1 }, (_, index) => thisYear + index);
   for (const year of years) {
     if (year < thisYear) continue;
     for (const month of event.months) {

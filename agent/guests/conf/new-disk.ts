@@ -24,7 +24,7 @@ export interface NewDisk {
 }
 
 /** The largest file that ext4 can hold. */
-const MOST = 16 * 1024 * GIB;
+const MAX_DISK_SIZE = 16 * 1024 * GIB;
 
 /** Returns null when the value names an existing volume. `first`: the key of a part that stands without one. */
 export function newDisk(slot: string, value: string, first: 'file' | 'volume'): Result<NewDisk | null, string> {
@@ -38,7 +38,7 @@ export function newDisk(slot: string, value: string, first: 'file' | 'volume'): 
   const format = DISK_FORMATS.find((one) => one === named) ?? null;
   if (named !== undefined && format === null)
     return err(`${slot}: format "${named}" is none of ${DISK_FORMATS.join(', ')}`);
-  if (size > MOST) return err(`${slot}: a disk has at most ${MOST / GIB} GiB`);
+  if (size > MAX_DISK_SIZE) return err(`${slot}: a disk has at most ${MAX_DISK_SIZE / GIB} GiB`);
   for (const key of [first, 'import-from', 'format', 'size']) parts.delete(key);
   return ok({ slot, storage, size, format, importFrom, parts });
 }

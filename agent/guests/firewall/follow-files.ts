@@ -13,7 +13,7 @@ import { follow, refusalWords, type FirewallHost, type Wanted } from './guest-fi
 import { keepGoodTexts } from './last-good.ts';
 
 /** Look this often even without a change: "nft flush ruleset" tells nobody. Milliseconds. */
-const LOOK_MS = 10_000;
+const POLL_MS = 10_000;
 
 export class FirewallFollower {
   readonly #host: FirewallHost;
@@ -37,7 +37,7 @@ export class FirewallFollower {
   /** To be called every second or so, not before the last call has ended. */
   async look(): Promise<void> {
     const { alone, kernel, node, tree } = this.#host;
-    const isDue = monotonicMs() - this.#lookedMs >= LOOK_MS;
+    const isDue = monotonicMs() - this.#lookedMs >= POLL_MS;
     if (!isDue && !this.#hasChanged) return;
     if (isDue) {
       this.#lookedMs = monotonicMs();

@@ -22,7 +22,7 @@ import { DOWN_S } from '../start/start-order.ts';
 import { stopGuest, type StopOptions } from '../start/stop-guest.ts';
 import { haGuest } from './ha-guests.ts';
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 const START_MS = 240_000;
 const MIGRATION_MS = 3_600_000;
 /** Time for Pacemaker before and after the work itself. Milliseconds. */
@@ -49,7 +49,7 @@ export async function startHaAware(
   if (before.failures.length > 0) await refreshResource(id);
   const { clock, node } = ports;
   const begunMs = clock.monotonic();
-  for (; ; await clock.sleep(LOOK_MS)) {
+  for (; ; await clock.sleep(POLL_MS)) {
     const { failures, nodes, state } = await lookAt(id);
     if (state === 'running') {
       const [place = ''] = nodes;
@@ -70,7 +70,7 @@ export async function stopHaAware(ports: GuestPorts, guest: GuestFile, options: 
   if (options.atOnce === true) await stopGuest(ports, guest, options);
   const { clock } = ports;
   const endMs = clock.monotonic() + (options.withinS ?? DOWN_S) * 1000 + MARGIN_MS;
-  for (; (await lookAt(id)).state !== 'stopped'; await clock.sleep(LOOK_MS, options.signal)) {
+  for (; (await lookAt(id)).state !== 'stopped'; await clock.sleep(POLL_MS, options.signal)) {
     if (options.signal !== undefined) throwIfCancelled(options.signal);
     if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} does not end: see pvecm ha status`);
   }
@@ -118,7 +118,7 @@ function migrateThroughPacemaker(
     await procedure.step('move', async () => {
       await moveResource(id, target);
       try {
-        for (const endMs = clock.monotonic() + MIGRATION_MS; ; await clock.sleep(LOOK_MS)) {
+        for (const endMs = clock.monotonic() + MIGRATION_MS; ; await clock.sleep(POLL_MS)) {
           const { failures, nodes, state } = await lookAt(id);
           if (state === 'running' && nodes.join() === target) return;
           const failure = failures.find(({ operation }) => operation !== 'monitor');
@@ -175,7 +175,7 @@ async function whileLeftAlone<T>(
     try {
       // Pacemaker first looks where the guest runs now, before it controls the guest again.
       await refreshResource(id);
-      await clock.sleep(LOOK_MS);
+      await clock.sleep(POLL_MS);
       await setMeta(id, 'is-managed', null);
     } catch (error) {
       log(

@@ -30,7 +30,7 @@ import { reachTarget } from './reach-target.ts';
  * Take at most this many steps at once. A move that needs more shows that the two nodes disagree, and can wait for the next
  * call.
  */
-const MOST_STEPS = 8;
+const MAX_STEPS = 8;
 
 interface Look {
   readonly seen: SeenMigration;
@@ -43,7 +43,7 @@ interface Look {
  */
 export async function endMigration(ports: GuestPorts, vmid: number, calls: Receiver | null): Promise<void> {
   let copy: SeenMigration['copy'] = null;
-  for (let steps = 0; steps < MOST_STEPS; steps += 1) {
+  for (let steps = 0; steps < MAX_STEPS; steps += 1) {
     const journal = readJournal(ports, vmid);
     if (journal === null) return;
     const look = await lookAt(ports, journal, copy);

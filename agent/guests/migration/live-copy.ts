@@ -26,7 +26,7 @@ export function liveForwards(folder: string, vmid: number): ReadonlyMap<string, 
   return new Map([...same, [libvirtSocket(folder, vmid), '/run/libvirt/libvirt-sock'] as const]);
 }
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 export interface LiveCopy {
   readonly vmid: number;
@@ -92,7 +92,7 @@ export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): P
 
 async function watch(name: string, clock: Clock, say: Say, signal: AbortSignal): Promise<void> {
   const progress = new Progress(clock.monotonic());
-  for (; !signal.aborted; await clock.sleep(LOOK_MS, signal)) {
+  for (; !signal.aborted; await clock.sleep(POLL_MS, signal)) {
     const found = jobProgress(await virsh('domjobinfo', name).catch(() => ''));
     const line = found === null || signal.aborted ? null : progress.line(found.done, found.total, clock.monotonic());
     if (line !== null) say(line);

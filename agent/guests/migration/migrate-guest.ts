@@ -57,7 +57,7 @@ interface Migration {
  * Milliseconds.
  */
 const END_MS = 120_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 const stepsOf = (guest: GuestFile, { online, target }: MigrationRequest): readonly PlannedStep[] => {
   const name = nameOf(guest);
@@ -268,7 +268,7 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
   let isLost = false;
   void target.lost.then(() => (isLost = true));
   let trouble = '';
-  for (; readJournal(ports, vmid) !== null; await clock.sleep(LOOK_MS)) {
+  for (; readJournal(ports, vmid) !== null; await clock.sleep(POLL_MS)) {
     await endMigration(ports, vmid, isLost ? null : target.calls).catch(
       (error: unknown) => (trouble = `: ${messageOf(error)}`),
     );
@@ -291,7 +291,7 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
 }
 
 async function untilItRuns({ clock, tree }: GuestPorts, guest: GuestFile, node: string, last: number): Promise<void> {
-  for (; ; await clock.sleep(LOOK_MS)) {
+  for (; ; await clock.sleep(POLL_MS)) {
     const found = (await publishedBy(tree, node)).guests[guest.vmid];
     if (found?.state === 'running') return;
     if (found === undefined && clock.monotonic() < last) continue;

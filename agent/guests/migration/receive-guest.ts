@@ -31,7 +31,7 @@ const LOCK_MS = 10_000;
  */
 const RECORD_MS = 10_000;
 const END_MS = 20_000;
-const LOOK_MS = 50;
+const POLL_MS = 50;
 /** Bytes that must stay free on the disk for other uses. */
 const RESERVE = 64 * 1024 * 1024;
 
@@ -59,7 +59,7 @@ export const receiver = (ports: GuestPorts, { firewalls, install, startService }
   settle: (vmid, id) => locked(ports, vmid, () => settle(ports, vmid, id)),
   end: async (vmid) => {
     const { clock, node } = ports;
-    for (const last = clock.monotonic() + END_MS; ; await clock.sleep(LOOK_MS)) {
+    for (const last = clock.monotonic() + END_MS; ; await clock.sleep(POLL_MS)) {
       await locked(ports, vmid, () => endMigration(ports, vmid, null));
       if (readJournal(ports, vmid) === null) return;
       if (clock.monotonic() > last) throw new Error(`${node} waits for the end of the move`);
@@ -70,7 +70,7 @@ export const receiver = (ports: GuestPorts, { firewalls, install, startService }
 /** Waits for the lock: the service of this node takes it for a moment each second. */
 async function locked<T>(ports: GuestPorts, vmid: number, work: () => Promise<T>): Promise<T> {
   const { clock, journals, node } = ports;
-  for (const last = clock.monotonic() + LOCK_MS; ; await clock.sleep(LOOK_MS)) {
+  for (const last = clock.monotonic() + LOCK_MS; ; await clock.sleep(POLL_MS)) {
     const unlock = await lockMigration(journals, vmid);
     if (unlock !== null) return work().finally(unlock);
     if (clock.monotonic() > last) throw new Error(`${node} is busy with an earlier move of guest ${vmid}: try again`);
@@ -151,7 +151,7 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
   for (
     const last = clock.monotonic() + RECORD_MS;
     (await readRecord(tree, id))?.state !== 'open';
-    await clock.sleep(LOOK_MS)
+    await clock.sleep(POLL_MS)
   )
     if (clock.monotonic() > last) throw new Error(`${node} does not see the record of this move`);
   const refusal = present === null ? await whyNoPlace(ports, arrival) : null;

@@ -34,7 +34,7 @@ export interface ServicePorts extends GuestPorts {
 /**
  * Look at the guests this often even without a change, because a guest that ends by itself tells nobody. Milliseconds.
  */
-const LOOK_EVERY_MS = 10_000;
+const POLL_MS = 10_000;
 
 const KINDS: readonly GuestKind[] = ['vm', 'container'];
 
@@ -76,7 +76,7 @@ export class GuestCare {
     const { epoch } = status.version;
     const isNewLife = !starts.isSettled;
     if (isNewLife) writeBootStarts(this.#ports, { ...starts, pending: await guestsToStart(this.#ports) });
-    if (this.#hasChanged || isNewLife || epoch !== this.#epoch || nowMs - this.#lookedMs >= LOOK_EVERY_MS) {
+    if (this.#hasChanged || isNewLife || epoch !== this.#epoch || nowMs - this.#lookedMs >= POLL_MS) {
       this.#hasChanged = false;
       await this.#lookAtGuests(epoch, isNewLife);
       this.#epoch = epoch;

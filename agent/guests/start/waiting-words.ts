@@ -3,7 +3,7 @@
  */
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 
-const MOST_NAMED = 4;
+const MAX_NAMED = 4;
 
 interface SeenVotes {
   readonly members: readonly Pick<MemberStatus, 'name' | 'nodeId' | 'state' | 'votes'>[];
@@ -16,7 +16,7 @@ export function waitingForQuorum({ members, quorum }: SeenVotes, count: number, 
   if (quorum.quorate || quorum.quorum === 0 || count === 0) return null;
   const missing = Math.max(quorum.quorum - quorum.totalVotes, 1);
   const away = members.filter(({ state, votes }) => state !== 'member' && votes >= missing);
-  const names = away.length > MOST_NAMED ? '' : away.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
+  const names = away.length > MAX_NAMED ? '' : away.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
   const votes = missing === 1 ? 'one more vote' : `${missing} more votes`;
   const guests = count === 1 ? '1 guest waits' : `${count} guests wait`;
   const wanted = names === '' ? votes : `${names} or ${votes}`;

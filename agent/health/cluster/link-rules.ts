@@ -8,7 +8,7 @@ import { strangeAddresses, type StrangeAddress } from './own-addresses.ts';
 /** More falls than this of one link since the start are worth a word. */
 const MANY_DOWNS = 3;
 /** A link of a large cluster joins thousands of pairs. */
-const MOST_EVIDENCE = 6;
+const MAX_EVIDENCE = 6;
 
 const strangeOf = (facts: Facts): StrangeAddress[] =>
   answering(facts).flatMap(({ facts: own, name, nodeId }) =>
@@ -53,7 +53,7 @@ const linksDown: Rule<Facts> = (facts) => {
         ? `between ${pairs.length} pairs of nodes`
         : `between ${common.join(' and ')}${common.length === 1 ? ` and ${pairs.length} other nodes` : ''}`;
     const other = pairs.some(({ nodes }) => apart.has(nodes.join())) ? '' : '; the ring uses another link';
-    const shown = pairs.length === 1 ? [] : pairs.slice(0, MOST_EVIDENCE);
+    const shown = pairs.length === 1 ? [] : pairs.slice(0, MAX_EVIDENCE);
     return finding('link-down', 'warning', `Link ${link} ${where} is down${other}.`, {
       nodes: common,
       evidence: shown.map(({ nodes: [a, b] }) => ({ node: nameOf(a), text: `No connection to ${nameOf(b)}.` })),

@@ -12,9 +12,9 @@ const LIMITS = { loss: 0.01, slowUs: 2_000, tooSlowUs: 10_000, clockMs: 100, clo
 /** A group without packets for this time was forgotten by a switch. Milliseconds. */
 const MULTICAST_SILENCE_MS = 15_000;
 /** Missing sizes prove nothing when more packets than this share are lost. */
-const MOST_LOSS_FOR_SIZES = 0.3;
+const MAX_LOSS_FOR_SIZES = 0.3;
 /** Every IPv6 network carries packets of this size, and so does every usable one with IPv4. Bytes. */
-const LEAST_MTU = 1280;
+const MIN_MTU = 1280;
 
 /** An error means that a cluster does not work on this network, or not for long. */
 export interface NetworkFinding extends Finding {
@@ -26,7 +26,7 @@ export interface NetworkFinding extends Finding {
 }
 
 /** A finding in a large cluster shows the measurements of no more ways than this. */
-const MOST_EVIDENCE = 6;
+const MAX_EVIDENCE = 6;
 
 interface Found extends Said {
   readonly id: string;
@@ -42,7 +42,7 @@ function networkFinding(
 ): NetworkFinding {
   const { name } = linkOf(plan, link ?? 0);
   const nodes = [...new Set([...hosts, ...cells.flatMap(({ from, to }) => [from, to])])].map(name);
-  const evidence = cells.slice(0, MOST_EVIDENCE).flatMap((cell) => measurement(cell, name));
+  const evidence = cells.slice(0, MAX_EVIDENCE).flatMap((cell) => measurement(cell, name));
   return {
     ...finding(id, severity, message, { nodes, evidence, remedy }),
     link,
@@ -137,7 +137,7 @@ const CELL_RULES: readonly CellRule[] = [
     severity: 'error',
     provenWhenDisturbed: true,
     // Only when the packets of the test get through to the same host.
-    applies: (cell) => (cell.loss ?? 1) < MOST_LOSS_FOR_SIZES && cell.reachesEngine === false,
+    applies: (cell) => (cell.loss ?? 1) < MAX_LOSS_FOR_SIZES && cell.reachesEngine === false,
     say: (place, on) => ({
       message: `UDP port ${enginePort(place, on)}, which the cluster uses, is blocked ${place.words}${on.words}.`,
       remedy: `Allow it in the firewall of ${receivers(place, on)}${senders(place, on)}.`,
@@ -206,8 +206,8 @@ const CELL_RULES: readonly CellRule[] = [
     severity: 'warning',
     applies: ({ largest, loss }) =>
       largest !== null &&
-      (loss ?? 1) < MOST_LOSS_FOR_SIZES &&
-      largest.arrived >= LEAST_MTU &&
+      (loss ?? 1) < MAX_LOSS_FOR_SIZES &&
+      largest.arrived >= MIN_MTU &&
       largest.arrived < largest.sent,
     say: (place, on) => {
       const sent = worst(place.cells, ({ largest }) => largest?.sent ?? 0);

@@ -17,7 +17,7 @@ const otherName: MachineRule = ({ hostname, nodeName }) => {
 };
 
 /** With less, the next few writes fail. */
-const LEAST_BYTES = 256 * 1024;
+const MIN_BYTES = 256 * 1024;
 
 /** Names each disk once, by the first of its folders. */
 const unwritableDisks: MachineRule = ({ disks, hostname }) =>
@@ -27,7 +27,7 @@ const unwritableDisks: MachineRule = ({ disks, hostname }) =>
       const disk = `the disk of ${folder}`;
       if (isReadOnly) return fault('machine', 'disk-read-only', `${disk} is read-only`, '"dmesg" says why');
       const details = { evidence: [{ node: hostname, text: `${freeBytes} bytes are free.` }] };
-      if (freeBytes < LEAST_BYTES) return fault('machine', 'disk-full', `${disk} is full`, 'make room there', details);
+      if (freeBytes < MIN_BYTES) return fault('machine', 'disk-full', `${disk} is full`, 'make room there', details);
       if (freeFiles !== 0) return [];
       return fault('machine', 'disk-full', `${disk} is full, it has no inode left`, 'delete files there', details);
     });

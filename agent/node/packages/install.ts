@@ -16,7 +16,7 @@ export interface InstallPorts {
 }
 
 /** The agent drives the libraries of Corosync 3. */
-const LEAST_MAJOR = 3;
+const MIN_MAJOR = 3;
 
 const COROSYNC = { names: ['corosync'], what: 'Corosync' } as const;
 /** For a package that counts as installed while its program is missing. */
@@ -134,8 +134,8 @@ export function isExampleConf({ totem, nodelist }: Pick<CorosyncConf, 'totem' | 
 
 function refuseOld(version: string): void {
   const major = Number(/^\d+/.exec(version)?.[0] ?? 0);
-  if (major >= LEAST_MAJOR) return;
+  if (major >= MIN_MAJOR) return;
   throw new Error(
-    `this node has Corosync ${version}, and version ${LEAST_MAJOR} is needed: upgrade the distribution, or use the bundled engine.`,
+    `this node has Corosync ${version}, and version ${MIN_MAJOR} is needed: upgrade the distribution, or use the bundled engine.`,
   );
 }

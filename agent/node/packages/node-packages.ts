@@ -13,7 +13,7 @@ const ANSWER_MS = 10_000;
 /** QEMU and libvirt are 200 MB, which take five hours at 100 kbit/s. */
 const APT_MS = 24 * 3_600_000;
 /** Bytes of apt-get's output that are kept to find the cause of a failure. */
-const KEPT = 64 * 1024;
+const MAX_OUTPUT = 64 * 1024;
 
 /**
  * RUNLEVEL: without systemd, invoke-rc.d(8) leaves a
@@ -102,7 +102,7 @@ const aptGet: Packages['aptGet'] = async (args, say, signal) => {
   const take = (line: string): void => {
     const text = line.replace(/^.*\r(?=.)/, '').trimEnd();
     if (text === '') return;
-    output = `${output}${text}\n`.slice(-KEPT);
+    output = `${output}${text}\n`.slice(-MAX_OUTPUT);
     say(text);
   };
   for (const stream of [child.stdout, child.stderr]) createInterface(stream).on('line', take);

@@ -129,7 +129,7 @@ function describe(line: string): string {
 const decode = (base64: string): string => Buffer.from(base64, 'base64').toString('latin1');
 const encode = (text: string): string => Buffer.from(text, 'latin1').toString('base64');
 
-const MOST_ATTEMPTS = 20;
+const MAX_ATTEMPTS = 20;
 
 /** Changes a file while other nodes change it too. Resolves to the text before. */
 async function edit(tree: TreeAccess, path: string, change: (text: string) => string): Promise<string> {
@@ -147,6 +147,6 @@ async function edit(tree: TreeAccess, path: string, change: (text: string) => st
       // EIO: the ring changed before the answer came. The next look at the file tells whether it was written.
       if (errnoOf(error) !== 'EIO') throw error;
     }
-    if (attempt === MOST_ATTEMPTS) throw new Error(`/etc/pve/${path} is being changed by others all the time`);
+    if (attempt === MAX_ATTEMPTS) throw new Error(`/etc/pve/${path} is being changed by others all the time`);
   }
 }

@@ -103,14 +103,14 @@ export function matching(tasks: readonly Task[], { text = '', beforeMs, sinceMs,
 }
 
 /** Characters of output that a task keeps: the last lines of a step say how it ended. */
-const MOST_OUTPUT = 4_000;
+const MAX_OUTPUT = 4_000;
 
 interface LongStep extends Omit<TaskStep, 'output'> {
   readonly output: readonly string[];
 }
 
 export function shortSteps(steps: readonly LongStep[]): TaskStep[] {
-  const most = Math.floor(MOST_OUTPUT / Math.max(1, steps.length));
+  const most = Math.floor(MAX_OUTPUT / Math.max(1, steps.length));
   return steps.map(({ title, state, output }) => {
     let left = most;
     const kept = output.toReversed().filter((line) => (left -= line.length) >= 0);

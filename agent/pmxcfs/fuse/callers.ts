@@ -43,7 +43,7 @@ export function isCrashing(pid: number): boolean {
 
 /** The open files /proc/PID/statm of the threads that wrote last, the oldest first: to open one takes longer than to read it. */
 const openSizes = new Map<number, number>();
-const MOST_OPEN_SIZES = 32;
+const MAX_OPEN_SIZES = 32;
 const firstByte = Buffer.alloc(1);
 const ZERO = '0'.charCodeAt(0);
 
@@ -60,7 +60,7 @@ function hasMemory(pid: number): boolean {
     const fd = openSync(`/proc/${pid}/statm`, 'r');
     openSizes.set(pid, fd);
     const [[oldest, oldestFd] = [pid, fd]] = openSizes;
-    if (openSizes.size > MOST_OPEN_SIZES) {
+    if (openSizes.size > MAX_OPEN_SIZES) {
       openSizes.delete(oldest);
       closeSync(oldestFd);
     }

@@ -24,7 +24,7 @@ const POLL_MS = 10;
 /** The keeper passes the descriptor on as soon as it sees the inbox of the next pmxcfs, unless the machine is very busy. */
 const TAKE_MS = 3_000;
 const ANSWER_MS = 2_000;
-const LOOK_MS = 100;
+const SLOW_POLL_MS = 100;
 /** Programs that have a file open below a new mount get this time at most to write and close it. */
 const FINISH_MS = 1_000;
 
@@ -81,7 +81,7 @@ export class MountKeeper {
     this.#fd = above.fd;
     // All that were on their way below it have opened their files after the first pause.
     for (const end = monotonicMs() + FINISH_MS; monotonicMs() < end;) {
-      await pause(LOOK_MS);
+      await pause(SLOW_POLL_MS);
       if (!hasOpenFiles(this.#layout.mountPoint)) return;
     }
   }

@@ -105,7 +105,7 @@ function unmountDevice(at: string, device: DeviceNumber | null): void {
 
 // --- the placeholder ---
 
-const MOST_NAMED = 5;
+const MAX_NAMED = 5;
 /** The files were meant for the tree and may be keys: only root may read them. */
 const ASIDE_MODE = 0o700;
 
@@ -129,7 +129,7 @@ function leavePlaceholder(at: string, warn: (text: string) => void): void {
 function setFilesAside(at: string): string | null {
   const names = readdirSync(at).sort();
   if (names.length === 0) return null;
-  const shown = names.slice(0, MOST_NAMED).map((name) => JSON.stringify(name));
+  const shown = names.slice(0, MAX_NAMED).map((name) => JSON.stringify(name));
   const more = names.length > shown.length ? ` and ${names.length - shown.length} more` : '';
   const found = `While nothing was mounted at ${at}, somebody wrote there: ${shown.join(', ')}${more}.`;
   const aside = `${at}.set-aside-${fileStamp(new Date())}`;

@@ -8,7 +8,7 @@
 import { FOPEN, listingOf, type DirectoryItem, type DirectoryItems, type Listing } from './protocol.ts';
 
 /** Encoded listings that are kept; the oldest is dropped first. */
-const MOST_LISTINGS = 64;
+const MAX_LISTINGS = 64;
 
 interface OpenDirectory {
   readonly inode: number;
@@ -118,7 +118,7 @@ export class OpenDirectories {
     if (known !== undefined) return known;
     const made = listingOf(this.#items(inode));
     this.#listings.set(inode, made);
-    if (this.#listings.size > MOST_LISTINGS) {
+    if (this.#listings.size > MAX_LISTINGS) {
       const [oldest] = this.#listings.keys();
       if (oldest !== undefined) this.#listings.delete(oldest);
     }

@@ -6,7 +6,7 @@ import type { ErrnoName } from './protocol.ts';
 
 const POLL_MS = 20;
 /** So many requests are remembered after they took too long, because later writes to the same descriptor must fail too. */
-const MOST_TIMED_OUT = 4096;
+const MAX_TIMED_OUT = 4096;
 
 interface Caller {
   /** Milliseconds. */
@@ -59,7 +59,7 @@ export class PendingRequests {
       found.push({ unique, errno: isInterrupted ? 'EINTR' : 'EIO', giveUp });
     }
     for (const oldest of this.#timedOut) {
-      if (this.#timedOut.size <= MOST_TIMED_OUT) break;
+      if (this.#timedOut.size <= MAX_TIMED_OUT) break;
       this.#timedOut.delete(oldest);
     }
     return found;

@@ -20,8 +20,8 @@ const OPENED_MS = 600_000;
 /**
  * Versions take memory: they are kept for this many handles that were opened and not read yet, and this many for each.
  */
-const MOST_OPENED = 256;
-const MOST_VERSIONS = 4;
+const MAX_OPENED = 256;
+const MAX_VERSIONS = 4;
 
 /**
  * An attribute reply that was on its way when the file changed is cached for `ATTRIBUTES_VALID_S` after it arrives. On a busy
@@ -98,7 +98,7 @@ export class ReaderVersions {
   opened(handle: Handle, data: Uint8Array): void {
     const now = this.#now();
     for (const [other, { until }] of this.#opened.all) {
-      if (until >= now && this.#opened.size < MOST_OPENED) break;
+      if (until >= now && this.#opened.size < MAX_OPENED) break;
       this.#opened.delete(other);
     }
     this.#opened.set(handle, { versions: [data], until: now + OPENED_MS, isSynced: false });
@@ -146,7 +146,7 @@ export class ReaderVersions {
     for (const [handle, { versions, until }] of this.#opened.all) {
       if (handle.inode !== ino || until < now || versions.at(-1) === data) continue;
       if (!isSameProcess(handle.pid, pid)) isCacheable = false;
-      else if (versions.push(data) > MOST_VERSIONS) versions.shift();
+      else if (versions.push(data) > MAX_VERSIONS) versions.shift();
     }
     // Readers of another version must not get this size from the kernel's cache.
     return isCacheable ? attributes : { ...attributes, uncached: true };

@@ -8,7 +8,7 @@ import type { TreeNode } from '../../tree/types.ts';
 import type { Attributes } from './protocol.ts';
 
 /** Each may keep the contents of one file in memory. A thread needs them for one system call. */
-const MOST_THREADS = 256;
+const MAX_THREADS = 256;
 
 export interface FoundFile {
   readonly node: TreeNode;
@@ -24,7 +24,7 @@ export class SecondTries {
     this.#found.delete(pid);
     this.#found.set(pid, null);
     for (const other of this.#found.keys()) {
-      if (this.#found.size <= MOST_THREADS) break;
+      if (this.#found.size <= MAX_THREADS) break;
       this.#found.delete(other);
     }
   }

@@ -15,15 +15,15 @@ const [pack, unpack] = [promisify(gzip), promisify(gunzip)];
  * About 50,000 versions of common size: years of changes by people, on a disk that has room for the tree (128 MiB) and its
  * backups anyway.
  */
-export const MOST_BYTES = 32 * 1024 * 1024;
+export const MAX_BYTES = 32 * 1024 * 1024;
 const FILE_BYTES = 4 * 1024 * 1024;
 const DAY_MS = 86_400_000;
 /** Long enough to look up how something was set a year ago; older settings describe machines that are gone. */
-export const MOST_AGE_MS = 400 * DAY_MS;
+export const MAX_AGE_MS = 400 * DAY_MS;
 /** A file ends after this time, so that old versions can be deleted with it. */
 const FILE_MS = 30 * DAY_MS;
 /** A longer time between two files may be a jump of the clock, and makes no version older. The limit of bytes holds all the same. */
-const LONGEST_GAP_MS = 2 * FILE_MS;
+const MAX_GAP_MS = 2 * FILE_MS;
 
 /** Number of the stored format: raised when an older agent would misread a version. The first release wrote none. */
 const FORMAT = 1;
@@ -69,9 +69,9 @@ export class HistoryArchive {
       const { size, mtimeMs } = await stat(path);
       bytes += size;
       const gapMs = laterMs - mtimeMs;
-      if (Math.abs(gapMs) <= LONGEST_GAP_MS) ageMs += gapMs;
+      if (Math.abs(gapMs) <= MAX_GAP_MS) ageMs += gapMs;
       laterMs = mtimeMs;
-      if (bytes > MOST_BYTES || ageMs > MOST_AGE_MS) await rm(path, { force: true });
+      if (bytes > MAX_BYTES || ageMs > MAX_AGE_MS) await rm(path, { force: true });
     }
   }
 }

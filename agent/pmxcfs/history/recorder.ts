@@ -23,9 +23,9 @@ const FOLLOW_AFTER = 16;
 const CLOSE_MS = 1_000;
 const TEMPORARY_MS = 10_000;
 /** Bytes that may wait for the disk. */
-const MOST_WAITING = 32 * 1024 * 1024;
+const MAX_WAITING = 32 * 1024 * 1024;
 
-const MOST_RATES = 10_000;
+const MAX_RATES = 10_000;
 
 /** A file may change this often at once, and then once in `REFILL_MS` on average. Other versions are left out. */
 export const BURST = 20;
@@ -174,14 +174,14 @@ export class HistoryRecorder {
   #allowance(path: string, nowMs: number): number | null {
     const { left, atMs, leftOut } = this.#rates.get(path) ?? { left: BURST, atMs: nowMs, leftOut: 0 };
     const refilled = Math.min(BURST, left + Math.max(0, nowMs - atMs) / REFILL_MS);
-    const isKept = refilled >= 1 && this.#waitingBytes < MOST_WAITING;
+    const isKept = refilled >= 1 && this.#waitingBytes < MAX_WAITING;
     this.#rates.set(path, {
       left: isKept ? refilled - 1 : refilled,
       atMs: nowMs,
       leftOut: isKept ? 0 : leftOut + 1,
     });
     // Most of them have their full allowance again.
-    if (this.#rates.size > MOST_RATES) this.#rates.clear();
+    if (this.#rates.size > MAX_RATES) this.#rates.clear();
     return isKept ? leftOut : null;
   }
 

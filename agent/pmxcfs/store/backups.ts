@@ -43,7 +43,7 @@ function filesIn(directory: string, isWanted: (name: string) => boolean): Backup
 
 // --- backup/ ---
 
-const MOST_BACKUPS = 7;
+const MAX_BACKUPS = 7;
 const HOUR_MS = 3_600_000;
 /** A process that restarts again and again must not push out the good backups. */
 const MIN_INTERVAL_MS = 6 * HOUR_MS;
@@ -69,13 +69,13 @@ export async function makeBackup(
   const names = present.map(({ file }) => basename(file));
   const file = join(folder, `config-${nextFileStamp(now, names)}.db`);
   await store.backUp(file);
-  for (const { file: old } of present.slice(MOST_BACKUPS - 1)) rmSync(old, { force: true });
+  for (const { file: old } of present.slice(MAX_BACKUPS - 1)) rmSync(old, { force: true });
   return file;
 }
 
 /** In pages of 4 KiB: a commit may have to wait for one step. */
 const PAGES_PER_STEP = 64;
-const MOST_TRIES = 5;
+const MAX_TRIES = 5;
 
 /**
  * Copies the committed contents into `file` while the database is written to. Where the last step meets a commit, Node
@@ -89,7 +89,7 @@ export async function copyLive(database: DatabaseSync, file: string): Promise<vo
       return;
     } catch (error) {
       const hasNoCode = error instanceof Error && 'errcode' in error && error.errcode === 0;
-      if (!hasNoCode || tries === MOST_TRIES) throw error;
+      if (!hasNoCode || tries === MAX_TRIES) throw error;
       rmSync(file, { force: true });
     }
   }
@@ -98,7 +98,7 @@ export async function copyLive(database: DatabaseSync, file: string): Promise<vo
 // --- replaced databases ---
 
 /** Per reason. One may be as large as a full tree, 127 MB, and an unsteady network makes many. */
-const MOST_ASIDE = 5;
+const MAX_ASIDE = 5;
 
 /** A free name. */
 export function asideName(directory: string, reason: string): string {
@@ -132,6 +132,6 @@ export function removeOldestAside(newest: string): void {
   const reason = /^.+?(?=-\d{4}-\d\d-\d\dT)/.exec(basename(newest))?.[0];
   if (reason === undefined) return;
   const all = readdirSync(directory).filter((name) => name.startsWith(`${reason}-`) && /T[\d-]+Z?(-\d+)?$/.test(name));
-  for (const name of all.sort().slice(0, -MOST_ASIDE))
+  for (const name of all.sort().slice(0, -MAX_ASIDE))
     for (const part of ['', '-wal']) rmSync(join(directory, `${name}${part}`), { force: true });
 }

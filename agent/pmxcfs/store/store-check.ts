@@ -19,7 +19,7 @@ export interface CheckReport {
   } | null;
 }
 
-const MOST_PROBLEMS = 20;
+const MAX_PROBLEMS = 20;
 
 /** `file` must exist and must not be in use (holderOf). Throws when there is no space for the copy. */
 export function checkDatabase(file: string): CheckReport {
@@ -68,7 +68,7 @@ function pageProblems(file: string): string[] {
   let database: DatabaseSync | null = null;
   try {
     database = new DatabaseSync(file);
-    const rows = database.prepare(`PRAGMA integrity_check(${MOST_PROBLEMS})`).all() as { integrity_check?: string }[];
+    const rows = database.prepare(`PRAGMA integrity_check(${MAX_PROBLEMS})`).all() as { integrity_check?: string }[];
     return rows.map((row) => row.integrity_check ?? 'no answer').filter((reason) => reason !== 'ok');
   } catch (error) {
     return [messageOf(error)];

@@ -58,7 +58,7 @@ export function versionFile(facts: VersionFacts, counters: Counters): string {
   return `{\n${lines.join(',\n')},\n"kvstore": {\n${nodes.join(',\n')}\n}\n}\n`;
 }
 
-export const LONGEST_MESSAGE = 4096;
+export const MAX_MESSAGE_LENGTH = 4096;
 
 /** One entry of the cluster's log. */
 export const logEntry = z.object({
@@ -72,7 +72,7 @@ export const logEntry = z.object({
   pid: z.int().check(z.nonnegative()),
   node: z.string().check(z.maxLength(255)),
   user: z.string().check(z.maxLength(64)),
-  msg: z.string().check(z.maxLength(LONGEST_MESSAGE)),
+  msg: z.string().check(z.maxLength(MAX_MESSAGE_LENGTH)),
 });
 export type LogEntry = Inferred<typeof logEntry>;
 

@@ -3,11 +3,11 @@
  * `note` and `view` return the message to multicast.
  */
 import * as z from 'zod/mini';
-import { logEntry, LONGEST_MESSAGE, clusterLogFile, type LogEntry } from './formats.ts';
+import { logEntry, MAX_MESSAGE_LENGTH, clusterLogFile, type LogEntry } from './formats.ts';
 
 /** The newest entries that are kept; pmxcfs limits its log too. */
 const LOG_ENTRIES = 500;
-const MOST_KEYS = 64;
+const MAX_KEYS = 64;
 
 const message = z.object({
   node: z.string().check(z.minLength(1), z.maxLength(255)),
@@ -49,7 +49,7 @@ export class SharedStatus {
 
   /** Sets a value of this node. Returns the message to multicast. */
   set(key: string, value: string): string {
-    if (this.#own.size >= MOST_KEYS && !this.#own.has(key)) throw new Error(`a node has at most ${MOST_KEYS} values`);
+    if (this.#own.size >= MAX_KEYS && !this.#own.has(key)) throw new Error(`a node has at most ${MAX_KEYS} values`);
     this.#own.set(key, [(this.#own.get(key)?.[0] ?? 0) + 1, value]);
     return this.#message([]);
   }
@@ -57,7 +57,7 @@ export class SharedStatus {
   /** Adds an entry of this node to the log. Returns the message to multicast. */
   note(entry: Omit<LogEntry, 'uid' | 'node'>): string {
     this.#lastUid += 1;
-    const whole = { ...entry, msg: entry.msg.slice(0, LONGEST_MESSAGE), uid: this.#lastUid, node: this.#node };
+    const whole = { ...entry, msg: entry.msg.slice(0, MAX_MESSAGE_LENGTH), uid: this.#lastUid, node: this.#node };
     this.#add([whole]);
     return this.#message([whole]);
   }

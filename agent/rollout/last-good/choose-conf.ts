@@ -34,7 +34,7 @@ export interface Candidate {
 }
 
 /** After this many failed starts in a row the file is at fault. */
-const MOST_STARTS = 3;
+const MAX_STARTS = 3;
 
 /** The newest proven file that can replace `present`, which cannot work on this node; null when there is none. */
 export function chooseConf(present: string, proven: readonly Candidate[]): string | null {
@@ -99,7 +99,7 @@ export function mayReturnTo(text: string, present: string, proven: readonly { re
 /** The fault that earlier starts have shown, or null. */
 export function faultOfStarts({ starts, refused, proven }: ConfRecord, text: string): Fault | null {
   if (hasGivenUp({ refused }, text)) return refused;
-  if (starts?.text !== text || starts.count < MOST_STARTS || isStarted(proven, text)) return null;
+  if (starts?.text !== text || starts.count < MAX_STARTS || isStarted(proven, text)) return null;
   return { kind: 'ended', reason: `the engine started ${starts.count} times with it and ended each time`, line: null };
 }
 

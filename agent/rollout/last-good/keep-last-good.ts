@@ -14,7 +14,7 @@ import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Idle } from '../../os/idle.ts';
 import type { Instant } from '../../os/stored-deadline.ts';
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 /** A file counts as proven after this time with quorum: at a reload the old ring may still have quorum for a moment. */
 const PROVEN_AFTER_MS = 3_000;
 /** How often a node asks whether the others have no quorum with their confirmed file either. */
@@ -126,7 +126,7 @@ export function keepLastGood(
 ): Pick<LastGood, 'fallback'> & { close(): void } {
   const lastGood = new LastGood(ports);
   let looking = false;
-  const end = ports.regularly(LOOK_MS, () => {
+  const end = ports.regularly(POLL_MS, () => {
     if (looking) return;
     looking = true;
     void lastGood

@@ -11,7 +11,7 @@ import { newsSchema, type Asker, type News } from './news.ts';
 /** Same number as the engines' UDP port: a firewall that allows Corosync is likely to allow this too. */
 const PORT = 5405;
 /** Most bytes of an answer: enough for a corosync.conf of hundreds of nodes. */
-const LARGEST = 1024 * 1024;
+const MAX_SIZE = 1024 * 1024;
 
 const CIPHERS = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const;
 
@@ -77,7 +77,7 @@ export function greet(host: string, asker: Asker, proof: Proof, withinMs: number
     const late = setTimeout(() => socket.destroy(), withinMs);
     socket.setEncoding('utf8').on('data', (part: string) => {
       text += part;
-      if (text.length > LARGEST) socket.destroy();
+      if (text.length > MAX_SIZE) socket.destroy();
     });
     socket.on('error', (error: NodeJS.ErrnoException) => (failure = `${error.code} ${error.message}`));
     socket.once('close', () => {

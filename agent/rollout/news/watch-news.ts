@@ -21,7 +21,7 @@ import {
 } from './news.ts';
 
 /** How often a node checks whether to answer or to ask. Milliseconds. */
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 /** After this time without quorum a node asks the others. A normal start has quorum sooner. Milliseconds. */
 const ALONE_MS = 8_000;
 const ANSWER_MS = 3_000;
@@ -131,7 +131,7 @@ export function watchNews(ports: NewsPorts): { close(): void } {
     const isAlone = aloneSince !== null && monotonic() - aloneSince >= ALONE_MS + allowanceOf(status());
     if (own === null || !isAlone || ports.isUnsettled() || monotonic() < nextAskAt) return;
     // After a power cut every node asks every other, while all are busy with their start.
-    nextAskAt = monotonic() + LOOK_MS * (slowdownFor(members.length - 1) - 1);
+    nextAskAt = monotonic() + POLL_MS * (slowdownFor(members.length - 1) - 1);
     const { answers, removal } = await askMembers(own, ANSWER_MS);
     if (ports.isUnsettled()) return;
     const newer = newerFileIn(answers, [own.conf, ...(own.missed ?? [])]);
@@ -139,7 +139,7 @@ export function watchNews(ports: NewsPorts): { close(): void } {
     else if (newer !== null) ports.newerFile(newer);
   };
 
-  const end = ports.regularly(LOOK_MS, () => {
+  const end = ports.regularly(POLL_MS, () => {
     if (isBusy) return;
     isBusy = true;
     void look()

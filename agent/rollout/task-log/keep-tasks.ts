@@ -16,7 +16,7 @@ import { idIn, nameAtEnd, nameByTime, oldestFirst } from '../record-names.ts';
 const SHARED = 500;
 /** A host that joins brings no more of its own past along. */
 const BROUGHT = 100;
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 
 export interface TaskKeeperPorts {
   readonly tree: TreeAccess;
@@ -143,7 +143,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
       .finally(() => (running = null)));
   }
 
-  const end = ports.regularly(LOOK_MS, () => void look());
+  const end = ports.regularly(POLL_MS, () => void look());
   return {
     look,
     treeChanged: (path) => {

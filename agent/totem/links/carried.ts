@@ -43,11 +43,11 @@ const HEAD_BYTES = 7;
 const TARGET_BYTES = 4;
 /** Bytes that are added to a payload for one node. */
 export const CARRIED_OVERHEAD = HEAD_BYTES + TARGET_BYTES;
-const MOST_TARGETS = 255;
+const MAX_TARGETS = 255;
 
 /** How many nodes can share one packet with this payload, at least one. */
 export const targetsThatFit = (payload: number, room: number): number =>
-  Math.max(1, Math.min(MOST_TARGETS, Math.floor((room - HEAD_BYTES - payload) / TARGET_BYTES)));
+  Math.max(1, Math.min(MAX_TARGETS, Math.floor((room - HEAD_BYTES - payload) / TARGET_BYTES)));
 
 export function encodeCarried({ hops, origin, targets, payload }: Omit<Carried, 'kind'>): Uint8Array {
   const out = new ByteWriter(HEAD_BYTES + targets.length * TARGET_BYTES + payload.length);

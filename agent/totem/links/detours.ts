@@ -8,13 +8,13 @@ import type { NodeId } from '../ids.ts';
 import type { Distance, Distances } from './carried.ts';
 
 /** Most nodes that pass on one packet. Also ends rumours of ways to a node that is gone. */
-export const MOST_HOPS = 8;
+export const MAX_HOPS = 8;
 /** Changes within this time are told together. Milliseconds. */
 const TOGETHER = 30;
 /** While the way to some node is missing, the neighbours are asked again: at first after this time, then less and less often. Milliseconds. */
-const [FIRST_PAUSE, LONGEST_PAUSE] = [250, 8_000];
+const [FIRST_PAUSE, MAX_PAUSE] = [250, 8_000];
 /** Most neighbours that are asked at a time. If all asked all for the way to a dead node, each round would take 2 N² packets. */
-const MOST_ASKED = 4;
+const MAX_ASKED = 4;
 
 /** Two nodes that reach each other only through a third. */
 export interface Detour {
@@ -91,7 +91,7 @@ export class Detours {
     if (this.#askAt <= now) {
       const isWhole = this.#neighbours.size === this.#peers.length;
       this.#askAt = isWhole ? Infinity : now + this.#pause;
-      this.#pause = Math.min(LONGEST_PAUSE, this.#pause * 2);
+      this.#pause = Math.min(MAX_PAUSE, this.#pause * 2);
     }
     return to.length === 0 ? null : { to, distances: { kind: 'distances', asks, payload, list: this.#list } };
   }
@@ -160,18 +160,18 @@ export class Detours {
   /** The neighbours to ask now. Those that have told nothing yet are always among them. */
   #nextAsked(): NodeId[] {
     const first = this.#asked + this.#self;
-    this.#asked += MOST_ASKED;
+    this.#asked += MAX_ASKED;
     const { size } = this.#neighbours;
-    return [...this.#neighbours].filter((node, index) => !this.#told.has(node) || (index + first) % size < MOST_ASKED);
+    return [...this.#neighbours].filter((node, index) => !this.#told.has(node) || (index + first) % size < MAX_ASKED);
   }
 
   /** The neighbours that are nearest to this node. */
   #ways(node: NodeId): NodeId[] {
-    let [nearest, ways]: [number, NodeId[]] = [MOST_HOPS, []];
+    let [nearest, ways]: [number, NodeId[]] = [MAX_HOPS, []];
     for (const neighbour of this.#neighbours) {
       const hops = this.#hops(neighbour, node);
       if (hops < nearest) [nearest, ways] = [hops, []];
-      if (hops === nearest && hops < MOST_HOPS) ways.push(neighbour);
+      if (hops === nearest && hops < MAX_HOPS) ways.push(neighbour);
     }
     return ways;
   }

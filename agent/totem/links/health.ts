@@ -15,14 +15,14 @@ const HURRY = 20;
 const STEADY = 60_000;
 /** How long an unstable link must answer before it is used again, at first and at most. Milliseconds. */
 const FIRST_WAIT = 1_000;
-const LONGEST_WAIT = 32_000;
+const MAX_WAIT = 32_000;
 /** A link that is down for longer than this is probed less often. Milliseconds. */
 const LONG_DOWN = 10_000;
 const SLOW_INTERVAL = 1_000;
 /** A peer that has not answered for so long may still be busy, but packets to it also take a detour. Milliseconds. */
 const DOUBT = 250;
 /** Most probes without an answer that are remembered. */
-const MOST_OPEN = 64;
+const MAX_OPEN = 64;
 
 export class LinkHealth {
   state: LinkState = 'untested';
@@ -79,7 +79,7 @@ export class LinkHealth {
   asked(now: number, kind: 'small' | 'padded' | 'both'): number {
     this.#lastId = (this.#lastId + 1) >>> 0;
     this.#open.set(this.#lastId, now);
-    if (this.#open.size > MOST_OPEN) this.#open.delete(this.#open.keys().next().value ?? 0);
+    if (this.#open.size > MAX_OPEN) this.#open.delete(this.#open.keys().next().value ?? 0);
     if (kind === 'padded') return this.#lastId;
     if (now >= this.earlyFrom()) this.#regularAt = now;
     this.#askedAt = now;
@@ -224,7 +224,7 @@ export class LinkHealth {
 
 /** The next wait in milliseconds: doubled for an unstable link, halved for each STEADY that it was up. */
 function waitAfter(wait: number, upFor: number): number {
-  if (upFor < STEADY) return Math.min(LONGEST_WAIT, Math.max(FIRST_WAIT, wait * 2));
+  if (upFor < STEADY) return Math.min(MAX_WAIT, Math.max(FIRST_WAIT, wait * 2));
   const decayed = wait / 2 ** Math.floor(upFor / STEADY);
   return decayed < FIRST_WAIT ? 0 : decayed;
 }

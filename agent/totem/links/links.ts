@@ -12,7 +12,7 @@ import { Lag } from './lag.ts';
 import type { LinkConfig, LinkEffect, LinksConfig, LinkTimes, PathStatus, Way } from './link-types.ts';
 import { MulticastCheck } from './multicast-check.ts';
 import { PathMtu } from './path-mtu.ts';
-import { decodeProbe, encodeProbe, SMALLEST_ASK } from './probe.ts';
+import { decodeProbe, encodeProbe, MIN_ASK_SIZE } from './probe.ts';
 import { Routes, type Candidate } from './routes.ts';
 
 /** Times for a single link: there is no other to switch to, so probing more often would only wake up an idle node. Milliseconds. */
@@ -270,7 +270,7 @@ export class Links {
         const { id, to, deaf } = check.ask(now);
         if (deaf.length > 0) this.#routes.forget();
         effects.push(...deaf.map((peer) => ({ kind: 'multicast', link, peer, works: false }) as const));
-        const ask = { kind: 'cast', id, sentAt: now, bytes: SMALLEST_ASK } as const;
+        const ask = { kind: 'cast', id, sentAt: now, bytes: MIN_ASK_SIZE } as const;
         effects.push({ kind: 'cast', link, to, payload: encodeProbe(ask) });
       }
     }
@@ -307,7 +307,7 @@ export class Links {
     if (!answeredBefore || wasSilent) this.changes += 1;
     const effects: LinkEffect[] = [];
     if (!answeredBefore && health.answers) mtu.begin(now);
-    if (bytes > SMALLEST_ASK) mtu.answered(bytes + link.overhead, now, peer.slowdown);
+    if (bytes > MIN_ASK_SIZE) mtu.answered(bytes + link.overhead, now, peer.slowdown);
     else mtu.proof(sentAt);
     if (up || answeredBefore !== health.answers) this.#routes.forget();
     if (answeredBefore !== health.answers && this.#checks.size > 0) effects.push(...this.#cast(now));
@@ -369,7 +369,7 @@ export class Links {
         small = instead ? false : regular || (again && now - path.smallAt >= BESIDE);
       }
     }
-    if (small) effects.push(this.#sendAsk(path, SMALLEST_ASK, 'small', now));
+    if (small) effects.push(this.#sendAsk(path, MIN_ASK_SIZE, 'small', now));
   }
 
   #sendAsk(path: Path, bytes: number, kind: 'small' | 'padded' | 'both', now: number): LinkEffect {
@@ -382,7 +382,7 @@ export class Links {
       kind: 'ask',
       id,
       sentAt: now,
-      bytes: kind === 'small' ? bytes : Math.max(bytes, SMALLEST_ASK + 1),
+      bytes: kind === 'small' ? bytes : Math.max(bytes, MIN_ASK_SIZE + 1),
     } as const;
     return { kind: 'send', link: path.link.link, to: path.peer.node, payload: encodeProbe(ask) };
   }

@@ -11,7 +11,7 @@ import {
   targetsThatFit,
   type Carried,
 } from './carried.ts';
-import { Detours, MOST_HOPS, type Detour } from './detours.ts';
+import { Detours, MAX_HOPS, type Detour } from './detours.ts';
 import type { LinkEffect, LinksConfig, PathStatus, Way } from './link-types.ts';
 import { Links } from './links.ts';
 
@@ -123,7 +123,7 @@ export class Mesh {
     }
     const targets = isRepeated ? to : to.filter((node) => this.#detours.isNeeded(node));
     if (targets.length === 0) return NOTHING;
-    const carried = { hops: MOST_HOPS, origin: this.#self, targets, payload };
+    const carried = { hops: MAX_HOPS, origin: this.#self, targets, payload };
     return this.#passOn(carried, (node) => this.#detours.next(node, [node], isRepeated ? this.#turn : 0));
   }
 

@@ -8,9 +8,9 @@ import type { NodeId } from '../ids.ts';
 const INTERVAL = 1_000;
 const HURRY = 200;
 /** Probes in a row without an answer before a peer counts as deaf. */
-const MOST_MISSED = 5;
+const MAX_MISSED = 5;
 /** Most probes without an answer that are remembered. */
-const MOST_OPEN = 8;
+const MAX_OPEN = 8;
 
 interface Listener {
   hears: boolean;
@@ -54,7 +54,7 @@ export class MulticastCheck {
     const deaf: NodeId[] = [];
     let hurry = false;
     for (const [node, listener] of this.#listeners) {
-      if (listener.missed >= MOST_MISSED && !listener.deaf) {
+      if (listener.missed >= MAX_MISSED && !listener.deaf) {
         listener.deaf = true;
         listener.hears = false;
         deaf.push(node);
@@ -66,7 +66,7 @@ export class MulticastCheck {
     this.#lastId = (this.#lastId + 1) >>> 0;
     this.#open.set(this.#lastId, now);
     const [oldest] = this.#open.keys();
-    if (this.#open.size > MOST_OPEN && oldest !== undefined) this.#open.delete(oldest);
+    if (this.#open.size > MAX_OPEN && oldest !== undefined) this.#open.delete(oldest);
     return { id: this.#lastId, to: [...this.#listeners.keys()], deaf };
   }
 

@@ -29,7 +29,7 @@ const KINDS = ['ask', 'answer', 'cast', 'cast-answer'] as const;
 const FIRST_KIND = 1;
 
 /** Bytes of an ask without padding: kind (1), id (4), sentAt (8, IEEE 754). An answer has also: bytes (4). */
-export const SMALLEST_ASK = 13;
+export const MIN_ASK_SIZE = 13;
 const ANSWER_BYTES = 17;
 
 /** Does this payload belong to the links? */
@@ -39,9 +39,9 @@ const kindOf = (payload: Uint8Array): Probe['kind'] | null => KINDS[(payload[0] 
 
 const isAsk = (kind: Probe['kind']): kind is Ask['kind'] => kind === 'ask' || kind === 'cast';
 
-/** `bytes` below SMALLEST_ASK are raised to it. */
+/** `bytes` below MIN_ASK_SIZE are raised to it. */
 export function encodeProbe(probe: Probe): Uint8Array {
-  const length = isAsk(probe.kind) ? Math.max(SMALLEST_ASK, probe.bytes) : ANSWER_BYTES;
+  const length = isAsk(probe.kind) ? Math.max(MIN_ASK_SIZE, probe.bytes) : ANSWER_BYTES;
   const payload = briefBytes(length);
   const view = new DataView(payload.buffer, payload.byteOffset, length);
   view.setUint8(0, KINDS.indexOf(probe.kind) + FIRST_KIND);
@@ -54,7 +54,7 @@ export function encodeProbe(probe: Probe): Uint8Array {
 /** Null for anything else. */
 export function decodeProbe(payload: Uint8Array): Probe | null {
   const kind = kindOf(payload);
-  if (kind === null || payload.length < SMALLEST_ASK) return null;
+  if (kind === null || payload.length < MIN_ASK_SIZE) return null;
   const view = new DataView(payload.buffer, payload.byteOffset, payload.byteLength);
   const id = view.getUint32(1);
   const sentAt = view.getFloat64(5);

@@ -24,7 +24,7 @@ interface Plan {
 }
 
 /** Most sets of receivers in the cache: the ring, and the sets that a few absent nodes cause. */
-const MOST_PLANS = 16;
+const MAX_PLANS = 16;
 
 export class Routes {
   readonly #mode: LinkMode;
@@ -66,7 +66,7 @@ export class Routes {
       return made;
     }
     for (const plan of this.#toMany) if (sameNodes(plan.to, to)) return plan;
-    if (this.#toMany.length >= MOST_PLANS) this.#toMany = [];
+    if (this.#toMany.length >= MAX_PLANS) this.#toMany = [];
     const made = this.#make([...to]);
     this.#toMany.push(made);
     return made;

@@ -29,7 +29,7 @@ export const PROOF_HEAD = SEALED_HEAD + NONCE_BYTES;
 /** Bytes that the envelope adds to a payload. */
 export const envelopeBytes = (sealed: boolean): number => (sealed ? SEALED_HEAD + TAG_BYTES : PLAIN_HEAD);
 /** The largest datagram that `length` can express. */
-export const LONGEST_DATAGRAM = 0xffff;
+export const MAX_DATAGRAM_LENGTH = 0xffff;
 
 const MAGIC_HIGH = 0x52; // 'RE', which no packet inside begins with
 const MAGIC_LOW = 0x45;
@@ -37,7 +37,12 @@ const FORMAT = 1;
 const ADDRESSEE = 36;
 
 /** The smallest datagram of each kind. */
-const LEAST = [PLAIN_HEAD, SEALED_HEAD + TAG_BYTES, CHALLENGE_HEAD + NONCE_BYTES + TAG_BYTES, PROOF_HEAD + TAG_BYTES];
+const MIN_SIZES = [
+  PLAIN_HEAD,
+  SEALED_HEAD + TAG_BYTES,
+  CHALLENGE_HEAD + NONCE_BYTES + TAG_BYTES,
+  PROOF_HEAD + TAG_BYTES,
+];
 
 // A byte after the end reads as 0: `kindOf` checks the length before any field is used.
 const byte = (data: Uint8Array, at: number): number => data[at] ?? 0;
@@ -58,7 +63,7 @@ function putU16(data: Uint8Array, at: number, value: number): void {
 export function kindOf(data: Uint8Array): number {
   if (data.length < PLAIN_HEAD || data[0] !== MAGIC_HIGH || data[1] !== MAGIC_LOW || data[2] !== FORMAT) return -1;
   const kind = byte(data, 3);
-  const least = LEAST[kind];
+  const least = MIN_SIZES[kind];
   if (least === undefined || data.length < least || u16At(data, 4) !== data.length) return -1;
   if ((kind === CHALLENGE || kind === PROOF) && data.length !== least) return -1;
   return kind;

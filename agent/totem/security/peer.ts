@@ -6,9 +6,9 @@ import { NONCE_BYTES } from './envelope.ts';
 /** Milliseconds in which a challenge must be answered: much longer than any round trip in a cluster. */
 const NONCE_LIFE = 5000;
 /** Forged proofs with the right nonce until a new nonce is drawn: somebody reads the network. */
-const MOST_FORGED = 32;
+const MAX_FORGED = 32;
 /** Two cluster keys while the key is replaced, and two epochs of each while packets overtake each other. */
-const MOST_KEYS = 4;
+const MAX_KEYS = 4;
 
 export class Peer {
   readonly node: NodeId;
@@ -41,7 +41,7 @@ export class Peer {
   /** Call this only after a packet of the accepted session was authentic with this key. */
   keep(id: number, epoch: number, key: SessionKey): void {
     this.keys.unshift(new KeyInUse(id, epoch, key));
-    if (this.keys.length > MOST_KEYS) this.keys.pop();
+    if (this.keys.length > MAX_KEYS) this.keys.pop();
   }
 
   /** Removes cached keys of cluster keys that are no longer used. */
@@ -70,7 +70,7 @@ export class Peer {
   /** A proof with the right nonce was forged. */
   countForged(): void {
     this.forged += 1;
-    if (this.forged >= MOST_FORGED) this.nonce = null;
+    if (this.forged >= MAX_FORGED) this.nonce = null;
   }
 
   /** Accepts this session from the packet with this counter on, and no other one. A nonce is valid once. */

@@ -28,7 +28,7 @@ import {
   envelopeBytes,
   keyIdOf,
   kindOf,
-  LONGEST_DATAGRAM,
+  MAX_DATAGRAM_LENGTH,
   NONCE_BYTES,
   PAYLOAD,
   PLAIN,
@@ -112,7 +112,7 @@ export class Security {
   /** The datagram for a payload, ready for the socket. Throws a RangeError when it would be longer than 65535 bytes. */
   seal(payload: Uint8Array): Uint8Array {
     const length = payload.length + this.overhead;
-    if (length > LONGEST_DATAGRAM) throw new RangeError(`a datagram of ${length} bytes is longer than UDP allows`);
+    if (length > MAX_DATAGRAM_LENGTH) throw new RangeError(`a datagram of ${length} bytes is longer than UDP allows`);
     const datagram = briefBytes(length);
     if (this.keys.length > 0) return this.sealed(datagram, PAYLOAD, SEALED_HEAD, payload);
     putHead(datagram, PLAIN, this.cluster, this.self);

@@ -16,10 +16,10 @@ export class LimitExceeded extends Error {
   override readonly name = 'LimitExceeded';
 }
 
-const LONGEST_TEXT = 100_000;
-const LONGEST_LIST = 10_000;
+const MAX_TEXT_LENGTH = 100_000;
+const MAX_LIST_LENGTH = 10_000;
 /** The sum of all fields, list entries and characters. */
-const MOST = 1_000_000;
+const MAX_SIZE = 1_000_000;
 const DEEPEST = 16;
 
 /** A copy with visible control characters. Throws LimitExceeded. */
@@ -27,7 +27,7 @@ export function sanitized<T>(given: T): T {
   let sum = 0;
   const count = (amount: number, at: string): void => {
     sum += amount;
-    if (sum > MOST) throw new LimitExceeded(words.reportTooLarge(at));
+    if (sum > MAX_SIZE) throw new LimitExceeded(words.reportTooLarge(at));
   };
   const copy = (value: unknown, at: string, depth: number): unknown => {
     count(1, at);
@@ -37,13 +37,13 @@ export function sanitized<T>(given: T): T {
     }
     if (typeof value === 'string') {
       count(value.length, at);
-      if (value.length <= LONGEST_TEXT) return visibleText(value);
+      if (value.length <= MAX_TEXT_LENGTH) return visibleText(value);
       throw new LimitExceeded(words.textTooLong(at));
     }
     if (typeof value !== 'object' || value === null) return value;
     if (depth > DEEPEST) throw new LimitExceeded(words.nestedTooDeeply(at));
     if (Array.isArray(value)) {
-      if (value.length > LONGEST_LIST) throw new LimitExceeded(words.listTooLong(at));
+      if (value.length > MAX_LIST_LENGTH) throw new LimitExceeded(words.listTooLong(at));
       return value.map((one, index) => copy(one, `${at}.${index}`, depth + 1));
     }
     const within = at === '' ? '' : `${at}.`;
@@ -61,8 +61,8 @@ const sentence = z.string().max(20_000);
 const time = z.number().min(0).max(8.64e15);
 const duration = z.number().max(1e9);
 /** Corosync supports at most 8 links and 384 nodes (PROCESSOR_COUNT_MAX). */
-const MOST_LINKS = 8;
-const MOST_NODES = 384;
+const MAX_LINKS = 8;
+const MAX_NODES = 384;
 const address = z.looseObject({ link: z.number().int().min(0).max(255), address: name });
 
 const engine = z.looseObject({
@@ -84,15 +84,15 @@ const engine = z.looseObject({
         nodeId: z.number(),
         name: name.nullable(),
         votes: count,
-        addresses: z.array(address).max(MOST_LINKS),
+        addresses: z.array(address).max(MAX_LINKS),
         state: z.enum(['member', 'absent']),
         local: z.boolean(),
       }),
     )
-    .max(MOST_NODES),
+    .max(MAX_NODES),
   links: z
     .array(z.looseObject({ link: z.number(), peer: z.number(), connected: z.boolean() }))
-    .max(MOST_NODES * MOST_LINKS),
+    .max(MAX_NODES * MAX_LINKS),
   quorum: z.looseObject({
     quorate: z.boolean(),
     expectedVotes: count,
@@ -112,7 +112,7 @@ const engine = z.looseObject({
               votes: z.boolean(),
             }),
           )
-          .max(MOST_NODES),
+          .max(MAX_NODES),
       })
       .optional(),
   }),
@@ -125,7 +125,7 @@ const nodeFinding = z.object({
   severity: z.enum(SEVERITIES),
   message: sentence,
   summary: sentence,
-  nodes: z.array(name).max(MOST_NODES),
+  nodes: z.array(name).max(MAX_NODES),
   evidence: z.array(z.object({ node: name, text: sentence })).max(100),
   remedy: z.object({ text: sentence }).nullable(),
   part: nodePart,
@@ -201,7 +201,7 @@ const report = z.looseObject({
     .optional(),
   guests: z
     .array(z.object({ node: name, guests: count }))
-    .max(MOST_NODES)
+    .max(MAX_NODES)
     .optional(),
   guestsWaiting: sentence.nullable().optional(),
 });

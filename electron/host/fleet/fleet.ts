@@ -56,7 +56,7 @@ const AGE_EVERY_MS = 250;
 /**
  * The most hosts that the app keeps, because each has a connection of its own. A cluster of Corosync has at most 384 nodes.
  */
-const MOST_HOSTS = 1000;
+const MAX_HOSTS = 1000;
 
 export class Fleet {
   readonly #options: FleetOptions;
@@ -215,7 +215,7 @@ export class Fleet {
   add(entry: HostAddress): string {
     const id = `host-${randomBytes(6).toString('hex')}`;
     const host = this.#checked(id, entry);
-    if (this.#listed().length >= MOST_HOSTS) throw new Error(words.tooManyHosts(MOST_HOSTS));
+    if (this.#listed().length >= MAX_HOSTS) throw new Error(words.tooManyHosts(MAX_HOSTS));
     this.#settings.save([...this.#listed(), { id, host }]);
     this.#open(id, host, null);
     this.#changed();

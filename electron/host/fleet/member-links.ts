@@ -3,7 +3,7 @@ import type { EngineStatus, LinkStatus } from '../../../agent/engine/engine.ts';
 import type { MemberLink, PeerLink } from '../api.ts';
 
 /** With more peers than this the page gets a summary of the link: 64 nodes have eight thousand links, and the page gets them each second. */
-const MOST_PEERS = 6;
+const MAX_PEERS = 6;
 
 type LinkReport = Pick<EngineStatus, 'state' | 'localNode' | 'links'>;
 
@@ -56,7 +56,7 @@ function bothEnds(
 
 function summed(link: number, all: readonly (PeerLink & { readonly link: number })[]): MemberLink {
   const peers = all.map(({ link: _, ...peer }): PeerLink => peer);
-  if (peers.length <= MOST_PEERS) return { link, peers, sum: null };
+  if (peers.length <= MAX_PEERS) return { link, peers, sum: null };
   const up = peers.filter(({ state }) => state === 'up');
   const times = up.flatMap(({ latencyUs }) => latencyUs ?? []);
   // Older agents do not report it.

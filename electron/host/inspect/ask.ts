@@ -13,7 +13,7 @@ import { words } from '../../words/index.ts';
 const QUESTION_S = 4;
 /** For all of them together, in milliseconds. */
 const ALL_MS = 20_000;
-const MOST_OUTPUT = 8 * 1024 * 1024;
+const MAX_OUTPUT = 8 * 1024 * 1024;
 
 /**
  * Null where neither Corosync nor a file of it is. `before` spares the questions whose answers hardly change.
@@ -34,7 +34,7 @@ async function answersOf(ssh: SshConnection, whole: boolean): Promise<ReadonlyMa
   command.stdin.end();
   command.stdout.on('data', (chunk: Buffer) => {
     size += chunk.length;
-    if (size > MOST_OUTPUT) command.close();
+    if (size > MAX_OUTPUT) command.close();
     else chunks.push(chunk);
   });
   const timer = setTimeout(() => command.close(), ALL_MS);

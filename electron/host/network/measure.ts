@@ -29,7 +29,7 @@ interface Measuring {
   readonly onReports?: (plan: ProbePlan, reports: readonly HostReport[]) => void;
 }
 
-const LOOK_MS = 500;
+const POLL_MS = 500;
 /** All agents are asked at once, so the hosts hear of each other soon, or never. */
 const GATHER_MS = 2_000;
 
@@ -74,7 +74,7 @@ export async function measure(measuring: Measuring): Promise<Measured> {
   let isRunning = true;
   const watch = async (): Promise<void> => {
     while (isRunning) {
-      await sleep(LOOK_MS);
+      await sleep(POLL_MS);
       const told = await Promise.all(
         asked.map(async ({ id, client }) => ({ id, told: await client.probeReports(operation).catch(() => []) })),
       );

@@ -20,7 +20,7 @@ type Member = Pick<ClusterMember, 'nodeId' | 'name' | 'hostId' | 'addresses'>;
 
 /** Ids of free hosts begin here. Members have their node id. */
 const FIRST_FREE = 1_000_000_000;
-const MOST_LINKS = 8;
+const MAX_LINKS = 8;
 
 type Ports = (link: number) => number;
 
@@ -81,7 +81,7 @@ export function freeParticipants(hosts: readonly Host[], portOf: Ports): Partici
     // Bridges inside each host, as Docker's, have the same address everywhere.
     .filter((addresses) => addresses.size > 1 && new Set(addresses.values()).size === addresses.size)
     .sort((a, b) => b.size - a.size || reachedBy(b, hosts) - reachedBy(a, hosts))
-    .slice(0, MOST_LINKS);
+    .slice(0, MAX_LINKS);
   return hosts.map((host, index) => ({
     id: FIRST_FREE + index,
     name: nameOf(host),

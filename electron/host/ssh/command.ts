@@ -21,7 +21,7 @@ export interface OpenedCommand {
 }
 
 /** Limit of a command's output, in bytes. Our commands print far less. */
-const MOST_OUTPUT = 32 * 1024 * 1024;
+const MAX_OUTPUT = 32 * 1024 * 1024;
 
 /** Starts a command. Rejects when the connection is lost or the server refuses. */
 export function start(
@@ -69,7 +69,7 @@ export async function finish(
     let size = 0;
     stream.on('data', (chunk: Buffer) => {
       size += chunk.length;
-      if (size > MOST_OUTPUT) running.close();
+      if (size > MAX_OUTPUT) running.close();
       else chunks.push(chunk);
     });
     return () => Buffer.concat(chunks).toString('utf8');

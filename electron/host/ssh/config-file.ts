@@ -24,7 +24,7 @@ export interface ConfigFile {
 }
 
 /** ssh(1) follows 16 levels. */
-const MOST_LEVELS = 16;
+const MAX_LEVELS = 16;
 
 export function parseConfig(text: string): ConfigFile {
   const files: string[] = [];
@@ -74,7 +74,7 @@ function parse(text: string, outer: readonly Condition[], level: number, files: 
     const keyword = name.toLowerCase();
     if (keyword === 'host' || keyword === 'match') begin([...outer, { keyword, values: wordsOf(rest) }]);
     else if (keyword === 'include') {
-      if (level === MOST_LEVELS) continue;
+      if (level === MAX_LEVELS) continue;
       for (const file of wordsOf(rest).flatMap((pattern) => filesOf(pattern, files))) {
         sections.push(...read(file, conditions, level + 1, files));
       }

@@ -79,11 +79,11 @@ export function parseKnownHosts(text: string, file: string): KnownHostsFile {
 const read = new Map<string, { readonly state: string; readonly lines: KnownHostsFile }>();
 
 /** A larger file is refused, because the app stands still while it reads one. There is room for some 100 000 hosts. Bytes. */
-export const LARGEST_KNOWN_HOSTS = 16 * 1024 * 1024;
+export const MAX_KNOWN_HOSTS_SIZE = 16 * 1024 * 1024;
 
 /** The first of the files that is too large to be read, or null. */
 export const tooLargeOf = (files: readonly string[]): string | null =>
-  files.find((file) => (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > LARGEST_KNOWN_HOSTS) ?? null;
+  files.find((file) => (statSync(file, { throwIfNoEntry: false })?.size ?? 0) > MAX_KNOWN_HOSTS_SIZE) ?? null;
 
 /** Reads several files, each again only when it has changed. Missing files are ignored. */
 export function readKnownHosts(files: readonly string[]): KnownHostsFile[] {

@@ -57,7 +57,7 @@ export interface Session {
 const CLOSED = words.connectionClosed;
 
 /** Jump hosts in a row, and jump hosts of jump hosts. */
-const MOST_JUMPS = 8;
+const MAX_JUMPS = 8;
 
 /** `depth` is the number of jump hosts behind which this one lies in the recursion. */
 export async function openSession(
@@ -127,7 +127,7 @@ async function routeTo(
   }
   const last = target.jumps.at(-1);
   if (last === undefined) return ok(null);
-  if (depth === MOST_JUMPS) {
+  if (depth === MAX_JUMPS) {
     return err({ kind: 'unreachable', reason: words.tooManyJumps(target.address) });
   }
   // As with `ssh -J a,b host`, the jump hosts before the last one lead to it; the first is reached by its own settings.

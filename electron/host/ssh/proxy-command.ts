@@ -10,7 +10,7 @@ export interface ProxyCommand {
   lastWords(): Promise<string>;
 }
 
-const MOST_WORDS = 2000;
+const MAX_WORDS = 2000;
 /** The last output may come after the end of the connection. */
 const LAST_WORDS_WITHIN_MS = 200;
 
@@ -24,7 +24,7 @@ export function runProxyCommand(command: string): ProxyCommand {
     windowsHide: true,
   });
   let said = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-MOST_WORDS)));
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (said = (said + text).slice(-MAX_WORDS)));
   const stream = Duplex.from({ readable: child.stdout, writable: child.stdin });
   // ssh2 handles errors only while it uses the stream.
   stream.on('error', () => undefined);

@@ -18,7 +18,7 @@ type Answer = Settings | string;
  */
 const ANSWERS_WITHIN_MS = 10_000;
 /** Limits the processes, because the app may ask for hundreds of hosts when it starts. */
-const MOST_AT_ONCE = 4;
+const MAX_AT_ONCE = 4;
 
 const systemConfigFile = (): string =>
   process.platform === 'win32' ? join(process.env['ProgramData'] ?? '', 'ssh', 'ssh_config') : '/etc/ssh/ssh_config';
@@ -76,7 +76,7 @@ const waiting: (() => void)[] = [];
 let running = 0;
 
 async function ask(target: SshTarget): Promise<Answer> {
-  if (running === MOST_AT_ONCE) await new Promise<void>((resolve) => waiting.push(resolve));
+  if (running === MAX_AT_ONCE) await new Promise<void>((resolve) => waiting.push(resolve));
   else running += 1;
   try {
     return await run(target);

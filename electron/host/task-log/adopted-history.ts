@@ -39,7 +39,7 @@ type Line = z.infer<typeof line>;
 export type BegunApply = Extract<Line, { begun: unknown }>['begun'];
 
 const FILE = 'adopted-applies.jsonl';
-const KEPT = 50;
+const MAX_ENTRIES = 50;
 
 export class AdoptedHistory {
   readonly #file: string;
@@ -73,7 +73,7 @@ export class AdoptedHistory {
   of(cluster: string): EndedApply[] {
     return this.#read()
       .flatMap((one) => ('ended' in one && one.cluster === cluster ? [one.ended] : []))
-      .slice(-KEPT)
+      .slice(-MAX_ENTRIES)
       .reverse();
   }
 

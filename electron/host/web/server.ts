@@ -52,7 +52,7 @@ interface PublicEntrance {
 /** How long a login lasts. */
 const SESSION_MS = 12 * 60 * 60_000;
 /** A longer login form is refused, in bytes. */
-const LARGEST_FORM = 4096;
+const MAX_FORM_SIZE = 4096;
 
 export interface BrowserServer {
   /** `http://127.0.0.1:<port>/?token=…`, with a new token each time. For browsers on this machine only. */
@@ -64,7 +64,7 @@ export interface BrowserServer {
 /** The subprotocol of the WebSocket. The page offers it first and its key second (renderer/connection/transport.ts). */
 const PROTOCOL = 'ringmaster';
 /** The largest message from a page, in bytes. */
-const LARGEST_MESSAGE = 4 * 1024 * 1024;
+const MAX_MESSAGE_SIZE = 4 * 1024 * 1024;
 /** While more bytes than this are unsent, the page gets no snapshots. */
 const BACKLOG = 4 * 1024 * 1024;
 
@@ -82,7 +82,7 @@ export async function serveBrowser(
   let sessions: Session[] = [];
   const sockets = new WebSocketServer({
     noServer: true,
-    maxPayload: LARGEST_MESSAGE,
+    maxPayload: MAX_MESSAGE_SIZE,
     // The key is offered as a second protocol and must not be echoed.
     handleProtocols: () => PROTOCOL,
   });
@@ -233,7 +233,7 @@ async function readForm(request: IncomingMessage): Promise<URLSearchParams | nul
   let text = '';
   for await (const part of request) {
     text += String(part);
-    if (text.length > LARGEST_FORM) return null;
+    if (text.length > MAX_FORM_SIZE) return null;
   }
   return new URLSearchParams(text);
 }

@@ -1,16 +1,16 @@
-/** Tests the checkers: each deliberate defect must break the invariant that is named beside it, in one of MOST_SEEDS runs. */
+/** Tests the checkers: each deliberate defect must break the invariant that is named beside it, in one of MAX_SEEDS runs. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { defects } from './defects.ts';
 import { mutant } from './mutant.ts';
 
-const MOST_SEEDS = 3000;
+const MAX_SEEDS = 3000;
 const table: string[] = [];
 
 for (const { name, nodes, caughtBy, incidents, ...change } of defects) {
   test(`${name}: caught`, async () => {
     using mutated = await mutant(change);
-    for (let seed = 1; seed <= MOST_SEEDS; seed += 1) {
+    for (let seed = 1; seed <= MAX_SEEDS; seed += 1) {
       const plan = mutated.planOf(seed, nodes);
       const faults = { ...plan.faults, incidents: incidents ?? plan.faults.incidents };
       const breach = mutated.weather({ ...plan, faults });
@@ -19,7 +19,7 @@ for (const { name, nodes, caughtBy, incidents, ...change } of defects) {
       table.push(`${name.padEnd(76)} ${breach.invariant.padEnd(20)} ${seed}`);
       return;
     }
-    assert.fail(`not caught in ${MOST_SEEDS} seeds`);
+    assert.fail(`not caught in ${MAX_SEEDS} seeds`);
   });
 }
 

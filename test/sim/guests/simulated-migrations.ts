@@ -8,7 +8,7 @@ import {
 } from '../../../agent/guests/migration/migration-steps.ts';
 import type { Leader, MigrationWorld, SimulatedHost } from './simulated-host.ts';
 
-const LOOK_MS = 1_000;
+const POLL_MS = 1_000;
 
 export class SimulatedMigrations {
   readonly #world: MigrationWorld;
@@ -89,7 +89,7 @@ export class SimulatedMigrations {
     switch (step.kind) {
       case 'ask-target':
         host.copy = this.#settle(host, partner);
-        host.silentMs += host.copy === null ? LOOK_MS : 0;
+        host.silentMs += host.copy === null ? POLL_MS : 0;
         return;
       case 'hand-over':
         world.told.delete(host.name);

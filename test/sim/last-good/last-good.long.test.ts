@@ -9,7 +9,7 @@ const SEEDS = 12;
 const SECONDS = 240;
 /** After the last start. A node waits twice for a ring before it takes another file, and restarts its engine. */
 const SETTLED_S = 60;
-const MOST_SWITCHES = 4;
+const MAX_SWITCHES = 4;
 
 for (const engine of ['totem', 'corosync'] as const) {
   for (const trouble of TROUBLES) {
@@ -20,7 +20,7 @@ for (const engine of ['totem', 'corosync'] as const) {
         const end = await run({ engine, trouble, nodes, chance }, SECONDS);
         const words = `seed ${seed}, ${nodes} nodes: ${JSON.stringify(end)}`;
         assert.ok(end.together > nodes / 2, `no quorate ring. ${words}`);
-        assert.ok(end.mostSwitches <= MOST_SWITCHES, `a node switched too often. ${words}`);
+        assert.ok(end.mostSwitches <= MAX_SWITCHES, `a node switched too often. ${words}`);
         assert.ok(end.settledAfter <= SETTLED_S, `it took too long. ${words}`);
       }
     });

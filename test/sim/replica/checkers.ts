@@ -209,13 +209,13 @@ function replicasIdentical(report: Report): ReplicaChecker {
   };
 }
 
-const MOST_QUEUED = 2_000;
+const MAX_QUEUED = 2_000;
 
 /** The queues for the disk, for the ring and for answers stay short. */
 const queuesBounded = (report: Report): ReplicaChecker => ({
   looked: (all) => {
     for (const { node, unsent, unstored, waiting } of all)
-      if (Math.max(unsent, unstored, waiting) > MOST_QUEUED)
+      if (Math.max(unsent, unstored, waiting) > MAX_QUEUED)
         report('queues-bounded', `node ${node}: ${unstored} unstored, ${unsent} unsent, ${waiting} unanswered`);
   },
 });

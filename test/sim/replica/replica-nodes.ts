@@ -21,10 +21,10 @@ export interface ReplicaBreach {
 }
 
 /** Most operations that wait for an answer on one node. */
-const MOST_WAITING = 64;
+const MAX_WAITING = 64;
 /** Milliseconds: longer than a change of view, shorter than a storm. */
 const [OUTCOME_TIMEOUT_MS, AGREEMENT_TIMEOUT_MS] = [1_500, 4_000];
-const LOOK_MS = 40;
+const POLL_MS = 40;
 /** Small, so that a state transfer takes many pieces and operations have to queue. */
 const [PIECE_BYTES, IN_FLIGHT_BYTES] = [400, 1_000];
 
@@ -80,7 +80,7 @@ export class ReplicaNodes implements Application {
       node.hasTree = true;
       this.disks.set(node.id, new SimulatedDisk(options.images?.get(node.id)));
     }
-    simulation.later(LOOK_MS, () => this.lookRound());
+    simulation.later(POLL_MS, () => this.lookRound());
   }
 
   report(invariant: ReplicaInvariant, text: string): void {
@@ -92,7 +92,7 @@ export class ReplicaNodes implements Application {
   /** Submits an operation on this node. False if the node is down, paused, or has too many operations waiting. */
   ask(node: SimulatedNode, operation: AnyOperation, asked: Omit<Asked, 'sawQuorum'>): boolean {
     const running = this.runningOn(node);
-    if (running === null || this.simulation.now < node.pausedUntil || running.asked.size >= MOST_WAITING) return false;
+    if (running === null || this.simulation.now < node.pausedUntil || running.asked.size >= MAX_WAITING) return false;
     this.asks += 1;
     running.asked.set(this.asks, { ...asked, sawQuorum: running.quorum.quorate });
     this.step(node, running, { kind: 'submit', id: this.asks, operation, mtimeS: 1_000 });
@@ -297,7 +297,7 @@ export class ReplicaNodes implements Application {
     for (const checker of this.checkers) checker.looked?.(all);
     for (const [id, running] of this.running)
       if (this.simulation.chance.happens(0.1)) this.step(this.simulation.node(id), running, { kind: 'compare' });
-    this.simulation.later(LOOK_MS, () => this.lookRound());
+    this.simulation.later(POLL_MS, () => this.lookRound());
   }
 
   private looks(): Look[] {

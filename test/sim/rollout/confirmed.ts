@@ -41,7 +41,7 @@ export const CONFIRMED: Readonly<Record<string, Scenario>> = {
 };
 
 /** Milliseconds. */
-const [LOOK_MS, BOOT_MS] = [100, 4_000];
+const [POLL_MS, BOOT_MS] = [100, 4_000];
 
 function strike({ nodes, schedule }: RolloutCluster, { kind, nodes: hit, lastsMs }: Disaster): void {
   const victims = nodes.filter(({ id, left }) => hit.includes(id) && left === null);
@@ -81,7 +81,7 @@ export async function surviveAfter(scenario: Scenario, disaster: Disaster): Prom
         else if (heard.has(node) && node.conf !== text && (versionOf(node.conf) ?? 0) <= (versionOf(text) ?? 0))
           wrong.add(`n${node.id} has version ${versionOf(node.conf)} again, and ${versionOf(text)} is confirmed`);
       }
-      schedule.later(LOOK_MS, look);
+      schedule.later(POLL_MS, look);
     };
     look();
     schedule.later(disaster.afterMs, () => {

@@ -138,10 +138,10 @@ export interface Ended {
 }
 
 /** Time in which all nodes are back and every clock has run out. Milliseconds. */
-const LONGEST_MS = 420_000;
+const MAX_MS = 420_000;
 
 export async function carryOut(scenario: Scenario, seed: number, fault: Fault | null): Promise<Ended> {
-  const { change, isConfirmed = false, neverCome = [], longestMs = LONGEST_MS, byPerson, ...options } = scenario;
+  const { change, isConfirmed = false, neverCome = [], longestMs = MAX_MS, byPerson, ...options } = scenario;
   const byHand = typeof change === 'object' && change.kind === 'by-hand' ? change : null;
   const conf = options.conf ?? (typeof change === 'object' && options.engine === 'corosync' ? KNET : CONF);
   const cluster = new RolloutCluster({ ...options, seed, conf, fault });

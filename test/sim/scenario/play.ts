@@ -7,7 +7,7 @@ import { Simulation } from '../simulation.ts';
 import type { Action, Outcome, Scenario } from './language.ts';
 
 /** Milliseconds between checks of an expectation with `within`. */
-const LOOK = 5;
+const POLL_MS = 5;
 
 export interface Failure {
   readonly line: number;
@@ -24,7 +24,7 @@ export function play({ plan, statements }: Scenario, trace: ((line: string) => v
     else {
       text = contradiction(simulation, what.outcome);
       while (text !== null && simulation.breach === null && simulation.now < at + what.within) {
-        simulation.advance(simulation.now + LOOK);
+        simulation.advance(simulation.now + POLL_MS);
         text = contradiction(simulation, what.outcome);
       }
     }

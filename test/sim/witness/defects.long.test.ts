@@ -5,7 +5,7 @@ import { messageOf } from '../../../agent/result.ts';
 import { mutatedCopy, removeCopy, type Mutation } from '../defects/mutant.ts';
 import type * as HalvesModule from './halves.ts';
 
-const MOST_SEEDS = 100;
+const MAX_SEEDS = 100;
 
 const file = 'agent/quorum/witness.ts';
 const defects: readonly (Mutation & { readonly name: string })[] = [
@@ -28,13 +28,13 @@ for (const { name, ...change } of defects) {
     const { directory, load } = mutatedCopy(change);
     try {
       const { witnessPlanOf, witnessWeather } = (await load('witness/halves.ts')) as typeof HalvesModule;
-      for (let seed = 1; seed <= MOST_SEEDS; seed += 1) {
+      for (let seed = 1; seed <= MAX_SEEDS; seed += 1) {
         const breach = breachOf(() => witnessWeather(witnessPlanOf(seed, 2)).breach?.invariant ?? null);
         if (breach === null) continue;
         assert.match(breach, /quorum-unique|acknowledged-kept|one-/);
         return context.diagnostic(`${breach}, seed ${seed}`);
       }
-      assert.fail(`not caught in ${MOST_SEEDS} seeds`);
+      assert.fail(`not caught in ${MAX_SEEDS} seeds`);
     } finally {
       removeCopy(directory);
     }

@@ -214,7 +214,7 @@ export function interfaceIndex(ip: string): number {
 // --- small packets ---
 
 /** Bytes. Fits the smallest MTU of IPv6 (RFC 8200, section 5) together with the headers of IP and UDP. */
-const MOST_JOINED = 1200;
+const MAX_JOINED = 1200;
 
 /**
  * Joins small neighbours into one datagram, which the receiver splits (envelope.ts): a message and the token behind it
@@ -227,7 +227,7 @@ export function joinSmall(packets: readonly Uint8Array[]): readonly Uint8Array[]
   let run = [first];
   let bytes = first.length;
   for (const packet of others) {
-    if (bytes + packet.length > MOST_JOINED) {
+    if (bytes + packet.length > MAX_JOINED) {
       joined.push(whole(run));
       [run, bytes] = [[], 0];
     }

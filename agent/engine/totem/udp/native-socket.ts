@@ -4,7 +4,7 @@ import {
   addressText,
   ERRNO,
   ipBytes,
-  LONGEST_ADDRESS,
+  MAX_ADDRESS_LENGTH,
   PMTUDISC,
   sockaddr,
   SOCKET_BUFFER,
@@ -18,13 +18,13 @@ import type { DescriptorWatch } from '../../../os/poll-loop.ts';
 import { cannotListen, type Destination, type SocketPlan, type UdpSocket } from './udp-socket.ts';
 
 /** The kernel takes at most 64 segments, and 64 KiB with headers, in one call (UDP_MAX_SEGMENTS). */
-const MOST_SEGMENTS = 64;
-const MOST_BYTES = 65_000;
+const MAX_SEGMENTS = 64;
+const MAX_BYTES = 65_000;
 
 /** Packets that are read before other work of this process has its turn. */
-const MOST_AT_ONCE = 64;
+const MAX_AT_ONCE = 64;
 /** Packets that may wait for room in the socket. More are lost, and the ring asks for them again. */
-const MOST_LATE = 4096;
+const MAX_LATE = 4096;
 
 /**
  * Linux never fragments a packet of up to 552 bytes (min_pmtu in ip-sysctl). A probe up to this size, in bytes, therefore needs no
@@ -92,7 +92,7 @@ class NativeSocket implements UdpSocket {
   readonly #receive: SocketPlan['receive'];
   readonly #setMtuDiscovery: (value: Uint8Array) => void;
   readonly #watch: DescriptorWatch;
-  readonly #burst = Buffer.alloc(MOST_BYTES);
+  readonly #burst = Buffer.alloc(MAX_BYTES);
   /** Packets that the socket had no room for, in order. */
   readonly #late: { readonly packet: Uint8Array; readonly to: Destination }[] = [];
   #hasOffload = true;
@@ -113,7 +113,7 @@ class NativeSocket implements UdpSocket {
 
   #work(): void {
     if (this.#late.length > 0) this.#sendLate();
-    for (let count = 0; count < MOST_AT_ONCE && !this.#isClosed; count += 1) {
+    for (let count = 0; count < MAX_AT_ONCE && !this.#isClosed; count += 1) {
       const length = this.#calls.receive(this.#fd, received, sender);
       // There is no packet, or the socket had an error, which this call has cleared.
       if (length < 0) return;
@@ -148,7 +148,7 @@ class NativeSocket implements UdpSocket {
 
   #sendOne(packet: Uint8Array, to: Destination): void {
     if (this.#late.length === 0 && this.#calls.send(this.#fd, packet, to.bytes) !== ERRNO.EAGAIN) return;
-    if (this.#late.length < MOST_LATE) this.#late.push({ packet, to });
+    if (this.#late.length < MAX_LATE) this.#late.push({ packet, to });
     if (this.#late.length === 1) this.#watchAnew();
   }
 
@@ -185,16 +185,16 @@ class NativeSocket implements UdpSocket {
 
 /** All sockets read into the same memory: each packet is handled before the next one is read. */
 const received = Buffer.alloc(65_536);
-const sender = Buffer.alloc(LONGEST_ADDRESS);
+const sender = Buffer.alloc(MAX_ADDRESS_LENGTH);
 
 /** How many packets from `at` on fit one call: all have the same size, and the last may be shorter. */
 function runLength(packets: readonly Uint8Array[], at: number): number {
   const size = packets[at]?.length ?? 0;
   let bytes = size;
   let count = 1;
-  while (count < MOST_SEGMENTS) {
+  while (count < MAX_SEGMENTS) {
     const next = packets[at + count]?.length;
-    if (next === undefined || next > size || bytes + next > MOST_BYTES) break;
+    if (next === undefined || next > size || bytes + next > MAX_BYTES) break;
     bytes += next;
     count += 1;
     if (next < size) break;

@@ -167,11 +167,11 @@ export function ipBytes(ip: string): Uint8Array {
 }
 
 /** Bytes of a sockaddr_in6. */
-export const LONGEST_ADDRESS = 28;
+export const MAX_ADDRESS_LENGTH = 28;
 
 /** The texts of addresses that packets came from, by their bytes. */
 const texts = new Map<string | number, string>();
-const MOST_TEXTS = 1000;
+const MAX_TEXTS = 1000;
 
 /** The IP address in a sockaddr_in or sockaddr_in6, in the spelling of `canonical`. */
 export function addressText(address: Buffer): string {
@@ -181,7 +181,7 @@ export function addressText(address: Buffer): string {
   if (known !== undefined) return known;
   const groups = Array.from({ length: 8 }, (_, group) => address.readUInt16BE(8 + group * 2).toString(16));
   const text = v6 ? canonical(groups.join(':')) : address.subarray(4, 8).join('.');
-  if (texts.size >= MOST_TEXTS) texts.clear();
+  if (texts.size >= MAX_TEXTS) texts.clear();
   texts.set(key, text);
   return text;
 }

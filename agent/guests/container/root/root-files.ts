@@ -23,9 +23,9 @@ import { basename, dirname, join } from 'node:path';
 import { err, messageOf, ok, type Result } from '../../../result.ts';
 
 /** Linux follows as many links in one path (path_resolution(7)). */
-const MOST_LINKS = 40;
+const MAX_LINKS = 40;
 /** A container must not be able to fill the memory of the node with a file. */
-const MOST_MIB = 16;
+const MAX_MIB = 16;
 
 /**
  * Paths are those that the container sees. Texts have one character for each byte (latin1), so that the lines which we keep stay
@@ -76,7 +76,7 @@ export class RootFiles {
     if (facts === null) return null;
     if (facts.isSymbolicLink()) return 'is a link';
     if (!facts.isFile()) return 'is not a regular file';
-    return isHuge(facts) ? `is larger than ${MOST_MIB} MiB` : null;
+    return isHuge(facts) ? `is larger than ${MAX_MIB} MiB` : null;
   }
 
   /**
@@ -151,7 +151,7 @@ export class RootFiles {
       if (part === '..') done.pop();
       else if (factsOf(place)?.isSymbolicLink() !== true) done.push(part);
       else {
-        if (++links > MOST_LINKS) return null;
+        if (++links > MAX_LINKS) return null;
         const target = readlinkSync(place);
         if (target.startsWith('/')) done.length = 0;
         left.unshift(...target.split('/'));
@@ -163,7 +163,7 @@ export class RootFiles {
 
 const ignoreFileOf = (path: string): string => join(dirname(path), `.pve-ignore.${basename(path)}`);
 
-const isHuge = ({ size }: Stats): boolean => size > MOST_MIB * 2 ** 20;
+const isHuge = ({ size }: Stats): boolean => size > MAX_MIB * 2 ** 20;
 
 function factsOf(place: string | null): Stats | null {
   try {

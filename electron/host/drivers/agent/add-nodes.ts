@@ -14,7 +14,7 @@ import { joinHosts, membersChecks, newcomersChecks, requestOf } from './join.ts'
 import { memberOf } from './members.ts';
 
 /** The title of an operation names at most this many hosts, and only counts more. */
-const MOST_NAMES = 4;
+const MAX_NAMES = 4;
 
 /** Failed checks come first, because the list is longer than its dialog. */
 const URGENCY = { fail: 0, warn: 1, pass: 2 } as const satisfies Record<Check['state'], number>;
@@ -68,7 +68,7 @@ export function join(context: DriverContext, clusterId: string, hostIds: readonl
   const cluster = fleet.cluster(clusterId);
   const hosts = hostIds.map((id) => fleet.host(id));
   const member = memberOf(fleet, clusterId);
-  const names = hosts.length > MOST_NAMES ? words.hosts(hosts.length) : listed(hosts.map(({ entry }) => entry.name));
+  const names = hosts.length > MAX_NAMES ? words.hosts(hosts.length) : listed(hosts.map(({ entry }) => entry.name));
   return operations.start(
     {
       kind: 'join',

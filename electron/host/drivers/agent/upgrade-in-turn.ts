@@ -31,7 +31,7 @@ export interface UpgradeOptions {
 
 /** A node returned after 3 to 8 s on two busy cores (test/node/upgrade-suite.ts). One that lacks much of the tree needs longer. */
 const WITHIN_MS = 90_000;
-const LOOK_EVERY_MS = 500;
+const POLL_MS = 500;
 
 /** Stops at the first node that cannot be upgraded. That node has its former version again. */
 export async function upgradeInTurn(options: UpgradeOptions): Promise<void> {
@@ -96,7 +96,7 @@ async function watched(
       if (now !== missing) onStep({ ...shown, state: 'running', output: [now] });
       missing = now;
       if (Date.now() > end) throw new Error(now);
-      await sleep(LOOK_EVERY_MS);
+      await sleep(POLL_MS);
     }
     onStep({ ...shown, state: 'done', output: [] });
   } catch (error) {

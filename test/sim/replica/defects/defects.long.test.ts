@@ -6,7 +6,7 @@ import type * as RulesModule from '../rules.ts';
 import type * as StormModule from '../replica-storm.ts';
 import { defects } from './defects.ts';
 
-const MOST_SEEDS = 240;
+const MAX_SEEDS = 240;
 const table: string[] = [];
 
 for (const { name, nodes, caughtBy, rules, ...change } of defects) {
@@ -17,7 +17,7 @@ for (const { name, nodes, caughtBy, rules, ...change } of defects) {
       const { replicaPlanOf, replicaWeather } = (await load('replica/replica-storm.ts')) as typeof StormModule;
       const { rulesPlanOf } = (await load('replica/rules.ts')) as typeof RulesModule;
       const planOf = rules === true ? rulesPlanOf : replicaPlanOf;
-      for (let seed = 1; seed <= MOST_SEEDS; seed += 1) {
+      for (let seed = 1; seed <= MAX_SEEDS; seed += 1) {
         const { breach } = replicaWeather(planOf(seed, nodes));
         // With other seeds another checker may notice the defect first; the expected one must notice it too.
         if (breach?.invariant !== caughtBy) {
@@ -27,7 +27,7 @@ for (const { name, nodes, caughtBy, rules, ...change } of defects) {
         table.push(`${name.padEnd(76)} ${breach.invariant.padEnd(20)} ${seed}`);
         return;
       }
-      assert.fail(`not caught in ${MOST_SEEDS} seeds; other invariants: ${[...others].join(', ') || 'none'}`);
+      assert.fail(`not caught in ${MAX_SEEDS} seeds; other invariants: ${[...others].join(', ') || 'none'}`);
     } finally {
       removeCopy(directory);
     }

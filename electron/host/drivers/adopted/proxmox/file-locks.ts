@@ -7,7 +7,7 @@ export type FileLock =
   /** flock(2) on the node that has the guest. `node` is null where the path means the node that is asked. */
   | { readonly kind: 'node'; readonly file: string; readonly node: string | null };
 
-const LONGEST_NAME = 255;
+const MAX_NAME_LENGTH = 255;
 
 const NAMED: readonly (readonly [path: RegExp, lock: string])[] = [
   // lock_clusterfw_conf and lock_hostfw_conf in PVE/Firewall.pm, and the others in PVE/Firewall/Helpers.pm, of pve-firewall.
@@ -30,6 +30,6 @@ export function lockOf(path: string): FileLock {
   if (named !== undefined) return { kind: 'cluster', name: path.replace(...named) };
   // cfs_lock_file. The tools do not lock a file whose path is too long for the name of a lock.
   const name = `file-${path.replaceAll(/[./]/g, '_')}`;
-  const fits = Buffer.byteLength(name) <= LONGEST_NAME;
+  const fits = Buffer.byteLength(name) <= MAX_NAME_LENGTH;
   return { kind: 'cluster', name: fits ? name : `file-${createHash('sha256').update(path).digest('hex')}` };
 }

@@ -18,8 +18,8 @@ export interface ProxmoxNode {
 
 const ROOT = '/etc/pve';
 /** The largest file that pmxcfs stores, in bytes. */
-const LARGEST_FILE = 1024 * 1024;
-const MOST_ENTRIES = 5000;
+const MAX_FILE_SIZE = 1024 * 1024;
+const MAX_ENTRIES = 5000;
 /** Time for a change, which is long because a folder moves file by file. Milliseconds. */
 const CHANGE_MS = 60_000;
 
@@ -38,8 +38,8 @@ async function sftpOf(ssh: SshConnection): Promise<Sftp> {
 export async function listFiles({ name, ssh }: ProxmoxNode, path: string): Promise<TreeEntry[]> {
   const sftp = await sftpOf(ssh);
   const at = placeOf(path);
-  const found = await sftp.list(at, MOST_ENTRIES).catch((error: unknown) => fail(sftp, at, error));
-  if (found === null) throw new Error(words.folderTooLarge(path, MOST_ENTRIES));
+  const found = await sftp.list(at, MAX_ENTRIES).catch((error: unknown) => fail(sftp, at, error));
+  if (found === null) throw new Error(words.folderTooLarge(path, MAX_ENTRIES));
   // An unmounted /etc/pve is an empty folder.
   if (path === '' && !found.some(({ filename }) => filename === '.members')) throw new Error(notMounted(name));
   return Promise.all(found.map((entry) => entryOf(sftp, at, entry)));
@@ -58,7 +58,7 @@ export const readFile = async (node: ProxmoxNode, path: string): Promise<string>
 async function contentsOf({ ssh }: ProxmoxNode, path: string): Promise<Buffer> {
   const sftp = await sftpOf(ssh);
   const at = placeOf(path);
-  const contents = await sftp.read(at, LARGEST_FILE).catch((error: unknown) => fail(sftp, at, error));
+  const contents = await sftp.read(at, MAX_FILE_SIZE).catch((error: unknown) => fail(sftp, at, error));
   if (contents === null) throw new Error(words.fileTooLarge);
   return contents;
 }

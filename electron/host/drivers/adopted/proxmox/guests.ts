@@ -108,7 +108,7 @@ export function proxmoxCommand(
   return `${tool} migrate ${vmid} ${quote(request.target)}${state === 'running' || state === 'paused' ? running : ''}`;
 }
 
-const KEPT_LINES = 40;
+const MAX_LINES = 40;
 
 /** Runs a command of Proxmox VE to its end, and passes on what it prints. Rejects with its last line. */
 export async function runOnProxmox(
@@ -132,6 +132,6 @@ const linesOf = (text: string): string[] =>
   text
     .split(/[\r\n]+/)
     .filter((line) => line.trim() !== '')
-    .slice(-KEPT_LINES);
+    .slice(-MAX_LINES);
 
 const lastLine = (text: string): string => linesOf(text).at(-1) ?? words.failedSilently;

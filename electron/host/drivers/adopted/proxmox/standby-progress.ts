@@ -6,7 +6,7 @@ import { isMigrating, type Service } from './ha-status.ts';
 import type { ProxmoxState } from './state.ts';
 
 /** The manager tries a migration that fails again and again. */
-const MOST_TRIES = 3;
+const MAX_TRIES = 3;
 
 /** Give the returned function each state after the request, in order. */
 export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
@@ -27,7 +27,7 @@ export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
     const migrates = left.some(isMigrating);
     stalls = left.length < count ? 0 : stalls + Number(wasMigrating && !migrates);
     [wasMigrating, count] = [migrates, left.length];
-    if (stalls >= MOST_TRIES) return failed(words.stillRunOn(names, node));
+    if (stalls >= MAX_TRIES) return failed(words.stillRunOn(names, node));
     if (migrates) return working(words.haMigratesAway(names, node), MIGRATION_MS);
     const others = ha.nodes.filter(({ name }) => name !== node);
     const isTied = (one: Service): boolean => others.every(({ name }) => whyBarred(ha, one, name) !== null);
