@@ -20,7 +20,7 @@ export interface Step {
   readonly cause?: Cause | undefined;
 }
 
-/** The thing to mend after a failure, so that the desktop can lead there. */
+/** The thing to fix after a failure, so that the desktop can lead there. */
 export type Cause =
   /** An error in corosync.conf. */
   | { readonly code: 'conf'; readonly line: number }
@@ -102,7 +102,7 @@ export class Procedure {
     return this.#run(id, work);
   }
 
-  /** Adds and runs a step of the way back: it runs although the procedure failed or was cancelled. */
+  /** Adds and runs a step of the rollback: it runs although the procedure failed or was cancelled. */
   async rollBack<T>(planned: PlannedStep, work: (say: Say) => Promise<T> | T): Promise<T> {
     this.#put({ ...planned, state: 'waiting', output: [] });
     return this.#run(planned.id, work);

@@ -1,4 +1,4 @@
-/** The commands of qm and pct that start, stop and move guests. */
+/** The commands of qm and pct that start, stop and migrate guests. */
 import { Option, type Command } from 'commander';
 import type { GuestFile, GuestKind } from '../guests/guest-files.ts';
 import { migrateHaAware, startHaAware, stopHaAware } from '../guests/ha/ha-aware.ts';
@@ -93,7 +93,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
   }
   program
     .command('migrate')
-    .description('move a guest to another node')
+    .description('migrate a guest to another node')
     .addArgument(vmidArgument())
     .argument('<node>', 'name of the other node')
     .addOption(
@@ -111,7 +111,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
       const guest = await context.own(kind, vmid);
       const isRunning = (await localGuests(context, kind)).has(vmid);
       if (kind === 'container' && isRunning && !restart)
-        throw new Error(`${nameOf(guest)} runs, and a container cannot move while it does: use --restart`);
+        throw new Error(`${nameOf(guest)} runs, and a container cannot migrate while it does: use --restart`);
       // "1" means the storages of the same names (qm(1)).
       const storage = targetstorage === undefined || targetstorage === '1' ? null : targetstorage;
       await migrateHaAware(ports, guest, { target, online, storage }, watcher);

@@ -10,7 +10,9 @@ export function haText(state: HaState): string {
   const { fencing, isPaused, isQuorate, nodes, resources, rules } = state;
   const names = new Map(resources.map(({ id, name }) => [id, name]));
   return [
-    ...(isPaused ? ['Pacemaker is paused: it starts, stops and resets nothing until "pvecm ha resume".'] : []),
+    ...(isPaused
+      ? ['Pacemaker is in maintenance mode: it starts, stops and fences nothing until "pvecm ha resume".']
+      : []),
     ...(isPaused && fencing.kind === 'watchdog' ? ['The watchdog still resets a node that loses quorum.'] : []),
     ...(isQuorate ? [] : ['Without quorum Pacemaker starts nothing.']),
     formatChecks(missing).trimEnd(),
@@ -23,7 +25,7 @@ export function haText(state: HaState): string {
     ),
     ...rules.flatMap((rule) => ruleWords(rule, names) ?? []),
     ...fencing.devices.map(({ agent, id, runsOn, targets }) => {
-      const resets = targets.length === 0 ? 'resets failed nodes' : `resets ${targets.join(', ')}`;
+      const resets = targets.length === 0 ? 'fences failed nodes' : `fences ${targets.join(', ')}`;
       return `${id} (${agent}) ${resets}${runsOn === null ? ', and does NOT answer now' : `, watched by ${runsOn}`}`;
     }),
     ...fencing.resets.map(
@@ -38,19 +40,19 @@ export function haText(state: HaState): string {
 const NODE_WORDS: Readonly<Record<HaNode['state'], string>> = {
   online: 'online',
   pending: 'starts',
-  standby: 'gives away what it runs',
-  maintenance: 'is left alone',
+  standby: 'standby: gives away what it runs',
+  maintenance: 'maintenance mode: is left alone',
   offline: 'off',
-  unclean: 'failed; it is about to be reset',
+  unclean: 'failed; it is about to be fenced',
 };
 
-const FENCING_WORDS = { done: 'was reset', failed: 'could NOT be reset', running: 'is being reset' } as const;
+const FENCING_WORDS = { done: 'was fenced', failed: 'could NOT be fenced', running: 'is being fenced' } as const;
 
 const STATE_WORDS: Readonly<Record<HaResource['state'], string>> = {
   running: 'runs',
   starting: 'starts',
   stopping: 'stops',
-  moving: 'moves',
+  moving: 'migrates',
   stopped: 'off',
   failed: 'FAILED',
   blocked: 'FAILED, and needs a person',

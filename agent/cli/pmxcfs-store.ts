@@ -75,13 +75,13 @@ async function fromOthers(layout: NodeLayout): Promise<number> {
   return EXIT.good;
 }
 
-/** Says how to undo the restore, if no other node has the tree. */
+/** Says how to roll back the restore, if no other node has the tree. */
 function howToRollBack(aside: string | null): string {
   const damaged = aside !== null && isDamaged(aside);
   const words = damaged ? 'The former database is damaged. ' : '';
   const [file, which] =
     aside === null || damaged ? ['BACKUP', ' (`pmxcfs restore --list` shows what there is)'] : [aside, ''];
-  return `${words}To go back: stop pmxcfs, run \`pmxcfs restore ${file}\`${which}, and start pmxcfs.`;
+  return `${words}To roll back: stop pmxcfs, run \`pmxcfs restore ${file}\`${which}, and start pmxcfs.`;
 }
 
 function isDamaged(file: string): boolean {

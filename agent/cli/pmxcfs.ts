@@ -161,7 +161,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
     const self = clustered ? await selfIn(layout) : nodeId(1);
     const ownEngine = clustered ? engineOfPmxcfs(layout) : null;
     engine = ownEngine?.engine ?? null;
-    // Before the tree: a node that cannot open it must still undo an unconfirmed corosync.conf in time.
+    // Before the tree: a node that cannot open it must still roll back an unconfirmed corosync.conf in time.
     const following =
       engine &&
       openFollower(layout, {
@@ -248,7 +248,7 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
   }
 }
 
-/** Puts the host back as it was before a join that was interrupted too early, or that is being undone. */
+/** Puts the host back as it was before a join that was interrupted too early, or that is being rolled back. */
 async function endBrokenJoin(layout: NodeLayout, log: ReturnType<typeof eventLog>): Promise<void> {
   const [join, files] = [joinDisk(layout).read(), nodeFiles(layout)];
   if (join === null || isLiving(join.process) || !(join.isGoingBack || hasOwnConf(join, files))) return;

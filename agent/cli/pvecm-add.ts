@@ -38,7 +38,7 @@ export interface AddThisNode extends SshAccess {
   readonly withGuests: boolean;
 }
 
-/** Resolves to false when this node is a member already. Rejects when the join has failed and was undone. */
+/** Resolves to false when this node is a member already. Rejects when the join has failed and was rolled back. */
 export async function addThisNode(ports: Node, request: AddThisNode, watcher: Watcher): Promise<boolean> {
   refuseForeign(ports);
   return withMember(request, async (onMember) => {

@@ -39,10 +39,10 @@ interface ApplyOptions extends JsonOption {
 
 export function addConfCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
-  const conf = program.command('conf').description('corosync.conf: check it, apply it safely, revert it');
+  const conf = program.command('conf').description('corosync.conf: check it, apply it safely, roll it back');
   const within = new Option(
     '--confirm-within <seconds>',
-    `revert on every node unless confirmed in this time; ${DEFAULT_CONFIRM_S} when not given`,
+    `roll back on every node unless confirmed in this time; ${DEFAULT_CONFIRM_S} when not given`,
   ).argParser(wholeNumberFrom(5, 3600));
   const yes = new Option('--yes', 'ask nothing; without --confirm-within, confirm when every node runs it');
 
@@ -68,7 +68,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
 
   conf
     .command('revert [version]')
-    .description('revert what is not confirmed yet; with a version, apply the file that had it')
+    .description('roll back what is not confirmed yet; with a version, apply the file that had it')
     .addOption(within)
     .addOption(yes)
     .addOption(jsonOption)
@@ -145,11 +145,11 @@ async function confirmOrRollBack(
   }
   const seconds = confirmWithinMs / SECOND;
   if (options.yes === true) {
-    say(`${runs} Run "pvecm conf confirm" within ${seconds} s on any node, or every node goes back.`);
+    say(`${runs} Run "pvecm conf confirm" within ${seconds} s on any node, or every node rolls back.`);
     return false;
   }
   say(runs);
-  const keep = await agreed(`Keep the changes? Otherwise every node goes back in ${seconds} s.`, confirmWithinMs);
+  const keep = await agreed(`Keep the changes? Otherwise every node rolls back in ${seconds} s.`, confirmWithinMs);
   say(keep ? await confirmApply(node, authorOf(node)) : await rollBackApply(node, authorOf(node)));
   return keep;
 }

@@ -92,10 +92,10 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
 
   firewall
     .command('apply <file...>')
-    .description('give files to every node, on trial: all go back unless it is confirmed')
+    .description('give files to every node, on trial: all roll back unless it is confirmed')
     .addOption(ofNode)
     .addOption(
-      new Option('--confirm-within <seconds>', 'go back on every node unless confirmed in this time')
+      new Option('--confirm-within <seconds>', 'roll back on every node unless confirmed in this time')
         .argParser(wholeNumberFrom(5, 3600))
         .default(DEFAULT_CONFIRM_S),
     )
@@ -119,7 +119,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
       answer(
         options,
         { outcome: 'on-trial', confirmWithin, files: changed.map(({ path }) => path) },
-        `Every node has the new rules. Connect to a node anew, and run "pvecm firewall confirm" there within ${confirmWithin} s, or every node goes back.\n`,
+        `Every node has the new rules. Connect to a node anew, and run "pvecm firewall confirm" there within ${confirmWithin} s, or every node rolls back.\n`,
       );
     });
 
@@ -236,14 +236,17 @@ export function formatFirewall({ change, guests = [], lastChange, nodes }: Firew
       check: 'is being checked',
       load: 'is being loaded',
       confirm: 'waits for its confirmation',
-      undo: 'is being undone',
+      undo: 'is being rolled back',
     };
     lines.push(
       '',
       `A change by ${visibleLine(change.author)} ${phase[change.phase]}${left}: ${change.paths.join(', ')}`,
     );
   } else if (lastChange !== null && lastChange.outcome !== 'confirmed')
-    lines.push('', `The last change was undone by ${visibleLine(lastChange.by)}: ${visibleLine(lastChange.reason)}`);
+    lines.push(
+      '',
+      `The last change was rolled back by ${visibleLine(lastChange.by)}: ${visibleLine(lastChange.reason)}`,
+    );
   return `${lines.join('\n')}\n`;
 }
 

@@ -1,4 +1,4 @@
-/** `pvecm ha`: keeps guests and services running when their node fails. */
+/** `pvecm ha`: high availability, which restarts guests and services when they or their node fail. */
 import type { Command } from 'commander';
 import { addToHa, planHa } from '../changes/ha/add.ts';
 import type { HaPlan, HaRuleRequest } from '../changes/ha/ha-requests.ts';
@@ -21,7 +21,9 @@ interface AddOptions extends JsonOption {
 }
 
 export function addHaCommands(program: Command, context: PvecmContext): void {
-  const group = program.command('ha').description('keep guests and services running when a node fails (Pacemaker)');
+  const group = program
+    .command('ha')
+    .description('high availability (HA): restart guests and services when they or their node fail (Pacemaker)');
   addAdd(group, context);
   addRest(group, context);
   addRules(group, context);
@@ -31,8 +33,11 @@ function addAdd(group: Command, context: PvecmContext): void {
   const { node } = context;
   group
     .command('add [names...]')
-    .description('keep guests and services running; several run on one node, and start in this order')
-    .option('--fence <way...>', 'how a failed node is reset: watchdog [timeout=SECONDS], or AGENT NAME=VALUE ...')
+    .description('add guests and services to HA; several run on one node, and start in this order')
+    .option(
+      '--fence <way...>',
+      'fencing, which stops a failed node for certain: watchdog [timeout=SECONDS], or AGENT NAME=VALUE ...',
+    )
     .option('--plan', 'say what is missing and what would be done, and do nothing')
     .addOption(jsonOption)
     .action(async (names: readonly string[], options: AddOptions) => {
@@ -45,8 +50,7 @@ function addAdd(group: Command, context: PvecmContext): void {
       }
       if (plan.steps.length > 0)
         await addToHa(node, { order: request, author: authorOf(node) }, context.watcher(options));
-      const done =
-        plan.steps.length === 0 ? 'Pacemaker keeps all of it running already.\n' : 'Done. See: pvecm ha status\n';
+      const done = plan.steps.length === 0 ? 'Pacemaker manages all of it already.\n' : 'Done. See: pvecm ha status\n';
       answer(options, { changed: plan.steps.length > 0, ...plan }, done);
     });
 }
@@ -78,7 +82,7 @@ function addRest(group: Command, context: PvecmContext): void {
   const { node } = context;
   group
     .command('remove <names...>')
-    .description('let guests and services run on without being watched')
+    .description('remove guests and services from HA; they go on running')
     .addOption(jsonOption)
     .action(async (names: readonly string[], options: JsonOption) => {
       await removeFromHa(node, { names, author: authorOf(node) }, context.watcher(options));
@@ -86,7 +90,7 @@ function addRest(group: Command, context: PvecmContext): void {
     });
   group
     .command('status')
-    .description('show what Pacemaker keeps running, whatever set it up')
+    .description('show what Pacemaker manages, whatever set it up')
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
@@ -95,7 +99,7 @@ function addRest(group: Command, context: PvecmContext): void {
     });
   group
     .command('standby <node>')
-    .description('before you work on a node: move away what it runs, live where possible')
+    .description('before you work on a node: migrate what it runs to other nodes, live where possible')
     .option('--end', 'let it take part again')
     .addOption(jsonOption)
     .action(async (name: string, options: JsonOption & { readonly end?: boolean }) => {
@@ -103,8 +107,12 @@ function addRest(group: Command, context: PvecmContext): void {
       answer(options, { sentence }, `${sentence}\n`);
     });
   for (const [name, description, isPaused] of [
-    ['pause', 'have Pacemaker leave everything as it is, for instance while you work on the network', true],
-    ['resume', 'have Pacemaker look after everything again', false],
+    [
+      'pause',
+      'turn maintenance mode on: Pacemaker leaves everything as it is, for instance while you work on the network',
+      true,
+    ],
+    ['resume', 'turn maintenance mode off: Pacemaker manages everything again', false],
   ] as const)
     group
       .command(name)
@@ -115,8 +123,8 @@ function addRest(group: Command, context: PvecmContext): void {
         const sbd = await ownSbd();
         const stillArmed = sbd !== null && isArmed(sbd) ? `${cannotBeDisarmed(sbd.timeoutS)}\n` : '';
         const text = isPaused
-          ? `Pacemaker starts, stops and resets nothing until "pvecm ha resume".\n${stillArmed}`
-          : 'Pacemaker looks after everything again.\n';
+          ? `Maintenance mode is on: Pacemaker starts, stops and fences nothing until "pvecm ha resume".\n${stillArmed}`
+          : 'Maintenance mode is off: Pacemaker manages everything again.\n';
         answer(options, { isPaused }, text);
       });
 }

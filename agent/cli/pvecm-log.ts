@@ -45,7 +45,7 @@ const STATE: Readonly<Record<Task['outcome'], string>> = {
   done: 'done',
   failed: 'failed',
   cancelled: 'cancelled',
-  undone: 'undone',
+  undone: 'rolled back',
   'broken-off': 'broken off',
 };
 
@@ -61,7 +61,7 @@ function formatTask(
 ): string {
   const origin = from === null ? '' : ` from ${from}`;
   const lines = [
-    `${time(startedMs)}  ${STATE[outcome].padEnd(10)}  ${title}`,
+    `${time(startedMs)}  ${STATE[outcome].padEnd(11)}  ${title}`,
     `    by ${by}${origin}, on ${node}${detail === '' ? '' : `: ${detail}`}`,
     ...(details
       ? steps.flatMap((step) => [

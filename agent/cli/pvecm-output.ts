@@ -75,7 +75,7 @@ export const formatWaiting = (sentence: string | null): string =>
 
 /** Added to the status and to the list of nodes: what is wrong on this node, although its engine runs. */
 export const formatHealthProblem = (trouble: HealthProblem | null): string =>
-  trouble === null ? '' : `\n${heading('Trouble on this node')}${healthProblemWords(trouble)}\n`;
+  trouble === null ? '' : `\n${heading('Health of this node')}${healthProblemWords(trouble)}\n`;
 
 /** Added to the status when this node has refused the latest change of corosync.conf. */
 export function formatRefusal(refused: FileSystemStatus['confRefused']): string {
@@ -201,7 +201,7 @@ export const time = (ms: number): string => new Date(ms).toLocaleString('sv-SE')
 
 export function formatOpen(open: OpenApply): string {
   const { author, leader, version, phase, remainingMs, startedMs } = inLines(open);
-  const left = remainingMs === null ? '' : `, reverts in ${Math.ceil(remainingMs / 1000)} s`;
+  const left = remainingMs === null ? '' : `, rolls back in ${Math.ceil(remainingMs / 1000)} s`;
   const state = phase === 'confirm' ? `waits for confirmation${left}` : `is under way (${phase})`;
   return `${time(startedMs)}  version ${version} by ${author} on ${leader} ${state}\n`;
 }

@@ -161,7 +161,7 @@ const show = (options: JsonOption, plan: RemovalPlan): void =>
   answer(options, { changed: false, ...plan }, planText(plan));
 
 /**
- * Tells whether a person must agree first. The guests of the nodes may have to be moved before the removal, which is impossible
+ * Tells whether a person must agree first. The guests of the nodes may have to be migrated before the removal, which is impossible
  * for a dead node. Absent nodes with most of the votes may go on as the cluster, unless they are off.
  */
 function needsAgreement({ guests, mayGoOnElsewhere, nodes = [], regainsQuorum }: RemovalPlan, isOff: boolean): boolean {

@@ -123,7 +123,7 @@ function serviceCommands(
     pacemaker: () =>
       hasPacemakerNote(layout) && preferredEngine(layout) === 'corosync'
         ? { kind: 'run', command: PACEMAKER_COMMAND }
-        : { kind: 'idle', reason: 'Pacemaker keeps nothing running here' },
+        : { kind: 'idle', reason: 'Pacemaker manages nothing here' },
   };
 }
 

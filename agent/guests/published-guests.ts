@@ -1,5 +1,5 @@
 /**
- * Reports the guests of each node to the other nodes, in one file for each node in the tree. A guest is entered before it
+ * Publishes the guests of each node to the other nodes, in one file for each node in the tree. A guest is entered before it
  * starts, so that no other node starts it as well, even when somebody has moved its file by hand.
  */
 import * as z from 'zod/mini';

@@ -9,7 +9,7 @@ export interface SeenGuests {
   /** The node of each guest's file. */
   readonly owners: ReadonlyMap<number, string>;
   readonly local: readonly (LocalGuest & { readonly kind: GuestKind })[];
-  /** Guests that are being moved from or to this node: migration-steps.ts decides about them. */
+  /** Guests that are being migrated from or to this node: migration-steps.ts decides about them. */
   readonly migrating: ReadonlySet<number>;
 }
 

@@ -32,7 +32,7 @@ export function guestFindings(facts: StopFacts, name: string, hasQuorum: boolean
 function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFacts['rooms']): Finding[] {
   if (guests.length === 0) return [];
   const [leave, their] = guests.length === 1 ? ['leaves', 'it'] : ['leave', 'them'];
-  const sentence = `${namesOf(guests)} ${leave} the cluster with ${name}, unless you move ${their} first.`;
+  const sentence = `${namesOf(guests)} ${leave} the cluster with ${name}, unless you migrate ${their} first.`;
   const { left } = spread(guests, rooms);
   return [
     costs('guests', `${counted(guests)} ${leave} with it`, sentence),
@@ -43,7 +43,7 @@ function leavingGuests(guests: readonly StopGuest[], name: string, rooms: StopFa
 
 const unmovableFindings = (guests: readonly StopGuest[]): Finding[] =>
   guests.flatMap((one) =>
-    one.unmovable === undefined ? [] : [fact('guests', `${nameOf(one)} cannot be moved. ${one.unmovable}`)],
+    one.unmovable === undefined ? [] : [fact('guests', `${nameOf(one)} cannot be migrated. ${one.unmovable}`)],
   );
 
 const lack = (left: readonly StopGuest[]): Finding =>
@@ -95,7 +95,7 @@ function roomFindings(stopping: readonly StopGuest[], rooms: StopFacts['rooms'])
   const which = movable.length === stopping.length ? them : namesOf(movable);
   if (rooms.length === 0) return [fact('room', `No other node can take ${which} now.`)];
   if (left.length > 0) return [lack(left)];
-  return isKnown ? [fact('room', `The other nodes have the memory for ${which}: move ${them} first.`)] : [];
+  return isKnown ? [fact('room', `The other nodes have the memory for ${which}: migrate ${them} first.`)] : [];
 }
 
 function serviceFindings(pacemaker: NonNullable<StopFacts['pacemaker']>): Finding[] {

@@ -31,7 +31,7 @@ export function stoppingVotes(facts: StopFacts, { name, nodeId }: NodeFacts): Fi
   const parted = cut.length === 0 ? '' : `${namesOf(cut)} ${reach} the others only through ${name}. `;
   if (!after.quorate) {
     const halts = hasFiles
-      ? '/etc/pve would be read-only, and no guest could start or move'
+      ? '/etc/pve would be read-only, and no guest could start or migrate'
       : 'services that need quorum would stop';
     const sentence = `${parted}Without ${name} the others have ${votes}: ${halts}.`;
     return [prevents('quorum', 'the rest would lose quorum', sentence)];

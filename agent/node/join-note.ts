@@ -1,5 +1,5 @@
 /**
- * The way back of a host that joins: noted on its disk before anything of it is changed, so that it is a member or what it was
+ * The rollback of a host that joins: noted on its disk before anything of it is changed, so that it is a member or what it was
  * also after a power cut in the middle.
  */
 import { rmSync } from 'node:fs';
@@ -27,7 +27,7 @@ const note = z.object({
   hasTold: z.boolean(),
   /** The process that joins (os/process-state.ts). While it lives nobody else decides. */
   process: z.string(),
-  /** The host has decided to become what it was before the join. An interrupted way back goes on. */
+  /** The host has decided to become what it was before the join. An interrupted rollback goes on. */
   isGoingBack: z.boolean(),
   /** The host had a tree. Databases that were set aside earlier are named, to tell the copy of that tree from them. */
   hadTree: z.boolean(),

@@ -58,7 +58,7 @@ export interface NodeFiles {
   hasTree(): boolean;
   /** Notes how this host becomes again what it is now, before it joins a cluster as this node. */
   noteJoin(nodeId: number, allowanceMs?: number): void;
-  /** It is a member, and does not go back any more. */
+  /** It is a member, and does not roll back any more. */
   endJoin(): void;
   /** Makes the host what it was before `noteJoin`. The engine and pmxcfs must be stopped. */
   rollBackJoin(): void;
@@ -150,7 +150,7 @@ export interface Node {
   readonly tasks: TaskLog;
   /** Process id of this process. */
   readonly pid: number;
-  /** The apply whose file is on trial on this node, and the milliseconds until it goes back; or null. */
+  /** The apply whose file is on trial on this node, and the milliseconds until it rolls back; or null. */
   onTrial(): { readonly id: string; readonly leftMs: number } | null;
   /** Set while this node leaves its cluster, or was removed from it. */
   leftCluster(): LeftCluster | null;

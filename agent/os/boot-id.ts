@@ -15,7 +15,7 @@ export function instantOn(layout: Pick<NodeLayout, 'run'>): Instant {
     const begunMs = Number(onceABoot(layout.run, 'boot-time', () => String(monotonicMs())));
     return { wallMs: Date.now(), boot: { id: bootId(layout), upMs: monotonicMs() - begunMs } };
   } catch {
-    // A full /run must not keep a node from going back.
+    // A full /run must not keep a node from rolling back.
     return { wallMs: Date.now(), boot: null };
   }
 }

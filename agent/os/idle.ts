@@ -2,38 +2,38 @@
  * Lets a node on which nothing happens check its files less often. Checks of once a second take a third of the processor time of an idle
  * node (measured).
  *
- * The node still notices changes in time: a change of its files, its addresses, the tree or the ring ends the calm ("stirs" the node).
+ * The node still notices changes in time: a change of its files, its addresses, the tree or the ring wakes it.
  * Only jobs that wait for a timeout may come up to IDLE_POLL_MS later.
  */
 import { watch, type FSWatcher } from 'node:fs';
 import type { regularly } from './regularly.ts';
 
-/** A node is calm when nothing has stirred it for so many seconds. */
+/** A node is idle when nothing has woken it for so many seconds. */
 export const IDLE_AFTER_S = 20;
-/** How often a calm node looks. Milliseconds. */
+/** How often an idle node looks. Milliseconds. */
 export const IDLE_POLL_MS = 10_000;
 const SECOND_MS = 1_000;
-/** A calm node compares its addresses this often. Seconds. */
+/** An idle node compares its addresses this often. Seconds. */
 const ADDRESSES_EVERY_S = 2;
 
 export interface IdlePorts {
   readonly regularly: typeof regularly;
-  /** A change in one of these folders ends the calm. */
+  /** A change in one of these folders wakes the node. */
   folders(): readonly string[];
   /** This machine's addresses, in any form that changes with them. */
   addresses(): string;
-  /** The node has quorum, and nothing is under way. Asked when it is about to become calm. */
+  /** The node has quorum, and nothing is under way. Asked when it is about to become idle. */
   isSettled(): boolean;
-  /** A calm node was stirred. */
+  /** An idle node was woken. */
   woken(): void;
 }
 
 export class Idle {
   readonly #ports: IdlePorts;
   readonly #endTicks: () => void;
-  /** Seconds since the node was stirred. */
+  /** Seconds since the node was woken. */
   #seconds = 0;
-  /** Set while the node is calm. */
+  /** Set while the node is idle. */
   #watched: { readonly folders: readonly FSWatcher[]; readonly addresses: string } | null = null;
 
   constructor(ports: IdlePorts) {
@@ -53,7 +53,7 @@ export class Idle {
     if (wasIdle) this.#ports.woken();
   }
 
-  /** Like `regularly`, but only every IDLE_POLL_MS while the node is calm. */
+  /** Like `regularly`, but only every IDLE_POLL_MS while the node is idle. */
   readonly regularly: typeof regularly = (everyMs, run) => {
     let sinceMs = 0;
     return this.#ports.regularly(everyMs, () => {

@@ -1,4 +1,4 @@
-/** Pacemaker on machines without systemd: the supervisor starts it from the day on when it first keeps something running. */
+/** Pacemaker on machines without systemd: the supervisor starts it from the day on when it gets its first resource. */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from './durable-file.ts';

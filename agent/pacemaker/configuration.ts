@@ -129,7 +129,7 @@ export const fenceDevices = ({ primitives }: Configuration): Omit<FenceDevice, '
       .filter((name) => name !== ''),
   }));
 
-/** The number of a guest that Pacemaker keeps running; null for any other resource. */
+/** The number of a guest that Pacemaker manages; null for any other resource. */
 export function guestOf({ agent, options }: Primitive): { readonly kind: 'vm' | 'ct'; readonly vmid: number } | null {
   const [, kind, digits] = /^(vm|ct):([1-9][0-9]*)$/.exec(options.get('guest') ?? '') ?? [];
   return agent === GUEST_AGENT && (kind === 'vm' || kind === 'ct') ? { kind, vmid: Number(digits) } : null;

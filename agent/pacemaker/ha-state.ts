@@ -7,7 +7,7 @@ export interface HaState {
    */
   readonly pacemaker: 'running' | 'stopped' | 'absent';
   readonly reason: string | null;
-  /** Pacemaker leaves everything as it is and resets no node, until somebody resumes it ("pvecm ha pause"). */
+  /** Pacemaker leaves everything as it is and fences no node, while it is in maintenance mode ("pvecm ha pause"). */
   readonly isPaused: boolean;
   /** Without quorum nothing is started. */
   readonly isQuorate: boolean;
@@ -23,7 +23,7 @@ export interface HaState {
 export interface HaNode {
   readonly name: string;
   /**
-   * `standby`: it gives away what it runs. `unclean`: it failed, and may still run something: it is about to be reset. `maintenance`:
+   * `standby`: it gives away what it runs. `unclean`: it failed, and may still run something: it is about to be fenced. `maintenance`:
    * Pacemaker leaves alone what runs there.
    */
   readonly state: 'online' | 'pending' | 'standby' | 'maintenance' | 'offline' | 'unclean';
@@ -65,10 +65,10 @@ export interface HaFailure {
 }
 
 export interface HaFencing {
-  /** `none`: Pacemaker cannot reset a failed node, and what ran there must not start elsewhere. */
+  /** `none`: Pacemaker cannot fence a failed node, and what ran there must not start elsewhere. */
   readonly kind: 'none' | 'watchdog' | 'devices';
   readonly devices: readonly FenceDevice[];
-  /** The last resets, the newest first. */
+  /** The last fencing events, the newest first. */
   readonly resets: readonly FencingEvent[];
 }
 
@@ -76,7 +76,7 @@ export interface FenceDevice {
   readonly id: string;
   /** fence_ipmilan */
   readonly agent: string;
-  /** The nodes that the device resets. Empty when only the device itself knows them. */
+  /** The nodes that the device fences. Empty when only the device itself knows them. */
   readonly targets: readonly string[];
   /** The node that watches the device; null when the device does not work. */
   readonly runsOn: string | null;

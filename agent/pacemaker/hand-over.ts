@@ -5,7 +5,7 @@
 import type { Clock } from '../node/node.ts';
 import { lookAtPacemaker, setStandby } from './pacemaker.ts';
 
-/** Guests with much memory take a while to move. Milliseconds. */
+/** Guests with much memory take a while to migrate. Milliseconds. */
 const TIMEOUT_MS = 900_000;
 const POLL_MS = 1_000;
 

@@ -1,5 +1,5 @@
 /**
- * Refuses to stop Corosync while Pacemaker controls resources: Pacemaker would stop them all, or have the node reset.
+ * Refuses to stop Corosync while Pacemaker controls resources: Pacemaker would stop them all, or have the node fenced.
  */
 import { isInstalled, lookAtPacemaker } from './pacemaker.ts';
 
@@ -10,7 +10,7 @@ export async function refuseUnderPacemaker(what: string): Promise<void> {
   const names = seen.resources.map(({ name }) => name);
   const some = names.length > 4 ? `${names.length} guests and services` : names.join(', ');
   throw new Error(
-    `${what}, and Pacemaker keeps ${some} running on it. Type "pvecm ha pause" first, and "pvecm ha resume" when it is done.`,
+    `${what}, and Pacemaker manages ${some} on it. Type "pvecm ha pause" first, and "pvecm ha resume" when it is done.`,
   );
 }
 
@@ -19,5 +19,5 @@ export async function refuseWithoutCorosync(): Promise<void> {
   const seen = isInstalled() ? await lookAtPacemaker().catch(() => null) : null;
   const [first] = seen?.resources ?? [];
   if (first !== undefined)
-    throw new Error(`Pacemaker keeps ${first.name} running and needs Corosync: "pvecm ha remove" takes it out`);
+    throw new Error(`Pacemaker manages ${first.name} and needs Corosync: "pvecm ha remove" takes it out`);
 }

@@ -45,7 +45,7 @@ const META = { 'resource-stickiness': '100', 'migration-threshold': '3', 'failur
 
 export function guestXml(guest: GuestResource): string {
   const id = guestId(guest);
-  // A container cannot move while it runs.
+  // A container cannot migrate while it runs.
   const meta = { ...META, ...(guest.kind === 'vm' && { 'allow-migrate': 'true' }) };
   return `<primitive id="${id}" class="ocf" provider="ringmaster" type="guest"><instance_attributes id="${id}-options">${pairs(
     `${id}-options`,

@@ -86,7 +86,7 @@ interface Path {
   readonly roundTrips: RoundTrips;
   /** The largest packet that left this host. */
   largestSent: number;
-  /** Counts the parts of reports that were told. */
+  /** Counts the parts of reports that were published. */
   turn: number;
   /** The time at which the other host was first heard of, and the number of the next packet to it then. */
   heardAt: number | null;

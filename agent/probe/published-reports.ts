@@ -18,12 +18,12 @@ interface Published {
 
 export class PublishedReports {
   readonly #published = new Map<number, Published>();
-  /** All parts as they are told; null when a report has changed. */
+  /** All parts as they are published; null when a report has changed. */
   #parts: readonly string[] | null = null;
   /** Versions of which some parts are missing. */
   readonly #arriving = new Map<number, { readonly version: number; readonly parts: (string | undefined)[] }>();
 
-  /** The newest report of each host that has told one. */
+  /** The newest report of each host that has published one. */
   get reports(): HostReport[] {
     return [...this.#published.values()].map(({ report }) => report);
   }

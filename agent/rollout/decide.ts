@@ -2,7 +2,7 @@
  * Decides the next step of a rollout. `steer` returns the next change of the record; the lowest node of the ring whose
  * pmxcfs works makes it, so that a rollout does not depend on one process. `nextStep` returns the next step of one node.
  * A node that hears nothing rolls back by its own clock: a change that cuts the network must not need the network to be
- * undone. Pure.
+ * rolled back. Pure.
  */
 import { SYNC_MS } from './joining.ts';
 import {
@@ -44,7 +44,7 @@ export type Course =
   | { readonly kind: 'undo'; readonly by: string | null; readonly reason: string }
   | { readonly kind: 'end'; readonly outcome: Outcome['kind']; readonly by: string | null; readonly reason: string };
 
-/** A node that is being undone and says nothing for so long goes back by its own clock. */
+/** A node that is being rolled back and says nothing for so long rolls back by its own clock. */
 const ROLLBACK_MS = 60_000;
 
 /** Returns null while nodes are still working. `by` is null when a time limit decides. */
@@ -95,7 +95,7 @@ const isReplaced = ({ change }: Rollout, treeConf: string | null): boolean =>
 
 type Joining = ReturnType<typeof joiningOf>;
 
-/** Confirms the file when all joining nodes have arrived, and undoes it when their time is over. */
+/** Confirms the file when all joining nodes have arrived, and rolls it back when their time is over. */
 function welcome(joining: Joining, lateMs: number, { arrived, ring }: Progress): Course | null {
   if (joining.every(({ nodeId }) => arrived.has(nodeId)))
     return { kind: 'end', outcome: 'confirmed', by: null, reason: `${namesOf(joining)} joined` };
@@ -155,7 +155,7 @@ export interface Seen extends Progress {
   readonly rollout: Rollout | null;
   /** The corosync.conf that is on trial on this node. */
   readonly trial: Trial | null;
-  /** When this node goes back unless it hears more; null without a trial. */
+  /** When this node rolls back unless it hears more; null without a trial. */
   readonly deadline: number | null;
   /** It is this node's turn to take the record on. */
   readonly steers: boolean;
@@ -190,7 +190,7 @@ export function nextStep(seen: Seen): NextStep {
   const answer = answers.get(self);
   if (rollout.undo !== null || trial?.undone === true) {
     const isDue = rollout.undo === null || !isInTurn(rollout) || rollout.turn === self || trial?.loaded !== true;
-    return answer?.state === 'back' || !isDue ? WAIT : { kind: 'undo', why: rollout.undo?.reason ?? 'it went back' };
+    return answer?.state === 'back' || !isDue ? WAIT : { kind: 'undo', why: rollout.undo?.reason ?? 'it rolled back' };
   }
   const stage = stageOf(rollout);
   if (stage.name === 'confirm' || (answer !== undefined && (answer.state !== 'done' || answer.stage >= rollout.stage)))

@@ -1,6 +1,6 @@
 /**
  * A join is a rollout whose last stage is the arrival. The members run a corosync.conf with the new nodes on trial. It stays
- * when those nodes are in the ring and in sync; otherwise every member goes back by its own clock. From one node to two the
+ * when those nodes are in the ring and in sync; otherwise every member rolls back by its own clock. From one node to two the
  * cluster has no quorum before the arrival, so that nothing but this clock can decide there. Pure.
  */
 import { setConfigVersion } from '../conf/index.ts';
@@ -8,7 +8,7 @@ import type { EngineKind } from '../os/engine-preference.ts';
 import { isOpen, joiningOf, type Rollout, type Stage } from './record.ts';
 import type { ConfChange } from './kinds/conf-change.ts';
 
-/** Agents of the first release know it as a file that goes back unless it is confirmed. */
+/** Agents of the first release know it as a file that rolls back unless it is confirmed. */
 const ARRIVAL: Stage = { name: 'confirm', withinMs: 25_000, steadyMs: 0 };
 /**
  * The engines take the file within a second. Where that costs the quorum, this is also the time for the arrival: this and the

@@ -28,11 +28,11 @@ type Change = z.infer<typeof change>;
 const stage = z.object({
   /**
    * `check`: each node says whether it could take the change. `install`: it is on every disk. `load`: every engine runs it.
-   * `rename`: the host has its new name. `confirm`: it goes back unless a person confirms it. `accept`: each node opens
+   * `rename`: the host has its new name. `confirm`: it rolls back unless a person confirms it. `accept`: each node opens
    * packets with the new key too. `seal`: each encrypts with the new key. `depart`: the leaving nodes stop their engine.
    */
   name: z.enum(['check', 'depart', 'install', 'load', 'rename', 'confirm', 'accept', 'seal']),
-  /** After this time the rollout is undone. One node's time where they take turns. */
+  /** After this time the rollout is rolled back. One node's time where they take turns. */
   withinMs: z.number(),
   /** One node after the other, each while the cluster keeps quorum without it. */
   inTurn: z.optional(z.boolean()),
@@ -45,7 +45,7 @@ const stage = z.object({
    * nodes that the file adds have joined: older agents, which leave out fields that they do not know, keep this one.
    */
   steadyMs: z.optional(z.number()),
-  /** The way back would disturb the ring more than the way on: nobody can cancel it any more. A failure still undoes it. */
+  /** The rollback would disturb the ring more than the way on: nobody can cancel it any more. A failure still rolls it back. */
   isPastCancel: z.optional(z.boolean()),
 });
 
@@ -77,7 +77,7 @@ const rollout = z.object({
   stage: z.number(),
   /** The node that may restart now, in a stage with `inTurn`. */
   turn: z.nullable(z.number()),
-  /** It is being undone, for this reason. */
+  /** It is being rolled back, for this reason. */
   undo: z.nullable(z.object({ by: z.string(), reason: z.string() })),
   outcome: z.nullable(outcome),
 });
@@ -210,15 +210,15 @@ function parsed<T>(schema: z.ZodMiniType<T>, text: string): T | null {
 }
 
 /**
- * A corosync.conf that is on trial on this node: what it needs on its own disk to go back by its own clock. A new key is
- * never on trial: a node that went back alone would lock itself out.
+ * A corosync.conf that is on trial on this node: what it needs on its own disk to roll back by its own clock. A new key is
+ * never on trial: a node that rolled back alone would lock itself out.
  */
 const trial = z.object({
   /** Id of the rollout. */
   id: z.string(),
   /** As in the record, but for `before`: what this node had. */
   change: confChange,
-  /** When it goes back unless it hears more, in milliseconds since 1970 by this node's clock. */
+  /** When it rolls back unless it hears more, in milliseconds since 1970 by this node's clock. */
   deadlineWallMs: z.number(),
   steady: z.optional(steadyDeadline),
   /** It waits for a person's confirmation, and not for other nodes. */

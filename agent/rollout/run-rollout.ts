@@ -11,7 +11,7 @@ import { isOpen, stageOf, type Outcome, wordsOf, type Rollout, type Stage } from
 import { allFacts, beginRollout, changeRecord, findRollout, readRecord } from './store.ts';
 
 const POLL_MS = 150;
-/** Beyond the time of a stage: the nodes go back one after the other. Milliseconds. */
+/** Beyond the time of a stage: the nodes roll back one after the other. Milliseconds. */
 const ROLLBACK_WAIT_MS = 120_000;
 
 type Ports = Pick<Node, 'tree' | 'clock'>;
@@ -55,7 +55,7 @@ const isRemoved = (change: Rollout['change'], node: number): boolean =>
 
 /**
  * Begins it and waits until it has ended, or until it waits for a person's confirmation. The procedure has a step for each
- * stage, named as `stepOf` says. Rejects with what went wrong, and how far the nodes have gone back.
+ * stage, named as `stepOf` says. Rejects with what went wrong, and how far the nodes have rolled back.
  */
 export async function runRollout(
   node: Ports,
@@ -157,7 +157,7 @@ export async function requestRollback(
 }
 
 /**
- * Waits until every node is back. Resolves to a sentence; where the nodes cannot be asked, on when they go back by
+ * Waits until every node is back. Resolves to a sentence; where the nodes cannot be asked, on when they roll back by
  * themselves.
  */
 export async function untilRolledBack(node: Ports, id: string): Promise<string> {
@@ -167,7 +167,7 @@ export async function untilRolledBack(node: Ports, id: string): Promise<string> 
     if (rollout === null) return 'The old state is back on every node.';
     if (rollout !== undefined && !isOpen(rollout)) return endWords(rollout);
   }
-  return 'Not every node has said that it is back; those that are missing go back by their own clocks.';
+  return 'Not every node has said that it is back; those that are missing roll back by their own clocks.';
 }
 
 function endWords(ended: Rollout): string {

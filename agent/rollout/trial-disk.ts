@@ -1,5 +1,5 @@
 /**
- * The corosync.conf that is on trial on this node, on its own disk. Everything that the way back needs is there before
+ * The corosync.conf that is on trial on this node, on its own disk. Everything that the rollback needs is there before
  * anything is changed, so that a full disk stops neither.
  */
 import { rmSync } from 'node:fs';
@@ -38,13 +38,13 @@ const trialFile = ({ home }: Pick<NodeLayout, 'home'>): string => join(home, 'ap
 export const trialOn = (layout: Pick<NodeLayout, 'home'>): Trial | null =>
   readTrial(readFileOrNull(trialFile(layout))?.toString('utf8') ?? '');
 
-/** The trial that has not gone back yet, and the milliseconds until it does. */
+/** The trial that has not rolled back yet, and the milliseconds until it does. */
 export function openTrial(layout: Pick<NodeLayout, 'home' | 'run'>): (Trial & { readonly leftMs: number }) | null {
   const trial = trialOn(layout);
   return trial === null || trial.undone ? null : { ...trial, leftMs: Math.max(0, timeLeft(trial, instantOn(layout))) };
 }
 
-/** Every corosync.conf that this node runs, has run with success, or may have to go back to. */
+/** Every corosync.conf that this node runs, has run with success, or may have to roll back to. */
 export function knownConfs(layout: NodeLayout): string[] {
   const [present, trial] = [localConf(layout).read(), trialOn(layout)];
   return [

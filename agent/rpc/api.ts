@@ -175,11 +175,11 @@ export interface AgentApi extends HaApi {
   readConf(): Promise<ConfFiles>;
   /** Says what applying this text would do, and changes nothing. Rejects when it cannot be applied. */
   planConf(request: PlanRequest): Promise<ApplyPlan>;
-  /** Resolves when every node runs the file. Every node goes back unless it is confirmed in time. */
+  /** Resolves when every node runs the file. Every node rolls back unless it is confirmed in time. */
   applyConf(operation: string, request: ApplyRequest): Promise<void>;
   /** Confirms the open apply. Resolves to a sentence. */
   confirmConf(author: string): Promise<string>;
-  /** Reverts the open apply. Resolves to a sentence when every node has gone back. */
+  /** Rolls back the open apply. Resolves to a sentence when every node has rolled back. */
   revertConf(author: string): Promise<string>;
   /** Sets the expected votes (votequorum(5)). */
   expectVotes(votes: number, author?: string): Promise<void>;
@@ -194,13 +194,13 @@ export interface AgentApi extends HaApi {
   publishLocalConf(operation: string): Promise<void>;
   /** Says what a move to this engine would do, and changes nothing. Rejects when it is not possible. */
   planMove(to: EngineKind): Promise<EngineMovePlan>;
-  /** Resolves when the whole cluster runs on the engine. After a failure every node goes back. */
+  /** Resolves when the whole cluster runs on the engine. After a failure every node rolls back. */
   moveEngine(operation: string, request: { readonly to: EngineKind; readonly author: string }): Promise<void>;
   /** Says what a witness at this address would do, and changes nothing. Rejects when it is not possible. */
   planWitness(request: WitnessRequest): Promise<WitnessPlan>;
   /** Answers what the witness's host has told first. Its own answer then is part of `addWitness`. */
   greetWitness(request: WitnessRequest & { readonly greeting: string }): Promise<string>;
-  /** Resolves when the witness votes for every node. After a failure every node goes back. */
+  /** Resolves when the witness votes for every node. After a failure every node rolls back. */
   addWitness(operation: string, request: AddWitnessRequest): Promise<void>;
   removeWitness(operation: string, author: string): Promise<void>;
   /** Says what another address, link or name would take, and changes nothing. Rejects when it is not possible. */
@@ -246,8 +246,8 @@ export interface AgentApi extends HaApi {
    */
   addNode(operation: string, request: AddNodeRequest, more?: readonly AddNodeRequest[]): Promise<JoinTicket>;
   /**
-   * Called on a member: has the members go back from a join that fails, before their own time is over. Those of the first release
-   * do not go back by themselves.
+   * Called on a member: has the members roll back from a join that fails, before their own time is over. Those of the first release
+   * do not roll back by themselves.
    */
   undoAddNode(operation: string, request: { readonly nodeId: number }): Promise<void>;
   /** Called on the new node: the paths of the files that would come along. */
@@ -287,14 +287,14 @@ export interface AgentApi extends HaApi {
   changeGuest(operation: string, request: GuestRequest): Promise<readonly string[]>;
   /** The firewall of every node, as this one knows it. Missing in older agents, like all calls on the firewall. */
   firewall(): Promise<FirewallState>;
-  /** Resolves when every node has the rules. Every node goes back unless they are confirmed in time. */
+  /** Resolves when every node has the rules. Every node rolls back unless they are confirmed in time. */
   applyFirewall(operation: string, request: FirewallRequest): Promise<void>;
   /**
    * Confirms the open change. Resolves to a sentence. Rejects when the SSH connection of this agent is older than the rules: it would
    * not tell whether there is still a way in.
    */
   confirmFirewall(author: string): Promise<string>;
-  /** Undoes the open change. Resolves to a sentence when every node has gone back. */
+  /** Rolls back the open change. Resolves to a sentence when every node has rolled back. */
   undoFirewall(author: string): Promise<string>;
   reaches(question: ReachQuestion): Promise<ReachAnswer>;
   /** The log of tasks, the newest first. */

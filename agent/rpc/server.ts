@@ -292,7 +292,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       stopTail();
       tree.close();
       for (const operation of probes.keys()) operations.get(operation)?.abort();
-      // When the connection breaks, other procedures continue until they are done or undone.
+      // When the connection breaks, other procedures continue until they are done or rolled back.
       while (operations.size > 0) await sleep(100);
       await engine.close();
     },

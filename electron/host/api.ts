@@ -340,7 +340,7 @@ export interface BackendApi extends HaCalls {
   /** Gives a node of Proxmox VE that has missed a change the cluster's corosync.conf, and restarts its Corosync. */
   bringBack(clusterId: string, nodeId: number): Promise<{ operation: string }>;
   /**
-   * Begins or ends the maintenance of a node: while it lasts the app gives no alarm when the node is down. High availability
+   * Begins or ends the standby of a node: while it lasts the app gives no alarm when the node is down. High availability
    * of Proxmox VE or Pacemaker moves what it runs there to other nodes.
    */
   maintain(clusterId: string, nodeId: number, begins: boolean): Promise<void>;
@@ -435,11 +435,11 @@ export interface BackendApi extends HaCalls {
 
   /** The firewall of all nodes of the cluster, also on Proxmox VE. Rejects for other clusters without our agent. */
   firewall(clusterId: string): Promise<FirewallState>;
-  /** Gives the files to every node on trial: every node goes back unless it is confirmed in time. */
+  /** Gives the files to every node on trial: every node rolls back unless it is confirmed in time. */
   applyFirewall(clusterId: string, change: FirewallChange): Promise<{ operation: string }>;
   /** Confirms the trial through a new connection, which proves that there is still a way in. Resolves to a sentence. */
   confirmFirewall(clusterId: string): Promise<string>;
-  /** Undoes the trial. Resolves to a sentence when every node is back. */
+  /** Rolls back the trial. Resolves to a sentence when every node is back. */
   undoFirewall(clusterId: string): Promise<string>;
   /** Tells whether a connection from this address would reach this port of this node. */
   reaches(clusterId: string, question: ReachQuestion): Promise<ReachAnswer>;

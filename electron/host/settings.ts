@@ -15,7 +15,7 @@ type SavedHost = Inferred<typeof hosts>[number];
 export interface Saved {
   readonly hosts: readonly SavedHost[];
   readonly marks: readonly SavedMark[];
-  /** For each host under maintenance, the time at which it began, by the host's id. */
+  /** For each host in standby, the time at which it began, by the host's id. */
   readonly maintenance: Readonly<Record<string, number>>;
 }
 

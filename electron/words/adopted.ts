@@ -33,9 +33,9 @@ export const adopted = {
   changeUnclear: (name: string) =>
     `${name} did not say whether the file was changed. Look at the file before you repeat the change.`,
 
-  // Maintenance.
+  // Standby.
   nowhereToMigrate: (name: string) =>
-    `Pacemaker has no other node for what ${name} runs, and would stop it. Bring another node back first, or put ${name} in standby yourself.`,
+    `Pacemaker has no other node for what ${name} runs, and would stop it. Bring another node back first, or put ${name} in standby with Pacemaker's own tools.`,
   pacemakerSilent: (names: string) => `Pacemaker does not answer on ${names}.`,
 
   // The plan of a change.
@@ -69,14 +69,14 @@ export const adopted = {
     'A rollback goes through /etc/pve, which needs quorum. If the new file costs the quorum, each node restarts Corosync with the old settings, and /etc/pve gets them afterwards.',
   pacemakerStopsResources:
     'Pacemaker restarts with Corosync and stops the resources of the node, unless it is in maintenance mode.',
-  haFencesNodes: 'HA is active: Proxmox VE resets a node 60 s after it lost quorum.',
+  haFencesNodes: 'HA is active: Proxmox VE fences (resets) a node 60 s after it lost quorum.',
   haCannotBeDisarmed:
     'This version cannot disarm it (pve-ha-manager 5.1.3 can). Before the change, stop pve-ha-lrm on every node, then pve-ha-crm on every node. Start both afterwards.',
   onlySafeChanges: 'This change keeps the quorum. Changes that may cost it are refused.',
-  noNodeFencesItself: 'No node resets itself',
+  noNodeFencesItself: 'No node fences itself',
   pacemakerMovesFirst: 'Pacemaker moves the resources away first. That may take up to 30 minutes.',
   pacemakerFencesNodes: (resources: number) =>
-    `Pacemaker runs ${resources === 1 ? 'a resource' : `${resources} resources`}, and resets nodes that leave the ring.`,
+    `Pacemaker runs ${resources === 1 ? 'a resource' : `${resources} resources`}, and fences (resets) nodes that leave the ring.`,
   pacemakerStops: (resources: number) =>
     resources === 1
       ? 'Pacemaker runs a resource. Without quorum it stops it.'
@@ -118,7 +118,7 @@ export const adopted = {
   confStays: (names: readonly string[]) => `The new corosync.conf stays on ${listed(names)}.`,
   haArmedAgain: 'HA is armed again.',
   haNotArmedYet: 'HA is not armed again yet. The nodes go on trying: look at High availability.',
-  haStaysArmed: 'HA stays armed. If the rules cut the ring, the nodes go back before it resets them.',
+  haStaysArmed: 'HA stays armed. If the rules cut the ring, the nodes roll back before it resets them.',
   notRolledBack: (now: string) => `The rollback is not complete. ${now}`,
   rolledBackBy: (who: string) => `${who} rolled it back.`,
   endedWithoutApp: 'This app did not run when the trial ended.',
@@ -237,14 +237,14 @@ export const adopted = {
   startedAgain: (name: string) => `Corosync runs on ${name} again.`,
   startByHand: (name: string) => `Corosync is stopped on ${name}: start it there by hand.`,
   powerOffFirst: (name: string) =>
-    `First move the guests of ${name} away, power it off, and make sure that it never starts again as it is: Proxmox VE removes only nodes that are off.`,
+    `First migrate the guests of ${name} away, power it off, and make sure that it never starts again as it is: Proxmox VE removes only nodes that are off.`,
   runsOutsideRing: (name: string) =>
     `${name} is not in the ring, but it answers over SSH: it is not off. Power it off, and make sure that it never starts again as it is.`,
   qdeviceBeforeRemoval: (host: string, name: string, word: string) =>
     `The cluster has a QDevice on ${host}, which Proxmox VE wants removed first, while all nodes are on. Start ${name}, run "pvecm qdevice remove", power ${name} off, and remove it then. If ${name} can never start again, run "pvecm delnode ${word}" on another node, and "pvecm qdevice remove" after it.`,
   guestsStayBehind: (name: string, guests: readonly string[], move: string, remove: string) => {
     const [of, them] = guests.length === 1 ? ['guest', 'it'] : ['guests', 'them'];
-    return `The configuration of ${of} ${listed(guests)} stays in /etc/pve/nodes/${name}. To run ${them} on another node, if the disks are there: "${move}". To delete what is left of ${name}, with the configuration of guests that were not moved: "${remove}".`;
+    return `The configuration of ${of} ${listed(guests)} stays in /etc/pve/nodes/${name}. To run ${them} on another node, if the disks are there: "${move}". To delete what is left of ${name}, with the configuration of guests that were not migrated: "${remove}".`;
   },
   lookForGuests: (name: string) => `Look for guests of ${name} in /etc/pve`,
   noGuestsLeft: 'none',

@@ -12,7 +12,7 @@ export const firewall = {
   firewallConfirmed: (by: string) => `The new rules are kept on every node. Confirmed by ${by}.`,
   firewallRolledBack: (why: string) => `Every node has its old rules again: ${why}.`,
   noNewConnection: (node: string, why: string) =>
-    `${node} lets no new connection in (${why}). Undo the change, or wait until the nodes do so by themselves.`,
+    `${node} lets no new connection in (${why}). Roll back the change, or wait until the nodes do so by themselves.`,
   firewallLineHasError: (file: string, line: number, why: string) => `Line ${line} of ${file} has an error: ${why}`,
   hasNoNodeNamed: (node: string, cluster: string) => `${cluster} has no node ${node}.`,
   otherHostKey: 'its host key is another one than before',

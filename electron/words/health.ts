@@ -11,7 +11,7 @@ export const health = {
   pausesServices: 'pauses services that need quorum',
   nodesDown: (count: number) => `${nodes(count)} down`,
   nodesChanging: (count: number) => `${nodes(count)} being changed`,
-  nodesInStandby: (count: number) => `${nodes(count)} in maintenance`,
+  nodesInStandby: (count: number) => `${nodes(count)} in standby`,
   machineFaultOn: (count: number) => `The name, an address or a disk needs attention on ${nodes(count)}`,
   filesDownOn: (count: number) => `/etc/pve does not work on ${nodes(count)}`,
   linkIsDown: 'A link is down',

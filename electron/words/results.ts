@@ -23,9 +23,9 @@ export const results = {
 
   noHaRuns: 'High availability runs on no node that can be reached.',
   haQueued: 'Queued: HA has not taken up the request yet.',
-  haNotInMaintenanceModeYet: 'HA is not paused yet.',
-  haStillInMaintenanceMode: 'HA is still paused.',
-  haInMaintenanceMode: 'HA is paused, and would not carry this out. Resume it first.',
+  haNotInMaintenanceModeYet: 'HA is not in maintenance mode yet.',
+  haStillInMaintenanceMode: 'HA is still in maintenance mode.',
+  haInMaintenanceMode: 'HA is in maintenance mode, and would not carry this out. End that mode first.',
   haStartsOn: (node: string) => `HA starts it on ${node}.`,
   haStarts: (names: readonly string[]) => `HA starts ${list(names)}.`,
   haStopsOn: (node: string) => `HA stops it on ${node}.`,
@@ -34,7 +34,7 @@ export const results = {
   haFences: (node: string) => `${node} has failed. HA waits until it is fenced.`,
   haRecovers: 'Its node has failed. HA looks for another one.',
   haGaveUp: (sid: string) =>
-    `HA has given up on it. Mend the cause, then clear the error with "ha-manager set ${sid} --state disabled".`,
+    `HA has given up on it. Fix the cause, then clear the error with "ha-manager set ${sid} --state disabled".`,
   haHasNoGuest: 'No guest has this number.',
   haSilentOn: (node: string) => `HA does not answer on ${node}.`,
 
@@ -46,17 +46,17 @@ export const results = {
   haKeepsApart: (rule: string, other: string, node: string) =>
     `${rule} keeps it apart from ${other}, which is on ${node}.`,
   haMigratesBack: (rule: string, nodes: readonly string[]) =>
-    `${rule} prefers ${list(nodes)}, and HA would move it back there. Change that, or turn off its failback.`,
-  haTargetInStandby: (node: string) => `${node} is in maintenance, and HA moves nothing there.`,
-  haTargetOffline: (node: string) => `HA does not answer on ${node}, and moves nothing there.`,
+    `${rule} prefers ${list(nodes)}, and HA would migrate it back there. Change that, or turn off its failback.`,
+  haTargetInStandby: (node: string) => `${node} is in standby, and HA migrates nothing there.`,
+  haTargetOffline: (node: string) => `HA does not answer on ${node}, and migrates nothing there.`,
 
-  beginStandby: (node: string) => `Begin the maintenance of ${node}`,
-  endStandby: (node: string) => `End the maintenance of ${node}`,
+  beginStandby: (node: string) => `Put ${node} in standby`,
+  endStandby: (node: string) => `End the standby of ${node}`,
   standbyBegun: (node: string) => `HA runs nothing on ${node} any more.`,
   standbyEnded: (node: string) => `HA no longer keeps resources away from ${node}.`,
-  standbyStands: (why: string, node: string) => `${why} The maintenance of ${node} stands until you end it.`,
-  haMigratesAway: (names: readonly string[], node: string) => `HA moves ${list(names)} away from ${node}.`,
-  stillRunOn: (names: readonly string[], node: string) => `HA has not moved ${list(names)} away from ${node}.`,
+  standbyStands: (why: string, node: string) => `${why} ${node} stays in standby until you end it.`,
+  haMigratesAway: (names: readonly string[], node: string) => `HA migrates ${list(names)} away from ${node}.`,
+  stillRunOn: (names: readonly string[], node: string) => `HA has not migrated ${list(names)} away from ${node}.`,
   noOtherNodeFor: (names: readonly string[], node: string) =>
     `${node} still runs ${list(names)}: HA has no other node that its rules allow.`,
   pacemakerLeavesAlone: (names: readonly string[], node: string) =>

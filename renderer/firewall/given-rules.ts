@@ -6,7 +6,7 @@ import type { Surroundings } from '../../agent/firewall/rules/surroundings.ts';
 import type { ClusterView, NodeFirewall } from '../../electron/host/api.ts';
 
 export interface GivenRules {
-  /** The node whose addresses and ports they have; null when no node has told its own. */
+  /** The node whose addresses and ports they have; null when no node has published its own. */
   readonly node: string | null;
   /** They come before the rules of the files. */
   readonly first: readonly RuleInForce[];

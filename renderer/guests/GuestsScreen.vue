@@ -34,8 +34,9 @@ const isReadOnly = computed(() => cluster.value?.writability === 'read-only');
 /** The address names a guest by its number: `#/guests/101`. */
 const opened = computed(() => (/^[1-9][0-9]*$/.test(route.value.rest) ? Number(route.value.rest) : null));
 
-/** `#/guests/kept` is high availability. */
-const HA = 'kept';
+/** `#/guests/ha` shows high availability. Earlier releases called it `#/guests/kept`, which still leads there. */
+const HA = 'ha';
+const HA_ADDRESSES = [HA, 'kept'];
 const VIEWS = [
   { value: 'all', text: haTexts.guestsView, icon: Monitor },
   { value: HA, text: haTexts.title, icon: HeartPulse },
@@ -43,7 +44,7 @@ const VIEWS = [
 /** Where Pacemaker or Corosync run alone, there are no guests that this app could show. */
 const hasGuests = computed(() => cluster.value?.capabilities.listGuests ?? true);
 const view = computed<'all' | typeof HA>({
-  get: () => (route.value.rest === HA || !hasGuests.value ? HA : 'all'),
+  get: () => (HA_ADDRESSES.includes(route.value.rest) || !hasGuests.value ? HA : 'all'),
   set: (chosenView) => goTo({ screen: 'guests', rest: chosenView === HA ? HA : '', query: route.value.query }),
 });
 

@@ -9,7 +9,7 @@ import { texts } from '../words/texts/guests.ts';
 import { lastSpread } from './migrating-away.ts';
 import { useRequest } from './request.ts';
 
-/** Moves the guests of a node to the others, before it leaves or is switched off. Nothing when there is no guest to move. */
+/** Migrates the guests of a node to the others, before it leaves or is switched off. Nothing when there is no guest to migrate. */
 const { clusterId, facts } = defineProps<{ clusterId: string; facts: StopFacts }>();
 const fleet = useFleet();
 const { busy, error, send } = useRequest(clusterId, () => undefined);

@@ -1,4 +1,4 @@
-/** Drags a guest onto another node of the topology, which moves it there. For the keyboard there is "Move…" in its menu. */
+/** Drags a guest onto another node of the topology, which migrates it there. For the keyboard there is "Migrate…" in its menu. */
 import { computed, ref, shallowRef, watch, type ComputedRef, type Ref } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';

@@ -1,4 +1,4 @@
-/** The operation that moves the guests of a node to the others. Pure. */
+/** The operation that migrates the guests of a node to the others. Pure. */
 import type { OperationView } from '../../electron/host/api.ts';
 
 /** The last one that was begun after this time; null without one. */

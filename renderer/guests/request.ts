@@ -1,4 +1,4 @@
-/** Sends an order for guests, and shows its operation. */
+/** Sends a request for guests, and shows its operation. */
 import type { GuestsRequest } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall, type Call } from '../connection/call.ts';

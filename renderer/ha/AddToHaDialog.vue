@@ -49,7 +49,7 @@ const form = reactive<Typed>({ ...EMPTY_FORM, addresses: {} });
 const WAYS = (['choose', 'watchdog', 'ipmi'] as const).map((value) => ({ value, text: texts.ways[value] }));
 
 const plan = shallowRef<HaPlan | null>(null);
-/** The order that the plan is for. */
+/** The request that the plan is for. */
 const planned = shallowRef<HaRequest | null>(null);
 const planning = useCall();
 const look = (): Promise<void> =>
@@ -62,7 +62,7 @@ const look = (): Promise<void> =>
   });
 onMounted(look);
 watch([chosen, () => form.way], look);
-/** The cluster cannot reset a node yet, or the person has just said how. */
+/** The cluster cannot fence a node yet, or the person has just said how. */
 const asksForFencing = computed(
   () =>
     form.way !== 'choose' || plan.value?.checks.some(({ id, state }) => id === 'fencing' && state === 'fail') === true,

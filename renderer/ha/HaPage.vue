@@ -210,9 +210,7 @@ const keyOf = ({ id }: HaRule): string => id;
       </section>
       <section class="foot">
         <span class="muted">{{ texts.summary(texts.by[state.by], count(state.resources.length, 'resource')) }}</span>
-        <Button v-if="!state.isPaused" size="s" variant="ghost" data-testid="ha-pause" @click="open('pause')">{{
-          texts.pause
-        }}</Button>
+        <Button v-if="!state.isPaused" size="s" data-testid="ha-pause" @click="open('pause')">{{ texts.pause }}</Button>
       </section>
     </aside>
   </div>
@@ -297,9 +295,8 @@ td {
 .line,
 .side .foot {
   display: flex;
-  flex-direction: row;
-  align-items: center;
-  justify-content: space-between;
+  flex-direction: column;
+  align-items: flex-start;
   gap: var(--gap-2);
 }
 

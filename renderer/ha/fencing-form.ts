@@ -1,4 +1,4 @@
-/** The way to reset a node, as it is typed in. Pure. */
+/** Turns the typed fields of fencing into a request. Pure. */
 import type { FencingRequest } from '../../electron/host/api.ts';
 
 export interface FencingForm {

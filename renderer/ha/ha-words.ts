@@ -40,7 +40,7 @@ export function titleOf({ id, name, vmid }: HaResource, guests: readonly GuestVi
   return isNamed({ name }) ? name.replace(/^service:/, '') : id;
 }
 
-/** Guests and services, which can be named in an order. */
+/** Guests and services, which can be named in a request. */
 export const isNamed = ({ name }: Pick<HaResource, 'name'>): boolean => /^(?:vm|ct|service):/.test(name);
 
 export interface ResourceWords {
@@ -87,7 +87,7 @@ export function ruleWords(rule: ShownRule, nameOfId: (id: string) => string): st
   return names.length < 2 ? first : texts.ruleWords[kind](names.slice(0, -1).join(', '), names.at(-1) ?? '');
 }
 
-/** The order that takes a rule back; null for rules of other tools. */
+/** The request that removes a rule; null for rules of other tools. */
 export function removalOf(
   { kind, nodes: [node], resources }: HaRule,
   all: readonly HaResource[],

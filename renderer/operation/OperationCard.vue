@@ -24,7 +24,7 @@ import StepLine from './StepLine.vue';
 import { everywhere } from '../words/texts/everywhere.ts';
 import { texts } from '../words/texts/operation.ts';
 
-/** One operation: its live steps, its result, and ways to mend a failure. */
+/** One operation: its live steps, its result, and ways to fix a failure. */
 const { operation } = defineProps<{ operation: OperationView }>();
 
 const fleet = useFleet();

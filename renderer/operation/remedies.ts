@@ -1,4 +1,4 @@
-/** The pages that help to mend a failed operation. Pure. */
+/** The pages that help to fix a failed operation. Pure. */
 import type { Cause, HostView, OperationView } from '../../electron/host/api.ts';
 import type { Address } from '../routing/address.ts';
 import { texts } from '../words/texts/operation.ts';

@@ -67,7 +67,7 @@ const trouble = computed<Strip | null>(() => {
   };
 });
 
-/** The Configuration screen says it itself, with the ways to mend it. */
+/** The Configuration screen says it itself, with the ways to fix it. */
 const rejected = computed<Strip | null>(() => {
   const conf = fleet.cluster?.rejectedConf ?? null;
   if (conf === null || route.value.screen === 'configuration') return null;

@@ -58,7 +58,7 @@ const guests = useGuests();
 watch(
   () => guests.on(name.value).length,
   (now, before) => {
-    // The plan names them until they have moved.
+    // The plan names them until they have migrated.
     if (now < before) look();
   },
 );

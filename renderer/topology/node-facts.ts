@@ -25,7 +25,7 @@ export interface NodeFacts {
   readonly words: string;
   /** The same for a card. */
   readonly brief: string;
-  /** When the node went down, or its maintenance began before that; null when it is not down, or the time is unknown. */
+  /** When the node went down, or its standby began before that; null when it is not down, or the time is unknown. */
   readonly downSinceMs: number | null;
   readonly trouble: 'engine' | 'files' | null;
   /** Links of it that are down, in words; null while all work. */

@@ -34,7 +34,7 @@ interface Sender {
 }
 
 const GROUP = 'bench';
-/** After this many messages, the program handles deliveries and orders before it sends more. */
+/** After this many messages, the program handles deliveries and requests before it sends more. */
 const BURST = 64;
 const aTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 

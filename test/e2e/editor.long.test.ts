@@ -94,7 +94,7 @@ describe('the editor of corosync.conf', () => {
     await shows('name: pve2');
   });
 
-  test('a mistake is mended from the keyboard alone', async () => {
+  test('a mistake is fixed from the keyboard alone', async () => {
     await page.getByTestId('conf-editor').locator('.view-lines').click();
     await page.keyboard.press('Control+End');
     await page.keyboard.type('logging {\ndebug: yes\n}');

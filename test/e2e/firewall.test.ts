@@ -57,7 +57,7 @@ test('a person writes the first rules, asks who gets in, and applies them', asyn
   await at('firewall-go').click();
   await at('trial-back').click();
   await at('trial-bar').waitFor({ state: 'detached' });
-  await assert.rejects(stored, /ENOENT/, 'the nodes have gone back');
+  await assert.rejects(stored, /ENOENT/, 'the nodes have rolled back');
   await at('firewall-apply').click();
   await at('firewall-go').click();
   await at('trial-keep').click();

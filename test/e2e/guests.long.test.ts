@@ -1,4 +1,4 @@
-/** Tests the page Guests: it finds, selects, creates and moves guests, and shows the screen of one. */
+/** Tests the page Guests: it finds, selects, creates and migrates guests, and shows the screen of one. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { proxmoxHaView } from '../../electron/host/drivers/adopted/proxmox/ha-view.ts';
@@ -60,7 +60,7 @@ test('a guest is made in three fields, and several start together', async () => 
   assert.deepEqual(invented.requests.splice(0), [{ kind: 'start', vmids: [102] }]);
 });
 
-test('a guest that is dragged to another node moves there', async () => {
+test('a guest that is dragged to another node migrates there', async () => {
   const { page } = view;
   await page.getByRole('navigation').getByRole('link', { name: 'Topology' }).click();
   const from = await page.getByTestId('node-pve1').locator('[data-guest="101"]').boundingBox();
@@ -69,24 +69,24 @@ test('a guest that is dragged to another node moves there', async () => {
   await page.mouse.move(from.x + from.width / 2, from.y + from.height / 2);
   await page.mouse.down();
   await page.mouse.move(to.x + to.width / 2, to.y + to.height / 2, { steps: 4 });
-  await page.getByText('Move web1 to pve3').waitFor();
+  await page.getByText('Migrate web1 to pve3').waitFor();
   await page.mouse.up();
   await until(() => invented.requests.length > 0);
   assert.deepEqual(invented.requests.splice(0), [{ kind: 'move', vmids: [101], target: 'pve3' }]);
 });
 
-test('a node says what stops with it, and its guests move away first', async () => {
+test('a node says what stops with it, and its guests migrate away first', async () => {
   const { page } = view;
   await page.getByTestId('node-pve2').click({ button: 'right' });
   await page.getByTestId('menu-may-stop').click();
   await page.getByTestId('may-stop-headline').getByText('Yes, but 1 guest stops').waitFor();
-  await page.getByText('Move 1 guest to the other nodes first').click();
+  await page.getByText('Migrate 1 guest to the other nodes first').click();
   await until(() => invented.requests.length > 0);
   assert.deepEqual(invented.requests.splice(0), [{ kind: 'spread', moves: [{ vmid: 103, target: 'pve1' }] }]);
   await page.keyboard.press('Escape');
 });
 
-test('a guest is kept running once the person has said how nodes are reset, and a rule keeps it apart', async () => {
+test('a guest is added to HA once the person has chosen the fencing, and a rule keeps it apart', async () => {
   const { page } = view;
   await page.getByRole('navigation').getByRole('link', { name: 'Guests' }).click();
   await page.getByTestId('guest-101').click({ button: 'right' });
@@ -99,7 +99,7 @@ test('a guest is kept running once the person has said how nodes are reset, and 
   assert.deepEqual(ha.requests.splice(0), [{ names: ['vm:101'], fencing: { kind: 'watchdog' } }]);
 
   ha.shown = inventedHa([inventedResource('vm:101', 'pve1'), inventedResource('ct:103', 'pve2')]);
-  await page.getByTestId('view-kept').click();
+  await page.getByTestId('view-ha').click();
   await page.getByTestId('ha-vm-101').getByRole('button').click();
   await page.getByTestId('ha-add-rule').click();
   await page.getByTestId('ha-rule-ok').click();
@@ -117,12 +117,12 @@ test('a pause does not promise that sbd resets no node', async () => {
     }
   };
   ha.shown = inventedHa([inventedResource('vm:101', 'pve1'), inventedResource('ct:103', 'pve2')]);
-  await page.getByTestId('view-kept').click();
+  await page.getByTestId('view-ha').click();
   await page.getByTestId('ha-pause').click();
   await page.getByText('Only sbd, where it is set up').waitFor();
   await pictures('ha-pause');
   await page.getByTestId('ha-pause-ok').click();
-  await page.getByTestId('ha-paused').getByText('sbd cannot be paused').waitFor();
+  await page.getByTestId('ha-paused').getByText('sbd ignores this mode').waitFor();
   await pictures('ha-paused');
   await page.getByTestId('view-all').click();
 });
@@ -130,13 +130,13 @@ test('a pause does not promise that sbd resets no node', async () => {
 test('HA of Proxmox VE shows its rules, and which of them it does not apply', async () => {
   const { page } = view;
   ha.shown = proxmoxHaView(stateAt('against-strict', 0));
-  await page.getByTestId('view-kept').click();
+  await page.getByTestId('view-ha').click();
   await page.getByText('vm:100 runs on pve1, pve3 only').waitFor();
   await page.getByText('Not in force: rule is ineffective').waitFor();
   await page.getByTestId('view-all').click();
 });
 
-test('the dialog that keeps a guest running may open before the guests are known', async () => {
+test('the dialog that adds a guest to HA may open before the guests are known', async () => {
   const { page } = view;
   const known = Promise.withResolvers<undefined>();
   served.api.guests = async () => {
@@ -147,9 +147,9 @@ test('the dialog that keeps a guest running may open before the guests are known
   await page.evaluate("location.hash = '#/guests/kept'");
   await page.reload();
   await page.getByTestId('ha-keep').click();
-  await page.getByRole('heading', { name: 'Keep a guest running' }).waitFor();
+  await page.getByRole('heading', { name: 'Add a guest to HA' }).waitFor();
   known.resolve(undefined);
-  await page.getByRole('heading', { name: 'Keep web1 running?' }).waitFor();
+  await page.getByRole('heading', { name: 'Add web1 to HA?' }).waitFor();
   await page.keyboard.press('Escape');
 });
 

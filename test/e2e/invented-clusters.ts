@@ -27,7 +27,7 @@ export interface InventedCluster {
   readonly off?: readonly number[];
   /** Numbers of nodes that SSH reaches but the ring does not: an island of their own. */
   readonly apart?: readonly number[];
-  /** Numbers of nodes in maintenance. */
+  /** Numbers of nodes in standby. */
   readonly maintenance?: readonly number[];
   /** Numbers of nodes whose /etc/pve is dead. */
   readonly withoutFiles?: readonly number[];

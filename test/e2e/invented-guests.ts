@@ -1,4 +1,4 @@
-/** Guests on clusters that do not exist. The page is the real one, and its orders are recorded. */
+/** Guests on clusters that do not exist. The page is the real one, and its requests are recorded. */
 import type { BackendApi, ClusterGuests, GuestMaterial, GuestsRequest, GuestView } from '../../electron/host/api.ts';
 import { Screens } from '../../electron/host/guests/screens.ts';
 import { inventedScreen, type InventedScreen } from './invented-screen.ts';

@@ -1,4 +1,4 @@
-/** High availability on clusters that do not exist. The page is the real one, and its orders are recorded. */
+/** High availability on clusters that do not exist. The page is the real one, and its requests are recorded. */
 import type { HaCalls, HaRequest, HaPlan, HaResource, HaRuleRequest, HaView } from '../../electron/host/api.ts';
 
 export function inventedResource(name: string, node: string | null, more: Partial<HaResource> = {}): HaResource {
@@ -50,7 +50,7 @@ export interface InventedHa {
 }
 
 /**
- * Assign the result to the served app before the page is opened. A plan is possible once it says how failed nodes are reset.
+ * Assign the result to the served app before the page is opened. A plan is possible once it says how failed nodes are fenced.
  */
 export function inventedHaCalls(): InventedHa {
   const begun = { operation: 'invented' };
@@ -69,18 +69,18 @@ export function inventedHaCalls(): InventedHa {
         { id: 'nodes', title: 'Pacemaker on every node', state: 'pass', detail: 'It is installed everywhere.' },
         {
           id: 'fencing',
-          title: 'A way to reset a failed node',
+          title: 'Fencing',
           state: isPossible ? 'pass' : 'fail',
           detail: isPossible
             ? 'Each node has a watchdog.'
-            : 'A node that does not answer may still run its guests. Only when it was reset for certain may they start elsewhere.',
+            : 'A node that does not answer may still run its guests. They may start elsewhere only after it was fenced, that is, switched off or restarted for certain.',
         },
         { id: 'guest', title: names.join(), state: 'pass', detail: 'All nodes have its disks.' },
       ],
       steps: [
         { id: 'ha-engine', title: 'Move the cluster to Corosync', command: 'pvecm move-engine corosync' },
-        { id: 'ha-fencing', title: 'Set up and try the way to reset a failed node', command: null },
-        { id: 'ha-resources', title: `Have Pacemaker keep ${names.join()} running`, command: null },
+        { id: 'ha-fencing', title: 'Set up and try fencing', command: null },
+        { id: 'ha-resources', title: `Add ${names.join()} to Pacemaker`, command: null },
       ],
     };
   };

@@ -43,7 +43,7 @@ ExecStart=/bin/sleep infinity
 WantedBy=multi-user.target
 `;
 
-describe('services and guests that are kept running on hosts with systemd', { skip: whyNoHosts() }, () => {
+describe('services and guests that HA manages on hosts with systemd', { skip: whyNoHosts() }, () => {
   let lab: HostLab;
   let hosts: readonly [Host, Host, Host];
   const state = async (host: Host): Promise<HaState | null> => {
@@ -78,7 +78,7 @@ describe('services and guests that are kept running on hosts with systemd', { sk
   });
   after(() => lab?.down());
 
-  test('one command installs what is missing and keeps a service running on one host', async () => {
+  test('one command installs what is missing and has HA run a service on one host', async () => {
     const processes = (): Promise<string[]> =>
       Promise.all(hosts.map((host) => host.run('systemctl show --property=MainPID --value ticker')));
     const before = await processes();
@@ -98,7 +98,7 @@ describe('services and guests that are kept running on hosts with systemd', { sk
     assert.ok(await until(isWhole, 90_000, 500), 'the host has not returned');
     const next = await placeOf(hosts[0], 'service:ticker');
     assert.ok(next !== null && next !== place, `it runs on ${next}`);
-    for (const one of hosts) assert.equal((await one.attempt('cat /var/log/resets')).stdout, '', 'nobody was reset');
+    for (const one of hosts) assert.equal((await one.attempt('cat /var/log/resets')).stdout, '', 'nobody was fenced');
     const failing = hosts.find(({ name }) => name === next) ?? assert.fail(next);
     const other = hosts.find((one) => one !== failing) ?? assert.fail();
     await failing.cutPower();

@@ -1,4 +1,4 @@
-/** Maintenance of a node where Debian's Pacemaker runs a resource. The hosts have no agent of ours. */
+/** Tests the standby of a node where Debian's Pacemaker runs a resource. The hosts have no agent of ours. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -42,7 +42,7 @@ cibadmin --create --scope resources --xml-text '<primitive id="dummy" class="ocf
 chown hacluster:haclient cib.xml
 systemctl start corosync pacemaker`;
 
-describe('maintenance of a node with Pacemaker', { skip: whyNoHosts() }, () => {
+describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
   const settings = mkdtempSync(join(tmpdir(), 'ringmaster-app-'));
   let lab: HostLab;
   let app: HostApp;
@@ -101,7 +101,7 @@ describe('maintenance of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     assert.deepEqual(pacemaker, { moves: [{ resource: 'dummy', to: to.name }], stops: [] });
     await app.api.pauseHa(id, true);
     assert.ok((await app.api.haState(id)).isPaused);
-    await assert.rejects(maintain(from, true), /HA is paused/);
+    await assert.rejects(maintain(from, true), /HA is in maintenance mode/);
     await app.api.pauseHa(id, false);
     assert.ok(!(await app.api.haState(id)).isPaused);
   });
@@ -116,7 +116,7 @@ describe('maintenance of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     await maintain(hp2, false);
   });
 
-  test('a resource that Pacemaker does not move is named, and the maintenance can be ended', async () => {
+  test('a resource that Pacemaker does not move is named, and the standby can be ended', async () => {
     const managed = 'crm_resource --resource dummy --meta --set-parameter is-managed --parameter-value';
     await hp1.run(`${managed} false`);
     await assert.rejects(maintain(hp1, true), /hp1 still runs dummy, which Pacemaker does not manage/);

@@ -19,7 +19,7 @@ const TRIPLET = process.arch === 'arm64' ? 'aarch64-linux-gnu' : 'x86_64-linux-g
 const FAKETIME = `/usr/lib/${TRIPLET}/faketime/libfaketimeMT.so.1`;
 const RUNTIME = '$(ls -d /var/lib/ringmaster/runtimes/*/node | head -n 1)';
 /**
- * A quorate ring needs less than this to prove a new corosync.conf. A node that is cut off earlier goes back to the old file.
+ * A quorate ring needs less than this to prove a new corosync.conf. A node that is cut off earlier rolls back to the old file.
  * Milliseconds.
  */
 const PROVEN_MS = 10_000;

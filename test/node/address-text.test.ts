@@ -1,4 +1,4 @@
-/** A calm node notices that its addresses change, although it lists them only after a report of the kernel. */
+/** An idle node notices that its addresses change, although it lists them only after a report of the kernel. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';

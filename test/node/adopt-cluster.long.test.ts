@@ -157,7 +157,7 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
     for (const name of MEMBERS) assert.match(await running(name, 'totem.link_mode'), /= active$/);
   });
 
-  test('a reverted apply leaves the old file and the old settings on every node', async () => {
+  test('an apply that is rolled back leaves the old file and the old settings on every node', async () => {
     const before = on.onDisk('db2');
     await applyToken(4000, 60_000);
     await on.app.api.revertConf(on.cluster.id);
@@ -167,7 +167,7 @@ describe('a cluster that runs Corosync and not our agent', { skip: whyNoCorosync
     }
   });
 
-  test('without a confirmation every node goes back by itself, even with the app gone and the nodes cut off', async () => {
+  test('without a confirmation every node rolls back by itself, even with the app gone and the nodes cut off', async () => {
     const before = on.onDisk('db1');
     await applyToken(5000, 6_000);
     on.app.close();

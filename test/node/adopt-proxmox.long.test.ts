@@ -262,10 +262,10 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     assert.equal(versionOf(tree), version + 2);
   });
 
-  test('HA moves the guests of a node away while the node is in maintenance', async () => {
+  test('HA migrates the guests of a node away while the node is in standby', async () => {
     const member = () => on.cluster.members.find(({ name }) => name === 'pve2');
     show('pause', 4);
-    await assert.rejects(on.app.api.maintain(on.cluster.id, 2, true), /HA is paused/);
+    await assert.rejects(on.app.api.maintain(on.cluster.id, 2, true), /HA is in maintenance mode/);
     assert.equal(member()?.maintenanceMs, null);
     show('maintenance', 0);
     const begun = on.app.api.maintain(on.cluster.id, 2, true);
@@ -338,7 +338,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     assert.equal(NAMES.map((name) => read(name, 'root/ha').trim()).join(), 'armed,armed');
     const slow = await on.plan((text) => toDeafPort(setValue(text, 'totem', 'token', '15000')));
     const { error } = await on.ended((await on.apply(slow, 30_000)).operation, 30_000);
-    assert.match(error ?? '', /HA may reset a node.*Pause HA first/);
+    assert.match(error ?? '', /HA may fence a node.*Put HA into maintenance mode first/);
     assert.equal(token('pve1'), '3200');
   });
 

@@ -1,5 +1,5 @@
 /**
- * A change that costs an adopted cluster its quorum. The nodes go back before a fencing watchdog would reset them (60 s on
+ * A change that costs an adopted cluster its quorum. The nodes roll back before a fencing watchdog would reset them (60 s on
  * Proxmox VE): while the app watches, when it has ended, and after a power cut. Real Corosync, none of our agents.
  */
 import assert from 'node:assert/strict';
@@ -42,7 +42,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
   });
   after(() => on.remove());
 
-  test('is undone within 40 s while the app watches, which then says what the nodes have', async (t) => {
+  test('is rolled back within 40 s while the app watches, which then says what the nodes have', async (t) => {
     await until('the ring', 40_000, () => hasAllVotes('db1'));
     const text = on.onDisk('db1');
     const operation = await apply(toDeafPort);
@@ -56,7 +56,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     for (const name of MEMBERS) await until(`no trace on ${name}`, 25_000, () => hasNoTrace(name));
   });
 
-  test('is undone within 40 s when the app has ended, and is in its history when it starts again', async (t) => {
+  test('is rolled back within 40 s when the app has ended, and is in its history when it starts again', async (t) => {
     const text = on.onDisk('db1');
     await lossOfQuorum(await apply(toDeafPort));
     on.app.close();
@@ -74,7 +74,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     for (const name of MEMBERS) await until(`no trace on ${name}`, 25_000, () => hasNoTrace(name));
   });
 
-  test('is undone when all nodes lose power before it is confirmed', async () => {
+  test('is rolled back when all nodes lose power before it is confirmed', async () => {
     const text = on.onDisk('db1');
     await apply(toDeafPort);
     await until('the new file on every disk', 40_000, () => MEMBERS.every((name) => on.onDisk(name) !== text));
@@ -85,7 +85,7 @@ describe('a change that costs an adopted cluster its quorum', { skip: whyNoCoros
     await until('the old file, and quorum', ROLLBACK_WITHIN_MS, isBack(text));
   });
 
-  test('is undone on all nodes when one of them is reset before it is confirmed', async () => {
+  test('is rolled back on all nodes when one of them is reset before it is confirmed', async () => {
     const text = on.onDisk('db1');
     await on.succeeded({ operation: await apply((file) => setValue(file, 'totem', 'token', '2500')) });
     await hosts.cutPower(['db3']);

@@ -74,7 +74,7 @@ describe('an apply on Corosync', { skip: whyNoCorosyncLab }, () => {
     }
   });
 
-  test('is undone when a node dies during the rolling restart, and that node returns to the old file', async () => {
+  test('is rolled back when a node dies during the rolling restart, and that node returns to the old file', async () => {
     const old = lab.run('pve1', 'cat /etc/pve/corosync.conf');
     const first = engineOf('pve2');
     const back = 's/link_mode: active/link_mode: passive/';

@@ -31,14 +31,14 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     await applies.allIsAsBefore();
   });
 
-  test('is undone by "pvecm conf revert" on any node', async () => {
+  test('is rolled back by "pvecm conf revert" on any node', async () => {
     lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 60')}`);
     assert.match(lab.run('pve3', 'pvecm conf revert'), /runs again on every node/);
     assert.match(applies.outcome()?.reason ?? '', /root@pve3 rolled it back/);
     await applies.allIsAsBefore();
   });
 
-  test('is undone when its command is killed, at any moment', async () => {
+  test('is rolled back when its command is killed, at any moment', async () => {
     for (const afterMs of [250, 400, 600]) {
       lab.run(
         'pve2',
@@ -48,7 +48,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     }
   });
 
-  test('is undone when it cuts the nodes off from each other', async () => {
+  test('is rolled back when it cuts the nodes off from each other', async () => {
     for (const name of NODES) {
       lab.run(
         name,
@@ -85,7 +85,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
     lab.good('start', 'pve3');
   });
 
-  test('is undone when its node is cut off before the confirmation', async () => {
+  test('is rolled back when its node is cut off before the confirmation', async () => {
     lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 6')}`);
     lab.good('cut', 'pve1');
     const { code, err } = lab.on('pve1', 'pvecm conf confirm');
@@ -113,7 +113,7 @@ describe('an apply of corosync.conf', { skip: whyNoLab }, () => {
       assert.match(err, /pve2: it cannot be written here: .*ENOSPC.*Nothing was changed/s);
     });
 
-    test('is undone when the disk fills up after the new file was installed', async () => {
+    test('is rolled back when the disk fills up after the new file was installed', async () => {
       lab.run('pve1', `${edit(TOKEN)} && ${apply('--confirm-within 5')}`);
       lab.on('pve2', 'dd if=/dev/zero of=/etc/corosync/full bs=1k 2>/dev/null');
       await applies.allIsAsBefore();

@@ -95,14 +95,14 @@ export interface Change {
 
 /** Call it where `applies` has remembered the present file. Each test leaves that file in place. */
 export function faultsOnEitherEngine(lab: LabNodes, applies: Applies, { expression, mark }: Change): void {
-  test('an apply that nobody confirms is undone on every node', async () => {
+  test('an apply that nobody confirms is rolled back on every node', async () => {
     lab.run('pve1', `${edit(expression)} && ${apply('--confirm-within 5')}`);
     await until('the end of the apply', 60_000, () => applies.outcome()?.outcome === 'reverted');
     assert.match(applies.outcome()?.reason ?? '', /nobody confirmed it in time/);
     await applies.allIsAsBefore();
   });
 
-  test('an apply whose command is killed right after it wrote the file is undone', async () => {
+  test('an apply whose command is killed right after it wrote the file is rolled back', async () => {
     lab.run(
       'pve1',
       `${edit(expression)}; ${apply('--confirm-within 5')} >/dev/null 2>&1 & p=$!
@@ -112,8 +112,8 @@ export function faultsOnEitherEngine(lab: LabNodes, applies: Applies, { expressi
     await applies.allIsAsBefore();
   });
 
-  test('a node that dies before an apply is undone has the old file again when it returns', async () => {
-    // Time enough to kill the node on a busy machine before the apply is undone.
+  test('a node that dies before an apply is rolled back has the old file again when it returns', async () => {
+    // Time enough to kill the node on a busy machine before the apply is rolled back.
     lab.run('pve1', `${edit(expression)} && ${apply('--confirm-within 12')}`);
     assert.ok(lab.run('pve3', `cat ${CONF}`).includes(mark));
     lab.good('kill', 'pve3');

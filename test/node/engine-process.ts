@@ -11,7 +11,7 @@ import { nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';
 import type { Answer, NumberedRequest } from './engine-requests.ts';
 import type { Host } from './namespaces.ts';
 
-/** Milliseconds until an order must be carried out, on a machine that is busy with other tests. */
+/** Milliseconds until a request must be carried out, on a machine that is busy with other tests. */
 const PATIENCE = 60_000;
 /** The number of output lines that a failed test shows. */
 const LINES = 10;
@@ -28,7 +28,7 @@ export interface EngineOptions {
   readonly engine: EngineKind;
   /** The folder of the node's files. */
   readonly root: string;
-  /** The file of the program that uses the engine. It takes the orders of engine-requests.ts. */
+  /** The file of the program that uses the engine. It takes the requests of engine-requests.ts. */
   readonly program: string;
   /** Arguments of Node for that program. */
   readonly nodeArguments?: readonly string[];

@@ -9,7 +9,7 @@ export interface NumberedRequest<Request> {
   readonly request: Request;
 }
 
-/** Carries out the orders of the test until it ends. `leave`: called before the process ends on SIGTERM. */
+/** Carries out the requests of the test until it ends. `leave`: called before the process ends on SIGTERM. */
 export function takeRequests<Request>(carryOut: (request: Request) => unknown, leave: () => Promise<void>): void {
   process.on('message', ({ id, request }: NumberedRequest<Request>) => {
     const tell = (answer: Answer): void => void process.send?.(answer);

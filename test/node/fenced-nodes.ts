@@ -106,7 +106,7 @@ export class FencedNodes extends GuestNodes {
     return existsSync(file) ? Number(readFileSync(file, 'utf8')) : 0;
   }
 
-  /** The nodes that were reset, in order. */
+  /** The nodes that were fenced, in order. */
   resets(): string[] {
     const file = join(this.directory, 'fencer/log');
     return existsSync(file) ? readFileSync(file, 'utf8').trim().split('\n') : [];

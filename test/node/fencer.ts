@@ -33,7 +33,7 @@ function count(): void {
     }
   });
   for (const vmid of vmids) {
-    // Do not count a copy that arrives by a live move: it waits until the other one has ended.
+    // Do not count a copy that arrives by a live migration: it waits until the other one has ended.
     const running = lines.filter((line) => line.includes(`guest=vm-${vmid},`) && !line.includes('-incoming')).length;
     if (running <= (most.get(vmid) ?? 0)) continue;
     most.set(vmid, running);

@@ -183,7 +183,7 @@ IN ACCEPT -p tcp -dport 9104`);
        pvecm firewall apply /root/cluster.fw --confirm-within ${within}`,
     );
 
-  test('a change without confirmation goes back on every node, although its leader was killed', async () => {
+  test('a change without confirmation rolls back on every node, although its leader was killed', async () => {
     assert.equal(applyMarked(10).code, 0);
     await allHave(/7777/);
     lab.good('kill', 'pve1');

@@ -1,6 +1,6 @@
 /**
- * Tests how guests move between nodes: live, stopped, on shared storage, and as containers. Then it interrupts each step of a
- * move in each way: in the end exactly one copy must run, and no old disk may stay. test/sim/guests tests the same with
+ * Tests how guests migrate between nodes: live, stopped, on shared storage, and as containers. Then it interrupts each step of a
+ * migration in each way: in the end exactly one copy must run, and no old disk may stay. test/sim/guests tests the same with
  * thousands of orders of events.
  */
 import assert from 'node:assert/strict';
@@ -21,7 +21,7 @@ const CONTAINER: MigratedGuest = { vmid: 102, kind: 'container', runs: true };
 /** In this time a node that was switched off boots, joins the ring, and asks the other node. Milliseconds. */
 const HEALED_MS = 100_000;
 
-describe('guests that move', { skip: whyNoGuests }, () => {
+describe('guests that migrate', { skip: whyNoGuests }, () => {
   const lab = new GuestNodes();
   const cuts = new MigrationCuts(lab, NODES);
   const disk = (node: string, name: string): string => join(lab.directory, 'nodes', node, 'var/lib/vz/images', name);
@@ -77,10 +77,10 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     assert.equal(await cuts.ended(LIVE, 5_000), 'pve2');
   });
 
-  test('a move that is cancelled leaves the guest where it runs', async () => {
+  test('a migration that is cancelled leaves the guest where it runs', async () => {
     const was = lab.pulse('pve2', LIVE.vmid) ?? assert.fail('it has no disk');
     const migrated = migrate(LIVE, 'pve2', 'pve3');
-    assert.ok(await cuts.at('the target has noted the move', LIVE.vmid, 'pve2', 'pve3', migrated));
+    assert.ok(await cuts.at('the target has noted the migration', LIVE.vmid, 'pve2', 'pve3', migrated));
     lab.run('pve2', `pkill -INT -f '[q]m migrate ${LIVE.vmid}'`);
     assert.notEqual((await migrated).code, 0);
     assert.equal(await cuts.ended(LIVE, 5_000), 'pve2');
@@ -140,7 +140,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
     await until('the end of the rules on pve2', 15_000, () => tables('pve2') === '');
   });
 
-  test('on shared storage only the memory moves', async () => {
+  test('on shared storage only the memory migrates', async () => {
     const shared = join(lab.directory, 'shared');
     mkdirSync(join(shared, 'images/103'), { recursive: true });
     writeFileSync(join(shared, 'images/103/vm-103-disk-0.raw'), tinyDisk());
@@ -179,10 +179,10 @@ describe('guests that move', { skip: whyNoGuests }, () => {
 
   /** `keepsMemory`: the guest must go on without a new boot. */
   const CUTS: readonly (readonly [what: Cut, moment: Moment, keepsMemory: boolean])[] = [
-    ['the leading process is killed', 'the target has noted the move', true],
+    ['the leading process is killed', 'the target has noted the migration', true],
     ['the leading process is killed', 'the machine of the source is gone', true],
     ['the leading process is killed', 'the source knows of the whole copy', true],
-    ['libvirt of the source is killed', 'the target has noted the move', true],
+    ['libvirt of the source is killed', 'the target has noted the migration', true],
     ['libvirt of the target is killed', 'the machine of the source is gone', true],
     ['the source is switched off', 'the machine of the source is gone', false],
     ['the target is switched off', 'the target has the whole copy', false],
@@ -191,7 +191,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
   type Cut = keyof typeof ways;
   const boot = (node: string) => (): void => void lab.good('start', node);
   /**
-   * Ways to interrupt a move. Each returns a function that repairs the damage, and that a person would carry out some seconds
+   * Ways to interrupt a migration. Each returns a function that repairs the damage, and that a person would carry out some seconds
    * later; or null.
    */
   const ways = {
@@ -213,7 +213,7 @@ describe('guests that move', { skip: whyNoGuests }, () => {
       const target = source === 'pve1' ? 'pve2' : 'pve1';
       const was = lab.pulse(source, LIVE.vmid) ?? assert.fail('it has no disk');
       const migrated = migrate(LIVE, source, target);
-      assert.ok(await cuts.at(moment, LIVE.vmid, source, target, migrated), 'the move ended before');
+      assert.ok(await cuts.at(moment, LIVE.vmid, source, target, migrated), 'the migration ended before');
       const mend = ways[what](source, target);
       if (mend !== null) {
         await sleep(5_000);

@@ -1,5 +1,5 @@
 /**
- * Tests guests that Pacemaker keeps running: after a node was killed, a link was cut, or a node was shut down, never more than
+ * Tests guests that Pacemaker manages: after a node was killed, a link was cut, or a node was shut down, never more than
  * one copy runs.
  */
 import assert from 'node:assert/strict';
@@ -18,7 +18,7 @@ const NODES = ['pve1', 'pve2', 'pve3'] as const;
 /** The first guest is on shared storage, the second on a disk of its node. */
 const [SHARED, LOCAL] = [7310, 7311];
 
-void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
+void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
   const lab = new FencedNodes();
   const state = (node: string): HaState => JSON.parse(lab.run(node, 'pvecm ha status --json')) as HaState;
   const placeOf = (node: string, vmid: number): string | null => {
@@ -48,11 +48,11 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
   });
   after(() => lab.remove());
 
-  void test('without a way to reset a node it is refused, and the plan says what is missing', () => {
+  void test('without fencing it is refused, and the plan says what is missing', () => {
     const plan = lab.on('pve2', `pvecm ha add ${SHARED} --plan`);
     assert.equal(plan.code, 1);
     assert.match(plan.out, /warning +Corosync as the engine: Pacemaker needs Corosync/);
-    assert.match(plan.out, /FAILED +A way to reset a failed node: .*two copies would destroy the disk/);
+    assert.match(plan.out, /FAILED +Fencing: .*two copies would destroy the disk/);
     assert.match(plan.out, /ok +VM 7310: All nodes have its disks/);
     assert.equal(lab.on('pve2', `pvecm ha add ${SHARED}`).code, 1);
     assert.equal(lab.status('pve1')?.engine, 'totem');
@@ -61,14 +61,14 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
   void test('a device that names another node is refused', () => {
     const { code, err } = lab.on('pve1', `pvecm ha add ${SHARED} --fence fence_lab pve1:plug=pve2 pve2:plug=pve1`);
     assert.equal(code, 1);
-    assert.match(err, /the device for pve[12] names pve[12]: it would reset the wrong machine/);
+    assert.match(err, /the device for pve[12] names pve[12]: it would fence the wrong machine/);
     assert.deepEqual(state('pve1').resources, []);
   });
 
   void test('one command brings the rest, and starts the guests', () => {
     lab.run('pve1', `pvecm ha add ${SHARED} --fence fence_lab`);
     const plan = lab.run('pve1', `pvecm ha add ${LOCAL} --plan`);
-    assert.match(plan, /VM 7311: It is kept running on pve2 only/);
+    assert.match(plan, /VM 7311: HA runs it on pve2 only/);
     lab.run('pve3', `pvecm ha add vm:${LOCAL}`);
     const { fencing, resources } = state('pve2');
     assert.equal(fencing.kind, 'devices');
@@ -103,7 +103,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
     for (const node of NODES) assert.equal(lab.run(node, 'cat /etc/corosync/corosync.conf'), before);
   });
 
-  void test('qm goes through Pacemaker: stop, start and a live move', async () => {
+  void test('qm goes through Pacemaker: stop, start and a live migration', async () => {
     const place = placeOf('pve1', SHARED) ?? assert.fail('it does not run');
     lab.run(place, `qm stop ${SHARED}`);
     await sleep(12_000);
@@ -116,7 +116,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
     lab.run(now, `qm migrate ${SHARED} ${target} --online`);
     assert.equal(placeOf('pve1', SHARED), target);
     await beats(SHARED, 10_000);
-    assert.equal(lab.sharedPulse(SHARED)?.boots, was?.boots, 'its memory moved along');
+    assert.equal(lab.sharedPulse(SHARED)?.boots, was?.boots, 'its memory migrated along');
     lab.run(target, `test -e /etc/pve/nodes/${target}/qemu-server/${SHARED}.conf`);
   });
 
@@ -136,7 +136,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
     await until('the guest on its local disk', 60_000, () => placeOf('pve1', LOCAL) === 'pve2');
   });
 
-  void test('a node that is cut off is reset before its guest starts elsewhere', async () => {
+  void test('a node that is cut off is fenced before its guest starts elsewhere', async () => {
     const place = placeOf('pve1', SHARED) ?? assert.fail('it does not run');
     const [other = ''] = others(place);
     const was = lab.sharedPulse(SHARED) ?? assert.fail('it has no pulse');
@@ -157,7 +157,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
     await until(`${full} writes again`, 30_000, () => lab.on(full, 'timeout 5 touch /etc/pve/small').code === 0);
     await fillTreeDisk(lab, full, place);
     lab.good('kill', place);
-    await until('the reset', 30_000, () => lab.resets().at(-1) === place);
+    await until('the fencing', 30_000, () => lab.resets().at(-1) === place);
     await sleep(10_000);
     assert.equal(lab.sharedPulse(SHARED)?.boots, was.boots, 'no node may take it over');
     emptyTreeDisk(lab, full);
@@ -167,14 +167,14 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
     await whole();
   });
 
-  void test('a move whose source is killed in the middle ends with one copy', async () => {
+  void test('a migration whose source is killed in the middle ends with one copy', async () => {
     const place = placeOf('pve1', SHARED) ?? assert.fail('it does not run');
     const [target = '', witness = ''] = others(place);
     const was = lab.sharedPulse(SHARED) ?? assert.fail('it has no pulse');
     const { ended } = lab.begin(place, `qm migrate ${SHARED} ${target} --online`);
     const journal = join(lab.directory, 'nodes', target, `var/lib/ringmaster/moves/${SHARED}.json`);
     for (const end = Date.now() + 30_000; !existsSync(journal) && Date.now() < end;) await sleep(5);
-    assert.ok(existsSync(journal), 'the move has begun');
+    assert.ok(existsSync(journal), 'the migration has begun');
     lab.good('kill', place);
     await ended;
     await until('a new boot', 60_000, () => (lab.sharedPulse(SHARED)?.boots ?? 0) > was.boots);
@@ -215,7 +215,7 @@ void describe('guests that are kept running', { skip: whyNoFencedLab }, () => {
       state('pve1').nodes.map(({ name }) => name),
       ['pve1', 'pve2'],
     );
-    assert.deepEqual(lab.resets(), resets, 'a node that leaves is not reset');
+    assert.deepEqual(lab.resets(), resets, 'a node that leaves is not fenced');
     assert.deepEqual([lab.mostCopies(SHARED), lab.mostCopies(LOCAL)], [1, 1]);
   });
 });

@@ -19,7 +19,7 @@ const SAID_MS = 20_000;
 
 export function healthSuite(engine: EngineKind): void {
   const skip = (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('trouble', engine);
-  describe(`a node in trouble, with the engine ${engine}`, { skip }, () => causes(engine));
+  describe(`the health of a node, with the engine ${engine}`, { skip }, () => causes(engine));
 }
 
 function causes(engine: EngineKind): void {

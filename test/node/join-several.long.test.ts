@@ -1,6 +1,6 @@
 /**
  * Tests how five hosts join a cluster of one node together, through the app. When one of them loses its power in the middle,
- * none joins, and the cluster accepts writes all the time. The way back is the same on both engines, so that one of them shows it.
+ * none joins, and the cluster accepts writes all the time. The rollback is the same on both engines, so that one of them shows it.
  */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';

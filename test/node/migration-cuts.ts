@@ -1,4 +1,4 @@
-/** Interrupts moves of guests at a chosen moment, and checks whether the nodes finish them by themselves. */
+/** Interrupts migrations of guests at a chosen moment, and checks whether the nodes finish them by themselves. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
@@ -21,11 +21,11 @@ interface Seen {
 }
 
 /**
- * Recognises how far a move is, by the journals on the disks of the nodes. Each moment lasts some milliseconds at least.
+ * Recognises how far a migration is, by the journals on the disks of the nodes. Each moment lasts some milliseconds at least.
  */
 export const MOMENTS = {
-  'the source has noted the move': ({ source }: Seen) => source !== null,
-  'the target has noted the move': ({ target }: Seen) => target !== null,
+  'the source has noted the migration': ({ source }: Seen) => source !== null,
+  'the target has noted the migration': ({ target }: Seen) => target !== null,
   'the machine of the source is gone': ({ isGone, source }: Seen) => isGone && source !== null,
   'the target has the whole copy': ({ target }: Seen) => target?.isWhole === true,
   'the source knows of the whole copy': ({ source }: Seen) => source?.isWhole === true,
@@ -63,7 +63,7 @@ export class MigrationCuts {
     }
   }
 
-  /** Resolves to true when a live move has reached this moment, or to false when it has ended before. */
+  /** Resolves to true when a live migration has reached this moment, or to false when it has ended before. */
   async at(moment: Moment, vmid: number, source: string, target: string, ended: Promise<unknown>): Promise<boolean> {
     let isOver = false;
     void ended.then(() => (isOver = true));
@@ -111,13 +111,13 @@ export class MigrationCuts {
     return this.#nodes.filter((node) => /^running/i.test(this.#lab.on(node, ask).out));
   }
 
-  /** Waits until one node has the guest, and nothing of its move is left anywhere. Resolves to that node. */
+  /** Waits until one node has the guest, and nothing of its migration is left anywhere. Resolves to that node. */
   async ended(guest: MigratedGuest, withinMs: number): Promise<string> {
     const { kind, runs, vmid } = guest;
     let why = '';
     const look = (): string | null => {
       const running = this.runningOn(guest);
-      // The nodes were asked one after the other, and the guest may have moved in between: ask again.
+      // The nodes were asked one after the other, and the guest may have migrated in between: ask again.
       if (running.length > 1) assert.ok(this.runningOn(guest).length < 2, `${vmid} runs on ${running.join(' and ')}`);
       const withDisk = this.#nodes.filter((node) => existsSync(this.#path(node, `var/lib/vz/images/${vmid}`)));
       const withJournal = this.#nodes.filter((node) => this.#journal(node, vmid) !== null);

@@ -16,7 +16,7 @@ describe('a change of the engine', { skip: whyNoCorosyncLab }, () => {
   before(() => lab.formed({ engine: 'corosync' }));
   after(() => lab.remove());
 
-  test('is undone on all nodes when one node cannot start the new engine', async () => {
+  test('is rolled back on all nodes when one node cannot start the new engine', async () => {
     const before = lab.run('pve1', 'cat /etc/pve/corosync.conf');
     // A file that the bundled engine reads when it starts, and not before: a folder in its place is refused.
     const state = '/var/lib/corosync/ringmaster-ring-3';

@@ -64,7 +64,7 @@ describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
     const refused = lab.on('pve1', 'pvecm move-engine corosync');
     assert.equal(refused.code, 1);
     assert.match(refused.err, /pve3 is not in the ring and would be left behind/);
-    // The state of a node that lost its power during a move, and went back by itself when it started again.
+    // The state of a node that lost its power during a move, and rolled back by itself when it started again.
     const home = join(lab.directory, 'nodes/pve3');
     writeFileSync(join(home, 'var/lib/ringmaster/engine'), 'corosync\n');
     writeFileSync(join(home, 'etc/corosync/corosync.conf'), onCorosync);

@@ -164,7 +164,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     assert.ok(everywhere(CONFIRMED));
   });
 
-  test('without the app the nodes go back by their own clocks', async () => {
+  test('without the app the nodes roll back by their own clocks', async () => {
     await onTrial(rules('IN DROP -p tcp -dport 8006'), 5_000);
     on.app.close();
     await until('the old file', 30_000, () => everywhere(CONFIRMED));
@@ -184,7 +184,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     assert.ok(everywhere(theirs));
   });
 
-  test('rules that cost the quorum go back although /etc/pve is read-only, before HA would reset a node', async () => {
+  test('rules that cost the quorum roll back although /etc/pve is read-only, before HA would reset a node', async () => {
     const old = read('pve1', FILE);
     const applied = apply(rules('IN DROP -p udp', 'OUT DROP -p udp'), 300_000);
     await until('the loss of quorum', 40_000, () => !NAMES.some(hasQuorum));
@@ -196,7 +196,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     await isOver();
   });
 
-  test('a node that was reset during a trial does not undo the same rules that were kept later', async () => {
+  test('a node that was reset during a trial does not roll back the same rules that were kept later', async () => {
     const old = read('pve1', FILE);
     const text = rules('IN DROP -p tcp -dport 111');
     await onTrial(text);

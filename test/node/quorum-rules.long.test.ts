@@ -10,7 +10,7 @@ import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4'] as const;
 const RULES = ['auto_tie_breaker: 1', 'last_man_standing: 1', 'last_man_standing_window: 3000'];
-/** A ring proves a new corosync.conf within this time. A node that is cut off before goes back to the old one. */
+/** A ring proves a new corosync.conf within this time. A node that is cut off before rolls back to the old one. */
 const PROVEN_MS = 8_000;
 
 for (const { engine, lastOnes } of [

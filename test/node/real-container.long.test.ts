@@ -1,4 +1,4 @@
-/** Tests a Debian container with two images on shared storage, which writes to both while Pacemaker moves it. */
+/** Tests a Debian container with two images on shared storage, which writes to both while Pacemaker migrates it. */
 import assert from 'node:assert/strict';
 import { closeSync, copyFileSync, openSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ const VOLUMES = [
   { slot: 'mp0', records: SRV_RECORDS, inImage: '/records' },
 ] as const;
 
-void describe('a real container that is kept running', { skip: whyNoContainerLab || whyNoRealGuests }, () => {
+void describe('a real container under HA', { skip: whyNoContainerLab || whyNoRealGuests }, () => {
   const lab = new ContainerNodes();
   /** The writer's output of each boot. It is in the container's memory, and an open file outlasts the container. */
   const outputs: number[] = [];
@@ -65,7 +65,7 @@ void describe('a real container that is kept running', { skip: whyNoContainerLab
     assert.match(inside(`ping -c 1 -w 10 -I ${ADDRESS} ${BRIDGE_ADDRESS}`), / 1 received/);
   });
 
-  void test('in a move, there and back, the former node lets go of the images before the next one opens them', async () => {
+  void test('in a migration, there and back, the former node lets go of the images before the next one opens them', async () => {
     const first = place();
     const other = first === 'pve1' ? 'pve2' : 'pve1';
     for (const [from, to] of [
@@ -75,7 +75,7 @@ void describe('a real container that is kept running', { skip: whyNoContainerLab
       const held = lab.holds(from);
       assert.equal(held.match(/^device /gm)?.length, VOLUMES.length, held);
       assert.match(held, /^mount /m);
-      // The end of the move is too late to look: ext4 delays a second mount, and the former node may let go meanwhile.
+      // The end of the migration is too late to look: ext4 delays a second mount, and the former node may let go meanwhile.
       const handover = lab.watchHandover(from, to);
       lab.run(from, `pct migrate ${VMID} ${to} --restart`);
       assert.equal(place(), to);

@@ -1,4 +1,4 @@
-/** A trial on an adopted cluster: when a node goes back, what is said afterwards, what the history knows, and HA. */
+/** A trial on an adopted cluster: when a node rolls back, what is said afterwards, what the history knows, and HA. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
@@ -66,11 +66,11 @@ describe('a node on trial', () => {
     assert.equal(sh('ring_lacks', 'yes 1 2 3', 'yes 1 2 3'), '');
     assert.equal(sh('verdict', '100', '130', '', '0', '12'), '');
   });
-  test('lets a ring form, and goes back when that takes too long', () => {
+  test('lets a ring form, and rolls back when that takes too long', () => {
     assert.equal(sh('verdict', '100', '130', 'The quorum is lost.', '89', '12'), '');
     assert.equal(sh('verdict', '101', '130', 'The quorum is lost.', '89', '12'), 'The quorum is lost.');
   });
-  test('goes back when nobody has confirmed it in time', () => {
+  test('rolls back when nobody has confirmed it in time', () => {
     assert.equal(sh('verdict', '130', '130', '', '0', '12'), 'Nobody confirmed it in time.');
   });
   for (const [what, now, words] of [

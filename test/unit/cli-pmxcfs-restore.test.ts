@@ -1,4 +1,4 @@
-/** `pmxcfs restore --from-cluster`: its warnings about the other nodes, and how to undo it. */
+/** `pmxcfs restore --from-cluster`: its warnings about the other nodes, and how to roll it back. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -33,9 +33,9 @@ function restore(layout: NodeLayout, ...args: readonly string[]): { code: number
   });
   return { code: status, out: stdout };
 }
-/** The file in the command that undoes the restore. */
+/** The file in the command that rolls back the restore. */
 const backTo = (out: string): string | undefined =>
-  /To go back: stop pmxcfs, run `pmxcfs restore (\S+)`/.exec(out)?.[1];
+  /To roll back: stop pmxcfs, run `pmxcfs restore (\S+)`/.exec(out)?.[1];
 const entriesOf = (layout: NodeLayout): number => {
   const store = Store.open(layout.treeState);
   const { nodes: held } = store.load();
@@ -53,7 +53,7 @@ describe('pmxcfs restore --from-cluster', () => {
     assert.match(words, /Never do this on all nodes: .* the tree of the cluster is empty/);
   });
 
-  test('the command that it prints for undoing restores the former database', () => {
+  test('the command that it prints for rolling back restores the former database', () => {
     const layout = stoppedNode();
     const before = entriesOf(layout);
     const { out } = restore(layout, '--from-cluster');

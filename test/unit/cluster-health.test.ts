@@ -88,8 +88,8 @@ describe('the health of a cluster', () => {
     assert.equal(health(5, 3), 'read-only 0: Read-only until one more node returns.');
     assert.equal(health(3, 0, true), 'notice 1: A link is down: the cluster survives one more failure.');
   });
-  test('gives no alarm for a node in maintenance, and one for the next that is down', () => {
-    assert.equal(health(3, 1, false, 1), 'notice 0: 1 node in maintenance: one failure makes the cluster read-only.');
+  test('gives no alarm for a node in standby, and one for the next that is down', () => {
+    assert.equal(health(3, 1, false, 1), 'notice 0: 1 node in standby: one failure makes the cluster read-only.');
     assert.equal(health(5, 2, false, 1), 'degraded 0: Degraded: one more failure makes the cluster read-only.');
   });
   test('gives no alarm for a node that this app is just changing', () => {

@@ -1,4 +1,4 @@
-/** The procedures that create a cluster, add a node and join, with their checks and their way back. */
+/** The procedures that create a cluster, add a node and join, with their checks and their rollback. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { requestRollback } from '../../agent/rollout/run-rollout.ts';
@@ -205,7 +205,7 @@ describe('adding a node, on a member', () => {
     assert.deepEqual(modelOf(node.tree?.get('corosync.conf') ?? '').nodelist.length, 1);
   });
 
-  test('undone, removes the node and restores the quorum that its missing vote had cost', async () => {
+  test('rolled back, removes the node and restores the quorum that its missing vote had cost', async () => {
     const node = await member();
     const ticket = await addNodeToCluster(node.ports, addPve2, stepWatcher());
     assert.equal(node.ports.engine.status()?.quorum.quorate, false);
@@ -229,7 +229,7 @@ describe('adding a node, on a member', () => {
     assert.equal(modelOf(node.tree?.get('corosync.conf') ?? '').nodelist.length, 1);
   });
 
-  test('cannot be undone once the node has joined', async () => {
+  test('cannot be rolled back once the node has joined', async () => {
     const node = await member();
     await addNodeToCluster(node.ports, addPve2, stepWatcher());
     node.others = [2];

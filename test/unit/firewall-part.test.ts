@@ -178,7 +178,7 @@ describe('a firewall on trial', () => {
     assert.ok(node.has(443) && !node.has(8080));
   });
 
-  test('goes back by the clock of the node, though its tree and its network say nothing', async () => {
+  test('rolls back by the clock of the node, though its tree and its network say nothing', async () => {
     const node = await onTrial();
     await node.pass(29);
     assert.ok(node.has(443));
@@ -186,7 +186,7 @@ describe('a firewall on trial', () => {
     assert.ok(node.has(80) && !node.has(443));
   });
 
-  test('goes back after a new start of pmxcfs, and is gone after one of the machine', async () => {
+  test('rolls back after a new start of pmxcfs, and is gone after one of the machine', async () => {
     const node = await onTrial();
     node.startProcess();
     await node.part.start();
@@ -217,7 +217,7 @@ describe('a firewall on trial', () => {
     }
   });
 
-  test('is undone when a node leaves the ring', async () => {
+  test('is rolled back when a node leaves the ring', async () => {
     const node = await onTrial();
     node.ring = [1, 2];
     await node.pass(1);

@@ -69,7 +69,7 @@ test('a node tells how its own guests run, and what the others have told of thei
   assert.ok((web?.upMs ?? 0) > 0);
 });
 
-test('a guest that moves is told by two nodes, and counts where it runs', () => {
+test('a guest that migrates is told by two nodes, and counts where it runs', () => {
   const [here, there] = [inventedGuest(101, { state: 'off' }), inventedGuest(101, { node: 'pve2' })];
   for (const guests of [
     [here, there],

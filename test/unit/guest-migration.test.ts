@@ -1,4 +1,4 @@
-/** Tests how a move changes the volumes, the file and the journal of a guest. */
+/** Tests how a migration changes the volumes, the file and the journal of a guest. */
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ function plan(lines: readonly string[], route: Partial<MigrationRoute> = {}, kin
 /** Returns the reason for which the plan is refused. */
 function refused(...args: Parameters<typeof plan>): string {
   const planned = plan(...args);
-  return planned.ok ? assert.fail('it may move') : planned.error;
+  return planned.ok ? assert.fail('it may migrate') : planned.error;
 }
 
 test('local disks are copied, shared ones and discs must be at the target', () => {
@@ -72,7 +72,7 @@ test('local disks are copied, shared ones and discs must be at the target', () =
   );
 });
 
-test('a volume that cannot move is refused in the words of Proxmox VE', () => {
+test('a volume that cannot migrate is refused in the words of Proxmox VE', () => {
   const disk = 'scsi0: local:100/vm-100-disk-0.qcow2';
   assert.match(refused(['ide2: cdrom,media=cdrom']), /^can't migrate local cdrom drive$/);
   assert.match(refused(['scsi0: /dev/sdb']), /^can't migrate local disk '\/dev\/sdb': local file\/device$/);
@@ -138,7 +138,7 @@ test('a journal of format 1 is read whole; one of a newer agent is kept under an
   assert.deepEqual([...migratingGuests(ports)], []);
 });
 
-test('one process at a time acts for a move', async () => {
+test('one process at a time acts for a migration', async () => {
   const unlock = await lockMigration(folder, 100);
   assert.equal(await lockMigration(folder, 100), null);
   const other = await lockMigration(folder, 101);

@@ -54,7 +54,7 @@ test('a guest says what happens to it, and why it waits', () => {
       [102, 'queued'],
     ],
   );
-  assert.equal(stateOf(off, doing.get(101) ?? null).label, 'Moving');
+  assert.equal(stateOf(off, doing.get(101) ?? null).label, 'Migrating');
   assert.equal(stateOf(off, doing.get(102) ?? null).label, 'Queued');
 });
 
@@ -110,7 +110,7 @@ test('only the options that a person has changed are sent', () => {
   assert.deepEqual(changedOptions(plain, { ...formOf(plain), order: '' }), { set: {}, remove: ['startup'] });
 });
 
-test('a new guest goes where memory is free, and leaves out nodes in maintenance', () => {
+test('a new guest goes where memory is free, and leaves out nodes in standby', () => {
   const member = { state: 'member', down: null, maintenanceMs: null } as const;
   const members = [
     { ...member, name: 'pve1', hostId: '1' },

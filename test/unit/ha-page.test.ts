@@ -48,7 +48,7 @@ test('guests have their own names, and only rules of ours can be taken back', ()
   assert.equal(ruleWords(rule('only', ['vm-101'], ['pve1']), nameOf), null);
 });
 
-test('the way to reset a node is complete, or there is no order', () => {
+test('the fencing is complete, or there is no request', () => {
   const nodes = ['pve1', 'pve2'];
   assert.deepEqual(fencingOf({ ...EMPTY_FORM, way: 'watchdog' }, nodes), { kind: 'watchdog' });
   const ipmi = { way: 'ipmi', user: 'admin', password: ' x', addresses: { pve1: '10.0.0.1 ' } } as const;

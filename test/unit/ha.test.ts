@@ -155,7 +155,7 @@ void test('a device keeps the options that it has, unless another agent is chose
   assert.deepEqual(formerOptions(configuration, 'pve2', 'fence_ipmilan'), {});
 });
 
-void test('a guest on a local disk stays on its node, and one that is kept already is left alone', () => {
+void test('a guest on a local disk stays on its node, and one that HA manages already is left alone', () => {
   const local = plan({}, ['101'], DEVICES);
   assert.equal(local.states['vm-101'], 'warn');
   assert.deepEqual(
@@ -171,7 +171,7 @@ void test('a guest on a local disk stays on its node, and one that is kept alrea
   assert.equal(plan({ nodes }, ['service:nginx'], DEVICES).isPossible, false);
 });
 
-void test('ways to reset a node, as they are typed', () => {
+void test('the ways of fencing, as they are typed', () => {
   assert.deepEqual(readFencing(['watchdog', 'timeout=35']), { ok: true, value: { kind: 'watchdog', timeoutS: 35 } });
   assert.deepEqual(readFencing(['watchdog']), { ok: true, value: { kind: 'watchdog' } });
   assert.deepEqual(readFencing(['fence_ipmilan', 'username=a', 'password=x=y', 'pve1:ip=10.0.0.1']), {
@@ -207,7 +207,7 @@ const device = (
   ...more,
 });
 
-void test('a device that would reset another machine is refused', () => {
+void test('a device that would fence another machine is refused', () => {
   const plugs = plugsIn('1,pve1\n2,PVE2.example.org\n3,\n');
   const refused = (one: TriedDevice): string => {
     const verdict = judgeDevice(one, NODES);
@@ -228,7 +228,7 @@ void test('two nodes cannot have the same device', () => {
   assert.equal(sharedDevice([device('pve1', { plug: '1' }), device('pve2', { plug: '2' })]), null);
 });
 
-void test('a guest is taken over only from a node that was reset', () => {
+void test('a guest is taken over only from a node that was fenced', () => {
   const running = { format: 1, epoch: 1, guests: { 100: { state: 'running', sinceMs: 0 } } } as const;
   const view = (more: Partial<TakeOverView>): TakeOverView => ({
     self: 'pve2',

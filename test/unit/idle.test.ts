@@ -35,14 +35,14 @@ function openNode(t: TestContext, { isSettled = true, hasFolder = true } = {}) {
   return { idle, folder, looksIn, machine, woken: woken.promise };
 }
 
-test('a calm node looks every ten seconds, and every second again when it is stirred', (t) => {
+test('an idle node looks every ten seconds, and every second again when it is woken', (t) => {
   const { idle, looksIn } = openNode(t);
   assert.equal(looksIn(60), 6);
   idle.wake();
   assert.equal(looksIn(IDLE_AFTER_S), IDLE_AFTER_S);
 });
 
-test('a file that another program writes stirs it', async (t) => {
+test('a file that another program writes wakes it', async (t) => {
   const { folder, looksIn, woken } = openNode(t);
   assert.equal(looksIn(10), 1);
   writeFileSync(join(folder, 'join.json'), '{}');
@@ -50,7 +50,7 @@ test('a file that another program writes stirs it', async (t) => {
   assert.equal(looksIn(5), 5);
 });
 
-test('a new address stirs it within two seconds', (t) => {
+test('a new address wakes it within two seconds', (t) => {
   const { idle, looksIn, machine } = openNode(t);
   looksIn(10);
   assert.equal(idle.isIdle, true);
@@ -59,10 +59,10 @@ test('a new address stirs it within two seconds', (t) => {
   assert.equal(idle.isIdle, false);
 });
 
-test('a node without quorum, or with a change under way, never becomes calm', (t) => {
+test('a node without quorum, or with a change under way, never becomes idle', (t) => {
   assert.equal(openNode(t, { isSettled: false }).looksIn(100), 100);
 });
 
-test('a node that cannot watch its files never becomes calm', (t) => {
+test('a node that cannot watch its files never becomes idle', (t) => {
   assert.equal(openNode(t, { hasFolder: false }).looksIn(100), 100);
 });

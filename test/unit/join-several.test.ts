@@ -139,7 +139,7 @@ describe('the votes of nodes that joined together', async () => {
     assert.deepEqual(votelessAfter(9), [11, 12]);
   });
 
-  test('stay owed after other changes, and after one that was undone', () => {
+  test('stay owed after other changes, and after one that was rolled back', () => {
     const other = ended({}, 'confirmed');
     const rolledBack = ended({ voteless: [3, 4] }, 'reverted');
     assert.deepEqual(owedVotes([rolledBack, other, join], conf)?.nodeIds, [2, 3, 4]);

@@ -1,4 +1,4 @@
-/** With which corosync.conf a node starts, and when it goes back to the last one that worked. */
+/** With which corosync.conf a node starts, and when it rolls back to the last one that worked. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -54,7 +54,7 @@ describe('a corosync.conf that cannot work on this node', () => {
   test('stays where the older one cannot work either', () => {
     assert.equal(chooseConf(V5, [{ text: V4, fault }]), null);
   });
-  test('stays where nodes that run it could have quorum beside those that go back', () => {
+  test('stays where nodes that run it could have quorum beside those that roll back', () => {
     const [three, six] = [conf(4), conf(5, ['pve1', 'pve2', 'pve3', 'pve4', 'pve5', 'pve6'])];
     assert.equal(chooseConf(six, [{ text: three, fault: null }]), null);
   });

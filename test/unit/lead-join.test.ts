@@ -74,12 +74,12 @@ describe('a join of several hosts', () => {
     assert.deepEqual(played.calls, []);
   });
 
-  test('names the host whose failure has undone it for all', async () => {
+  test('names the host whose failure has rolled it back for all', async () => {
     const played = new Played();
     // The other hosts fail later than b, and because of it.
     const later = async (ticket: { readonly nodeId: number }): Promise<void> => {
       while (!played.calls.includes('undo 3')) await new Promise((resolve) => setImmediate(resolve));
-      throw new Error(`${ticket.nodeId} went back`);
+      throw new Error(`${ticket.nodeId} rolled back`);
     };
     const host = (name: string): JoiningHost => ({
       request: { name, addresses: [], offered: [], nodeId: null, votes: 1 },

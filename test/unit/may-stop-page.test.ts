@@ -79,20 +79,20 @@ test('Proxmox VE: HA, disks and memory come from its own files', () => {
     answer({ adopted: 'proxmox', guests, details }),
     `Yes, but 1 guest stops.
   guest102 (102) stops with pve1.
-  The other nodes have the memory for it: move it first.
+  The other nodes have the memory for it: migrate it first.
   HA of Proxmox VE starts guest101 (101) again on another node.
   pve1 alone has disks of guest102 (102): no other node can start it until pve1 is back.
 ${QUORUM}${FRAGILE}`,
   );
 });
 
-test('guests that Pacemaker keeps running are told once', () => {
+test('guests that Pacemaker manages are told once', () => {
   const pacemaker = { moves: [{ resource: 'vm-101', to: 'pve2' }], stops: ['vm-102'] };
   assert.equal(
     answer({ guests: [inventedGuest(101), inventedGuest(102, { memory: 1 })], details: { pacemaker } }),
     `Yes, but 1 guest stops.
   guest102 (102) stops with pve1.
-  The other nodes have the memory for it: move it first.
+  The other nodes have the memory for it: migrate it first.
   Pacemaker starts guest101 (101) again on another node.
 ${QUORUM}${FRAGILE}`,
   );

@@ -80,7 +80,7 @@ describe('may a node stop', () => {
       'no: one of three is down',
       { away: [3], more: { guests: [guest(101)] } },
       `No: the rest would lose quorum.
-  Without pve1 the others have 1 of 3 votes, 2 needed: /etc/pve would be read-only, and no guest could start or move.
+  Without pve1 the others have 1 of 3 votes, 2 needed: /etc/pve would be read-only, and no guest could start or migrate.
   g101 (101) stops with pve1.
   pve3 is down already.
 `,
@@ -144,7 +144,7 @@ describe('may a node stop', () => {
       'no: the others reach each other only through it',
       { more: { apart: [[2, 3]] } },
       `No: the rest would lose quorum.
-  pve3 reaches the others only through pve1. Without pve1 the others have 1 of 3 votes, 2 needed: /etc/pve would be read-only, and no guest could start or move.
+  pve3 reaches the others only through pve1. Without pve1 the others have 1 of 3 votes, 2 needed: /etc/pve would be read-only, and no guest could start or migrate.
 `,
     ],
     [
@@ -159,7 +159,7 @@ describe('may a node stop', () => {
       'no: with Corosync /etc/pve of two nodes goes on with the lower id only',
       { nodes: 2, flags: ['2Node', 'WaitForAll'], more: { deciding: 'tree' } },
       `No: the rest would lose quorum.
-  Without pve1 the others have 1 of 2 votes, 1 needed: /etc/pve would be read-only, and no guest could start or move.
+  Without pve1 the others have 1 of 2 votes, 1 needed: /etc/pve would be read-only, and no guest could start or migrate.
 `,
     ],
     [
@@ -190,7 +190,7 @@ describe('may a node stop', () => {
       },
       `Yes, but 2 guests stop.
   g101 (101) and 103 stop with pve1.
-  The other nodes have the memory for them: move them first.
+  The other nodes have the memory for them: migrate them first.
   pve1 alone has disks of 103: no other node can start it until pve1 is back.
   Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
 `,
@@ -248,7 +248,7 @@ describe('may a node stop', () => {
       'yes, but its guests leave the cluster with it: of two nodes one remains, which needs its own vote only',
       { nodes: 2, more: { kind: 'leave', guests: [guest(101, { runs: false })] } },
       `Yes, but 1 guest leaves with it.
-  g101 (101) leaves the cluster with pve1, unless you move it first.
+  g101 (101) leaves the cluster with pve1, unless you migrate it first.
   Without pve1 the cluster has 1 of 1 vote, 1 needed.
 `,
     ],

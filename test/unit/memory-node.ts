@@ -133,7 +133,7 @@ export function memoryNode(hostname: string): MemoryNode {
   };
 
   /**
-   * Acts for the followers of the nodes: each runs the file of a join until it is undone, and any other file for good.
+   * Acts for the followers of the nodes: each runs the file of a join until it is rolled back, and any other file for good.
    */
   const follow = (): void => {
     const rollout = readRollout(node.tree?.get(RECORD_FILE) ?? '');

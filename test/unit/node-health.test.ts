@@ -64,7 +64,7 @@ async function said(change: Partial<ProgramFacts>, questions: Partial<Questions>
   return trouble === null ? null : `${trouble.part}: ${trouble.reason}`;
 }
 
-describe('the trouble of a node', () => {
+describe('the health of a node', () => {
   test('is the reason why the bundled engine does not start', async () => {
     const ownEngine = service('engine', 'failed', '/etc/corosync/authkey is missing');
     assert.equal(await said({ ownEngine }), 'engine: /etc/corosync/authkey is missing');

@@ -59,7 +59,7 @@ void test('a guest that starts does not run yet', () => {
   assert.equal(seen('role="Started"'), 'running');
 });
 
-void test('resets of nodes are told, the newest first', () => {
+void test('fencing events are told, the newest first', () => {
   const event = (target: string, status: string, completed: string): string =>
     `<fence_event action="reboot" target="${target}" status="${status}" ${completed}/>`;
   const { fencing, nodes } = readMonitor(

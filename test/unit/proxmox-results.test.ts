@@ -77,10 +77,10 @@ test('a migration is refused where the real manager undid it, and allowed where 
   const ruled = stateAt('against-strict', 0);
   assert.equal(why(ruled, 107), 'The HA rule "licence" allows it on pve1, pve3 only.');
   assert.equal(why(ruled, 100, 'pve3'), null);
-  assert.match(why(ruled, 101) ?? '', /"near" prefers pve1, and HA would move it back/);
+  assert.match(why(ruled, 101) ?? '', /"near" prefers pve1, and HA would migrate it back/);
   assert.equal(why(ruled, 105), 'The HA rule "spread" keeps it apart from vm:106, which is on pve2.');
-  assert.match(why(stateAt('maintenance', 8), 100) ?? '', /pve2 is in maintenance/);
-  assert.match(why(stateAt('pause', 4), 100) ?? '', /HA is paused/);
+  assert.match(why(stateAt('maintenance', 8), 100) ?? '', /pve2 is in standby/);
+  assert.match(why(stateAt('pause', 4), 100) ?? '', /HA is in maintenance mode/);
   // Proxmox VE 8 has groups only. The format is that of src/test/test-group-migrate1/groups in pve-ha-manager.
   const grouped = (options: string) =>
     stateAt('group', 0, { rules: '', groups: `group: fast\n\tnodes pve1,pve3\n${options}` });
@@ -109,7 +109,7 @@ const labels = (state: ProxmoxState): string => {
   return [...nodes.map((one) => one.state), ...resources.map((one) => resourceWords(one).label)].join(', ');
 };
 
-test('paused HA leaves its nodes alone, and a frozen guest is as the list of guests says', () => {
+test('HA in maintenance mode leaves its nodes alone, and a frozen guest is as the list of guests says', () => {
   assert.equal(labels(stateAt('pause', 4)), 'maintenance, maintenance, maintenance, Running, Needs you, Off');
   const resumed = statesOf('pause').slice(4);
   const progress = (state: ProxmoxState): Progress => maintenanceModeProgress(proxmoxHaView(state), false);
@@ -133,7 +133,7 @@ test('an I/O error and an error of HA are problems', () => {
   assert.deepEqual([label, tone], ['HA error', 'bad']);
 });
 
-test('maintenance has begun when the guests run elsewhere, and names one that must stay', () => {
+test('standby has begun when the guests run elsewhere, and names one that must stay', () => {
   const states = statesOf('maintenance');
   assert.equal(course(states, proxmoxBegins('pve2')), `queued queued ${'working '.repeat(6)}seen`);
   assert.equal(
@@ -146,7 +146,7 @@ test('maintenance has begun when the guests run elsewhere, and names one that mu
   );
 });
 
-test('a lock, a device and a rule keep a guest from being offered for a move', () => {
+test('a lock, a device and a rule keep a guest from being offered for a migration', () => {
   const state = stateAt('against-strict', 0);
   const limits = (vmid: number, conf: string, lock: string | null = null) =>
     limitsOf(state, { ...guestIn(state, vmid), lock }, conf, ['pve2', 'pve3']);

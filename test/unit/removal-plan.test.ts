@@ -144,7 +144,10 @@ describe('a removal', () => {
     const { plan } = planned(known(3, 2), 'pve3');
     assert.deepEqual([plan.regainsQuorum, plan.mayGoOnElsewhere], [false, false]);
     assert.match(planned(known(3, 1, 1), 'pve2').plan.warnings.join(' '), /guest 102\. "pvecm restore-files pve2"/);
-    assert.match(planned(known(4, 4), 'pve2').plan.warnings.join(' '), /guest 102\. Move them to another node first/);
+    assert.match(
+      planned(known(4, 4), 'pve2').plan.warnings.join(' '),
+      /guest 102\. Migrate them to another node first/,
+    );
   });
 
   test('counts a node once, whatever it is called', () => {

@@ -63,7 +63,7 @@ const SEEN: Seen = {
 const outcome = { kind: 'confirmed', reason: '', by: 'a', atMs: 1 } as const;
 
 describe('a node with a file on trial', () => {
-  test('goes back when its own clock says so, whatever else it sees', () => {
+  test('rolls back when its own clock says so, whatever else it sees', () => {
     fc.assert(
       fc.property(
         fc.record({
@@ -134,7 +134,7 @@ describe('a join', () => {
   const late = joinStages()[3]?.withinMs ?? 0;
   const arrived = { ring: new Set([1, 2, 3, 4]), arrived: new Set([4]) };
 
-  test('ends when the new node is in the ring and in sync, and is undone when it does not come', () => {
+  test('ends when the new node is in the ring and in sync, and is rolled back when it does not come', () => {
     assert.equal(steer(joining, HERE), null);
     const end = { kind: 'end', outcome: 'confirmed', by: null, reason: 'n4 joined' };
     assert.deepEqual(steer(joining, { ...HERE, ...arrived }), end);
@@ -164,7 +164,7 @@ describe('the record goes on', () => {
     assert.equal(steer(loading, { ...SEEN, ring: new Set([1, 2]) }), null);
   });
 
-  test('is undone when a node fails, goes back by itself, or says nothing in time', () => {
+  test('is rolled back when a node fails, rolls back by itself, or says nothing in time', () => {
     const failed = steer(loading, { ...SEEN, answers: answered(2, 'failed', [3]) });
     assert.deepEqual(failed, { kind: 'undo', by: 'n3', reason: 'n3: as it says' });
     assert.equal(steer(loading, { ...SEEN, answers: answered(2, 'back', [3]) })?.kind, 'undo');
@@ -172,7 +172,7 @@ describe('the record goes on', () => {
     assert.deepEqual(late, { kind: 'undo', by: null, reason: 'n3 did not answer "it runs" within 10 s' });
   });
 
-  test('is undone when nobody confirms it in time, and not a moment earlier', () => {
+  test('is rolled back when nobody confirms it in time, and not a moment earlier', () => {
     assert.equal(steer(ROLLOUT, { ...SEEN, now: 60_000 }), null);
     assert.equal(steer(ROLLOUT, { ...SEEN, now: 60_001 })?.kind, 'undo');
   });
@@ -184,7 +184,7 @@ describe('the record goes on', () => {
     assert.equal(steer(turning, { ...SEEN, answers: answered(1), spares: () => false }), null);
   });
 
-  test('never goes back from a final stage: a node that is late does its part when it returns', () => {
+  test('never rolls back from a final stage: a node that is late does its part when it returns', () => {
     const final = { ...loading, stages: ROLLOUT.stages.slice(0, 3).map((stage) => ({ ...stage, isFinal: true })) };
     const late = { ...SEEN, answers: answered(1), now: 1_000_000 };
     assert.deepEqual(steer(final, late), { kind: 'end', outcome: 'confirmed', by: null, reason: 'every node has it' });

@@ -201,14 +201,15 @@ void test('while HA of Proxmox VE is armed, a trial must be rolled back before t
   const firewall = (conf: string) => whyRollbackTooLate([conf], patienceS(conf, conf));
   for (const nodes of [2, 3, 9]) assert.equal(firewall(confOf(nodes)), null);
   const slow = totem(THREE, 'token', '10000');
-  for (const conf of [confOf(16), slow]) assert.match(firewall(conf) ?? '', /would take \d+ s.*Pause HA first/);
+  for (const conf of [confOf(16), slow])
+    assert.match(firewall(conf) ?? '', /would take \d+ s.*Put HA into maintenance mode first/);
   const apply = (before: string, key: string) =>
     whyNotWhileArmed({ status: ringOf(before) }, { before, after: totem(before, key, '50'), restarts: false });
   assert.equal(apply(THREE, 'max_messages'), null);
   assert.equal(apply(slow, 'token_warning'), null);
-  assert.match(apply(slow, 'max_messages') ?? '', /Pause HA first/);
+  assert.match(apply(slow, 'max_messages') ?? '', /Put HA into maintenance mode first/);
   const join = (before: string, after: string) =>
     judgeProxmoxFencing(ringOf(before), { before, after, restarts: false }).refusal;
-  assert.match(join(ONE, TWO) ?? '', /2 votes are needed.*Pause HA first/);
+  assert.match(join(ONE, TWO) ?? '', /2 votes are needed.*Put HA into maintenance mode first/);
   assert.equal(join(TWO, THREE), null);
 });

@@ -34,7 +34,7 @@ function copied(name: string): string {
 describe('the settings of the app, format 2', () => {
   const directory = copied('settings-2');
 
-  test('have the hosts, the marks and the maintenance', () => {
+  test('have the hosts, the marks and the standby', () => {
     const { hosts, marks, maintenance, warning } = loadSettings(directory);
     assert.equal(warning, null);
     assert.deepEqual(

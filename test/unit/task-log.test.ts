@@ -162,6 +162,7 @@ describe('the log of tasks in a cluster', () => {
       two.disk.map(({ detail, outcome }) => [outcome, detail]),
       [['undone', 'pve2 did not answer (pve1)']],
     );
+    for (const text of ['undone', 'rolled back']) assert.equal(two.log.search({ text, most: 1 }).length, 1, text);
   });
 });
 

@@ -53,7 +53,7 @@ describe('the keys of the nodes', () => {
     assert.match(removed[0] ?? '', /^\/etc\/pve\/priv\/authorized_keys: ssh-ed25519 SHA256:\S{43} root@hp4$/);
   });
 
-  test('name the node as it is called and reached after a change, and as before when that is undone', async () => {
+  test('name the node as it is called and reached after a change, and as before when that is rolled back', async () => {
     const { ports, tree } = await twoNodes();
     const [logins, hosts] = [tree?.get(LOGINS), tree?.get(HOSTS)];
     const listed = (nodes: string): Parameters<typeof renameNodeKeys>[1] =>

@@ -1,6 +1,6 @@
 /**
  * Changes addresses, links and names of the running cluster. Each change is a rollout without a person's confirmation: it ends
- * done on every node or undone on every node.
+ * done on every node or rolled back on every node.
  */
 import { listedNodes } from '../../engine/settings.ts';
 import { agentVersion } from '../../os/program.ts';
@@ -85,7 +85,7 @@ export async function changeLive(
     if (present !== plan.before) throw new Error('corosync.conf has changed at this moment. Look at the plan again.');
     plan.sentences.forEach(say);
     const added = newAddresses(plan);
-    // Only advice: the rollout itself proves the addresses, and undoes the change where they do not work.
+    // Only advice: the rollout itself proves the addresses, and rolls back the change where they do not work.
     if (added.length > 0) for (const { detail } of await checkAddresses(self, added, watcher.signal)) say(detail);
     throwIfCancelled(watcher.signal);
     return rolloutOf(plan, { node: self, status, author }, asked);

@@ -55,7 +55,7 @@ function planNode(
   const left = filesOf(to);
   if (left.length > 0) {
     return err(
-      `/etc/pve/nodes/${to} has ${left.length} files of a former node (${left.slice(0, 3).join(', ')}). Move or remove them first.`,
+      `/etc/pve/nodes/${to} has ${left.length} files of a former node (${left.slice(0, 3).join(', ')}). Migrate or remove them first.`,
     );
   }
   const renamed = setNodeKey(present, nodeId, 'name', to);

@@ -53,7 +53,7 @@ export class Renaming {
 
   /**
    * Called by one node before the record changes. The files move before the host is told, once more at the end for those that came
-   * in between, and back when it is undone.
+   * in between, and back when it is rolled back.
    */
   async moveFiles(present: Rollout | null, { change, outcome, stage, stages }: ConfRollout): Promise<void> {
     if (change.rename === undefined || present === null) return;

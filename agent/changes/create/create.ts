@@ -260,7 +260,7 @@ async function waitForQuorum(node: Node, signal: AbortSignal, text: string, say:
 }
 
 /**
- * Undoes the steps: first those in `stopped`, while the services are stopped, then those in `local`, which need the local tree.
+ * Rolls back the steps: first those in `stopped`, while the services are stopped, then those in `local`, which need the local tree.
  */
 interface RollbackSteps {
   readonly stopped: (() => Promise<void> | void)[];
@@ -280,5 +280,5 @@ async function putBack(node: Node, procedure: Procedure, rollback: RollbackSteps
       }
       say('this node is in no cluster, as before');
     })
-    .catch((error: unknown) => node.log('error', `going back failed: ${messageOf(error)}`));
+    .catch((error: unknown) => node.log('error', `rolling back failed: ${messageOf(error)}`));
 }

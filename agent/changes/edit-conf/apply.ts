@@ -1,5 +1,5 @@
 /**
- * An apply of corosync.conf: a rollout that goes back unless a person confirms it. Says before what it would do, begins it,
+ * An apply of corosync.conf: a rollout that rolls back unless a person confirms it. Says before what it would do, begins it,
  * and ends it as the person wants.
  */
 import type { EngineStatus } from '../../engine/engine.ts';
@@ -60,7 +60,7 @@ export interface OpenApply {
   readonly method: ApplyMethod;
   readonly phase: 'prepare' | 'install' | 'effect' | 'confirm' | 'revert';
   readonly changes: readonly string[];
-  /** Milliseconds until this node goes back by its own clock; null where the file is not on trial here. */
+  /** Milliseconds until this node rolls back by its own clock; null where the file is not on trial here. */
   readonly remainingMs: number | null;
 }
 

@@ -26,7 +26,7 @@ export class ConfAtRest {
   readonly #byHand: BeginByHand;
   /** The nodes of the present ring, and since when. */
   #ring: { readonly nodes: string; readonly since: number } | null = null;
-  /** The last file that this node took from the others. It does not take it again after it has gone back to an older one. */
+  /** The last file that this node took from the others. It does not take it again after it has rolled back to an older one. */
   #taken = '';
   /** The confirmed file that could not be used here, and when. */
   #failed = { text: '', at: 0 };

@@ -18,7 +18,7 @@ export const REFUSED_CONF = `${TREE_CONF}.refused`;
 type Ports = Pick<ConfPartPorts, 'clock' | 'log' | 'sealingKey' | 'tree'>;
 
 /**
- * `after` is installed in the tree when the nodes install it, and `before` is restored when it is undone. Resolves to the files
+ * `after` is installed in the tree when the nodes install it, and `before` is restored when it is rolled back. Resolves to the files
  * that must still be like that when the record becomes `next`.
  */
 export async function changeTreeConf(

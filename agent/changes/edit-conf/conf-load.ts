@@ -1,4 +1,4 @@
-/** Has the engine of this node run a new corosync.conf, and the old one again on the way back. */
+/** Has the engine of this node run a new corosync.conf, and the old one again during a rollback. */
 import { plannedChanges } from '../../conf/index.ts';
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
@@ -11,21 +11,21 @@ import { keepsAddresses, silentLinks } from '../../rollout/links.ts';
 import { isByHand, type ConfRollout, type Stage } from '../../rollout/record.ts';
 import { textOf, type ApplyMethod, type ConfChange } from '../../rollout/kinds/conf-change.ts';
 
-/** A node fails when it does not run the file within this time after the order to load it. */
+/** A node fails when it does not run the file within this time after the request to load it. */
 const LOAD_MS: Readonly<Record<ApplyMethod, number>> = {
   reload: 10_000,
   'rolling-restart': 40_000,
   'whole-restart': 40_000,
 };
-/** A node fails when it does not reach the others on a new link within this time after the order to load the file. */
+/** A node fails when it does not reach the others on a new link within this time after the request to load the file. */
 const MEET_MS = 15_000;
 /**
  * A node waits this long before it leaves the ring for another engine or other addresses. The other nodes must read the same
- * order first, and only the old ring can bring it to them.
+ * request first, and only the old ring can bring it to them.
  */
 const READ_BY_ALL_MS = 800;
 const READ_PER_NODE_MS = 100;
-/** On the way back a reload gets this long before the engine is restarted. */
+/** During a rollback a reload gets this long before the engine is restarted. */
 const ROLLBACK_RELOAD_MS = 5_000;
 const POLL_MS = 200;
 

@@ -1,5 +1,5 @@
 /**
- * A node's part in a new corosync.conf: it checks the file, installs it, has the engine load it, and goes back by its own
+ * A node's part in a new corosync.conf: it checks the file, installs it, has the engine load it, and rolls back by its own
  * clock unless the rollout is confirmed. Every step may be repeated from anywhere.
  */
 import { messageOf } from '../../result.ts';
@@ -90,7 +90,7 @@ export class ConfPart implements PartOnTrial {
     const text = textOf(rollout.change, stage);
     const version = versionOf(text) ?? '?';
     try {
-      // Note the trial before the file is written: a node that stops between the two then goes back.
+      // Note the trial before the file is written: a node that stops between the two then rolls back.
       this.#trial.begin(rollout);
       // A node that restarts before its engine was changed must start with the old file.
       if (text !== after) disk.writeConf(text);

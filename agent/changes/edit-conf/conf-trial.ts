@@ -1,4 +1,4 @@
-/** The corosync.conf that is on trial on this node: what the node goes back to, and when. */
+/** The corosync.conf that is on trial on this node: what the node rolls back to, and when. */
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
 import { versionOf } from '../../node/conf-write.ts';
@@ -37,7 +37,7 @@ export class ConfTrial {
     return this.#deadline;
   }
 
-  /** Puts everything on disk that the way there and the way back need. Throws when there is no room. */
+  /** Puts everything on disk that the change and its rollback need. Throws when there is no room. */
   stage(rollout: ConfRollout): void {
     this.#ports.disk.stage(this.#of(rollout));
   }
@@ -46,7 +46,7 @@ export class ConfTrial {
     const { disk, instant } = this.#ports;
     const { id, change } = rollout;
     const present = disk.readConf();
-    // A node that already has the new file goes back to the same old file as the others.
+    // A node that already has the new file rolls back to the same old file as the others.
     const before = present === null || present === change.after ? change.before : present;
     return {
       id,
@@ -59,7 +59,7 @@ export class ConfTrial {
     };
   }
 
-  /** From now on this node goes back by its own clock. */
+  /** From now on this node rolls back by its own clock. */
   begin(rollout: ConfRollout): void {
     const { disk, monotonic } = this.#ports;
     if (this.#present?.id === rollout.id) return;
@@ -85,7 +85,7 @@ export class ConfTrial {
     });
   }
 
-  /** Changes the trial in memory even when the disk fails: a full disk must not keep the node from going back. */
+  /** Changes the trial in memory even when the disk fails: a full disk must not keep the node from rolling back. */
   note(change: Partial<Trial>): void {
     if (this.#present === null) return;
     this.#present = { ...this.#present, ...change };

@@ -58,7 +58,7 @@ async function replaceLocalConf(
       if (strangeName !== null) throw new Error(strangeName);
       const status = await engineStatus(node);
       if (status?.quorum.quorate === true && status.state.kind !== 'down') {
-        throw new Error('this node has quorum: apply the file the usual way, which goes back by itself');
+        throw new Error('this node has quorum: apply the file the usual way, which rolls back by itself');
       }
       const own = versionOf(present) ?? 0;
       const next = versionOf(request.text) ?? 0;

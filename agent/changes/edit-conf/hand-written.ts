@@ -17,7 +17,7 @@ import { newRollout, type Begun } from '../../rollout/run-rollout.ts';
 
 /**
  * People often add a node to the file first and start that node later. When its vote is missing for the quorum, the others wait
- * this long for it before they go back. Milliseconds.
+ * this long for it before they roll back. Milliseconds.
  */
 const START_MS = 150_000;
 

@@ -1,4 +1,4 @@
-/** A change of the firewall: a rollout that goes back unless a person confirms it through a new way in. */
+/** A change of the firewall: a rollout that rolls back unless a person confirms it through a new way in. */
 import { guestOfFile } from '../../firewall/conf/index.ts';
 import type { Node } from '../../node/node.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
@@ -94,7 +94,7 @@ export async function confirmFirewall(node: Node, author: string, trial: () => F
     const { rollout } = record;
     if (!isOfFirewall(rollout) || !isOpen(rollout))
       throw new Error(`no change of the firewall waits. ${lastWords(rollout)}`.trim());
-    if (rollout.undo !== null) throw new Error(`it is too late: every node goes back (${rollout.undo.reason})`);
+    if (rollout.undo !== null) throw new Error(`it is too late: every node rolls back (${rollout.undo.reason})`);
     if (stageOf(rollout).name !== 'confirm')
       throw new Error('it cannot be confirmed yet: not every node has the new rules');
     const here = trial();
@@ -150,7 +150,7 @@ export async function undoFirewall(node: Node, author: string): Promise<string> 
   const rollout = await lastRollout(node.tree);
   const asked = { by: author, reason: `${author} took it back` };
   if (!isOfFirewall(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, asked)))
-    throw new Error('no change of the firewall is under way; there is nothing to undo');
+    throw new Error('no change of the firewall is under way; there is nothing to roll back');
   node.log('notice', `${author} takes the new firewall back`);
   return untilRolledBack(node, rollout.id);
 }

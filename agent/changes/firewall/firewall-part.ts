@@ -1,5 +1,5 @@
 /**
- * A node's part in a change of the firewall: it checks the files, loads their rules on trial, and goes back by its own clock unless the
+ * A node's part in a change of the firewall: it checks the files, loads their rules on trial, and rolls back by its own clock unless the
  * change is confirmed. Between changes it follows the files that somebody writes into /etc/pve.
  */
 import { CLUSTER_FILE, hostFile } from '../../firewall/conf/paths.ts';
@@ -30,7 +30,7 @@ export interface FirewallPartPorts {
   confsChanging(texts: readonly string[]): void;
   /** Milliseconds of a clock that never goes back. */
   monotonic(): number;
-  /** Asks all nodes to go back. */
+  /** Asks all nodes to roll back. */
   requestRollback(id: string, reason: string): Promise<unknown>;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
 }
@@ -100,7 +100,7 @@ export class FirewallPart implements Part {
         log('warning', 'the new firewall was not confirmed in time: this node has its old rules again');
         await rules.rollBack();
       } else if (lost.length > 0) {
-        // Without quorum this request fails, and the node goes back when its own time is over.
+        // Without quorum this request fails, and the node rolls back when its own time is over.
         await requestRollback(trial.id, 'a node has left the ring since').catch(() => undefined);
       } else await rules.renew();
     } else if (lost.length > 0) {

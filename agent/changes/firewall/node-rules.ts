@@ -125,7 +125,7 @@ export class NodeRules {
     forMs: number,
   ): Promise<void> {
     const { boot, monotonic, now } = this.#ports;
-    // Note the trial before the rules are loaded: a node that stops between the two then goes back.
+    // Note the trial before the rules are loaded: a node that stops between the two then rolls back.
     const trial = {
       ...about,
       texts,
@@ -294,7 +294,7 @@ export class NodeRules {
     return { path: file === 'host.fw' ? this.#hostFile : 'firewall/cluster.fw', line, reason: message };
   }
 
-  /** Changes the record in memory even when the disk fails: a full disk must not keep the node from going back. */
+  /** Changes the record in memory even when the disk fails: a full disk must not keep the node from rolling back. */
   #note(change: Partial<StoredFirewall>): void {
     this.#stored = { ...this.#stored, ...change };
     try {

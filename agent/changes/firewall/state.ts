@@ -42,7 +42,7 @@ export interface OpenFirewallChange {
   readonly startedMs: number;
   readonly paths: readonly string[];
   readonly phase: 'check' | 'load' | 'confirm' | 'undo';
-  /** Milliseconds until this node goes back by its own clock; null where nothing is on trial. */
+  /** Milliseconds until this node rolls back by its own clock; null where nothing is on trial. */
   readonly remainingMs: number | null;
 }
 

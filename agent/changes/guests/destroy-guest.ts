@@ -63,9 +63,7 @@ async function destroy(
   const { left, paths } = await procedure.step('check', async () => {
     await needWrites(tree);
     if (haGuest(vmid) !== null)
-      throw new Error(
-        `can't remove ${nameOf(guest)} - Pacemaker keeps it running: "pvecm ha remove ${vmid}" ends that`,
-      );
+      throw new Error(`can't remove ${nameOf(guest)} - Pacemaker manages it (HA): "pvecm ha remove ${vmid}" ends that`);
     if (isProtected(guest.conf)) throw new Error(`can't remove ${nameOf(guest)} - protection mode enabled`);
     // An interrupted destruction leaves the lock "destroyed", which must not stop the next one.
     if (!skipLock && guest.conf.options.get('lock') !== 'destroyed') refuseLocked(guest);

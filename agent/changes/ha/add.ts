@@ -71,13 +71,13 @@ async function plan(node: Node, request: HaRequest, reached: readonly ReachedNod
   return planFrom(known, names, request);
 }
 
-/** Resolves when all of it runs. Rejects with a sentence; the same order then goes on where this one has ended. */
+/** Resolves when all of it runs. Rejects with a sentence; the same request then goes on where this one has ended. */
 export function addToHa(
   node: Node,
   { author, order: request }: { readonly order: HaRequest; readonly author: string },
   watcher: Watcher,
 ): Promise<void> {
-  const what = request.names.length === 0 ? 'Set up fencing' : `Keep ${request.names.join(', ')} running`;
+  const what = request.names.length === 0 ? 'Set up fencing' : `Add ${request.names.join(', ')} to HA`;
   return node.tasks.record({ kind: 'keep-running', title: what, by: author }, watcher, async (watched) => {
     let say: Say = () => undefined;
     await withNodes(
@@ -173,7 +173,7 @@ async function create(
       item.kind === 'guest' && item.nodes !== null ? [onlyOnXml(item.id, item.nodes)] : [],
     ),
   });
-  node.log('notice', `Pacemaker keeps ${items.map(itemName).join(', ')} running`);
+  node.log('notice', `Pacemaker manages ${items.map(itemName).join(', ')}`);
   const { clock } = node;
   for (const last = clock.monotonic() + RUNNING_MS; ; await clock.sleep(POLL_MS, signal)) {
     throwIfCancelled(signal);

@@ -22,5 +22,5 @@ export function findResource({ primitives }: Configuration, text: string): Resul
   });
   if (found !== undefined) return ok(found);
   const all = resources.map(nameOfResource).join(', ');
-  return err(`Pacemaker does not keep ${text} running${all === '' ? '' : `: it has ${all}`}`);
+  return err(`Pacemaker does not manage ${text}${all === '' ? '' : `: it has ${all}`}`);
 }

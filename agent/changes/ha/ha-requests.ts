@@ -1,11 +1,11 @@
-/** Orders for high availability, and the plan that a person sees before anything is changed. Types only. */
+/** Requests for high availability, and the plan that a person sees before anything is changed. Types only. */
 import type { HaState } from '../../pacemaker/ha-state.ts';
 import type { Check, PlannedStep } from '../../procedure.ts';
 
 export interface HaRequest {
   /** Guests and services: 100, vm:100, ct:101, service:nginx. Several run on one node, and start in this order. */
   readonly names: readonly string[];
-  /** How a failed node is reset; null keeps what the cluster has. */
+  /** How a failed node is fenced; null keeps what the cluster has. */
   readonly fencing: FencingRequest | null;
 }
 
@@ -42,7 +42,7 @@ export type HaRuleRequest =
 /** The calls of the app. */
 export interface HaApi {
   haState(): Promise<HaState>;
-  /** Plans what keeping these running needs, and changes nothing. Rejects when a name is wrong. */
+  /** Plans what HA needs for these, and changes nothing. Rejects when a name is wrong. */
   planHa(request: HaRequest): Promise<HaPlan>;
   /** Carries out the whole plan. After a failure it can be called again, and goes on with the failed step. */
   addToHa(operation: string, request: { readonly order: HaRequest; readonly author: string }): Promise<void>;
@@ -62,6 +62,6 @@ export interface HaApi {
    * a sentence.
    */
   standbyHa(request: { readonly node: string; readonly isStandby: boolean; readonly author: string }): Promise<string>;
-  /** While it is paused, Pacemaker starts, stops and resets nothing. */
+  /** In maintenance mode, Pacemaker starts, stops and fences nothing. */
   pauseHa(request: { readonly isPaused: boolean; readonly author: string }): Promise<void>;
 }

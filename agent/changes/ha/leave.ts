@@ -1,5 +1,5 @@
 /**
- * Takes a node out of Pacemaker before it leaves the cluster. Otherwise the others would take it for failed, and reset it.
+ * Takes a node out of Pacemaker before it leaves the cluster. Otherwise the others would take it for failed, and fence it.
  */
 import { handOver } from '../../pacemaker/hand-over.ts';
 import { forgetNode, isInstalled, lookAtPacemaker, type Seen } from '../../pacemaker/pacemaker.ts';
@@ -16,7 +16,7 @@ export async function leaveHa(self: Node, names: readonly string[], say: Say): P
   const bound = seen.resources.find(({ onlyOn }) => onlyOn?.every((node) => names.includes(node)) === true);
   if (bound !== undefined)
     throw new Error(
-      `Pacemaker keeps ${bound.name} running there, which has its disks on no other node: "pvecm ha remove ${bound.name}" first`,
+      `Pacemaker runs ${bound.name} there, which has its disks on no other node: "pvecm ha remove ${bound.name}" first`,
     );
   const online = seen.nodes.filter(({ name, state }) => names.includes(name) && state !== 'offline');
   if (online.length === 0) return;

@@ -1,4 +1,4 @@
-/** Reads the names of guests and services that are to be kept running: 100, vm:100, ct:101, service:nginx. Pure. */
+/** Reads the names of guests and services that HA is to manage: 100, vm:100, ct:101, service:nginx. Pure. */
 import { err, ok, type Result } from '../../result.ts';
 
 export type HaName =

@@ -1,5 +1,5 @@
 /**
- * Prepares one node for Pacemaker. The node that carries out an order calls this on every node. Each call may be repeated.
+ * Prepares one node for Pacemaker. The node that carries out a request calls this on every node. Each call may be repeated.
  */
 import { existsSync } from 'node:fs';
 import { restartEngine } from '../engine/restart-engine.ts';

@@ -36,7 +36,7 @@ export function planWatchdogs(
     check: { id: 'watchdog', title: 'The timeouts of the watchdogs', state, detail },
     work,
   });
-  // Pacemaker ends on a node without sbd (pcmk__valid_sbd_timeout), so a new node gets it also without an order.
+  // Pacemaker ends on a node without sbd (pcmk__valid_sbd_timeout), so a new node gets it also without a request.
   const lacks = ({ hasPacemaker, sbd }: HaNodeFacts): boolean => (sbd === undefined ? !hasPacemaker : !sbd?.runs);
   const wanted = isRequested ? nodes : nodes.filter(lacks);
   for (const node of wanted) {

@@ -1,5 +1,5 @@
 /**
- * Plans how a cluster keeps guests and services running: which parts it has, which parts the plan adds, and what a person must
+ * Plans high availability (HA) for guests and services: which parts it has, which parts the plan adds, and what a person must
  * do first. Pure.
  */
 import type { EngineStatus } from '../../engine/engine.ts';
@@ -59,7 +59,7 @@ export function checkVotes({ members, quorum }: Pick<EngineStatus, 'members' | '
 }
 
 export const NO_FENCING =
-  'A node that does not answer may still run its guests. Only when it was reset for certain may they start elsewhere: two copies ' +
+  'A node that does not answer may still run its guests. They may start elsewhere only after it was fenced, that is, switched off or restarted for certain: two copies ' +
   'would destroy the disk.';
 
 export function checkFencing(
@@ -67,16 +67,16 @@ export function checkFencing(
   request: FencingRequest | null,
   nodes: readonly HaNodeFacts[],
 ): Check {
-  const title = 'A way to reset a failed node';
+  const title = 'Fencing';
   const present = configuration === null ? 'none' : fencingKind(configuration);
   if (request === null) {
     const alone = present === 'devices' && configuration !== null ? withoutDevice(configuration, nodes) : [];
-    if (alone.length > 0) return fail('fencing', title, `No device resets ${listed(alone)}. ${waysToFence(nodes)}`);
+    if (alone.length > 0) return fail('fencing', title, `No device fences ${listed(alone)}. ${waysToFence(nodes)}`);
     if (present !== 'none')
       return pass(
         'fencing',
         title,
-        present === 'watchdog' ? 'Each node has a watchdog.' : 'Each node has a device that resets it.',
+        present === 'watchdog' ? 'Each node has a watchdog.' : 'Each node has a device that fences it.',
       );
     return fail('fencing', title, `${NO_FENCING} ${waysToFence(nodes)}`);
   }
@@ -91,7 +91,7 @@ export function checkFencing(
       ? pass(
           'fencing',
           title,
-          `${request.agent} resets a failed node. Each device is asked before anything relies on it.`,
+          `${request.agent} fences a failed node. Each device is asked before anything relies on it.`,
         )
       : warn('fencing', title, `${request.agent} is installed on ${listed(without)}, and each device is asked.`);
   }
@@ -104,7 +104,7 @@ export function checkFencing(
 }
 
 /**
- * Finds the nodes that no fence device can reset. A device without a list of nodes may know them itself, so it counts for all.
+ * Finds the nodes that no fence device can fence. A device without a list of nodes may know them itself, so it counts for all.
  */
 function withoutDevice(configuration: Configuration, nodes: readonly HaNodeFacts[]): HaNodeFacts[] {
   const devices = fenceDevices(configuration);
@@ -144,7 +144,7 @@ function checkNodes({ nodes, status, unreached }: HaKnown): Check {
     : warn('nodes', title, `It is installed on ${listed(missing)}.`);
 }
 
-/** A guest or a service that is to be kept running. */
+/** A guest or a service that HA is to manage. */
 export type Item =
   | { readonly kind: 'guest'; readonly id: string; readonly guest: GuestFile; readonly nodes: readonly string[] | null }
   | { readonly kind: 'service'; readonly id: string; readonly unit: string };
@@ -180,7 +180,7 @@ export function planFrom(known: HaKnown, names: readonly HaName[], { fencing }: 
     items,
     watchdogs,
     steps: [
-      ...step(fencing?.kind === 'agent', 'ha-devices', 'Ask each device whether it resets the right node', null),
+      ...step(fencing?.kind === 'agent', 'ha-devices', 'Ask each device whether it fences the right node', null),
       ...step(status.engine !== 'corosync', 'ha-engine', 'Move the cluster to Corosync', 'pvecm move-engine corosync'),
       ...step(watchdogs !== null, 'ha-watchdog', 'Set up sbd, which feeds the watchdog', 'apt-get install sbd'),
       ...step(
@@ -189,11 +189,11 @@ export function planFrom(known: HaKnown, names: readonly HaName[], { fencing }: 
         'Install and start Pacemaker on every node',
         'apt-get install pacemaker pacemaker-cli-utils',
       ),
-      ...step(fencing !== null || watchdogs !== null, 'ha-fencing', 'Have Pacemaker reset a failed node', null),
+      ...step(fencing !== null || watchdogs !== null, 'ha-fencing', 'Have Pacemaker fence a failed node', null),
       ...step(
         items.length > 0,
         'ha-resources',
-        `Have Pacemaker keep ${items.map(itemName).join(', ')} running`,
+        `Add ${items.map(itemName).join(', ')} to Pacemaker`,
         'cibadmin --modify --allow-create --scope configuration',
       ),
     ],
@@ -215,7 +215,7 @@ function judge(known: HaKnown, name: HaName): Judged {
 function judgeService({ configuration, nodes }: HaKnown, unit: string): Judged {
   const [id, title] = [serviceId(unit), `The service ${unit}`];
   if (configuration?.primitives.some((one) => one.id === id) === true)
-    return { check: pass(id, title, 'Pacemaker keeps it running already.'), item: null };
+    return { check: pass(id, title, 'Pacemaker manages it already.'), item: null };
   const without = nodes.filter(({ missingServices }) => missingServices.includes(unit));
   return without.length > 0
     ? { check: fail(id, title, `systemd has no such service on ${listed(without)}.`), item: null }
@@ -240,7 +240,7 @@ function judgeGuest(
       item: null,
     };
   if (configuration?.primitives.some((one) => guestOf(one)?.vmid === vmid) === true)
-    return { check: pass(id, title, 'Pacemaker keeps it running already.'), item: null };
+    return { check: pass(id, title, 'Pacemaker manages it already.'), item: null };
   if (isOn(guest.conf.options.get('template')))
     return { check: fail(id, title, 'It is a template, which does not run.'), item: null };
   const all = status.members.flatMap(({ name }) => name ?? []);
@@ -258,8 +258,8 @@ function judgeGuest(
       id,
       title,
       nodes.length === 1
-        ? `It is kept running on ${guest.node} only: ${why}. Elsewhere it would go back in time. Shared storage (storage.cfg) changes that.`
-        : `It is kept running on ${nodes.join(', ')} only: ${why}.`,
+        ? `HA runs it on ${guest.node} only: ${why}. Elsewhere it would go back in time. Shared storage (storage.cfg) changes that.`
+        : `HA runs it on ${nodes.join(', ')} only: ${why}.`,
     ),
     item: { kind: 'guest', id, guest, nodes },
   };

@@ -19,7 +19,7 @@ export function removeFromHa(
   { author, names }: { readonly names: readonly string[]; readonly author: string },
   watcher: Watcher,
 ): Promise<void> {
-  const title = `No longer keep ${names.join(', ')} running`;
+  const title = `Remove ${names.join(', ')} from HA`;
   return node.tasks.record({ kind: 'stop-keeping', title, by: author }, watcher, async (watched) => {
     const configuration = await presentConfiguration();
     const found = names.map((name) => {

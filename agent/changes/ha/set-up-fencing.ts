@@ -1,4 +1,4 @@
-/** Gives the cluster a way to reset a failed node (fencing), and tests everything about it that resets no node. */
+/** Gives the cluster fencing, and tests everything about it that fences no node. */
 import { until as poll } from '../../os/wait.ts';
 import { isTrue, type Configuration } from '../../pacemaker/configuration.ts';
 import { givenOptions, layered, storedOptions } from '../../pacemaker/fencing/device-options.ts';
@@ -91,7 +91,7 @@ export function formerOptions(
   return givenOptions(node, former?.options ?? new Map());
 }
 
-/** Tests the device from the other nodes too, because each of them may have to reset the node. */
+/** Tests the device from the other nodes too, because each of them may have to fence the node. */
 async function tryFromOthers(
   reached: readonly AskingNode[],
   { name, part }: AskingNode,

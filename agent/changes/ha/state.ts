@@ -34,7 +34,7 @@ const checksOf = (status: EngineStatus | null, seen: Seen | null): HaState['chec
     ? []
     : [checkEngine(status, null), checkVotes(status), checkFencing(seen?.configuration ?? null, null, [])];
 
-/** While it is paused, Pacemaker starts, stops and resets nothing. */
+/** In maintenance mode, Pacemaker starts, stops and fences nothing. */
 export async function pauseHa(
   node: Pick<Node, 'log'>,
   { author, isPaused }: { readonly isPaused: boolean; readonly author: string },

@@ -1,4 +1,4 @@
-/** Reads how a person types the way to reset a node: watchdog, or an agent with its options. Pure. */
+/** Reads how a person types the fencing: watchdog, or an agent with its options. Pure. */
 import { err, ok, type Result } from '../../result.ts';
 import type { FencingRequest } from './ha-requests.ts';
 

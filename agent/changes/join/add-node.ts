@@ -53,7 +53,7 @@ const NEXT_RING_MS = 10_000;
 const POLL_MS = 200;
 
 /**
- * Begins the join of the node, and of `more` nodes with it: a rollout that ends with the arrival of all, or undone on every member
+ * Begins the join of the node, and of `more` nodes with it: a rollout that ends with the arrival of all, or rolled back on every member
  * (rollout/joining.ts). Resolves to what the node needs in order to come. Rejects with a sentence for a person.
  */
 export async function addNodeToCluster(
@@ -223,7 +223,7 @@ async function isTaken(node: Node, rollout: ConfRollout, signal: AbortSignal, sa
 }
 
 /**
- * Has every member go back from an open join. Resolves to a sentence. Nobody can ask for that without quorum, and the vote of
+ * Has every member roll back from an open join. Resolves to a sentence. Nobody can ask for that without quorum, and the vote of
  * the new node may be missing for it: then the expected votes are first lowered to those of the members.
  */
 async function takeBack(node: Node, rollout: Rollout, reason: string, say: Say): Promise<string> {

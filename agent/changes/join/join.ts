@@ -190,7 +190,7 @@ async function putBack(node: Node, procedure: Procedure): Promise<string> {
     });
     return 'This node was put back as it was before the join.';
   } catch (error) {
-    node.log('error', `going back failed: ${messageOf(error)}`);
-    return `Going back failed too: ${messageOf(error)}. The tree from before the join is kept in ${node.paths.tree}.`;
+    node.log('error', `rolling back failed: ${messageOf(error)}`);
+    return `Rolling back failed too: ${messageOf(error)}. The tree from before the join is kept in ${node.paths.tree}.`;
   }
 }

@@ -40,7 +40,7 @@ export interface JoinPorts {
     readonly name: string;
     addNode(first: AddNodeRequest, more: readonly AddNodeRequest[]): Promise<JoinTicket>;
     /**
-     * Has the members go back at once, not only when their time is over. Members of the first release go back only through this
+     * Has the members roll back at once, not only when their time is over. Members of the first release roll back only through this
      * call.
      */
     undoAddNode(nodeId: number): Promise<unknown>;
@@ -128,7 +128,7 @@ interface Failed {
   readonly left: string | null;
 }
 
-/** Adds the hosts of one rollout: either all of them arrive, or the members and the hosts go back. */
+/** Adds the hosts of one rollout: either all of them arrive, or the members and the hosts roll back. */
 async function joinTogether(
   { checkTicket, member, signal }: JoinPorts,
   hosts: readonly JoiningHost[],

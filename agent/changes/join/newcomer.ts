@@ -9,7 +9,7 @@ import { SYNC_MS } from '../../rollout/joining.ts';
 import { isOpen, joiningOf, type Rollout } from '../../rollout/record.ts';
 import { timeLeft, type Instant, type StoredDeadline } from '../../os/stored-deadline.ts';
 
-/** The host goes back at the deadline, unless it has told the cluster before that it arrived. */
+/** The host rolls back at the deadline, unless it has told the cluster before that it arrived. */
 export interface JoinUnderWay extends StoredDeadline {
   readonly nodeId: number;
   /**

@@ -95,7 +95,7 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
     sentences: [
       `All ${status.members.length} nodes leave ${NAMES[status.engine]} together and start ${NAMES[to]}.`,
       `Writes to the tree pause for about ${seconds} s; it stays mounted and can be read. Guests are not touched.`,
-      'If the new engine does not carry the whole cluster in time, every node goes back by its own clock.',
+      'If the new engine does not carry the whole cluster in time, every node rolls back by its own clock.',
     ],
   });
 }

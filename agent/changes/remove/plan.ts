@@ -212,7 +212,7 @@ function guestWarningsOf(nodes: readonly LeavingNode[], guests: ReadonlyMap<stri
     if (numbers.length === 0) return [];
     const has = `${name} has the ${numbers.length === 1 ? 'guest' : 'guests'} ${numbers.join(', ')}.`;
     return state === 'member'
-      ? [`${has} Move them to another node first, unless they are to leave with it.`]
+      ? [`${has} Migrate them to another node first, unless they are to leave with it.`]
       : [
           `${has} "pvecm restore-files ${quote(name)}" brings ${numbers.length === 1 ? 'its' : 'their'} configuration back from the archive.`,
         ];

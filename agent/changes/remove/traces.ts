@@ -49,7 +49,7 @@ export class Traces {
     if (conf === null) return false;
     const listed = listedNodes(conf).nodes;
     const isListed = ({ nodeId }: RemovedNode): boolean => listed.some((node) => node.nodeId === nodeId);
-    // A rollback can undo a removal after its record was written, when a node lost its power in between.
+    // A rollback can cancel a removal after its record was written, when a node lost its power in between.
     const rolledBack = records.find(isListed);
     const nodes = records.filter((one) => !isListed(one));
     const digest = key()?.digest;

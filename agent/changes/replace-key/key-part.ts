@@ -95,7 +95,7 @@ export class KeyPart implements Part {
         await engine.reload();
       }
     } catch (error) {
-      // A final stage is not undone: it is tried again.
+      // A final stage is not rolled back: it is tried again.
       return isFinal === true ? null : { state: 'failed', detail: `the engine did not load it: ${messageOf(error)}` };
     }
     return { state: 'done', detail: DONE_WORDS[name] };
@@ -103,7 +103,7 @@ export class KeyPart implements Part {
 
   async rollBack(): Promise<string> {
     const { disk, engine } = this.#ports;
-    // The bundled engine needs no `unseal`, because it cannot go back once it encrypts with the new key.
+    // The bundled engine needs no `unseal`, because it cannot roll back once it encrypts with the new key.
     if (engine.kind() === 'corosync') disk.unseal();
     disk.forget('accepted');
     await this.#load();

@@ -44,7 +44,7 @@ const FORGET_MS = 20_000;
 const POLL_MS = 150;
 
 /**
- * Replaces the key. An abort undoes it as long as no node encrypts with the new one. Rejects with a sentence for a
+ * Replaces the key. An abort rolls it back as long as no node encrypts with the new one. Rejects with a sentence for a
  * person.
  */
 export async function replaceKey(self: Node, request: RekeyRequest, watcher: Watcher): Promise<Replaced> {

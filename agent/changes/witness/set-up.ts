@@ -1,6 +1,6 @@
 /**
  * Sets up and removes the witness of a cluster. The change of corosync.conf is a rollout: every node first prepares for the
- * witness, and all nodes go back unless the witness votes for each of them.
+ * witness, and all nodes roll back unless the witness votes for each of them.
  */
 import { randomBytes } from 'node:crypto';
 import type { EngineStatus } from '../../engine/engine.ts';
@@ -188,7 +188,7 @@ interface WitnessRollout {
   readonly author: string;
   /** Names the change in the log of tasks. */
   readonly asked: string;
-  /** Title of the step that undoes the change. */
+  /** Title of the step that rolls back the change. */
   readonly back: string;
 }
 

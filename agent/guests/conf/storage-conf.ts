@@ -98,7 +98,7 @@ function nfsIn(reading: Reading): Storage['nfs'] {
 export function storageNotes(storages: readonly Storage[]): string[] {
   const unread = storages[0]?.unread ?? null;
   return [
-    ...(unread === null ? [] : [`storage.cfg: ${unread} cannot be read: nothing is deleted until that is mended`]),
+    ...(unread === null ? [] : [`storage.cfg: ${unread} cannot be read: nothing is deleted until that is fixed`]),
     ...storages.flatMap(({ fault, id, ignored }) => [
       ...(fault === null ? [] : [`storage.cfg: ${id}: ${fault}`]),
       ...(ignored.length === 0 ? [] : [`storage.cfg: ${id}: ${listed(ignored)} has no effect here`]),

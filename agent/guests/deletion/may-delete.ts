@@ -75,7 +75,7 @@ export function whyUnreadable(
     guest !== null && guest.conf.unread.length > 0
       ? [guest.path, listed(guest.conf.unread)]
       : ['storage.cfg', ofStorages];
-  return lines === null ? null : `${file}: ${lines} cannot be read, so nothing is deleted: mend or remove that first`;
+  return lines === null ? null : `${file}: ${lines} cannot be read, so nothing is deleted: fix or remove that first`;
 }
 
 /** Any value but a clear "no" protects. */

@@ -70,7 +70,7 @@ export class FirewallFollower {
       await keepGoodTexts(tree, files, []);
       return {};
     }
-    // Read in this order. A guest that arrives meanwhile is then seen as moving, or as running.
+    // Read in this order. A guest that arrives meanwhile is then seen as migrating, or as running.
     const migrating = migratingGuests(this.#ports);
     const running = await this.#running();
     const own = await guestFiles(tree, node);

@@ -1,6 +1,6 @@
 /**
  * Holds back the firewall files of guests that were there before an upgrade. Earlier agents ignored them, so their rules would close
- * ports that nobody has asked to close. The notes are in the tree, so that they count on every node to which a guest moves.
+ * ports that nobody has asked to close. The notes are in the tree, so that they count on every node to which a guest migrates.
  */
 import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';

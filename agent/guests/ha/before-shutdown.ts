@@ -1,4 +1,4 @@
-/** Moves everything that Pacemaker keeps running here to other nodes, before this machine shuts down. */
+/** Migrates everything that Pacemaker manages here to other nodes, before this machine shuts down. */
 import { handOver } from '../../pacemaker/hand-over.ts';
 import { isInstalled } from '../../pacemaker/pacemaker.ts';
 import { messageOf } from '../../result.ts';
@@ -15,6 +15,6 @@ export async function beforeShutdown(
     if (left.length > 0) log('warning', `${node} could not hand over ${left.join(', ')} in time`);
   } catch (error) {
     // Log only, because nothing stops the machine from shutting down.
-    log('warning', `what Pacemaker keeps running here was not handed over: ${messageOf(error)}`);
+    log('warning', `what Pacemaker manages here was not handed over: ${messageOf(error)}`);
   }
 }

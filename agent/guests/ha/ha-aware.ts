@@ -1,5 +1,5 @@
 /**
- * Starts, stops and moves a guest for a person. When Pacemaker keeps the guest running, this changes Pacemaker's configuration
+ * Starts, stops and migrates a guest for a person. When Pacemaker manages the guest, this changes Pacemaker's configuration
  * instead, so that the two never work against each other.
  */
 import { messageOf } from '../../result.ts';
@@ -100,7 +100,9 @@ export async function migrateHaAware(
   if (isWhole && guest.kind === 'vm' && !request.online) throw new Error("can't migrate running VM without --online");
   if (isWhole) return migrateThroughPacemaker(ports, guest, id, request, watcher);
   if (managed.resource.group !== null)
-    throw new Error(`${nameOf(guest)} is in ${managed.resource.group}, and has disks that do not move with the others`);
+    throw new Error(
+      `${nameOf(guest)} is in ${managed.resource.group}, and has disks that do not migrate with the others`,
+    );
   await migrateUnmanaged(ports, guest, id, request, watcher);
 }
 
@@ -111,7 +113,7 @@ function migrateThroughPacemaker(
   { by, target }: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
-  const title = `Move ${nameOf(guest)} to ${target}`;
+  const title = `Migrate ${nameOf(guest)} to ${target}`;
   return tasks.record({ kind: 'move-guest', title, by }, watcher, async (watched) => {
     const command = `crm_resource --move --resource ${id} --node ${target}`;
     const procedure = new Procedure([{ id: 'move', title, command }], watched);
@@ -123,7 +125,7 @@ function migrateThroughPacemaker(
           if (state === 'running' && nodes.join() === target) return;
           const failure = failures.find(({ operation }) => operation !== 'monitor');
           if (failure !== undefined && state !== 'moving' && state !== 'starting')
-            throw new Error(`${nameOf(guest)} did not move: ${failure.reason}`);
+            throw new Error(`${nameOf(guest)} did not migrate: ${failure.reason}`);
           if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} has not arrived on ${target} yet`);
         }
       } finally {
@@ -134,7 +136,7 @@ function migrateThroughPacemaker(
 }
 
 /**
- * Moves a guest outside of Pacemaker. Copying disks may take hours, in which Pacemaker could do nothing else, so it leaves the
+ * Migrates a guest outside of Pacemaker. Copying disks may take hours, in which Pacemaker could do nothing else, so it leaves the
  * guest alone meanwhile.
  */
 async function migrateUnmanaged(

@@ -1,4 +1,4 @@
-/** Finds the guests that Pacemaker keeps running, in the copy of its configuration on the disk of every node. */
+/** Finds the guests that Pacemaker manages, in the copy of its configuration on the disk of every node. */
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { guestOf, readConfiguration, type Primitive } from '../../pacemaker/configuration.ts';
 import { CONFIGURATION_FILE, isInstalled } from '../../pacemaker/pacemaker.ts';

@@ -1,5 +1,5 @@
 /**
- * Starts, stops and moves a guest on this node when Pacemaker asks for it (ocf:ringmaster:guest). Each action may be repeated.
+ * Starts, stops and migrates a guest on this node when Pacemaker asks for it (ocf:ringmaster:guest). Each action may be repeated.
  * Rejects with a sentence.
  */
 import { messageOf } from '../../result.ts';
@@ -47,7 +47,7 @@ export async function startHaGuest(ports: HaPorts, named: Named): Promise<void> 
 }
 
 /**
- * Tells whether the guest runs here. A copy that arrives by a move does not count: it is paused until the move has ended.
+ * Tells whether the guest runs here. A copy that arrives by a migration does not count: it is paused until the migration has ended.
  */
 async function runsHere(ports: HaPorts, { kind, vmid }: Named): Promise<boolean> {
   if (!(await hasEndedMigration(ports, vmid))) return false;
@@ -71,7 +71,7 @@ export async function stopHaGuest(ports: HaPorts, named: Named): Promise<void> {
 
 /**
  * Ends the guest. A person may end it at the same moment, and the request to shut down then fails. That is no failure:
- * Pacemaker resets a node that cannot stop a resource, so only a guest that still runs may count as one.
+ * Pacemaker fences a node that cannot stop a resource, so only a guest that still runs may count as one.
  */
 async function endForCertain({ clock, deadlineMs, runners }: HaPorts, { kind, vmid }: Named): Promise<void> {
   for (; ; await clock.sleep(AGAIN_MS)) {
@@ -86,7 +86,7 @@ async function endForCertain({ clock, deadlineMs, runners }: HaPorts, { kind, vm
   }
 }
 
-/** Moves the guest live, with its memory. Only called for virtual machines. */
+/** Migrates the guest live, with its memory. Only called for virtual machines. */
 export async function sendHaGuest(ports: HaPorts, { vmid }: Named, target: string): Promise<void> {
   const guest = await findGuest(ports.tree, vmid);
   if (guest === null) throw new Error(`guest ${vmid} does not exist`);

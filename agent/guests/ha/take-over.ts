@@ -1,6 +1,6 @@
 /**
  * Takes a guest over from a failed node: renames its file into the folder of this node when Pacemaker starts it here. Pacemaker
- * resets a failed node before it starts the node's resources elsewhere. This module checks that once more, because two running
+ * fences a failed node before it starts the node's resources elsewhere. This module checks that once more, because two running
  * copies of a guest destroy its disk.
  */
 import type { SeenState } from '../../pacemaker/monitor.ts';
@@ -43,9 +43,9 @@ export function formerNodes(view: TakeOverView): Result<readonly string[], strin
       continue;
     }
     if (pacemaker.fencing.kind === 'none')
-      return err(`${node} is away and may still run guest ${vmid}, and Pacemaker has no way to reset it`);
+      return err(`${node} is away and may still run guest ${vmid}, and Pacemaker has no way to fence it`);
     if (pacemaker.nodes.find(({ name }) => name === node)?.state !== 'offline')
-      return err(`${node} is away and may still run guest ${vmid}: it was not reset yet`);
+      return err(`${node} is away and may still run guest ${vmid}: it was not fenced yet`);
     gone.push(node);
   }
   return ok(gone);
@@ -69,8 +69,8 @@ export async function takeOver(
   if (!former.ok) throw new Error(former.error);
   for (const gone of former.value) await publishGuests(tree, gone, withGuest(vmid, null));
   const open = await endOperations(ports, guest, former.value, published);
-  // End a move that was sending the guest here, which removes the paused copy.
-  if (!(await hasEndedMigration(ports, vmid))) throw new Error(`a move of ${nameOf(guest)} has not ended yet`);
+  // End a migration that was sending the guest here, which removes the paused copy.
+  if (!(await hasEndedMigration(ports, vmid))) throw new Error(`a migration of ${nameOf(guest)} has not ended yet`);
   if (open.node === node) return open;
   const path = guestPath(node, kind, vmid);
   await makeFoldersAbove(tree, path);
@@ -81,7 +81,7 @@ export async function takeOver(
   return taken;
 }
 
-/** Finishes this node's part of a move of the guest. Resolves to whether nothing is left to do. */
+/** Finishes this node's part of a migration of the guest. Resolves to whether nothing is left to do. */
 export async function hasEndedMigration(ports: GuestPorts, vmid: number): Promise<boolean> {
   if (readJournal(ports, vmid) === null) return true;
   const unlock = await lockMigration(ports.journals, vmid);
@@ -92,7 +92,7 @@ export async function hasEndedMigration(ports: GuestPorts, vmid: number): Promis
 /** Says that this node can never run the guest with its present disks and settings. */
 export class CannotRunHere extends Error {}
 
-/** Removes the locks of moves and backups that ended when their node was reset. */
+/** Removes the locks of migrations and backups that ended when their node was fenced. */
 async function endOperations(
   { tree }: GuestPorts,
   guest: GuestFile,
@@ -105,7 +105,7 @@ async function endOperations(
   if (lock === LOCK) {
     for (const [id, record] of await allRecords(tree))
       if (record.vmid === vmid && record.state === 'open' && !(await decide(tree, id, 'kept', record, guest)))
-        throw new Error(`the move of ${nameOf(guest)} to ${record.target} is being ended: try again`);
+        throw new Error(`the migration of ${nameOf(guest)} to ${record.target} is being ended: try again`);
   } else if (published.get(guest.node)?.locks?.some((one) => one.vmid === vmid && one.word === lock) !== true)
     return guest;
   const changed = changeGuest(text, new Map([['lock', null]]));

@@ -1,4 +1,4 @@
-/** The calls with which the source of a move directs the target. Types and their validation only. */
+/** The calls with which the source of a migration directs the target. Types and their validation only. */
 import * as z from 'zod/mini';
 
 const disk = z.object({
@@ -33,9 +33,9 @@ export const parseArrival = (value: unknown): Arrival => arrival.parse(value);
 export interface Receiver {
   /** Checks whether the guest can come. Resolves to null, or to the reason why not. Installs missing packages, and leaves nothing else behind. */
   check(arrival: Arrival): Promise<string | null>;
-  /** Notes the move, and makes room for the disks. */
+  /** Notes the migration, and makes room for the disks. */
   prepare(arrival: Arrival): Promise<void>;
-  /** Loads the guest's firewall. `started`: the text of the file with which it runs, for a live move. Older agents lack this call. */
+  /** Loads the guest's firewall. `started`: the text of the file with which it runs, for a live migration. Older agents lack this call. */
   protect(vmid: number, started: string | null): Promise<void>;
   /** Puts a copied file or folder into its place, if it is what the source has (`measured`, copied-files.ts). */
   place(vmid: number, id: string, path: string, measure: string): Promise<void>;

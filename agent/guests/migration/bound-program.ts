@@ -1,5 +1,5 @@
 /**
- * Runs a program that the kernel kills when this process ends in any way: a program without its leader must not go on moving a
+ * Runs a program that the kernel kills when this process ends in any way: a program without its leader must not go on migrating a
  * guest.
  */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';

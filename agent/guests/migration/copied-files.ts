@@ -1,6 +1,6 @@
 /**
  * Copies disks that nobody writes to, and folders of containers, through ssh and GNU tar, with holes, owners and attributes.
- * The copy arrives in a folder that only this move uses, and a failed move removes that folder. Data that a broken connection
+ * The copy arrives in a folder that only this migration uses, and a failed migration removes that folder. Data that a broken connection
  * delivers later then finds no folder.
  */
 import { lstatSync, statSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Ends a move on this node by the rules of migration-steps.ts, after the copy or after any interruption. */
+/** Ends a migration on this node by the rules of migration-steps.ts, after the copy or after any interruption. */
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { bootId } from '../../os/boot-id.ts';
@@ -27,7 +27,7 @@ import { released } from './migration-volumes.ts';
 import { reachTarget } from './reach-target.ts';
 
 /**
- * Take at most this many steps at once. A move that needs more shows that the two nodes disagree, and can wait for the next
+ * Take at most this many steps at once. A migration that needs more shows that the two nodes disagree, and can wait for the next
  * call.
  */
 const MAX_STEPS = 8;
@@ -39,7 +39,7 @@ interface Look {
 
 /**
  * Carries out the steps that are due now. The caller has the lock (migration-lock.ts). `calls`: a connection to the target, if there
- * is one. Resolves when it has to wait, or when the move has ended.
+ * is one. Resolves when it has to wait, or when the migration has ended.
  */
 export async function endMigration(ports: GuestPorts, vmid: number, calls: Receiver | null): Promise<void> {
   let copy: SeenMigration['copy'] = null;
@@ -195,7 +195,7 @@ async function goOn(
   }
   const own: GuestFile = { ...guest, text, conf: readGuest(text) };
   const words =
-    role === 'target' ? `has moved here from ${partner}` : `stays on ${node}: it has not moved to ${partner}`;
+    role === 'target' ? `has migrated here from ${partner}` : `stays on ${node}: it has not migrated to ${partner}`;
   if (machine === 'paused' || machine === 'running') {
     const held = [{ path, contents: toBase64(text) }];
     const entered = withGuest(vmid, { state: 'running', sinceMs: clock.now() });
@@ -236,6 +236,6 @@ async function clear(ports: GuestPorts, journal: StoredMigration, { machine }: S
   const name = nameOf({ kind, vmid });
   log(
     'notice',
-    role === 'source' ? `${name} has moved to ${partner}` : `the copy of ${name} from ${partner} was removed`,
+    role === 'source' ? `${name} has migrated to ${partner}` : `the copy of ${name} from ${partner} was removed`,
   );
 }

@@ -1,5 +1,5 @@
 /**
- * Moves the memory of a running machine, and the disks that it uses, through libvirt. The copy at the target stays paused: if
+ * Migrates the memory of a running machine, and the disks that it uses, through libvirt. The copy at the target stays paused: if
  * libvirt alone decided, both copies could run after a connection is lost at the wrong moment (virsh(1), migrate --suspend).
  */
 import { rmSync, writeFileSync } from 'node:fs';
@@ -104,7 +104,7 @@ function targetsOf(attached: readonly AttachedDisk[], disks: readonly MigratingV
   return disks.map(({ from, slot }) => {
     const name = attached.find(({ path }) => path === from)?.target;
     if (name === undefined)
-      throw new Error(`the running guest does not use ${slot}, ${from}: restart it, then move it`);
+      throw new Error(`the running guest does not use ${slot}, ${from}: restart it, then migrate it`);
     return name;
   });
 }
@@ -138,10 +138,10 @@ export async function endLiveCopy(vmid: number, clock: Clock): Promise<{ readonl
   const isBusy = async (): Promise<boolean> =>
     /^Job type:\s+(?!None)\w/m.test(await virsh('domjobinfo', name).catch(() => ''));
   for (const last = clock.monotonic() + JOB_ENDS_MS; await isBusy(); await clock.sleep(100)) {
-    if (clock.monotonic() > last) throw new Error(`libvirt does not end the move of ${name}`);
+    if (clock.monotonic() > last) throw new Error(`libvirt does not end the migration of ${name}`);
     await virsh('domjobabort', name).catch(() => '');
   }
-  // A daemon that was restarted after the machine had ended cannot say whether the guest has moved. The target can.
+  // A daemon that was restarted after the machine had ended cannot say whether the guest has migrated. The target can.
   const state = await virsh('domstate', name, '--reason').catch(() => '');
   return { isGivenUp: /shut off \((?:migrated|unknown)\)/.test(state) };
 }

@@ -1,5 +1,5 @@
 /**
- * Moves a guest of this node to another one. This process leads the copy; the rules of migration-steps.ts decide how the move ends.
+ * Migrates a guest of this node to another one. This process leads the copy; the rules of migration-steps.ts decide how the migration ends.
  */
 import { randomUUID } from 'node:crypto';
 import { statSync } from 'node:fs';
@@ -33,7 +33,7 @@ export interface MigrationRequest {
   /** The name of the other node. */
   readonly target: string;
   /**
-   * Move a virtual machine while it runs; without this option a running one is refused. A running container is stopped, and
+   * Migrate a virtual machine while it runs; without this option a running one is refused. A running container is stopped, and
    * started on the other node.
    */
   readonly online: boolean;
@@ -53,7 +53,7 @@ interface Migration {
 }
 
 /**
- * Wait this long for the other node to take the guest, or to give it up. Then the services of both nodes finish the move.
+ * Wait this long for the other node to take the guest, or to give it up. Then the services of both nodes finish the migration.
  * Milliseconds.
  */
 const END_MS = 120_000;
@@ -72,7 +72,7 @@ const stepsOf = (guest: GuestFile, { online, target }: MigrationRequest): readon
 
 /**
  * Resolves when the other node has the guest, and runs it if it ran here. Rejects with a sentence, which also says so when the
- * guest has already left this node. The move is in the log of tasks.
+ * guest has already left this node. The migration is in the log of tasks.
  */
 export function migrateGuest(
   ports: GuestPorts,
@@ -80,10 +80,10 @@ export function migrateGuest(
   request: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
-  const title = `Move ${nameOf(guest)} to ${request.target}`;
+  const title = `Migrate ${nameOf(guest)} to ${request.target}`;
   return ports.tasks.record({ kind: 'move-guest', title, by: request.by }, watcher, async (recorded) => {
     const unlock = await lockMigration(ports.journals, guest.vmid);
-    if (unlock === null) throw new Error(`${nameOf(guest)} is moving already`);
+    if (unlock === null) throw new Error(`${nameOf(guest)} is migrating already`);
     try {
       await lead(ports, guest, request, recorded);
     } finally {
@@ -112,7 +112,7 @@ async function lead(ports: GuestPorts, guest: GuestFile, request: MigrationReque
     } catch (error) {
       failure = error instanceof Error ? error : new Error(String(error));
     }
-    // This step runs after a failure too, and when the person has cancelled the move.
+    // This step runs after a failure too, and when the person has cancelled the migration.
     await procedure.rollBack(steps.at(-1) ?? { id: 'end', title: '', command: null }, () => end(migration, failure));
   } finally {
     (target as Target | null)?.close();
@@ -135,7 +135,7 @@ async function check(
   if (status?.writability.kind !== 'writable') throw new Error('cluster not ready - no quorum?');
   await endMigration(ports, vmid, null);
   if (readJournal(ports, vmid) !== null)
-    throw new Error(`an earlier move of ${nameOf(guest)} has not ended yet: try again`);
+    throw new Error(`an earlier migration of ${nameOf(guest)} has not ended yet: try again`);
   const lock = guest.conf.options.get('lock');
   if (lock !== undefined) throw new Error(`${nameOf(guest)} is locked (${lock})`);
   const state = (await runners[kind].list()).find((one) => one.vmid === vmid)?.state ?? 'off';
@@ -275,7 +275,7 @@ async function end({ arrival, guest, request, ports, target }: Migration, failur
     if (clock.monotonic() < last) continue;
     const owner = (await findGuest(tree, vmid).catch(() => null))?.node ?? node;
     throw new Error(
-      `${name} belongs to ${owner} now, and the move has not ended${trouble}. The nodes end it as soon as they reach each other`,
+      `${name} belongs to ${owner} now, and the migration has not ended${trouble}. The nodes end it as soon as they reach each other`,
       { cause: failure },
     );
   }

@@ -1,6 +1,6 @@
 /**
  * Keeps the journals of this node, one file for each guest that it sends or receives: /var/lib/ringmaster/moves/100.json. A
- * journal says what was begun, so that the move can be finished after any interruption.
+ * journal says what was begun, so that the migration can be finished after any interruption.
  */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -68,7 +68,7 @@ export function readJournal(
   if (read.success) return read.data;
   const format = z.object({ format: z.number() }).safeParse(found).data?.format ?? FORMAT;
   const aside = format > FORMAT ? putNewerAside(file, format, FORMAT) : putDamagedAside(file);
-  log('error', `the journal of a move: ${aside} Disks of guest ${vmid} may stay on this node.`);
+  log('error', `the journal of a migration: ${aside} Disks of guest ${vmid} may stay on this node.`);
   return null;
 }
 
@@ -90,7 +90,7 @@ export function forgetJournal({ journals }: Pick<GuestPorts, 'journals'>, vmid: 
 }
 
 /**
- * The guests that are being moved from or to this node. The service leaves them alone. Read this after the list of running
+ * The guests that are being migrated from or to this node. The service leaves them alone. Read this after the list of running
  * guests, because a journal is written before its guest arrives.
  */
 export function migratingGuests({ journals }: Pick<GuestPorts, 'journals'>): ReadonlySet<number> {

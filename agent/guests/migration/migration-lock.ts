@@ -1,4 +1,4 @@
-/** Lets only one process of this node work on the move of a guest: the one that leads it, or the node's service. */
+/** Lets only one process of this node work on the migration of a guest: the one that leads it, or the node's service. */
 import { createHash } from 'node:crypto';
 import { tryLock, type Unlock } from '../process-lock.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Reads and writes the records of moves in the tree, ringmaster/moves/ID.json. A record says which node has the guest in the
+ * Reads and writes the records of migrations in the tree, ringmaster/moves/ID.json. A record says which node has the guest in the
  * end.
  */
 import * as z from 'zod/mini';

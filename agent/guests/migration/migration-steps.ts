@@ -1,23 +1,23 @@
 /**
- * Decides the steps of a move, so that after an interruption at any moment exactly one copy of the guest runs and the other one
+ * Decides the steps of a migration, so that after an interruption at any moment exactly one copy of the guest runs and the other one
  * is removed, without a person. Pure: test/sim/guests runs these rules with nodes, processes and links that fail.
  *
  * The guest belongs to the node whose folder in the tree has its file. The copy at the target never runs before that file is
- * renamed. A record in the tree says how the move ends: the source makes it `kept`, or the target makes it `taken`, each on
+ * renamed. A record in the tree says how the migration ends: the source makes it `kept`, or the target makes it `taken`, each on
  * condition that the file is where it was seen. Only then does the other node delete its disks, whatever people do to the file
  * meanwhile.
  */
 
-/** A node writes this journal to its own disk before it does anything else for a move. */
+/** A node writes this journal to its own disk before it does anything else for a migration. */
 export interface MigrationJournal {
-  /** A later move of the same guest has another id. */
+  /** A later migration of the same guest has another id. */
   readonly id: string;
   readonly role: 'source' | 'target';
   /** The other node. */
   readonly partner: string;
   /** The target's copy has the guest's memory too. It goes on when the file has been renamed. */
   readonly isLive: boolean;
-  /** The guest ran when the move began: it is to run afterwards too. */
+  /** The guest ran when the migration began: it is to run afterwards too. */
   readonly runs: boolean;
   /** The target has everything on its disks, and the source has stopped. The target notes this first. */
   readonly isWhole: boolean;
@@ -40,7 +40,7 @@ export interface SeenMigration {
   readonly owner: string | null;
   readonly record: MigrationRecordState;
   readonly machine: MachineState;
-  /** At the source: this node has not been off since the move began. */
+  /** At the source: this node has not been off since the migration began. */
   readonly isSameBoot: boolean;
   /** At the source: whether the target has everything. Null while it has not answered. */
   readonly copy: 'whole' | 'missing' | null;
@@ -151,7 +151,7 @@ export interface MigrationEnds {
 
 /**
  * Tells whether this node may remove a record that no node needs any more: it was to remove its copy, and has no journal of the
- * move.
+ * migration.
  */
 export const isSpent = ({ source, state, target }: MigrationEnds, self: string): boolean =>
   (state === 'taken' && source === self) || (state === 'kept' && target === self);

@@ -1,5 +1,5 @@
 /**
- * Plans what happens to each volume of a guest that moves: volumes on shared storage stay, the others are copied. Errors have
+ * Plans what happens to each volume of a guest that migrates: volumes on shared storage stay, the others are copied. Errors have
  * Proxmox VE's words. Pure.
  */
 import { err, ok, type Result } from '../../result.ts';
@@ -45,7 +45,7 @@ export interface MigrationRoute {
  */
 const NOT_ATTACHED = /^(?:unused|efidisk|tpmstate|vmstate)/;
 
-/** Rejects with a sentence when the guest cannot move. */
+/** Rejects with a sentence when the guest cannot migrate. */
 export function planVolumes(
   { conf, kind, vmid }: Pick<GuestFile, 'conf' | 'kind' | 'vmid'>,
   storages: readonly Storage[],
@@ -106,12 +106,12 @@ export function asItRuns(plan: MigrationPlan, attached: readonly string[]): Resu
   return ok({ ...plan, copied: plan.copied.map((one) => ({ ...one, isAttached: attached.includes(one.from) })) });
 }
 
-/** The lock in the file of a guest that moves, as in Proxmox VE. Other commands refuse a locked guest. */
+/** The lock in the file of a guest that migrates, as in Proxmox VE. Other commands refuse a locked guest. */
 export const LOCK = 'migrate';
 export const locked = (text: string): string => changeGuest(text, new Map([['lock', LOCK]]));
 
 /**
- * The text of the guest's file at the end of its move. `renamed`: volumes with a new name, which also changes in snapshots.
+ * The text of the guest's file at the end of its migration. `renamed`: volumes with a new name, which also changes in snapshots.
  */
 export function released(text: string, conf: GuestConf, renamed: Readonly<Record<string, string>>): string {
   const open = conf.options.get('lock') === LOCK ? changeGuest(text, new Map([['lock', null]])) : text;

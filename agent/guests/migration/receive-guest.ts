@@ -1,5 +1,5 @@
 /**
- * Carries out the target's part of a move: it makes room for the guest's disks, and confirms when everything has arrived.
+ * Carries out the target's part of a migration: it makes room for the guest's disks, and confirms when everything has arrived.
  */
 import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -27,7 +27,7 @@ import { inUnits } from './progress.ts';
 
 const LOCK_MS = 10_000;
 /**
- * Wait this long for the record of the move, because this node's tree may be behind that of the source. Milliseconds.
+ * Wait this long for the record of the migration, because this node's tree may be behind that of the source. Milliseconds.
  */
 const RECORD_MS = 10_000;
 const END_MS = 20_000;
@@ -38,7 +38,7 @@ const RESERVE = 64 * 1024 * 1024;
 export interface TargetNode {
   /** Installs the packages that the guest needs. */
   install(guest: GuestFile): Promise<void>;
-  /** Starts the service for guests, which ends the move if the source cannot. */
+  /** Starts the service for guests, which ends the migration if the source cannot. */
   startService(): Promise<void>;
   readonly firewalls: FirewallHost;
 }
@@ -62,7 +62,7 @@ export const receiver = (ports: GuestPorts, { firewalls, install, startService }
     for (const last = clock.monotonic() + END_MS; ; await clock.sleep(POLL_MS)) {
       await locked(ports, vmid, () => endMigration(ports, vmid, null));
       if (readJournal(ports, vmid) === null) return;
-      if (clock.monotonic() > last) throw new Error(`${node} waits for the end of the move`);
+      if (clock.monotonic() > last) throw new Error(`${node} waits for the end of the migration`);
     }
   },
 });
@@ -73,13 +73,14 @@ async function locked<T>(ports: GuestPorts, vmid: number, work: () => Promise<T>
   for (const last = clock.monotonic() + LOCK_MS; ; await clock.sleep(POLL_MS)) {
     const unlock = await lockMigration(journals, vmid);
     if (unlock !== null) return work().finally(unlock);
-    if (clock.monotonic() > last) throw new Error(`${node} is busy with an earlier move of guest ${vmid}: try again`);
+    if (clock.monotonic() > last)
+      throw new Error(`${node} is busy with an earlier migration of guest ${vmid}: try again`);
   }
 }
 
 function journalOf(ports: GuestPorts, vmid: number, id: string): StoredMigration {
   const journal = readJournal(ports, vmid);
-  if (journal?.id !== id) throw new Error(`${ports.node} has given this move of guest ${vmid} up`);
+  if (journal?.id !== id) throw new Error(`${ports.node} has given this migration of guest ${vmid} up`);
   return journal;
 }
 
@@ -90,7 +91,7 @@ async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['
   if (status?.writability.kind !== 'writable') return `${node} has no quorum`;
   if (isLive && arrival.hasKvm && !hasKvm())
     return `${node} has no /dev/kvm, which the running guest uses: stop it first`;
-  // First remove the remains of an earlier move.
+  // First remove the remains of an earlier migration.
   await locked(ports, vmid, () => endMigration(ports, vmid, null));
   const guest = await findGuest(tree, vmid);
   if (guest === null) return `${node} does not see the file of ${nameOf(arrival)} yet: try again`;
@@ -147,13 +148,14 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
   const { clock, node, run, tree } = ports;
   const { disks, id, isLive, kind, renamed, runs, source, vmid } = arrival;
   const present = readJournal(ports, vmid);
-  if (present !== null && present.id !== id) throw new Error(`${node} still clears an earlier move of guest ${vmid}`);
+  if (present !== null && present.id !== id)
+    throw new Error(`${node} still clears an earlier migration of guest ${vmid}`);
   for (
     const last = clock.monotonic() + RECORD_MS;
     (await readRecord(tree, id))?.state !== 'open';
     await clock.sleep(POLL_MS)
   )
-    if (clock.monotonic() > last) throw new Error(`${node} does not see the record of this move`);
+    if (clock.monotonic() > last) throw new Error(`${node} does not see the record of this migration`);
   const refusal = present === null ? await whyNoPlace(ports, arrival) : null;
   if (refusal !== null) throw new Error(refusal);
   const paths = disks.map(({ path }) => path);
@@ -191,13 +193,13 @@ const whyNoPlace = async ({ node, runners }: GuestPorts, { disks, kind, vmid }: 
   const other = (await runners[kind].list()).find((one) => one.vmid === vmid);
   if (other === undefined) return null;
   if (other.state !== 'off') return `${node} runs a guest ${vmid} already`;
-  // libvirt refuses a live move while this node has a definition with another id.
+  // libvirt refuses a live migration while this node has a definition with another id.
   await runners[kind].forget(vmid);
   return null;
 };
 
 async function place({ disks, id }: StoredMigration, path: string, measure: string): Promise<void> {
-  if (!disks.includes(path)) throw new Error(`${path} is no disk of this move`);
+  if (!disks.includes(path)) throw new Error(`${path} is no disk of this migration`);
   if (existsSync(path)) return;
   const arrived = join(arrivalFolder(path, id), path.slice(dirname(path).length + 1));
   const found = await measured(arrived);

@@ -1,5 +1,5 @@
 /**
- * Ends moves whose leading process has died, at the source and at the target. A part of the node's service for guests.
+ * Ends migrations whose leading process has died, at the source and at the target. A part of the node's service for guests.
  */
 import { UNWATCHED } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
@@ -15,7 +15,7 @@ import { isSpent } from './migration-steps.ts';
 const PATIENCE_MS = 1_000;
 
 /**
- * To be called every second or so. Resolves within a second, while slow steps go on; calls may overlap. The guests that move are
+ * To be called every second or so. Resolves within a second, while slow steps go on; calls may overlap. The guests that migrate are
  * in `migratingGuests` (migration-journal.ts).
  */
 export async function resumeMigrations(ports: GuestPorts): Promise<void> {
@@ -23,7 +23,7 @@ export async function resumeMigrations(ports: GuestPorts): Promise<void> {
   await Promise.race([work, ports.clock.sleep(PATIENCE_MS)]);
 }
 
-/** Does nothing while another process acts for this move. */
+/** Does nothing while another process acts for this migration. */
 async function lookAfter(ports: GuestPorts, vmid: number): Promise<void> {
   const unlock = await lockMigration(ports.journals, vmid);
   if (unlock === null) return;
@@ -36,19 +36,19 @@ async function lookAfter(ports: GuestPorts, vmid: number): Promise<void> {
     const journal = readJournal(ports, vmid);
     if (journal !== null && journal.trouble !== trouble) {
       writeJournal(ports, { ...journal, trouble });
-      ports.log('warning', `the move of guest ${vmid} cannot be ended yet: ${trouble}`);
+      ports.log('warning', `the migration of guest ${vmid} cannot be ended yet: ${trouble}`);
     }
   } finally {
     await unlock();
   }
 }
 
-/** Logs how the move has ended, because the task of the dead process says only that it was interrupted. */
+/** Logs how the migration has ended, because the task of the dead process says only that it was interrupted. */
 async function noteEnd({ node, tasks, tree }: GuestPorts, vmid: number, target: string): Promise<void> {
   const guest = await findGuest(tree, vmid);
   if (guest === null) return;
   const end = guest.node === node ? `${nameOf(guest)} stays on ${node}` : `${nameOf(guest)} is on ${guest.node}`;
-  const title = `End the broken-off move to ${target}: ${end}`;
+  const title = `End the broken-off migration to ${target}: ${end}`;
   await tasks.record({ kind: 'end-guest-move', title, by: `root@${node}` }, UNWATCHED, () => Promise.resolve());
 }
 

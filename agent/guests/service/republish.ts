@@ -7,7 +7,7 @@ export interface PresentGuests {
   readonly local: readonly LocalGuest[];
   /** Numbers of the guests whose files are in the folder of this node. */
   readonly own: ReadonlySet<number>;
-  /** Guests that are being moved: their move writes their entries. */
+  /** Guests that are being migrated: their migration writes their entries. */
   readonly migrating: ReadonlySet<number>;
   readonly starting: readonly number[];
   readonly nowMs: number;

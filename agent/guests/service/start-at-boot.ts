@@ -64,7 +64,7 @@ export class BootStarter {
       const pending = new Set(readBootStarts(this.#ports)?.pending ?? []);
       if (pending.size === 0) return hasStarted;
       const files = (await guestFiles(tree, null)).filter(startsWithNode);
-      // Leave out guests whose move was interrupted: the end of the move may give them to the other node.
+      // Leave out guests whose migration was interrupted: the end of the migration may give them to the other node.
       const migrating = migratingGuests(this.#ports);
       const own = files.filter(({ node: owner, vmid }) => owner === node && pending.has(vmid) && !migrating.has(vmid));
       for (const vmid of pending) if (!migrating.has(vmid) && !own.some((file) => file.vmid === vmid)) this.#done(vmid);
@@ -96,7 +96,7 @@ export class BootStarter {
   #begun(vmid: number, publishedMs: number | null): number | null {
     if (publishedMs === null) return null;
     const { clock } = this.#ports;
-    // eslint-disable-next-line no-restricted-syntax -- another node has told this time; it is converted once
+    // eslint-disable-next-line no-restricted-syntax -- another node has published this time; it is converted once
     const seen = this.#seenMs.get(vmid) ?? clock.monotonic() - Math.max(0, clock.now() - publishedMs);
     this.#seenMs.set(vmid, seen);
     return seen;

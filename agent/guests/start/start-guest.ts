@@ -19,7 +19,7 @@ export interface GuestPorts {
   addressOf(node: string): string | null;
   /** The folder for sockets and the like, gone after a restart of the machine. */
   readonly run: string;
-  /** The folder of the journals of moves, which survives a restart. */
+  /** The folder of the journals of migrations, which survives a restart. */
   readonly journals: string;
   readonly tasks: TaskLog;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;

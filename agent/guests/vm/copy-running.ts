@@ -63,7 +63,7 @@ export async function copyRunning(
   return copies;
 }
 
-/** Calls `begin` while the file systems are frozen and the guest is paused, as far as the order asks for that. */
+/** Calls `begin` while the file systems are frozen and the guest is paused, as far as the request asks for that. */
 async function atOneMoment(
   ports: GuestPorts,
   { hasAgent, pauses, vmid }: RunningCopy,

@@ -129,7 +129,7 @@ function macOf(uuid: string, index: number): string {
 }
 
 /**
- * Makes an id for a file without one, which stays the same on every node: libvirt refuses to move a guest that has another id
+ * Makes an id for a file without one, which stays the same on every node: libvirt refuses to migrate a guest that has another id
  * at the target.
  */
 function uuidOf(text: string): string {

@@ -3,7 +3,7 @@
  * as it was. Pure.
  */
 
-/** How the file was before; it is part of the mark, so that the way back is known. */
+/** How the file was before; it is part of the mark, so that the rollback is known. */
 const BEFORE = ['', ' (The line above had no end.)', ' (There was no such file.)'] as const;
 
 const beginOf = (source: string): string => `# Copied by Ringmaster from ${source}. Change it there.`;

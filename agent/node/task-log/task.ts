@@ -96,7 +96,9 @@ export function matching(tasks: readonly Task[], { text = '', beforeMs, sinceMs,
     if (beforeMs !== undefined && one.startedMs >= beforeMs) return false;
     if (sinceMs !== undefined && one.startedMs < sinceMs) return false;
     const { by, detail, from, kind, node, outcome: state, title } = one;
-    const place = [title, by, from ?? '', node, kind, state, detail].join('\n').toLowerCase();
+    // People read and type "rolled back" for the stored value `undone`.
+    const result = state === 'undone' ? `${state} rolled back` : state;
+    const place = [title, by, from ?? '', node, kind, result, detail].join('\n').toLowerCase();
     return words.every((word) => place.includes(word));
   });
   return found.slice(0, most);

@@ -7,7 +7,7 @@ import { splitPlug, whyNotOptions } from './device-options.ts';
 import type { DeviceAnswer, Plug } from './judge-device.ts';
 
 const FOLDER = '/usr/sbin';
-/** Parts of Pacemaker itself, which reset nothing on their own. */
+/** Parts of Pacemaker itself, which fence nothing on their own. */
 const NOT_DEVICES = ['fence_watchdog', 'fence_legacy'];
 const ANSWER_MS = 40_000;
 

@@ -1,5 +1,5 @@
 /**
- * Decides from the answers of a fence device whether it can reset its node. A device that controls another machine would reset
+ * Decides from the answers of a fence device whether it can fence its node. A device that controls another machine would fence
  * that machine, and Pacemaker would take the failed node for dead. Pure.
  */
 import { err, ok, type Result } from '../../result.ts';
@@ -44,9 +44,9 @@ export function judgeDevice(
 ): Result<string, string> {
   const { plug, plugs, power, trouble } = answer;
   const address = addressIn(options);
-  if (power === null) return err(`the device that resets ${node} does not answer: ${trouble}`);
+  if (power === null) return err(`the device that fences ${node} does not answer: ${trouble}`);
   if (power === 'off')
-    return err(`the device says that ${node} is off, and it runs: it would reset another machine than ${node}`);
+    return err(`the device says that ${node} is off, and it runs: it would fence another machine than ${node}`);
   if (ownController !== null && address !== null && /^[0-9.]+$/.test(address)) {
     if (ownController !== address)
       return err(`${address} is not the management controller of ${node}, which has the address ${ownController}`);
@@ -57,7 +57,7 @@ export function judgeDevice(
     return err(`the device has no "${plug}" for ${node}: it has ${plugs.map(({ id }) => id).join(', ')}`);
   const names = [listed?.name ?? '', listed?.id ?? '', plug ?? ''].filter((name) => name !== '');
   const other = nodes.find((one) => one !== node && names.some((name) => isSame(name, one)));
-  if (other !== undefined) return err(`the device for ${node} names ${other}: it would reset the wrong machine`);
+  if (other !== undefined) return err(`the device for ${node} names ${other}: it would fence the wrong machine`);
   return ok(
     names.some((name) => isSame(name, node))
       ? `it names ${node}`
@@ -67,12 +67,12 @@ export function judgeDevice(
 
 type Device = Pick<TriedDevice, 'answer' | 'node' | 'options'>;
 
-/** Finds two nodes with the same device: the device would reset one of them instead of the other. */
+/** Finds two nodes with the same device: the device would fence one of them instead of the other. */
 export function sharedDevice(devices: readonly Device[]): string | null {
   for (const [index, device] of devices.entries()) {
     const former = devices.slice(0, index).find((one) => isSameMachine(one, device));
     if (former !== undefined)
-      return `${former.node} and ${device.node} have the same device: each needs one that resets it alone`;
+      return `${former.node} and ${device.node} have the same device: each needs one that fences it alone`;
   }
   return null;
 }

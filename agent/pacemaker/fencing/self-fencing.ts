@@ -89,24 +89,24 @@ const PROXMOX_RING_S = 50;
 
 /** HA feeds the watchdog once in each round of 10 s (do_one_iteration in src/PVE/HA/LRM.pm). */
 const PROXMOX_ROUND_S = 10;
-const USE_MAINTENANCE_MODE = 'Pause HA first, and resume it afterwards.';
+const USE_MAINTENANCE_MODE = 'Put HA into maintenance mode first, and end that mode afterwards.';
 
 /** The same question where HA of Proxmox VE is active. It is armed again after a trial, so disarming does not help. */
 export function judgeProxmoxFencing(ring: Ring, step: ConfStep): Verdict {
   // pvecm has no rollback timer: the quorum would stay lost if the new node did not come.
   const risk = isJoin(step) && !step.restarts ? quorumRisk(ring, step) : null;
   if (risk !== null) {
-    const refusal = `This change may cost the quorum: ${risk}. HA resets a node 60 s after it lost quorum. ${USE_MAINTENANCE_MODE}`;
+    const refusal = `This change may cost the quorum: ${risk}. HA fences a node 60 s after it lost quorum. ${USE_MAINTENANCE_MODE}`;
     return { refusal, warnings: [] };
   }
   const [old, next] = [fencingTimes({ conf: step.before }), fencingTimes({ conf: step.after })];
   if (next.ringS <= Math.max(old.ringS, PROXMOX_RING_S)) return SAFE;
-  const slow = `After a failure the ring would stand still for ${next.ringS} s (token and consensus), and HA resets healthy nodes after 60 s. Keep it within ${PROXMOX_RING_S} s: lower token or token_coefficient.`;
+  const slow = `After a failure the ring would stand still for ${next.ringS} s (token and consensus), and HA fences healthy nodes after 60 s. Keep it within ${PROXMOX_RING_S} s: lower token or token_coefficient.`;
   return isJoin(step) ? { refusal: null, warnings: [slow] } : { refusal: slow, warnings: [] };
 }
 
 /**
- * Why a trial that may cut the ring is refused while HA of Proxmox VE stays armed; null when the rollback comes before the reset.
+ * Why a trial that may cut the ring is refused while HA of Proxmox VE stays armed; null when the rollback comes before fencing.
  * The ring notices the cut, the rollback timer waits `patienceS`, and a new ring forms within one token timeout.
  */
 export function whyRollbackTooLate(confs: readonly string[], patienceS: number): string | null {
@@ -114,5 +114,5 @@ export function whyRollbackTooLate(confs: readonly string[], patienceS: number):
   const [lostS, mostS] = [Math.ceil(Math.max(...ringsS)) + patienceS, 60 - PROXMOX_ROUND_S];
   return lostS <= mostS
     ? null
-    : `If this change cut the ring, its rollback would take ${lostS} s, and HA may reset a node after ${mostS} s without quorum. ${USE_MAINTENANCE_MODE}`;
+    : `If this change cut the ring, its rollback would take ${lostS} s, and HA may fence a node after ${mostS} s without quorum. ${USE_MAINTENANCE_MODE}`;
 }

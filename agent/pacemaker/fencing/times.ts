@@ -24,7 +24,7 @@ export interface FencingTimes {
   readonly watchdogS: number;
   /** stonith-watchdog-timeout: after this time Pacemaker takes a lost node for reset. */
   readonly waitS: number;
-  /** stonith-timeout: after this time Pacemaker gives a reset up. */
+  /** stonith-timeout: after this time Pacemaker gives fencing up. */
   readonly giveUpS: number;
 }
 

@@ -22,6 +22,6 @@ export type KindWords<Change> = (
   readonly underWay: string;
   /** Its entry in the log of tasks. */
   readonly task: { readonly kind: string; readonly title: string };
-  /** When every node has gone back. */
+  /** When every node has rolled back. */
   readonly rolledBack: string;
 };

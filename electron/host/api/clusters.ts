@@ -18,7 +18,7 @@ export interface MemberDown {
 
 export interface ClusterHealth {
   /**
-   * `notice`: a node or a link is down, and more failures can be survived; or all nodes that are down are in maintenance.
+   * `notice`: a node or a link is down, and more failures can be survived; or all nodes that are down are in standby.
    * `degraded`: works, but one more failure stops writes. A cluster whose nodes all work is `good`, also when it cannot survive a failure.
    */
   readonly level: 'good' | 'notice' | 'degraded' | 'read-only' | 'unreachable';
@@ -70,7 +70,7 @@ export interface ClusterMember {
   readonly down: MemberDown | null;
   /** The id of this node in the host list; null when the node is not in the list. */
   readonly hostId: string | null;
-  /** The start of the node's maintenance, in milliseconds since 1970; null when it is not in maintenance. */
+  /** The start of the node's standby, in milliseconds since 1970; null when it is not in standby. */
   readonly maintenanceMs: number | null;
   /** The title of the operation by which this app changes the node now; missing when there is none. */
   readonly changing?: string;

@@ -22,7 +22,7 @@ export type GuestsRequest =
   | { readonly kind: 'start' | 'shut-down' | 'stop' | 'destroy'; readonly vmids: readonly number[] }
   /** `target`: the name of a node. */
   | { readonly kind: 'move'; readonly vmids: readonly number[]; readonly target: string }
-  /** Moves each guest to the node that is given for it. */
+  /** Migrates each guest to the node that is given for it. */
   | { readonly kind: 'spread'; readonly moves: readonly { readonly vmid: number; readonly target: string }[] }
   /** `to`: the id of a storage. */
   | {

@@ -36,14 +36,14 @@ export interface HaView extends HaState {
 }
 
 export interface HaCalls {
-  /** The resources that are kept running, and their nodes. */
+  /** The resources that HA manages, and their nodes. */
   haState(clusterId: string): Promise<HaView>;
-  /** Plans what keeping these running needs, and changes nothing. */
+  /** Plans what HA needs for these, and changes nothing. */
   planHa(clusterId: string, request: HaRequest): Promise<HaPlan>;
   addToHa(clusterId: string, request: HaRequest): Promise<{ operation: string }>;
   removeFromHa(clusterId: string, names: readonly string[]): Promise<{ operation: string }>;
   /** `isWanted`: false removes the rule. Resolves to a sentence. */
   setHaRule(clusterId: string, rule: HaRuleRequest, isWanted: boolean): Promise<string>;
-  /** While it is paused, nothing is started, stopped or reset. */
+  /** In maintenance mode, nothing is started, stopped or fenced. */
   pauseHa(clusterId: string, isPaused: boolean): Promise<void>;
 }

@@ -6,7 +6,7 @@ import { filesOn } from '../drivers/pick-driver.ts';
 import type { Calls } from './call.ts';
 import { id, seenFile, treePath } from './schemas.ts';
 
-/** A path that may be changed. corosync.conf is excluded: it is changed by an apply, which every node can undo. */
+/** A path that may be changed. corosync.conf is excluded: it is changed by an apply, which every node can roll back. */
 const changedPath = treePath
   .min(1, words.isMissing(words.thePath))
   .refine((path) => path !== 'corosync.conf', words.confHasOwnPage);

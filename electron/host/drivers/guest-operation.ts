@@ -20,7 +20,7 @@ interface GuestWork {
   prepare(guest: GuestView, request: OwnRequest): { readonly hostId: string; run(running: Running): Promise<void> };
 }
 
-/** Returns the id of the operation. Throws when a guest of the order is gone, or its node cannot be reached. */
+/** Returns the id of the operation. Throws when a guest of the request is gone, or its node cannot be reached. */
 export function startGuestOperation(
   { operations }: DriverContext,
   clusterId: string,
@@ -73,7 +73,7 @@ export function guestIn({ guests }: Pick<ClusterGuests, 'guests'>, vmid: number)
   return guest;
 }
 
-/** Returns the part of the order that concerns this guest. */
+/** Returns the part of the request that concerns this guest. */
 const requestFor = (vmid: number, request: Changing): OwnRequest =>
   request.kind === 'spread'
     ? { kind: 'move', vmids: [vmid], target: request.moves.find((one) => one.vmid === vmid)?.target ?? '' }

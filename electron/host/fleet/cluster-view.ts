@@ -293,7 +293,7 @@ function votesWords({ state, quorum }: Engine, live: boolean): string {
 
 const sentence = (words: string): string => (/[.!?]$/.test(words) ? words : `${words}.`);
 
-/** Returns the report of the node that would go back first. */
+/** Returns the report of the node that would roll back first. */
 function openFirewallChange(seen: readonly EngineReport[]): NonNullable<ClusterState['firewallChange']> | null {
   const all = seen.flatMap(({ report: { firewallChange: open }, reportedMs: atMs }) =>
     open === null || open === undefined ? [] : [{ ...open, atMs }],

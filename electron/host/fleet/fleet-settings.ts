@@ -12,7 +12,7 @@ export class FleetSettings {
   /** The hosts of the last start. */
   readonly hosts: ListedHosts;
   marks: readonly SavedMark[];
-  /** For each host under maintenance, the time at which it began, by the host's id. */
+  /** For each host in standby, the time at which it began, by the host's id. */
   maintenance: Saved['maintenance'];
   readonly #directory: string;
   /** The settings that this app has loaded or saved last. */

@@ -25,12 +25,12 @@ export type TrialMeta = z.infer<typeof meta>;
 
 export interface TrialState {
   readonly meta: TrialMeta;
-  /** Seconds of the host's uptime at which it goes back. */
+  /** Seconds of the host's uptime at which it rolls back. */
   readonly deadline: number;
   /** `effect`: it is being brought into effect, or a procedure will confirm it. `confirm`: a person is waited for. */
   readonly phase: 'effect' | 'confirm';
   readonly decided: 'open' | 'confirmed' | 'reverted';
-  /** Why it went back; '' while it has not. */
+  /** Why it rolled back; '' while it has not. */
   readonly why: string;
   /** The rollback timer's report on its rollback; '' until then. */
   readonly outcome: string;

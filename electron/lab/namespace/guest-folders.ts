@@ -25,7 +25,7 @@ security_driver = "none"
 namespaces = []
 `;
 
-/** Nodes of one machine share its hardware id, and libvirt moves no guest to a host with the same one. */
+/** Nodes of one machine share its hardware id, and libvirt migrates no guest to a host with the same one. */
 const libvirtdConf = (): string => `host_uuid = "${randomUUID()}"\nauth_unix_rw = "none"\n`;
 
 /** Creates what is missing, and keeps what the node has written. */

@@ -138,7 +138,7 @@ export const texts = {
   overtaken: (path: Shown) => `Somebody else has changed ${path} since you began.`,
   hasErrors: (path: Shown) => `Fix the errors in ${path} first`,
   applyTo: (name: Shown) => `Apply the firewall to ${name}`,
-  everyNodeRollsBack: 'Every node loads the new rules, and goes back to the old ones by itself unless you keep them.',
+  everyNodeRollsBack: 'Every node loads the new rules, and rolls back to the old ones by itself unless you keep them.',
   tryOnAllNodes: 'Apply with automatic rollback',
   warningAt: (path: Shown, line: Shown) => `${path}, line ${line}`,
   moreWarnings: (count: Shown) => `The page lists ${count} more.`,
@@ -153,7 +153,7 @@ export const texts = {
   trial: 'Trial of the firewall',
   everyNodeHasNewRules: (name: Shown) =>
     `Every node of ${name} has the new firewall rules. Can you still reach everything you need?`,
-  keepOrDoNothing: 'Otherwise every node goes back to its old rules by itself, even if this computer is down.',
+  keepOrDoNothing: 'Otherwise every node rolls back to its old rules by itself, even if this computer is down.',
   firewallOf: (name: Shown, phase: Shown) => `The new firewall of ${name} ${phase}.`,
   isChecked: 'is being checked on every node',
   isLoaded: 'is being loaded on every node',

@@ -7,5 +7,5 @@ export const texts = {
   asking: 'Asking the nodes',
   notAsked: (why: Shown) => `The nodes did not answer all questions: ${why}`,
   isUnderWay: (title: Shown) => `This app is at work: ${title}. Wait for its end.`,
-  beginStandby: 'Begin maintenance…',
+  beginStandby: 'Put in standby…',
 } as const;

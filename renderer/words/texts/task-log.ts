@@ -19,6 +19,6 @@ export const texts = {
   done: 'done',
   failed: 'failed',
   cancelled: 'cancelled',
-  undone: 'undone',
+  undone: 'rolled back',
   brokenOff: 'broken off',
 } as const;

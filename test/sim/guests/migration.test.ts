@@ -1,5 +1,5 @@
 /**
- * Tests that a guest that moves between nodes never runs twice, never loses its disk, and never leaves an old disk behind.
+ * Tests that a guest that migrates between nodes never runs twice, never loses its disk, and never leaves an old disk behind.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -8,7 +8,7 @@ import { GuestWorld } from './world.ts';
 
 const SEEDS = 1_000;
 const STEPS = 300;
-/** Seconds for the rules to end every move after all faults are over: a silent target alone takes a minute. */
+/** Seconds for the rules to end every migration after all faults are over: a silent target alone takes a minute. */
 const HEALED = 200;
 
 function run(seed: number, hands: boolean): GuestWorld {
@@ -32,9 +32,9 @@ function run(seed: number, hands: boolean): GuestWorld {
 }
 
 for (const hands of [false, true]) {
-  test(`a moving guest runs at most once, with its newest data${hands ? ', when people move its file too' : ''}`, () => {
+  test(`a migrating guest runs at most once, with its newest data${hands ? ', when people move its file too' : ''}`, () => {
     let arrivals = 0;
     for (let seed = 1; seed <= SEEDS; seed += 1) arrivals += run(seed, hands).arrivals;
-    assert.ok(arrivals > SEEDS / 4, `only ${arrivals} moves ended at their target`);
+    assert.ok(arrivals > SEEDS / 4, `only ${arrivals} migrations ended at their target`);
   });
 }

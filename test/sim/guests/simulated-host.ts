@@ -1,4 +1,4 @@
-/** A node of a GuestWorld, with everything that the move of a guest can see and change. */
+/** A node of a GuestWorld, with everything that the migration of a guest can see and change. */
 import type { MachineState, MigrationEnds, MigrationJournal } from '../../../agent/guests/migration/migration-steps.ts';
 import type { Chance } from '../chance.ts';
 
@@ -27,7 +27,7 @@ export interface SimulatedHost {
   /** libvirt does not answer, but its machines go on. */
   isSilent: boolean;
   journal: (MigrationJournal & { readonly boot: number }) | null;
-  /** The process that leads a move from this node. */
+  /** The process that leads a migration from this node. */
   leader: Leader | null;
   silentMs: number;
   copy: 'whole' | 'missing' | null;
@@ -37,11 +37,11 @@ export interface MigrationWorld {
   readonly chance: Chance;
   /** The node whose folder has the guest's file. */
   owner: string;
-  /** The records of moves in the tree, by id. */
+  /** The records of migrations in the tree, by id. */
   readonly records: Map<string, MigrationEnds>;
   /** Names of the nodes that report that they run the guest. */
   readonly told: Set<string>;
-  /** How many moves have ended at their target. */
+  /** How many migrations have ended at their target. */
   arrivals: number;
   host(name: string): SimulatedHost;
   hasQuorum(host: SimulatedHost): boolean;

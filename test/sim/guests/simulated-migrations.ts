@@ -1,4 +1,4 @@
-/** Carries out moves on the nodes of a GuestWorld. Any part of a step may be the last one before an interruption. */
+/** Carries out migrations on the nodes of a GuestWorld. Any part of a step may be the last one before an interruption. */
 import {
   isSpent,
   mayDelete,
@@ -24,9 +24,9 @@ export class SimulatedMigrations {
       return false;
     if (to.journal !== null || !world.hears(from, to) || from.isSilent || from.machine === 'paused') return false;
     this.#migrations += 1;
-    const id = `move ${this.#migrations}`;
+    const id = `migrate ${this.#migrations}`;
     const runs = from.machine === 'running';
-    // A container is stopped for its move.
+    // A container is stopped for its migration.
     const isLive = runs && world.chance.happens(0.7);
     const { boot } = from;
     from.journal = {
@@ -159,8 +159,8 @@ export class SimulatedMigrations {
   }
 
   /**
-   * Takes one step of the process that leads a move. The process ends with the copy, and at any failure: after that, the rules
-   * finish the move.
+   * Takes one step of the process that leads a migration. The process ends with the copy, and at any failure: after that, the rules
+   * finish the migration.
    */
   lead(host: SimulatedHost, leader: Leader): void {
     const world = this.#world;

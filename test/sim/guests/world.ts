@@ -1,5 +1,5 @@
 /**
- * Simulates three nodes and the moves of one guest with a disk of its own, while nodes lose their power, processes are killed,
+ * Simulates three nodes and the migrations of one guest with a disk of its own, while nodes lose their power, processes are killed,
  * links are cut, disks are full, libvirt hangs and people rename the guest's file. The nodes decide by the product's own rules
  * (agent/guests/migration/migration-steps.ts).
  *
@@ -18,7 +18,7 @@ export class GuestWorld implements MigrationWorld {
   readonly chance: Chance;
   /** The node whose folder has the guest's file. */
   owner = 'pve1';
-  /** The records of moves in the tree, by id. */
+  /** The records of migrations in the tree, by id. */
   readonly records = new Map<string, MigrationEnds>();
   /** Names of the nodes that report that they run the guest. */
   readonly told = new Set<string>();
@@ -95,7 +95,7 @@ export class GuestWorld implements MigrationWorld {
   start(host: SimulatedHost, isAfterMigration = false): boolean {
     if (!this.hasQuorum(host) || this.owner !== host.name || host.isSilent || host.disk === null) return false;
     const others = [...this.told].filter((name) => name !== host.name);
-    // After a move, the new owner knows that an absent node has given the guest up. Otherwise an absent node may still run it.
+    // After a migration, the new owner knows that an absent node has given the guest up. Otherwise an absent node may still run it.
     if (others.some((name) => !isAfterMigration || this.host(name).isConnected)) return false;
     this.told.add(host.name);
     if (host.machine !== 'paused') host.memory = host.disk.data;
@@ -125,7 +125,7 @@ export class GuestWorld implements MigrationWorld {
       this.say(`the paused machine on ${host.name} is killed`);
       [host.machine, host.memory] = ['off', null];
     } else if (kind === 18 && this.isEnded && this.host(this.owner).journal === null) {
-      // People cannot start the guest during a move, because it is locked.
+      // People cannot start the guest during a migration, because it is locked.
       this.start(this.host(this.owner));
     } else if (this.#hands && kind < 23 && this.hosts.some(this.hasQuorum) && this.chance.happens(this.#haste())) {
       this.say(`somebody moves the file to ${host.name}`);
@@ -133,7 +133,7 @@ export class GuestWorld implements MigrationWorld {
     }
   }
 
-  /** People rename the file more often while a move has not ended. */
+  /** People rename the file more often while a migration has not ended. */
   readonly #haste = (): number => ([...this.records.values()].some(({ state }) => state === 'open') ? 0.6 : 0.05);
 
   #boot(host: SimulatedHost): void {
@@ -163,7 +163,7 @@ export class GuestWorld implements MigrationWorld {
       : null;
   }
 
-  /** Returns a sentence when a move has not ended long after the last fault; null otherwise. */
+  /** Returns a sentence when a migration has not ended long after the last fault; null otherwise. */
   unfinished(): string | null {
     const { hosts, isEnded, owner, records } = this;
     if (this.host(owner).machine !== 'running' && !isEnded) return `it does not run on ${owner}`;

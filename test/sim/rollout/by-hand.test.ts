@@ -1,5 +1,5 @@
 /**
- * Tests a corosync.conf that somebody writes into the tree: it becomes a rollout, which ends done on every node or undone on
+ * Tests a corosync.conf that somebody writes into the tree: it becomes a rollout, which ends done on every node or rolled back on
  * every node, even when something fails. many-faults.long.test.ts tries many more faults.
  */
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ const SEEDS = [1, 2];
 
 describe('by hand:', () => {
   for (const [name, scenario] of Object.entries(BY_HAND)) {
-    test(`${name} ends as it must with every seed, and with a fault it is done or undone on every node`, async () => {
+    test(`${name} ends as it must with every seed, and with a fault it is done or rolled back on every node`, async () => {
       const kinds = new Set<string>();
       for (const seed of SEEDS) kinds.add((await carryOut(scenario, seed, null)).rollout?.outcome?.kind ?? 'none');
       assert.deepEqual([...kinds], [scenario.ends]);

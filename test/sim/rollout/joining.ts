@@ -45,7 +45,7 @@ export function takeTicket(host: Newcomer, text: string): void {
   try {
     for (const step of steps) host.counted(commands, step);
   } catch (error) {
-    // A host that has lost its power cannot go back now: its next start does that.
+    // A host that has lost its power cannot roll back now: its next start does that.
     if (!commands.alive || host.join === null) throw error;
     host.join = { ...host.join, isGoingBack: true };
     host.stopEngine();
@@ -61,7 +61,7 @@ export function noteTold(host: Pick<Newcomer, 'join'>, change: (of: () => void) 
 }
 
 /**
- * Called before pmxcfs and the engine start: restores a host that has no file of the cluster yet, or was going back.
+ * Called before pmxcfs and the engine start: restores a host that has no file of the cluster yet, or was rolling back.
  */
 export function finishRollback(host: Newcomer): void {
   if (host.join === null || (host.conf !== '' && !host.join.isGoingBack)) return;

@@ -1,4 +1,4 @@
-/** One thing fails while a rollout is under way: it is done on every node or undone on every node. */
+/** One thing fails while a rollout is under way: it is done on every node or rolled back on every node. */
 import { describe, test } from 'node:test';
 import { BY_HAND } from './by-hand.ts';
 import { carryOut, faultsOf, SCENARIOS, someOf, underEach } from './rollouts.ts';
@@ -9,7 +9,7 @@ import { carryOut, faultsOf, SCENARIOS, someOf, underEach } from './rollouts.ts'
  */
 const TRIED = 24;
 
-describe('whatever fails at whichever step, a rollout is done or undone on every node', () => {
+describe('whatever fails at whichever step, a rollout is done or rolled back on every node', () => {
   for (const [name, scenario] of Object.entries({ ...SCENARIOS, ...BY_HAND })) {
     test(`of ${name}`, async () => {
       const { changes } = await carryOut(scenario, 1, null);

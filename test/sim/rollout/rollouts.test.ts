@@ -1,4 +1,4 @@
-/** A rollout ends done on every node or undone on every node. Many more faults: many-faults.long.test.ts. */
+/** A rollout ends done on every node or rolled back on every node. Many more faults: many-faults.long.test.ts. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { RolloutCluster } from './cluster.ts';
@@ -10,7 +10,7 @@ const TRIED = 4;
 
 describe('a rollout', () => {
   for (const [name, scenario] of Object.entries(SCENARIOS)) {
-    test(`of ${name} is ${scenario.ends}, and with a fault it is done on every node or undone on every node`, async () => {
+    test(`of ${name} is ${scenario.ends}, and with a fault it is done on every node or rolled back on every node`, async () => {
       const { rollout, changes } = await carryOut(scenario, 1, null);
       assert.equal(rollout?.outcome?.kind, scenario.ends, rollout?.outcome?.reason);
       await underEach(scenario, someOf(faultsOf(changes), TRIED));
@@ -33,7 +33,7 @@ describe('a rollout', () => {
     ['the join of a third node', 2, 3],
     ['the join of three nodes to two', 2, 4],
   ] as const) {
-    test(`of ${name}, one of which never comes, is undone within 30 s and names that one`, async () => {
+    test(`of ${name}, one of which never comes, is rolled back within 30 s and names that one`, async () => {
       const joining = SCENARIOS[name] ?? assert.fail();
       const { cluster, rollout } = await carryOut({ ...joining, neverCome: [away] }, 1, null);
       assert.equal(rollout?.outcome?.kind, 'reverted');

@@ -68,7 +68,7 @@ export interface Scenario extends Partial<WatchedOptions> {
   readonly isConfirmed?: boolean;
   /** Hosts that lose their power as soon as they have their files, for longer than any node waits for them. */
   readonly neverCome?: readonly number[];
-  /** Nodes that a person adds to the file and starts. Where the file is undone, they are in no cluster. */
+  /** Nodes that a person adds to the file and starts. Where the file is rolled back, they are in no cluster. */
   readonly byPerson?: readonly number[];
   /** The end of the rollout when nothing fails. `none`: there is no rollout. */
   readonly ends: 'confirmed' | 'reverted' | 'refused' | 'none';
@@ -254,7 +254,7 @@ export async function carryOut(scenario: Scenario, seed: number, fault: Fault | 
   return { rollout, changes: nodes.map((node) => node.changes), cluster };
 }
 
-/** Empty where it is done on every node, or undone on every node. */
+/** Empty where it is done on every node, or rolled back on every node. */
 function whatIsAstray(
   { isTroubled, nodes, options, split }: RolloutCluster,
   rollout: Rollout | null,

@@ -66,7 +66,7 @@ export async function planAdoptedConf(
   };
 }
 
-/** Puts the text on trial. Resolves when every node runs it; from then on each goes back unless it is confirmed. */
+/** Puts the text on trial. Resolves when every node runs it; from then on each rolls back unless it is confirmed. */
 export async function applyAdopted(
   fleet: Fleet,
   history: AdoptedHistory,
@@ -178,7 +178,7 @@ export async function confirmAdopted(
 ): Promise<string> {
   const { meta, nodes, survey, ended } = await openTrial(fleet, history, clusterId);
   if (nodes[0]?.facts.trial?.phase === 'effect') throw new Error(words.notYetEverywhere);
-  // A node that takes part and is not told would go back alone.
+  // A node that takes part and is not told would roll back alone.
   const told = new Set(nodes.filter(({ facts }) => facts.trial?.decided === 'open').map(({ nodeId }) => nodeId));
   const silent = meta.nodes.filter((nodeId) => !told.has(nodeId));
   if (silent.length > 0) {

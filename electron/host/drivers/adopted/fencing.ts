@@ -1,5 +1,5 @@
 /**
- * High availability that is active on an adopted cluster: it resets nodes, or stops what runs on them, when a change
+ * High availability that is active on an adopted cluster: it fences nodes, or stops what runs on them, when a change
  * costs the ring. Asks its nodes, and adds what a plan says of sbd.
  */
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/pacemaker/fencing/self-fencing.ts';

@@ -8,7 +8,7 @@ import type { AdoptedHistory } from '../../task-log/adopted-history.ts';
 import { sameSettings } from './trial/file-state.ts';
 import { TrialHost } from './trial/trial-host.ts';
 
-/** The rollback timers have gone back by then, in milliseconds after the time for a confirmation. */
+/** The rollback timers have rolled back by then, in milliseconds after the time for a confirmation. */
 const SETTLED_MS = 10 * 60_000;
 
 /** Has a node remove the files of a trial whose end this app has recorded. */

@@ -36,7 +36,7 @@ export class RolledBack extends Error {
   override readonly name = 'RolledBack';
 }
 
-/** Looks until nothing is missing. Rejects with what was, and at once when a node has gone back. */
+/** Looks until nothing is missing. Rejects with what was, and at once when a node has rolled back. */
 export async function until(withinMs: number, look: () => Promise<string | null>): Promise<void> {
   let missing: string | null = null;
   const isThere = async (): Promise<boolean> => {

@@ -8,7 +8,7 @@ import { hostOfNode, labelOf, startGuestOperation, type Making, type OwnRequest 
 import { listGuests } from './list-guests.ts';
 import { agentOn } from './members.ts';
 
-/** Returns the id of the operation. Rejects when a guest of the order is gone, or its node cannot be reached. */
+/** Returns the id of the operation. Rejects when a guest of the request is gone, or its node cannot be reached. */
 export async function changeGuests(context: DriverContext, clusterId: string, request: GuestsRequest): Promise<string> {
   if ('node' in request) return makeGuest(context, clusterId, request);
   const { guests } = await listGuests(context, clusterId);
@@ -58,7 +58,7 @@ function agentRequest(guest: GuestView, request: OwnRequest): GuestRequest {
   const by = author();
   switch (request.kind) {
     case 'move': {
-      // A running container cannot move: it is stopped here, and started on the other node.
+      // A running container cannot migrate: it is stopped here, and started on the other node.
       const online = guest.kind === 'vm' && isAtWork(guest);
       return { kind: 'move', vmid, move: { target: request.target, online, storage: null } };
     }

@@ -22,7 +22,7 @@ interface EmergencyConf {
 }
 
 /**
- * Rejects with the nodes that failed. The others keep the new file, because going back would leave a mixture as well.
+ * Rejects with the nodes that failed. The others keep the new file, because rolling back would leave a mixture as well.
  */
 export async function emergencyConf({ nodes, text, author, operation, onStep }: EmergencyConf): Promise<void> {
   const reachable = nodes.flatMap(({ name, client }) => (client === null ? [] : [{ name, client }]));

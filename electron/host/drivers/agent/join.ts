@@ -30,10 +30,10 @@ interface JoinOptions {
   readonly signal: AbortSignal;
 }
 
-/** pmxcfs starts anew after a join that was undone. Until then the guests of the node cannot be seen. */
+/** pmxcfs starts anew after a join that was rolled back. Until then the guests of the node cannot be seen. */
 const FILES_MS = 15_000;
 
-/** Suffix of the operation id while a failed join is undone: the member has used its step ids already. */
+/** Suffix of the operation id while a failed join is rolled back: the member has used its step ids already. */
 const ROLLBACK = '.undo';
 
 /**

@@ -25,7 +25,7 @@ type Answer =
   | { readonly ok: false; readonly why: string };
 
 /**
- * Merges the answers of the nodes. Two nodes may report a guest that moves at this moment: then the one that runs it is right.
+ * Merges the answers of the nodes. Two nodes may report a guest that migrates at this moment: then the one that runs it is right.
  */
 export function mergeGuests(answers: readonly Answer[]): ClusterGuests {
   const found = new Map<number, GuestView>();

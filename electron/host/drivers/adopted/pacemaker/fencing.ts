@@ -1,4 +1,4 @@
-/** Asks whether Pacemaker would reset a node that loses its quorum, or stop its resources. */
+/** Asks whether Pacemaker would fence a node that loses its quorum, or stop its resources. */
 import { words } from '../../../../words/index.ts';
 import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
 import type { SurveyedNode } from '../survey.ts';

@@ -1,5 +1,5 @@
 /**
- * Keeps the files of Corosync that a host had before it joined, each under a name that only this join uses. So an undo never
+ * Keeps the files of Corosync that a host had before it joined, each under a name that only this join uses. So a rollback never
  * takes away a file that this join did not write, nor restores one of an earlier join. Shell, for /etc/corosync.
  */
 import { randomBytes } from 'node:crypto';

@@ -34,7 +34,7 @@ export async function requestPacemakerStandby(
 
 /**
  * The attribute "standby" moves resources away: crm_attribute(8). A second one, which means nothing to Pacemaker, says that
- * "standby" is ours: an administrator's own stays when the maintenance ends.
+ * "standby" is ours: an administrator's own stays when ours ends.
  */
 const pacemakerShell = ({ name, nodeId }: StandbyNode): string => `
 pidof pacemakerd >/dev/null || { echo ${ABSENT}; exit 0; }

@@ -3,7 +3,7 @@
 /** Pacemaker moves or stops all resources of the node first. Its unit allows 30 minutes for that (TimeoutStopSec). */
 export const PACEMAKER_STOP_S = 30 * 60 + 30;
 
-/** Corosync stops only after Pacemaker has ended: the others would reset a node that leaves with its resources. */
+/** Corosync stops only after Pacemaker has ended: the others would fence a node that leaves with its resources. */
 export const STOP_SHELL = `if pidof pacemakerd >/dev/null; then
   if [ -d /run/systemd/system ]; then limited ${PACEMAKER_STOP_S} systemctl stop pacemaker
   else limited ${PACEMAKER_STOP_S} service pacemaker stop; fi >/dev/null 2>&1

@@ -1,4 +1,4 @@
-/** Asks whether HA of Proxmox VE would reset a node that loses its quorum. */
+/** Asks whether HA of Proxmox VE would fence a node that loses its quorum. */
 import { words } from '../../../../words/index.ts';
 import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
 import type { SurveyedNode } from '../survey.ts';
@@ -17,7 +17,7 @@ limited 25 ha-manager status 2>&1`,
 /**
  * `ha-manager status`: "fencing armed" since 5.1.3; before, "lrm pve1 (active, ...)" and a line for each service. "fencing standby"
  * is only about the master: the watchdog of a node is active as long as its line says so (PVE::API2::HA::Status). A node that has lost
- * its lock is about to be reset (PVE::HA::LRM).
+ * its lock is about to be fenced (PVE::HA::LRM).
  */
 export function fencingOfProxmox(version: string, status: string): Fencing | null {
   const fencing = /^fencing (\S+)/m.exec(status)?.[1];

@@ -34,7 +34,7 @@ close_ring() {
 restore_files() {
   others=''
   while read -r number old _ path; do
-    # While this node was away, the others may have gone back, and kept the same text in a later trial.
+    # While this node was away, the others may have rolled back, and kept the same text in a later trial.
     only_mtime=''
     [ ! -e "$dir/restarted" ] && [ ! -e "$dir/was-alone" ] || only_mtime=$(cat "$dir/mtime.$number" 2>/dev/null)
     case $(export only_mtime; limited 30 sh "$dir/undo.$number" < "$dir/before.$number" 2>/dev/null | tail -n 1) in

@@ -1,4 +1,4 @@
-/** The end of a trial of the firewall on Proxmox VE: the rules stay, or every node goes back. */
+/** The end of a trial of the firewall on Proxmox VE: the rules stay, or every node rolls back. */
 import { messageOf } from '../../../../../agent/result.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { words } from '../../../../words/index.ts';
@@ -30,7 +30,7 @@ export async function logInAnew(nodes: readonly SurveyedNode[]): Promise<void> {
   }
 }
 
-/** Has every node go back now. Resolves to what the nodes report. */
+/** Has every node roll back now. Resolves to what the nodes report. */
 export async function rollBackFirewall(id: string, reason: string, nodes: readonly SurveyedNode[]): Promise<string> {
   const byReport = new Map<string, string[]>();
   const failures: string[] = [];

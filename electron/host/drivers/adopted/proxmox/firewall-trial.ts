@@ -92,7 +92,7 @@ export async function tryFirewall(
     const { meta, edits } = armed;
     const back = await procedure.rollBack({ id: 'back', title: words.returnToOldRules, command: null }, async () => {
       const said = await rollBackFirewall(meta.id, fullSentence(error), nodes);
-      // A node may have gone back just before the files were written. Where they are old already, this changes nothing.
+      // A node may have rolled back just before the files were written. Where they are old already, this changes nothing.
       await Promise.allSettled(edits.map(({ path, before, after }) => replace(first, path, after, before)));
       return said;
     });

@@ -1,5 +1,5 @@
 /**
- * Holds an order for a guest against the state of Proxmox VE. For a guest of HA, `qm` and `pct` only queue a request, and end
+ * Checks a request for a guest against the state of Proxmox VE. For a guest of HA, `qm` and `pct` only queue a request, and end
  * with 0 (vm_start, vm_shutdown and migrate_vm in src/PVE/API2/Qemu.pm of qemu-server). Pure.
  */
 import { z } from 'zod';
@@ -15,7 +15,7 @@ import { words } from '../../../../words/index.ts';
 /** pvestatd reports the guests of its node every 10 s. */
 const REPORTED_MS = 60_000;
 
-/** Why the order would not be carried out, or not last; null when nothing speaks against it. */
+/** Why the request would not be carried out, or not last; null when nothing speaks against it. */
 export function whyRefused({ ha }: ProxmoxState, vmid: number, request: ProxmoxRequest): string | null {
   const service = serviceOfGuest(ha, vmid);
   if (service === undefined) return null;

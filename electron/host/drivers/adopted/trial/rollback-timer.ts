@@ -4,7 +4,7 @@
  * the network. It guards firewall files of Proxmox VE in the same way (firewall-shell.ts). Pure: texts only.
  *
  * Files in its directory: `settings` (shell words), `meta.json`, `back.conf`, `after.conf`, `ring` (as it was before),
- * `deadline` (seconds of uptime), `phase`, marks `installed` and `loaded`, `revert` (why it is to go back), `why`, `outcome`,
+ * `deadline` (seconds of uptime), `phase`, marks `installed` and `loaded`, `revert` (why it is to roll back), `why`, `outcome`,
  * `read` (an app knows the outcome), and `decided`, which link(2) makes once and whole: a confirmation at the last moment and
  * the clock cannot both win.
  */
@@ -26,11 +26,11 @@ export interface RollbackTimerSettings {
   readonly method: Method;
   /** SHA-256 of the file on trial, hexadecimal. */
   readonly after: string;
-  /** config_version of the file that it goes back to. */
+  /** config_version of the file that it rolls back to. */
   readonly backVersion: number;
-  /** In a rolling restart the nodes go back one after the other: so many seconds this one waits. */
+  /** In a rolling restart the nodes roll back one after the other: so many seconds this one waits. */
   readonly staggerS: number;
-  /** How long the ring may lack a node or quorum before this node goes back. */
+  /** How long the ring may lack a node or quorum before this node rolls back. */
   readonly patienceS: number;
   /** A node that joins brings the votes that are missing until then. */
   readonly quorumComesLater: boolean;
@@ -70,9 +70,9 @@ export function settingsFile(settings: RollbackTimerSettings): string {
 export const firewallSettingsFile = (id: string, patienceS: number): string =>
   `id=${id}\nsubject=firewall\npatience=${patienceS}\nlinger=${LINGER_S}\nkeep=${KEEP_S}\n`;
 
-/** When a node goes back: a function of its own, so that it can be tried without a node. */
+/** When a node rolls back: a function of its own, so that it can be tried without a node. */
 export const VERDICT = `
-# verdict NOW DEADLINE LACKS SINCE PATIENCE: why this node goes back now; nothing while it waits. Times in seconds of
+# verdict NOW DEADLINE LACKS SINCE PATIENCE: why this node rolls back now; nothing while it waits. Times in seconds of
 # uptime. LACKS: what the ring has lacked SINCE then; it may lack it while a ring forms.
 verdict() {
   if [ -n "$3" ] && [ $(( $1 - $4 )) -ge "$5" ]; then echo "$3"

@@ -1,4 +1,4 @@
-/** The end of a trial on an adopted cluster: the file stays, or every node goes back. */
+/** The end of a trial on an adopted cluster: the file stays, or every node rolls back. */
 import type { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
@@ -23,7 +23,7 @@ export interface RunningTrial {
 const ROLLBACK_WAIT_MS = 90_000;
 
 /**
- * The file stays, on every node. Each is asked first whether it can be reached: one that is not told would go back
+ * The file stays, on every node. Each is asked first whether it can be reached: one that is not told would roll back
  * alone. Rejects with who was not told.
  */
 export async function confirmTrial(id: string, nodes: readonly Pick<SurveyedNode, 'host' | 'name'>[]): Promise<void> {
@@ -38,7 +38,7 @@ export async function confirmTrial(id: string, nodes: readonly Pick<SurveyedNode
 
 type Told = Pick<SurveyedNode, 'host' | 'name' | 'link'>;
 
-/** Every node goes back now. Resolves to what each of them did, and to what they have afterwards. */
+/** Every node rolls back now. Resolves to what each of them did, and to what they have afterwards. */
 export async function rollBackTrial(
   id: string,
   reason: string,
@@ -58,7 +58,7 @@ export async function rollBackTrial(
   return { did, now: fileState(seen, texts), isBack: isRolledBack(seen, texts) };
 }
 
-/** Has every node go back, as a step of the way back. Resolves to what they have afterwards. */
+/** Has every node roll back, as a step of the rollback. Resolves to what they have afterwards. */
 export async function takeBack(
   { meta, nodes, survey, after }: RunningTrial,
   reason: string,

@@ -20,9 +20,9 @@ export interface ArmRequest {
   readonly before: string;
   /** The file on trial. */
   readonly afterText: string;
-  /** On Proxmox VE what it goes back to: the old settings under a version that pmxcfs takes. Null: the file that is there. */
+  /** On Proxmox VE what it rolls back to: the old settings under a version that pmxcfs takes. Null: the file that is there. */
   readonly backText: string | null;
-  /** Seconds from now until it goes back, unless that is put off. */
+  /** Seconds from now until it rolls back, unless that is put off. */
   readonly withinS: number;
 }
 
@@ -39,9 +39,9 @@ const oneLine = (words: string): string => words.replace(/\s+/g, ' ').trim().sli
 /** Exit codes of the steps. */
 const EXIT = { otherTrial: 72, rolledBack: 78 } as const;
 
-const NOT_ROLLED_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has gone back already'; exit ${EXIT.rolledBack}; }`;
+const NOT_ROLLED_BACK = `[ ! -e ${dir}/decided ] || { echo 'it has rolled back already'; exit ${EXIT.rolledBack}; }`;
 
-/** The node has gone back already, or another trial has begun there: trying again does not help. */
+/** The node has rolled back already, or another trial has begun there: trying again does not help. */
 export class TrialOver extends Error {
   override readonly name = 'TrialOver';
 }
@@ -111,12 +111,12 @@ umask 077
 give_up() { leave_no_trace; echo "$2"; exit "$1"; }
 decided() { [ -e ${dir}/decided ]; }
 over() { decided && [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome; }
-# A trial that is decided is over within seconds: its own rollback timer takes it away, or says how it went back.
+# A trial that is decided is over within seconds: its own rollback timer takes it away, or says how it rolled back.
 for _ in 1 2 3 4 5 6 7 8; do decided && ! over || break; sleep 1; done
 if over; then leave_no_trace; fi
 # Broken off before anything was changed.
 if [ ! -s ${dir}/meta.json ] && ! rollback_timer_runs; then leave_no_trace; fi
-if decided; then echo 'it is still on its way back from another change'; exit 73; fi
+if decided; then echo 'it is still rolling back from another change'; exit 73; fi
 if ! mkdir ${dir} 2>/dev/null; then
   # Without its rollback timer the other change would stay for good.
   rollback_timer_runs || start_rollback_timer
@@ -155,7 +155,7 @@ durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
     );
   }
 
-  /** From now on going back means to restore the firewall files. */
+  /** From now on rolling back means to restore the firewall files. */
   async markInstalled(id: string): Promise<void> {
     await this.#step(id, `${NOT_ROLLED_BACK}\ntouch ${dir}/installed; durable ${dir}`, STEP_MS);
   }
@@ -184,7 +184,7 @@ durable ${dir}/mtime.*`;
     await this.#step(id, `. ${dir}/settings\n${FENCING_SHELL}\ndisarm_ha`, DISARM_MS);
   }
 
-  /** From now on going back means to load the old file too. */
+  /** From now on rolling back means to load the old file too. */
   async markLoaded(id: string): Promise<void> {
     await this.#step(id, `touch ${dir}/loaded`, STEP_MS);
   }
@@ -222,11 +222,11 @@ echo "$lacks"; exit 77`;
     return this.#must(`cat ${dir}/back.conf`, STEP_MS);
   }
 
-  /** The file stays. Rejects when the node has gone back already, or cannot be reached. */
+  /** The file stays. Rejects when the node has rolled back already, or cannot be reached. */
   async confirm(id: string): Promise<void> {
     await this.#step(
       id,
-      `decide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has gone back already'; exit ${EXIT.rolledBack}; }`,
+      `decide ${dir} confirmed || [ "$(cat ${dir}/decided 2>/dev/null)" = confirmed ] || { echo 'it has rolled back already'; exit ${EXIT.rolledBack}; }`,
       STEP_MS,
     );
   }
@@ -240,7 +240,7 @@ while [ "$(now)" -lt "$end" ]; do
   [ -s ${dir}/outcome ] && ! grep -q '^waits ' ${dir}/outcome && { cat ${dir}/outcome; exit 0; }
   sleep 1
 done
-echo 'it is still on its way back'
+echo 'it is still rolling back'
 exit 79`;
     return this.#step(id, script, withinMs + 5000);
   }

@@ -1,6 +1,6 @@
 /**
  * A file on trial on an adopted cluster, from the app's side: every node's rollback timer is armed before the first file is
- * changed, so whatever happens to this app or to the network, each node goes back by its own clock.
+ * changed, so whatever happens to this app or to the network, each node rolls back by its own clock.
  */
 import { randomUUID } from 'node:crypto';
 import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
@@ -104,7 +104,7 @@ export async function armTrial(survey: Survey, request: TrialRequest, say: Say):
     (disarm === null ? 0 : DISARM_S) +
     INSTALL_S +
     EFFECT_S[plan.method] * (plan.method === 'rolling-restart' ? nodes.length : 1);
-  // pmxcfs takes a higher config_version only (measured): what it goes back to is the old file under a new number.
+  // pmxcfs takes a higher config_version only (measured): what it rolls back to is the old file under a new number.
   const backText = proxmox ? setConfigVersion(survey.present, plan.version + 1) : null;
   const settings = new Map<number, RollbackTimerSettings>();
   const before = new Map<number, string>();
@@ -250,7 +250,7 @@ const ringNotWhole = (trial: RunningTrial): Promise<string | null> =>
     return quorum.quorate || trial.quorumComesLater ? null : words.hasNoQuorum(name);
   });
 
-/** Runs a planned trial up to the moment in which it waits for its confirmation; goes back when something fails. */
+/** Runs a planned trial up to the moment in which it waits for its confirmation; rolls back when something fails. */
 export async function runTrial(
   survey: Survey,
   request: TrialRequest,
