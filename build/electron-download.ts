@@ -55,7 +55,7 @@ function reasonOf(error: unknown): string {
   return (words.split('\n')[0] ?? '').replace(/\.$/, '');
 }
 
-/** As Electron's installer chooses: a Node for x64 on Apple silicon gets the native Electron. */
+/** Chooses as Electron's installer does: a Node for x64 on Apple silicon gets the native Electron. */
 function wantedArch(): string {
   const isTranslated = process.platform === 'darwin' && cpus().some(({ model }) => model.includes('Apple'));
   const { ELECTRON_INSTALL_ARCH, npm_config_arch } = process.env;

@@ -85,7 +85,7 @@ async function copyAgent(bundle: string): Promise<void> {
   await writeFile(join(folder, 'agent.mjs'), await agentCode());
 }
 
-/** What Electron reads about the program, and the versions and checksums of the packages for the runtimes. */
+/** The data that Electron reads about the program, and the versions and checksums of the packages for the runtimes. */
 async function describe(): Promise<void> {
   const { name, version, main } = JSON.parse(await readFile(join(project, 'package.json'), 'utf8')) as {
     name: string;

@@ -1,5 +1,5 @@
 /**
- * Where the files of the program are. The package that `npm pack` makes (build/npm-package.ts) has the layout of a checkout in
+ * Finds the files of the program. The package that `npm pack` makes (build/npm-package.ts) has the layout of a checkout in
  * which everything is built, without the sources.
  */
 import { accessSync, constants, existsSync } from 'node:fs';

@@ -19,7 +19,7 @@ export type Rectangle = Omit<WindowPlace, 'maximised'>;
 const FIRST = { width: 1360, height: 860 };
 
 /**
- * Where the window opens: at its last place, moved and shrunk as little as needed to lie inside one screen. Screens may have
+ * The window opens at its last place, moved and shrunk as little as needed to lie inside one screen. Screens may have
  * been removed since. `screens` are their areas without the system's bars, the main one first.
  */
 export function placeOn(screens: readonly Rectangle[], last: WindowPlace | null): WindowPlace {

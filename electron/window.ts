@@ -19,7 +19,7 @@ const SAVE_AFTER_MS = 500;
 const screens = (): Rectangle[] =>
   [screen.getPrimaryDisplay(), ...screen.getAllDisplays()].map(({ workArea }) => workArea);
 
-/** Where to make the window. */
+/** Returns the place and size of a new window. */
 export function lastBounds(directory: string): Rectangle {
   const { x, y, width, height } = placeOn(screens(), readPlace(directory));
   return { x, y, width, height };

@@ -55,7 +55,7 @@ export function installFiles(layout: NodeLayout): string[] {
   return notes;
 }
 
-/** Where a package of the distribution has the same file. */
+/** The path at which a package of the distribution has the same file. */
 const elsewhere = (path: string): string[] => [
   `/usr/${path}`,
   `/usr/${path}.gz`,

@@ -14,7 +14,7 @@ const hex = (id: number): string => `0x${id.toString(16).padStart(8, '0')}`;
 const present = (status: EngineStatus): MemberStatus[] => status.members.filter((member) => member.state === 'member');
 const mark = (member: MemberStatus): string => (member.local ? ' (local)' : '');
 
-/** As asctime(3) does, in the local time zone: Mon Apr 20 12:30:13 2015. */
+/** Formats a time as asctime(3) does, in the local time zone: Mon Apr 20 12:30:13 2015. */
 export function formatDate(date: Date): string {
   const days = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
   const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];

@@ -49,7 +49,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
         const word = plan.regainsQuorum === true ? '--off' : '--yes';
         if (!(await isAgreed(plan, options, `pvecm delnode ${quoteAll(nodes)} ${word}`))) return;
       } else warn(plan.firewallWarnings);
-      // As the manual says: "If the operation succeeds no output is returned".
+      // The manual of pvecm says: "If the operation succeeds no output is returned".
       const traces = await removeNodes(node, { nodes, author: authorOf(node), isOff }, context.watcher({ json: true }));
       answer(options, { changed: true, node: nodes[0], nodes, traces }, '');
     });

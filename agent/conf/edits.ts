@@ -365,7 +365,7 @@ export function renameNode(text: string, from: string, to: string): Result<TextE
 }
 
 /**
- * Why a value cannot be written into the file, or null. A line break would begin another line, and a brace another
+ * Returns why a value cannot be written into the file, or null. A line break would begin another line, and a brace another
  * section: the three programs that read such files refuse braces in values or misread them.
  */
 export function whyNotValue(value: string): string | null {

@@ -173,7 +173,7 @@ export interface PlaceOfKey extends Range {
   readonly key: string;
 }
 
-/** Where a finding about a key is shown: at its value, else at the name of its section, else at the start of the file. */
+/** Returns the place at which a finding about a key is shown: at its value, else at the name of its section, else at the start of the file. */
 export function placeOfKey(document: ConfDocument, path: string, name: string): PlaceOfKey {
   const entry = entryAt(document, path, name);
   const range = entry === null ? placeOfSection(sectionsAt(document, path)[0]) : valueRange(entry);

@@ -3,7 +3,7 @@ import { isIpv6, specialOf } from './address.ts';
 import { model, parse } from './index.ts';
 import { err, ok, type Result } from '../result.ts';
 
-/** As `pvecm create` of Proxmox VE: a DNS label, at most 15 characters. */
+/** `pvecm create` of Proxmox VE takes a DNS label of at most 15 characters. */
 export function checkClusterName(name: string): Result<null, string> {
   if (name.length > 15) return err(`the cluster name ${name} has ${name.length} characters; 15 are allowed`);
   return checkLabel(name, 'cluster name');
@@ -22,7 +22,7 @@ export const checkPlainName = (name: string): Result<null, string> =>
     : err(`"${name}" cannot be a name: letters, digits, dots, hyphens and underscores only, a letter or digit first`);
 
 /**
- * Why a corosync.conf must not be used: it gives a node or the cluster a name that no command would give it. Corosync takes
+ * Says why a corosync.conf must not be used: it gives a node or the cluster a name that no command would give it. Corosync takes
  * any text, so a name that one of the earlier files has is no reason. Null when it may be used.
  */
 export function whyNotNamed(

@@ -172,7 +172,7 @@ export const MAX_PAYLOAD_SIZE = 1024 * 1024 + 64 * 1024;
 /** Bytes of the largest direct message: it fits into one packet of every network. */
 export const MAX_DIRECT = 512;
 
-/** What each process of the node may ask of its engine. */
+/** Each process of the node may make these calls to its engine. */
 export interface Engine {
   /** Last known status; never blocks. */
   status(): EngineStatus;

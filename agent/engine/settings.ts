@@ -54,7 +54,7 @@ export interface EngineSettings {
   readonly links: readonly LinkSettings[];
   /** From link_mode or rrp_mode. */
   readonly linkMode: LinkMode;
-  /** As the file has it; `none` where it has none. */
+  /** The value in the file; `none` where it has none. */
   readonly rrpMode: 'none' | 'passive' | 'active';
   readonly ipVersion: IpVersion;
   /** Bytes of the largest IP packet. */

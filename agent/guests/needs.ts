@@ -1,4 +1,4 @@
-/** What a guest needs of the node that is to run it: packages, storages and bridges. */
+/** Lists what a guest needs of the node that is to run it: packages, storages and bridges. */
 import { existsSync } from 'node:fs';
 import { messageOf } from '../result.ts';
 import { containerSettings } from './conf/container-settings.ts';

@@ -1,4 +1,4 @@
-/** What a node tells the desktop of its guests and storages. The desktop checks it; the agent imports only the types. */
+/** The report of a node to the desktop on its guests and storages. The desktop checks it; the agent imports only the types. */
 import { z } from 'zod';
 import type { Inferred } from '../inferred.ts';
 

@@ -1,4 +1,4 @@
-/** What a rule has found in the facts. The app and the commands have no other type for it. */
+/** A finding is the result of a rule over the facts. The app and the commands have no other type for it. */
 
 /** The worst first. `error`: something does not work, or must not be done now. `warning`: it works, at a risk or a cost. */
 export const SEVERITIES = ['error', 'warning', 'info'] as const;

@@ -8,7 +8,7 @@ export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 
   readonly node: string;
   readonly state: string;
   readonly isTemplate: boolean;
-  /** What the HA of Proxmox VE wants for it. */
+  /** The state that HA of Proxmox VE wants for it. */
   readonly haState?: string | null;
 }
 

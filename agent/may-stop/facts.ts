@@ -59,7 +59,7 @@ export interface StopDetails {
   readonly isFromPmxcfs?: boolean;
   /** Storages that only the guest's node has, by the number of the guest. Only on Proxmox VE. */
   readonly ownStorages: Readonly<Record<string, readonly string[]>>;
-  /** What restricts the migration of a guest, by its number. Only on Proxmox VE. */
+  /** The restrictions on the migration of each guest, by its number. Only on Proxmox VE. */
   readonly limits?: Readonly<Record<string, GuestLimits>>;
 }
 

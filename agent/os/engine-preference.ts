@@ -1,4 +1,4 @@
-/** Which engine this node uses: one word in a file, which services read when they start. */
+/** Stores which engine this node uses, as one word in a file, which services read when they start. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { replaceFile } from './durable-file.ts';

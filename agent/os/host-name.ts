@@ -23,7 +23,7 @@ export function hostNameOf({ home, hostname: known, root }: Pick<NodeLayout, 'ho
   const read = (file: string): string | null => readFileOrNull(file)?.toString('utf8') ?? null;
   const beCalled = (name: string): void => {
     replaceFile('/etc/hostname', `${name}\n`);
-    // As hostname(1) does, also where systemd does not run.
+    // Sets the name as hostname(1) does, also where systemd does not run.
     if (hostname() !== name) writeFileSync('/proc/sys/kernel/hostname', name);
   };
   return {

@@ -60,7 +60,7 @@ export function failureOf(program: string, ran: Partial<Ran>): ProgramError {
   return new ProgramError(`${program}: ${last || `it ended with ${code ?? 'a signal'}`}`, 'failed', ran);
 }
 
-/** What a failed program wrote to standard error; empty for any other error. */
+/** Returns the standard error of a failed program; empty for any other error. */
 export const stderrOf = (error: unknown): string => (error instanceof ProgramError ? error.stderr.trim() : '');
 
 const tooLate = (program: string, timeoutMs: number, ran: Partial<Ran>): ProgramError =>

@@ -71,7 +71,7 @@ export const checkAddresses = (
   signal: AbortSignal,
 ): Promise<Check[]> => checksOf(() => testNodes({ ...clusterOf(node), addresses }, SHORT, { signal }));
 
-/** What a member gives to a new node (changes/join/add-node.ts). */
+/** The data that a member gives to a new node (changes/join/add-node.ts). */
 interface Ticket {
   readonly nodeId: number;
   readonly conf: string;

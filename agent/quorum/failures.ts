@@ -1,4 +1,4 @@
-/** What failures of nodes would do to the quorum of the cluster as it is now. */
+/** Computes what failures of nodes would do to the quorum of the cluster as it is now. */
 
 interface Voter {
   readonly nodeId: number;

@@ -1,4 +1,4 @@
-/** Which part of a ring goes on when some of its members are gone, also where the others do not all reach each other. */
+/** Decides which part of a ring goes on when some of its members are gone, also where the others do not all reach each other. */
 import { afterFailures, type Deciding } from './failures.ts';
 import { connectedParts } from './parts.ts';
 

@@ -45,7 +45,7 @@ export interface WitnessMemory {
   readonly nodes: readonly NodeId[];
   /** Nodes that have everything that halves have written; null until all nodes have been together. */
   readonly current: readonly NodeId[] | null;
-  /** Where halves have written last. */
+  /** The places at which halves have written last. */
   readonly last: RingId | null;
   readonly halves: readonly Half[];
 }

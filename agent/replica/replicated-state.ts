@@ -17,7 +17,7 @@ type RecordOf<Kind extends StoreRecord['kind']> = Extract<StoreRecord, { kind: K
 // --- applied operations ---
 
 /**
- * Which operations the state contains, by node and process. A node that does not know whether its operation was applied
+ * The operations that the state contains, by node and process. A node that does not know whether its operation was applied
  * before the view ended finds out here in the next epoch.
  */
 export class Sessions {

@@ -113,7 +113,7 @@ export const stageOf = ({ stages, stage: index }: Rollout): Stage => {
   return found;
 };
 
-/** What a node tells of its firewall. */
+/** The state that a node publishes of its firewall. */
 const firewallFacts = z.object({
   isOn: z.boolean(),
   sinceMs: z.nullable(z.number()),
@@ -216,7 +216,7 @@ function parsed<T>(schema: z.ZodMiniType<T>, text: string): T | null {
 const trial = z.object({
   /** Id of the rollout. */
   id: z.string(),
-  /** As in the record, but for `before`: what this node had. */
+  /** The fields are those of the record, but `before` is the file that this node had. */
   change: confChange,
   /** When it rolls back unless it hears more, in milliseconds since 1970 by this node's clock. */
   deadlineWallMs: z.number(),

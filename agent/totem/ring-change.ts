@@ -1,4 +1,4 @@
-/** Why a ring ended, and why nodes are missing from the next one. */
+/** Explains why a ring ended, and why nodes are missing from the next one. */
 import type { NodeId } from './ids.ts';
 import type { JoinPacket } from './packet.ts';
 

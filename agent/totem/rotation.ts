@@ -63,7 +63,7 @@ export class Rotation {
   /** Messages that this node has resent at its last visit. */
   private lastResent: ReadonlySet<number> = NOTHING;
 
-  /** As of the last visit. */
+  /** The value at the token's last visit. */
   rest: Rest = 'none';
   /** This node has sent something at the last visit, and is likely to go on. */
   get hasSent(): boolean {

@@ -1,4 +1,4 @@
-/** Which files of the tree have a history. Pure. */
+/** Decides which files of the tree have a history. Pure. */
 import { isSecretPath } from '../secret-path.ts';
 
 /**

@@ -1,4 +1,4 @@
-/** What a run of the tests tells each test file, by environment variables. A file that runs by itself has none of them. */
+/** A run of the tests passes these settings to each test file, in environment variables. A file that runs by itself has none of them. */
 
 /** A folder that lasts as long as the run, for what several files share. */
 export const RUN_FOLDER = 'RINGMASTER_TEST_FOLDER';

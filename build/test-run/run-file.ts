@@ -11,7 +11,7 @@ export interface FileOptions extends GroupOptions {
   readonly hasOwnNetwork?: boolean;
 }
 
-/** Where each file's whole output is kept, below the project. */
+/** The folder for each file's whole output, below the project. */
 const OUTPUTS = 'artefacts/test-output';
 
 /** The beginning of a command line that runs the rest in a new network namespace. */

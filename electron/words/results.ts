@@ -1,4 +1,4 @@
-/** What the state of Proxmox VE or Pacemaker says about a guest, about HA, and about a request to them. */
+/** The texts for the state of Proxmox VE or Pacemaker: about a guest, about HA, and about a request to them. */
 
 const list = (names: readonly string[]): string => names.join(', ');
 

@@ -5,7 +5,7 @@ import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import { texts } from '../words/texts/apply.ts';
 
-/** What every page says of a change on trial: how far it is, and at last whether it shall stay. The slots have the words. */
+/** Shows on every page how far a change on trial is, and at last asks whether it shall stay. The slots have the words. */
 const { atMs, confirms, label, remainingMs, keep, rollBack } = defineProps<{
   /** It waits for the confirmation. */
   confirms: boolean;

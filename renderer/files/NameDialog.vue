@@ -14,7 +14,7 @@ import { texts } from '../words/texts/files.ts';
 const { hostId, kind, path } = defineProps<{
   hostId: string;
   kind: 'new-file' | 'new-folder' | 'rename';
-  /** What is renamed, or the folder of the new entry; '' is /etc/pve. */
+  /** The entry that is renamed, or the folder of the new entry; '' is /etc/pve. */
   path: string;
 }>();
 const emit = defineEmits<{ close: []; done: [path: string] }>();

@@ -23,7 +23,7 @@ export function base64Of(bytes: Uint8Array): string {
 
 export const base64OfText = (text: string): string => base64Of(new TextEncoder().encode(text));
 
-/** As the back end identifies a file: SHA-256 in hexadecimal. */
+/** Identifies a file as the back end does: by its SHA-256 in hexadecimal. */
 export async function digestOf(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
   const hash = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
   return [...hash].map((byte) => byte.toString(16).padStart(2, '0')).join('');
@@ -40,7 +40,7 @@ export function contentsOf(bytes: Uint8Array): Contents {
   return { kind: 'binary', dump: hexDump(bytes.subarray(0, DUMPED_BYTES)) };
 }
 
-/** As `hexdump -C` prints it. */
+/** Formats the bytes as `hexdump -C` does. */
 function hexDump(bytes: Uint8Array): string {
   const lines: string[] = [];
   for (let offset = 0; offset < bytes.length; offset += 16) {

@@ -116,7 +116,7 @@ function add(): void {
 </template>
 
 <style scoped>
-/* As wide as the chosen words, so that they read as a sentence. */
+/* A field is as wide as the chosen words, so that they read as a sentence. */
 .words :deep(select) {
   field-sizing: content;
   max-width: 230px;

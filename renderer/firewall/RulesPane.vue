@@ -19,7 +19,7 @@ import RuleList from './RuleList.vue';
 const { cluster, disabled, given, guest, node, onProxmox, problems } = defineProps<{
   /** The cluster.fw, for its names. */
   cluster: string;
-  /** Whose own file it is; null for that of all nodes, and for that of a guest. */
+  /** The node that owns the file; null for that of all nodes, and for that of a guest. */
   node: string | null;
   guest: Pick<GuestFirewall, 'cards' | 'isHeld' | 'vmid'> | null;
   onProxmox: boolean;

@@ -5,7 +5,7 @@ export interface NewRule {
   readonly direction: 'IN' | 'OUT';
   /** The name of a macro, `tcp` or `udp` for a port, or '' for everything. */
   readonly service: string;
-  /** Of `tcp` and `udp`. */
+  /** Only `tcp` and `udp` have this. */
   readonly ports: string;
   /** From where, or for OUT to where; '' is anywhere. */
   readonly peer: string;

@@ -1,4 +1,4 @@
-/** What the options of the firewall files say. The last one counts. Pure. */
+/** Reads the options of the firewall files. The last one counts. Pure. */
 import type { Action, FirewallFile } from '../../agent/firewall/conf/index.ts';
 
 const optionOf = ({ options }: FirewallFile, name: string): string | undefined =>

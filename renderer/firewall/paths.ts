@@ -1,4 +1,4 @@
-/** Where the files of the firewall are in /etc/pve. */
+/** The paths of the firewall's files in /etc/pve. */
 import { CLUSTER_FILE, guestOfFile } from '../../agent/firewall/conf/index.ts';
 
 export { CLUSTER_FILE };

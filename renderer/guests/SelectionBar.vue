@@ -11,7 +11,7 @@ import { texts } from '../words/texts/guests.ts';
 import { runs } from './guest-facts.ts';
 import { canStart, guestEntries, startGuests } from './guest-menu.ts';
 
-/** What can be done with the selected guests. */
+/** Offers the actions for the selected guests. */
 const { cluster, guests } = defineProps<{ cluster: ClusterView; guests: readonly GuestView[] }>();
 const emit = defineEmits<{ clear: [] }>();
 const dialogs = useDialogs();

@@ -50,14 +50,14 @@ export const lastKnown = (guest: GuestView): GuestState => ({
   words: texts.lastKnown(stateOf(guest).label.toLowerCase()),
 });
 
-/** What HA of Proxmox VE does with the guest now, whoever asked for it. The states are those of ha-manager(1). */
+/** Says what HA of Proxmox VE does with the guest now, whoever asked for it. The states are those of ha-manager(1). */
 function haDoing({ haState = '', state }: GuestView): Doing | undefined {
   if (['migrate', 'relocate', 'request_start_balance'].includes(haState)) return 'move';
   if (state === 'off') return haState === 'request_start' ? 'start' : undefined;
   return haState === 'request_stop' ? 'stop' : undefined;
 }
 
-/** What running operations do with guests of this cluster, by number. */
+/** Says what running operations do with guests of this cluster, by number. */
 export function doingNow(operations: readonly OperationView[], clusterId: string): ReadonlyMap<number, Doing> {
   const running = operations.filter((one) => one.state === 'running' && one.clusterId === clusterId);
   return new Map(
@@ -114,7 +114,7 @@ export function byNode<T extends { readonly guest: Pick<GuestView, 'node'> }>(
   return [...groups].map(([node, own]) => ({ node, guests: own })).sort((a, b) => collator.compare(a.node, b.node));
 }
 
-/** As exact as it is shown: smaller changes would draw every row again. */
+/** Rounds to the precision that is shown: smaller changes would draw every row again. */
 const roundTo = (value: number | null, step: number): number | null =>
   value === null ? null : Math.floor(value / step) * step;
 const rounded = (guest: GuestView): GuestView => ({

@@ -1,4 +1,4 @@
-/** What the page asks before it changes guests: each question has a dialog. */
+/** The page asks these questions before it changes guests. Each has a dialog. */
 import type { GuestView } from '../../electron/host/api.ts';
 
 export type GuestQuestion =

@@ -23,7 +23,7 @@ import { texts } from '../words/texts/ha.ts';
 import { useHaState } from './ha-state.ts';
 import { isNamed, nodeTone, removalOf, resourceWords, ruleWords, titleOf, worstFirst } from './ha-words.ts';
 
-/** What the cluster starts again when it or its node fails, and what it does with a node that no longer answers. */
+/** Shows the resources of HA, its rules, and how the cluster fences a node that no longer answers. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const guests = useGuests();
 const dialogs = useDialogs();

@@ -1,4 +1,4 @@
-/** What the cluster keeps running. It is asked again and again while the page shows it. */
+/** Polls the state of HA while the page shows it. */
 import { onBeforeUnmount, onMounted, shallowRef, type ShallowRef } from 'vue';
 import type { HaView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';

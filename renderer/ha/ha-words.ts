@@ -46,7 +46,7 @@ export const isNamed = ({ name }: Pick<HaResource, 'name'>): boolean => /^(?:vm|
 export interface ResourceWords {
   readonly tone: Tone;
   readonly label: string;
-  /** What else is worth knowing; '' for nothing. */
+  /** Further details; '' for nothing. */
   readonly words: string;
 }
 

@@ -1,10 +1,10 @@
-/** What the page asks before it changes high availability: each question has a dialog. */
+/** The page asks these questions before it changes high availability. Each has a dialog. */
 import type { GuestView } from '../../electron/host/api.ts';
 
 export interface NamedResource {
-  /** As orders name it: vm:100, service:nginx. */
+  /** The name in requests: vm:100, service:nginx. */
   readonly name: string;
-  /** As people read it. */
+  /** The name that people read. */
   readonly title: string;
 }
 

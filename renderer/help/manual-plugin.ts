@@ -5,7 +5,7 @@ import { anchorOf } from '../../agent/cli/manual/links.ts';
 
 export interface HtmlPage {
   readonly title: string;
-  /** What stands between the title and the first heading. */
+  /** The text between the title and the first heading. */
   readonly lead: string;
   readonly sections: readonly { readonly anchor: string; readonly heading: string; readonly body: string }[];
 }

@@ -100,7 +100,7 @@ const retry = (): Promise<boolean> => connectNow(host);
       />
     </div>
     <div v-else-if="host.connection.kind === 'needs-credentials'" class="next">
-      <!-- What was typed for one question is no answer to the next. -->
+      <!-- The text that was typed for one question is no answer to the next. -->
       <SecretPrompt
         :key="JSON.stringify(host.connection.question)"
         :host-id="host.id"

@@ -38,7 +38,7 @@ const about = shallowRef<Entry | null>(null);
 const chosen = ref(0);
 const list = shallowRef<HTMLElement | null>(null);
 const recent = recentIds();
-/** As they were when the palette was opened, so that nothing moves while one chooses. */
+/** The entries stay as they were when the palette was opened, so that nothing moves while one chooses. */
 const present = presentEntries().map((entry) => ({
   ...entry,
   bonus: (entry.bonus ?? 0) + (recent.includes(entry.id) ? RECENT_BONUS : 0),

@@ -1,7 +1,7 @@
 /** Finds what somebody means by a few letters, the best first. Pure. */
 
 export interface Findable {
-  /** What is shown. */
+  /** The text that is shown. */
   readonly text: string;
   /** Other words for it, such as addresses; found by their beginnings or as a part, but not by single letters. */
   readonly also?: string;

@@ -1,4 +1,4 @@
-/** What was chosen in the palette lately, the newest first. */
+/** Remembers the entries that were chosen in the palette lately, the newest first. */
 
 const RECENT = 'ringmaster.recent';
 const MAX_RECENT = 12;

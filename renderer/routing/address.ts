@@ -20,7 +20,7 @@ export type Screen = (typeof SCREENS)[number];
 export interface Address {
   readonly screen: Screen;
   /**
-   * What is selected on the screen; '' when nothing is. On `topology` the name of a node, on `guests` the number of a guest, on `files` a
+   * The item that is selected on the screen; '' when nothing is. On `topology` the name of a node, on `guests` the number of a guest, on `files` a
    * path in /etc/pve, on `configuration` a line or a setting such as `totem.token`, on `firewall` the name of the node whose host.fw is
    * open or the number of a guest, on `hosts` the id of a host.
    */

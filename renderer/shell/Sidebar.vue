@@ -48,7 +48,7 @@ const badNetwork = computed(
       ?.findings.filter(({ severity }) => severity === 'error').length ?? 0,
 );
 
-/** What each screen has that needs attention. */
+/** The items of each screen that need attention. */
 const notes = computed((): Partial<Record<Screen, { count: number; words: string }>> => ({
   network: { count: badNetwork.value, words: texts.problemsFound },
   events: { count: log.unseenProblems, words: texts.newWarningsAndErrors },

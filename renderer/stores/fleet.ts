@@ -79,7 +79,7 @@ export const useFleet = defineStore('fleet', () => {
     return hosts.value.find((one) => one.id === id) ?? null;
   }
 
-  /** What a node says of itself now; null while it cannot be reached. */
+  /** Returns a node's present report; null while it cannot be reached. */
   function reportOf(hostId: string | null): ShownReport | null {
     const found = host(hostId);
     return found?.connection.kind === 'connected' ? found.report : null;

@@ -68,7 +68,7 @@ const versions = computed(() => {
   const disk = diskVersion === runningVersion ? '' : texts.onDisk(diskVersion ?? 'none');
   return `${running}${disk}${differs ? texts.others(cluster.configVersion) : ''}`;
 });
-/** What the node says of itself now. */
+/** The node's present report. */
 const report = computed(() => fleet.reportOf(member.hostId));
 </script>
 

@@ -8,7 +8,7 @@ export interface RingPart {
   readonly live: ReadonlySet<number>;
   readonly quorate: boolean;
   readonly votes: number;
-  /** How it can still be reached from the first part; null for the first one itself. */
+  /** The way by which the first part can still reach it; null for the first one itself. */
   readonly between: string | null;
 }
 

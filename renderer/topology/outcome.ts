@@ -1,4 +1,4 @@
-/** What would happen if nodes or a network failed now. Pure. */
+/** Says what would happen if nodes or a network failed now. Pure. */
 import { decidingOn } from '../../agent/quorum/failures.ts';
 import { partAfter } from '../../agent/quorum/part-after.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
@@ -13,7 +13,7 @@ export interface Failure {
 }
 
 export interface Outcome {
-  /** Of the part that goes on, or of the largest one. */
+  /** This describes the part that goes on, or else the largest one. */
   readonly votes: number;
   readonly quorate: boolean;
   /** A sentence for each thing that stops. */

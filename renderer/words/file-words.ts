@@ -58,7 +58,7 @@ export type HistoryRow =
   | {
       readonly kind: 'version';
       readonly version: HistoryEntry;
-      /** What it changed in the version before it; '' when unknown. */
+      /** Says what it changed in the version before it; '' when unknown. */
       readonly changes: string;
     };
 

@@ -8,7 +8,7 @@ interface RuleWords {
   readonly verb: string;
   /** `incoming SSH from office` */
   readonly rest: string;
-  /** What the macro or the action means, where the name does not say it. */
+  /** Explains a macro or an action, where the name does not say it. */
   readonly note: string;
 }
 
@@ -47,10 +47,10 @@ export const givenWords = ({ action, direction, packets }: RuleInForce): Omit<Ru
 
 /** `SSH` and `Ping` say it all. */
 const isNameAlone = (macro: string): boolean => MACROS.get(macro)?.toLowerCase() === macro.toLowerCase();
-/** What the name does not say; '' when it says all. */
+/** The details that the name does not give; '' when it says all. */
 export const aboutMacro = (macro: string): string =>
   isNameAlone(macro) ? '' : (MACROS.get(macro) ?? '').replace(new RegExp(`^${macro}: `, 'i'), '');
-/** As people write it: `ping`. */
+/** The name as people write it: `ping`. */
 export const nameOf = (macro: string): string => (isNameAlone(macro) ? (MACROS.get(macro) ?? macro) : macro);
 
 /** `+office`, `dc/office` and lists. */

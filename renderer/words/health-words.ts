@@ -1,4 +1,4 @@
-/** What is wrong with a cluster, in words. Pure. */
+/** Says in words what is wrong with a cluster. Pure. */
 import type { ClusterHealth, ClusterMember, ClusterView, HostView } from '../../electron/host/api.ts';
 import { brokenIn, linkNames } from '../topology/member-links.ts';
 import type { Tone } from './host-words.ts';

@@ -113,14 +113,14 @@ const MILLISECONDS = new Set([
   ...['downcheck', 'max_network_delay', 'knet_ping_interval', 'knet_ping_timeout', 'last_man_standing_window'],
   ...['leaving_timeout', 'timeout', 'sync_timeout', 'connect_timeout', 'interval', 'poll_period'],
 ]);
-/** What a number of this setting counts; '' when that is in its name. */
+/** Returns the unit of this setting; '' when that is in its name. */
 export const unitOf = ({ name }: Pick<Setting, 'name'>): string =>
   MILLISECONDS.has(name) ? 'ms' : name === 'knet_pmtud_interval' ? 's' : name === 'token_warning' ? '%' : '';
 
 /** `805 ms`, `3.65 s`. */
 export const exactTime = (ms: number): string => (ms < 1000 ? `${ms} ms` : `${Number((ms / 1000).toFixed(2))} s`);
 
-/** What the words depend on. */
+/** The facts that the words depend on. */
 export interface Situation {
   readonly conf: CorosyncConf;
   readonly dialect: Dialect;
@@ -222,12 +222,12 @@ export function effectWords({ path, name, fact }: Setting, situation: Situation)
   return computed?.(situation) ?? fact?.about ?? 'Unknown setting.';
 }
 
-/** Where the value of a setting comes from. */
+/** The origin of a setting's value. */
 export interface Origin {
   readonly kind: 'set' | 'default' | 'computed';
   /** The value while the file has none; '' when there is none. */
   readonly value: string;
-  /** Of a value that is set, the rest of a sentence that names its line. */
+  /** For a value that is set, this is the rest of a sentence that names its line. */
   readonly words: string;
 }
 

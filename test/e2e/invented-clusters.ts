@@ -39,7 +39,7 @@ export interface InventedCluster {
   readonly detour?: { readonly between: readonly [number, number]; readonly through: number };
   readonly mark?: ClusterMark;
   readonly engine?: EngineKind;
-  /** What every node reports in addition, for instance an open apply or a rejected corosync.conf. */
+  /** Every node reports this in addition, for instance an open apply or a rejected corosync.conf. */
   readonly report?: Partial<NodeReport>;
   /** Numbers other measurements, for a cluster that is shown again and again. */
   readonly round?: number;

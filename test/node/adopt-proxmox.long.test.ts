@@ -308,7 +308,7 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
       await until('the ring', 30_000, () => on.ringOf(2) && on.cluster.quorum.expectedVotes === expected);
     };
     const before = tree;
-    // As "pvecm qdevice setup" writes it. Nothing connects to this address.
+    // "pvecm qdevice setup" writes it like this. Nothing connects to this address.
     const net = `    net {\n      algorithm: ffsplit\n      host: ${hosts.address('pve4')}\n      tls: on\n    }\n`;
     await restartWith(
       before.replace('quorum {\n', `quorum {\n  device {\n    model: net\n${net}    votes: 1\n  }\n`),

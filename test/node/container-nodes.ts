@@ -45,7 +45,7 @@ const holdsScript = (view: string): string =>
 export class ContainerNodes extends FencedNodes {
   readonly #cgroup = basename(this.directory);
 
-  /** What this adds to a node lasts until the node is reset. */
+  /** These additions to a node last until the node is reset. */
   override connect(nodes: readonly string[], vmids: readonly number[]): void {
     super.connect(nodes, vmids);
     if (CGROUPS === undefined) throw new Error('this machine has no cgroups of version 2');

@@ -76,7 +76,7 @@ export class CorosyncHosts {
   }
 
   /**
-   * Where this machine finds a file of the host. Works for /etc, /var, /root and /usr/local, which each host has to
+   * Returns the path of a host's file on this machine. Works for /etc, /var, /root and /usr/local, which each host has to
    * itself.
    */
   path(name: string, file: string): string {

@@ -125,7 +125,7 @@ function connect(cables: readonly Cable[]): void {
 /** Ethernet, IPv4 without options, UDP, not a fragment. */
 const isUdp4 = (frame: Buffer): boolean =>
   frame.length > IP + 28 && frame.readUInt16BE(12) === 0x0800 && frame[IP] === 0x45 && frame[IP + 9] === 17;
-/** Where the IP header begins. */
+/** The offset of the IP header. */
 const IP = 14;
 
 function changed(frame: Buffer, change: Change): Buffer {

@@ -32,7 +32,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
   let on: AppOnCluster;
   let pmxcfs: NodeJS.Timeout;
   const tree = new Map<string, string | null>();
-  /** What each node had at the last look, by node and path. */
+  /** The files that each node had at the last look, by node and path. */
   const had = new Map<string, string | null>();
 
   const read = (name: string, file: string): string | null => {

@@ -357,7 +357,7 @@ export class Simulation {
     if (word !== null) this.step(node, { kind: 'multicast', ...word });
     for (const multicast of then) if (node.up) this.step(node, { kind: 'multicast', ...multicast });
     if (!seen || !node.up) return;
-    // As a replica does: it waits for so many of the next members that they are a majority with it.
+    // Like a replica, it waits for so many of the next members that they are a majority with it.
     const { id, members } = node;
     const next = [...members.filter((member) => member > id), ...members.filter((member) => member < id)];
     this.step(node, { kind: 'awaits', members: next.slice(0, members.length >> 1) });

@@ -28,7 +28,7 @@ const conf = newConf({ clusterName: 'payroll', transport: 'knet', nodes: listed,
 /** The answers of db1 as recorded; `more` puts others in their place. */
 function facts(name: string, more: Readonly<Record<string, Answer | null>> = {}): AdoptedFacts {
   const id = NAMES.indexOf(name) + 1;
-  // As this node would have said it.
+  // This node would have reported it like this.
   const own = (text: string): string =>
     text
       .replace(/Node ID: +1/, `Node ID: ${id}`)

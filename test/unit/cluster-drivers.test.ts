@@ -1,4 +1,4 @@
-/** What a driver says that it can do, against what it does; and what an agent is known to answer. */
+/** Tests that a driver does what it says it can do, and that the app knows which calls an agent answers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { callsOf } from '../../electron/host/agent/agent-calls.ts';

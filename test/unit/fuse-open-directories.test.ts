@@ -1,4 +1,4 @@
-/** Which handle may use the kernel's cached listing of a directory; and no listing is ever wrong. */
+/** Tests which handle may use the kernel's cached listing of a directory, and that no listing is ever wrong. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';

@@ -1,4 +1,4 @@
-/** With which corosync.conf a node starts, and when it rolls back to the last one that worked. */
+/** Tests with which corosync.conf a node starts, and when it rolls back to the last one that worked. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

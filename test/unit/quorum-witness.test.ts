@@ -1,4 +1,4 @@
-/** Which half gets the vote of the witness. test/sim/witness runs the same rules under faults. */
+/** Tests which half gets the vote of the witness. test/sim/witness runs the same rules under faults. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { treeVotesNeeded } from '../../agent/quorum/tree-votes.ts';

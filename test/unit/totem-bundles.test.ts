@@ -1,4 +1,4 @@
-/** What a ring of three sends while one node writes without a pause, and after that. */
+/** Records what a ring of three sends while one node writes without a pause, and after that. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BUNDLE_MS, FIRST_UNBUNDLED } from '../../agent/totem/bundles.ts';

@@ -1,4 +1,4 @@
-/** Why a corosync.conf must not be written into the tree. Pure. */
+/** Says why a corosync.conf must not be written into the tree. Pure. */
 import { diagnose } from '../../conf/index.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { versionOf } from '../../node/conf-write.ts';

@@ -29,7 +29,7 @@ export interface NodeFirewall {
   /** Since when, in milliseconds since 1970, by that node's clock. */
   readonly sinceMs: number | null;
   readonly refusal: FirewallRefusal | null;
-  /** What its given rules are made from. Missing when that is not known, and from older agents. */
+  /** The facts that its given rules are made from. Missing when that is not known, and from older agents. */
   readonly surroundings?: Surroundings;
 }
 

@@ -20,7 +20,7 @@ export interface NewGuest {
   /** Null for the next free number. */
   readonly vmid: number | null;
   /**
-   * As `qm create` and `pct create` take them: `scsi0` may be `local:32` (a new disk of 32 GiB), and a container has `ostemplate`,
+   * The options, as `qm create` and `pct create` take them: `scsi0` may be `local:32` (a new disk of 32 GiB), and a container has `ostemplate`,
    * and may have `password` and `ssh-public-keys` for its root.
    */
   readonly options: Readonly<Record<string, string>>;

@@ -44,7 +44,7 @@ export interface RemovalPlan extends LeavingNode {
   readonly warnings: readonly string[];
   /** Warnings about guests, which `warnings` contains too. Missing from older agents. */
   readonly guestWarnings?: readonly string[];
-  /** What becomes of the nodes' firewall, which `warnings` contains too. Missing when they have none. */
+  /** A sentence on the future of the nodes' firewall, which `warnings` contains too. Missing when they have none. */
   readonly firewallWarnings?: readonly string[];
 }
 

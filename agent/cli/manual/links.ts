@@ -13,7 +13,7 @@ export const anchorOf = (title: string): string =>
     .replace(/[^\p{L}\p{N} _-]/gu, '')
     .replaceAll(' ', '-');
 
-/** Where a link on a page leads. Null when it leaves the manual. */
+/** Returns the target of a link on a page. Null when it leaves the manual. */
 export function placeOf(href: string, from: string): Place | null {
   const root = 'https://manual.invalid/manual/';
   const url = new URL(href, `${root}${from}`);

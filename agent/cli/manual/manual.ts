@@ -19,7 +19,7 @@ export const readSources = (): Sources =>
 
 /** The page commands/NAME.md. */
 export interface ProgramPage {
-  /** What stands before the first heading. */
+  /** The text before the first heading. */
   readonly lead: Section['blocks'];
   /** The sections below "Commands". */
   readonly commands: readonly Section[];

@@ -1,4 +1,4 @@
-/** Which changes a reload of Corosync has applied: it reports "Done" also for those that it ignores. */
+/** Finds out which changes a reload of Corosync has applied: it reports "Done" also for those that it ignores. */
 import { plannedChanges, type Effect } from '../../conf/index.ts';
 import type { ReloadReport } from '../engine.ts';
 

@@ -12,7 +12,7 @@ import type { PacketCounts } from './traffic.ts';
 /** Unread bytes after which a client is disconnected: it does not read any more. */
 const MAX_UNREAD = 64 * 1024 * 1024;
 
-/** What clients may ask of the engine. */
+/** Clients may make these calls to the engine. */
 export interface ServedEngine {
   status(): EngineStatus;
   setExpectedVotes(votes: number): void;

@@ -12,7 +12,7 @@ import { askWitness, startWitness, type WitnessState } from '../../quorum/witnes
 import { messageOf } from '../../result.ts';
 import { readMemory, readQuestion, TLS, type RingAnswer } from './wire.ts';
 
-/** As corosync-qnetd(8): a section "device" without a port means this one for both engines. */
+/** This is the port of corosync-qnetd(8): a section "device" without a port means this one for both engines. */
 export const PORT = 5403;
 
 type Log = (severity: 'info' | 'notice' | 'warning' | 'error', message: string) => void;

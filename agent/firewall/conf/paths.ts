@@ -1,4 +1,4 @@
-/** Where the files of the firewall are in /etc/pve. */
+/** The paths of the firewall's files in /etc/pve. */
 import type { Match } from './resolve.ts';
 
 export const CLUSTER_FILE = 'firewall/cluster.fw';

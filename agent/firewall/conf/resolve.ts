@@ -52,7 +52,7 @@ export interface Names {
   readonly localNetwork: readonly AddressRange[];
 }
 
-/** What a file defines, by names in lower case. A search for each use would take time in the square of the file's size. */
+/** The definitions of a file, by their names in lower case. A search for each use would take time in the square of the file's size. */
 interface Definitions {
   readonly aliases: ReadonlyMap<string, readonly Alias[]>;
   readonly sets: ReadonlyMap<string, readonly IpSet[]>;

@@ -13,7 +13,7 @@ export interface AskedOfGuest {
   readonly port: string;
 }
 
-/** Which card a sender comes to is not known, so one open card is enough for a yes. Fails with a sentence. */
+/** The card that a sender comes to is not known, so one open card is enough for a yes. Fails with a sentence. */
 export function guestReached(plan: GuestPlan | 'off', asked: AskedOfGuest): Result<Reached, string> {
   const { cards, source, vmid } = asked;
   const from = addressBits(source);

@@ -35,7 +35,7 @@ export interface FirewallPlan {
   readonly givenLast: number;
   /** The plan predicts what Proxmox VE does. */
   readonly onProxmox?: true;
-  /** What happens to packets that no rule names. */
+  /** The policy for packets that no rule names. */
   readonly policy: Readonly<Record<Direction, Action>>;
   /** The level with which such packets are logged; null logs none. */
   readonly log: Readonly<Record<Direction, LogLevel | null>>;

@@ -2,7 +2,7 @@
 import { changeGuest, readGuest, withoutSections } from './guest-conf.ts';
 import { linesOf } from './lines.ts';
 
-/** Where a disk was: Proxmox VE writes that as a comment, #qmdump#map:scsi0:drive-scsi0:local:qcow2: */
+/** The former place of a disk. Proxmox VE writes it as a comment, #qmdump#map:scsi0:drive-scsi0:local:qcow2: */
 export interface ArchivedPlace {
   readonly slot: string;
   readonly device: string;

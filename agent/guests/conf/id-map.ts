@@ -1,4 +1,4 @@
-/** Which users and groups of the node those of a container are (lxc.idmap in lxc.container.conf(5)). Pure. */
+/** Maps the users and groups of a container to those of the node (lxc.idmap in lxc.container.conf(5)). Pure. */
 import { err, ok, type Result } from '../../result.ts';
 import type { GuestConf } from './guest-conf.ts';
 import { quoted, withoutComment } from './lines.ts';

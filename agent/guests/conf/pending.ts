@@ -8,9 +8,9 @@ export const takesEffectAtOnce = (name: string): boolean =>
 /** The fields are those of Proxmox VE's API. */
 export interface PendingOption {
   readonly key: string;
-  /** What is in force. */
+  /** The options that are in force. */
   readonly value?: string;
-  /** What the next start will use. */
+  /** The options that the next start will use. */
   readonly pending?: string;
   /** The next start will do without it. */
   readonly delete?: 1;

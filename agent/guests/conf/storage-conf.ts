@@ -33,7 +33,7 @@ export interface Storage {
   readonly nodes: readonly string[];
   /** The format of new disks of machines; null for the usual one. */
   readonly format: string | null;
-  /** Which backups stay: keep-last=3. Null for all. */
+  /** The retention of backups, such as keep-last=3. Null keeps all. */
   readonly pruneBackups: string | null;
   /** The server and folder of NFS. */
   readonly nfs: { readonly server: string; readonly export: string; readonly options: string | null } | null;

@@ -20,7 +20,7 @@ export interface VmDisk {
   readonly cache: string | null;
   readonly discard: boolean;
   readonly isReadOnly: boolean;
-  /** What the guest writes is discarded when it stops. */
+  /** The guest's writes are discarded when it stops. */
   readonly isTransient: boolean;
   readonly isSsd: boolean;
   readonly serial: string | null;

@@ -9,7 +9,7 @@ import type { GuestFile } from '../guest-files.ts';
 import { isWithin } from '../mounts.ts';
 
 /**
- * Why a volume is to go. `destroyed` and `removed`: a person has named its guest, or the volume itself. `restored` and `migrated`:
+ * The reason for deleting a volume. `destroyed` and `removed`: a person has named its guest, or the volume itself. `restored` and `migrated`:
  * a whole copy has taken its place. `unfinished`: the operation that made it has failed.
  */
 export type Cause = 'destroyed' | 'removed' | 'restored' | 'migrated' | 'unfinished';

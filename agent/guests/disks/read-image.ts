@@ -8,13 +8,13 @@ interface Extent {
   readonly length: number;
   readonly zero: boolean;
   readonly data: boolean;
-  /** Where the data lies in the file; missing for compressed data. */
+  /** The offset of the data in the file; missing for compressed data. */
   readonly offset?: number;
   /** 0 when the data lies in the image itself, and not in a backing file. */
   readonly depth: number;
 }
 
-/** Where the data of an image lies in its file. Null when it must be converted first, for instance because it is compressed. */
+/** Finds the data of an image in its file. Null when it must be converted first, for instance because it is compressed. */
 export async function mapOf(path: string, format: ImageFormat): Promise<readonly Extent[] | null> {
   const text = await runProgram('qemu-img', ['map', '-U', '--output=json', '-f', format, path], {
     timeoutMs: DISK_JOB_MS,

@@ -13,7 +13,7 @@ import { boundProgram } from './bound-program.ts';
 import { jobProgress, Progress } from './progress.ts';
 import type { MigratingVolume } from './migration-volumes.ts';
 
-/** Where QEMU at the target takes the memory and the disks. */
+/** The sockets at which QEMU at the target takes the memory and the disks. */
 export const migrationSockets = (folder: string, vmid: number): readonly [memory: string, disks: string] => [
   join(folder, `${vmid}.memory`),
   join(folder, `${vmid}.disks`),

@@ -32,7 +32,7 @@ export interface BrokenLink {
   readonly link: number;
 }
 
-/** What holds for the whole cluster. It is small, because the page gets it each second. */
+/** The facts about the whole cluster. They are small, because the page gets them each second. */
 export interface ClusterFacts {
   /** All nodes of the cluster. */
   readonly nodes: readonly NodeFacts[];
@@ -50,7 +50,7 @@ export interface ClusterFacts {
   readonly underWay: readonly string[];
 }
 
-/** What the app reads over SSH on a host without our agent (electron/host/inspect). */
+/** The facts that the app reads over SSH on a host without our agent (electron/host/inspect). */
 export interface Inspection {
   readonly hostname: string;
   readonly addresses: readonly { readonly address: string }[];
@@ -79,7 +79,7 @@ export interface Inspection {
   readonly gaps: readonly string[];
 }
 
-/** What one host has told of itself. */
+/** The facts that one host has reported about itself. */
 export interface HostFacts {
   readonly name: string;
   /** Null when the host cannot be matched with a node. */
@@ -89,7 +89,7 @@ export interface HostFacts {
   /** The config_version that its engine runs, and that of the file on its disk. Null when unknown. */
   readonly runningVersion: number | null;
   readonly diskVersion: number | null;
-  /** What the node has found itself. */
+  /** The findings of the node itself. */
   readonly findings: readonly NodeFinding[];
   /** Null on a node with our agent. */
   readonly inspection: Inspection | null;

@@ -19,7 +19,7 @@ const leads = (name: string): Readonly<Record<NodeFinding['part'], string>> => (
   machine: '',
 });
 
-/** What a node has found itself, worded for a reader who is elsewhere. */
+/** Words the findings of a node for a reader who is elsewhere. */
 export const ownFindings = ({ findings, name }: Pick<HostFacts, 'findings' | 'name'>): Finding[] =>
   findings.map(({ part, sinceMs: _, ...found }) => ({
     ...found,

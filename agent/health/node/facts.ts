@@ -1,4 +1,4 @@
-/** What a node with our agent knows of itself. agent/inspect collects it. */
+/** The facts that a node with our agent knows about itself. agent/inspect collects them. */
 import type { Diagnostic } from '../../conf/index.ts';
 
 export interface ServiceFacts {
@@ -41,7 +41,7 @@ export interface ProgramFacts {
   command(verb: 'start' | 'restart', name: 'engine' | 'pmxcfs'): string;
 }
 
-/** What the engine needs to be heard: one of its addresses, and its port. */
+/** To be heard, the engine needs one of its addresses, and its port. */
 export interface EndpointFacts {
   readonly confPath: string;
   /** The shell command that restarts the engine. */

@@ -4,7 +4,7 @@ import { fault, type NodeFinding } from './fault.ts';
 
 /** Questions that take time: each is asked only where its answer matters. */
 export interface Questions {
-  /** What keeps the engine from starting on this machine. */
+  /** The fault that keeps the engine from starting on this machine. */
   whyNotStart(): Promise<NodeFinding | null>;
   /** The last error that pmxcfs has logged, if that was just now. */
   lastError(): string | null;

@@ -5,7 +5,7 @@ import type { Packages } from '../node.ts';
 export interface Wanted {
   /** The packages. */
   readonly names: readonly string[];
-  /** What a person calls them together. */
+  /** The name by which a person knows these packages. */
   readonly what: string;
 }
 

@@ -10,7 +10,7 @@ export interface NodeSbd {
 }
 
 export interface Watchdogs {
-  /** Who keeps the settings of sbd: our agent, or the administrator. */
+  /** Either our agent or the administrator maintains the settings of sbd. */
   readonly keeper: 'agent' | 'administrator';
   readonly nodes: readonly NodeSbd[];
 }

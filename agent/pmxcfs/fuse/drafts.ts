@@ -52,7 +52,7 @@ export interface Draft {
   readonly since: number;
 }
 
-/** Where the file name begins in the body of a request, by opcode. `request.node` is the directory that the name is in. */
+/** The offset of the file name in the body of a request, by opcode. `request.node` is the directory that the name is in. */
 const NAME_AT: ReadonlyMap<number, number> = new Map([
   [OPCODE.lookup, 0],
   [OPCODE.unlink, 0],

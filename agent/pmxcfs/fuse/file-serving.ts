@@ -117,7 +117,7 @@ export class FileServing {
     const data = this.#inodes.data(node);
     const isReplaced = this.#handles.orphan(node)?.isReplaced === true;
     if (data !== null && !isReplaced) return data;
-    // What is written to a replaced file would be lost.
+    // A write to a replaced file would be lost.
     const found = writes ? null : this.#secondTries.fileFor(pid, node);
     if (found === null) return null;
     if (data === null) this.#handles.addOrphan(found.node, found.attributes.mode & fuse.PERMISSIONS, true);

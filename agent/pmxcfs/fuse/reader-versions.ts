@@ -1,5 +1,5 @@
 /**
- * Which version of a file a reader gets while the file is being changed: one version, whole.
+ * Decides which version of a file a reader gets while the file is being changed: one version, whole.
  *
  * Many programs ask for the size first (fstat(2)) and then read so many bytes, as Node's readFile does. With the size
  * of one version and the bytes of the next they would take the beginning of a file for all of it. So a reader that asks

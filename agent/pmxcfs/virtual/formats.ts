@@ -66,7 +66,7 @@ export const logEntry = z.object({
   uid: z.int().check(z.nonnegative()),
   /** Seconds since 1970. */
   time: z.int().check(z.nonnegative()),
-  /** As in syslog(3). */
+  /** The values are those of syslog(3). */
   pri: z.int().check(z.minimum(0), z.maximum(7)),
   tag: z.string().check(z.maxLength(64)),
   pid: z.int().check(z.nonnegative()),

@@ -1,4 +1,4 @@
-/** What each kind of rollout says about itself to people. */
+/** The sentences with which each kind of rollout describes itself to people. */
 import * as z from 'zod/mini';
 
 export const nodeName = z.object({ nodeId: z.number(), name: z.string() });

@@ -18,7 +18,7 @@ export interface RegainPorts {
   conf(): string | null;
   record(): ConfRecord;
   status(): EngineStatus;
-  /** What each node tells about itself in the tree. */
+  /** The facts that each node publishes about itself in the tree. */
   facts(): Promise<ReadonlyMap<number, Pick<NodeFacts, 'running'>>>;
   /** Writes the file, and has the engine load it. */
   install(text: string): Promise<void>;

@@ -52,7 +52,7 @@ export interface ClusterState {
   readonly from: string;
   readonly key: string | null;
   readonly rollout: Rollout | null;
-  /** Who removed the asker, and when; null when nothing tells. */
+  /** Returns who removed the asker, and when; null when no record says so. */
   readonly removal: Pick<RemovedNode, 'by' | 'atMs'> | null;
   /** Names that the asker had before, by its present nodeid. */
   readonly formerNames: readonly string[];

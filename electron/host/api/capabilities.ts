@@ -1,4 +1,4 @@
-/** What a cluster can do, as its driver says it. The page asks this, and never what kind of cluster it is. */
+/** A driver says here what its cluster can do. The page asks this, and never what kind of cluster it is. */
 export interface Capabilities {
   /** Addresses, links and names change while the cluster runs, without an edit of corosync.conf. */
   readonly changeLive: boolean;
@@ -13,7 +13,7 @@ export interface Capabilities {
   readonly joinProxmoxHosts: boolean;
   /** Dead nodes can be removed while the rest has no quorum. */
   readonly removeWithoutQuorum: boolean;
-  /** What becomes of a running node that is removed: it leaves in order, the app stops its Corosync, or the user switches it off first. */
+  /** When a running node is removed, it leaves in order, the app stops its Corosync, or the user switches it off first. */
   readonly removal: 'leaves' | 'stops-corosync' | 'must-be-off';
   readonly testNetwork: boolean;
   /** The nodes keep a log of tasks. Otherwise the app records what it does with them. */

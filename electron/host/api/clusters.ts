@@ -82,7 +82,7 @@ export interface ClusterMember {
   readonly trouble: { readonly part: 'engine' | 'files'; readonly reason: string } | null;
   /** A clause on what is wrong with its name, addresses or disks while it takes part; missing when nothing is. */
   readonly machineFault?: string;
-  /** What the node has found itself; missing when it has found nothing. `trouble` and `machineFault` summarize it. */
+  /** The findings of the node itself; missing when it has none. `trouble` and `machineFault` summarize them. */
   readonly findings?: readonly Finding[];
   /** The number of its virtual machines and containers, also while it is down; null when unknown. */
   readonly guests: number | null;

@@ -1,4 +1,4 @@
-/** What a call of the page consists of. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
+/** Defines a call of the page. Even a compromised page can do no more than its calls allow (guarded-api.ts). */
 import type { z } from 'zod';
 import type { BackendApi, HostEvent, Snapshot } from '../api.ts';
 import type { Consoles } from '../consoles.ts';

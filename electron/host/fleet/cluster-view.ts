@@ -22,7 +22,7 @@ export interface HostReport {
   readonly reportedMs: number;
   /** When the host last answered at all. */
   readonly heardMs: number;
-  /** What the report of a host without our agent was made from. */
+  /** The facts from which the report of a host without our agent was made. */
   readonly inspection?: Inspection | null;
 }
 
@@ -247,7 +247,7 @@ function foundHealthProblem(from: EngineReport): HealthProblem | null {
     : { ...trouble, sinceMs: ownTime(trouble.sinceMs, from) };
 }
 
-/** Which members reach each other only through a third one; null when none do. */
+/** Names the members that reach each other only through a third one; null when none do. */
 function detourWords(seen: readonly EngineReport[], members: readonly ClusterMember[]): string | null {
   // One node may notice the detour before the others do.
   const detours = seen.map(({ report }) => report.engine.detours ?? []).find(({ length }) => length > 0) ?? [];

@@ -40,7 +40,7 @@ interface FleetEvents {
   event(host: RemoteHost | null, entry: EventEntry): void;
   step(host: RemoteHost, operation: string, step: Step): void;
   treeChanged(clusterId: string, path: string): void;
-  /** What the driver of this cluster can do. */
+  /** Returns the capabilities of this cluster's driver. */
   capabilities(cluster: ClusterState): Capabilities;
   /** The title of the operation that changes this host now; null without one. */
   changing(hostId: string): string | null;

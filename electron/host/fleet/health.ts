@@ -8,7 +8,7 @@ import { words } from '../../words/index.ts';
 
 interface HealthFacts {
   readonly engine: EngineKind;
-  /** Of the node whose report is shown. */
+  /** This belongs to the node whose report is shown. */
   readonly engineState: EngineState;
   readonly hostname: string;
   readonly quorum: QuorumStatus;
@@ -115,9 +115,9 @@ interface AbsentMember {
   /** The app's own connection to it; null when the host is not in the list. */
   readonly connection: ConnectionState | null;
   readonly agentFailed: boolean;
-  /** What its own agent says, while it is connected. */
+  /** The report of its own agent, while it is connected. */
   readonly engine: NonNullable<NodeReport['engine']> | null;
-  /** What its agent has found, by this computer's clock; null when it has found nothing, or is older. */
+  /** The fault that its agent has found, by this computer's clock; null when it has found nothing, or is older. */
   readonly trouble: HealthProblem | null;
 }
 

@@ -1,6 +1,6 @@
 /** Shell functions that a trial's rollback timer and its steps share: POSIX sh, as on any Debian. Pure: text only. */
 
-/** Where a trial lies on a node's disk: a reset in the middle of it must not make the new file stay. */
+/** A trial is stored on the node's disk, because a reset in the middle of it must not make the new file stay. */
 export const TRIAL_DIRECTORY = '/var/lib/ringmaster-trial';
 /** The rollback timer's process id. It is gone after a reset, which is how the rollback timer knows of one. */
 export const TRIAL_PID = '/run/ringmaster-trial.pid';

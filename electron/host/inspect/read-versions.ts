@@ -1,4 +1,4 @@
-/** Which programs a host has, by what they and its package manager say. Pure. */
+/** Finds the programs of a host, by what they and its package manager say. Pure. */
 import type { Dialect } from '../../../agent/conf/index.ts';
 import type { AdoptedManager } from '../api.ts';
 

@@ -7,7 +7,7 @@ import ssh2 from 'ssh2';
 import type { BaseAgent, Client, ParsedKey, SignCallback, SigningRequestOptions } from 'ssh2';
 import { words } from '../../words/index.ts';
 
-/** What is added to the name of a key's algorithm. */
+/** The suffix that a certificate adds to the name of a key's algorithm. */
 const SUFFIX = '-cert-v01@openssh.com';
 /** The fields of the public key within a certificate. */
 const KEY_FIELDS: Readonly<Record<string, number>> = {

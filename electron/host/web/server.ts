@@ -38,7 +38,7 @@ interface Session {
   readonly account: string | null;
   readonly cookie: string;
   readonly key: string;
-  /** As Date.now() counts. */
+  /** Milliseconds since 1970. */
   readonly endsMs: number;
 }
 

@@ -14,7 +14,7 @@ import type { NodeState } from '../state.ts';
 const BRIDGE = 'switch';
 const UPLINK = 'uplink';
 
-/** Where ip-netns(8) keeps its names. */
+/** ip-netns(8) keeps its names in this folder. */
 const NETNS = '/run/netns';
 
 /** The name of the interface on this machine. */

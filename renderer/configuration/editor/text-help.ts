@@ -1,4 +1,4 @@
-/** What the editor offers for the text of each language: completion, hover texts, outline, problems and quick fixes. */
+/** Gives the editor its aids for each language: completion, hover texts, outline, problems and quick fixes. */
 import type * as Monaco from 'monaco-editor/editor/editor.api.js';
 import type { Completion, Diagnostic, Hover, OutlineItem } from '../../../agent/conf/index.ts';
 
@@ -9,7 +9,7 @@ export interface TextHelp {
   outline(text: string): readonly OutlineItem[];
 }
 
-/** What is known about each open text. */
+/** The context of each open text. */
 export const openTexts = new WeakMap<
   Monaco.editor.ITextModel,
   { readonly problems: readonly Diagnostic[]; readonly companion: string }

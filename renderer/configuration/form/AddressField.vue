@@ -22,7 +22,7 @@ const emit = defineEmits<{ set: [address: string] }>();
 const OTHER = 'other';
 const typing = ref(false);
 const input = useTemplateRef('input');
-/** What stands in the text field. The cluster's data, which arrives every second, must not replace what is being typed. */
+/** The contents of the text field. The cluster's data, which arrives every second, must not replace what is being typed. */
 const entered = ref(value);
 const hasFocus = ref(false);
 watch(

@@ -28,7 +28,7 @@ const nodes = computed(() => {
   const sections = sectionsAt(document, 'nodelist.node');
   return model(document).nodelist.map((node, index) => {
     const machine = machines[index];
-    /** As it is written: a value that is no number stays visible. */
+    /** The value is shown as it is written, so that one that is no number stays visible. */
     const written = (name: string): string =>
       sections[index]?.entries.findLast((entry) => entry.name === name)?.value ?? '';
     return {

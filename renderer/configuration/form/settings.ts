@@ -38,7 +38,7 @@ const OPEN_TO_MORE = ['totem', 'quorum', 'logging', 'system'];
 /** One section, or several that merge. */
 interface Place {
   readonly path: string;
-  /** What the ids of its settings end in. */
+  /** The suffix of the ids of its settings. */
   readonly suffix: string;
   readonly link: number | null;
   readonly sections: Section[];

@@ -24,7 +24,7 @@ import TextField from '../../ui/TextField.vue';
 import { bytes } from '../../words/time.ts';
 import { texts } from '../../words/texts/guests.ts';
 
-/** What a new guest gets by itself, for those who want it otherwise. */
+/** Shows the defaults of a new guest, and lets a person change them. */
 const { bridges, nodes, storages } = defineProps<{
   nodes: readonly string[];
   storages: readonly FoundStorage[];

@@ -27,7 +27,7 @@ export function screenChannel(id: string, ended: (reason: string) => void): Chan
       if (channel.readyState === 'closed') return;
       channel.readyState = 'closed';
       void backend.closeScreen(id).catch(() => undefined);
-      // As a WebSocket does: noVNC is still about to wait for it.
+      // A WebSocket opens later too, and noVNC is still about to wait for it.
       setTimeout(() => channel.onclose?.({ code: 1000, reason: '' }));
     },
   };

@@ -135,7 +135,7 @@ export class Rack {
   }
 }
 
-/** Where control groups are mounted: one place in version 2, one for each controller in version 1 (cgroups(7)). */
+/** The mount points of control groups: one place in version 2, one for each controller in version 1 (cgroups(7)). */
 async function cgroupRoots(): Promise<string[]> {
   const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n').map((line) => line.split(' '));
   return mounts.flatMap(([, at = '', type]) => (type === 'cgroup' || type === 'cgroup2' ? [at] : []));

@@ -10,7 +10,7 @@ export class AddressNotLocal extends Error {
 export interface Destination {
   readonly ip: string;
   readonly port: number;
-  /** As bytes, for the kernel. */
+  /** The kernel needs it as bytes. */
   readonly bytes: Uint8Array;
 }
 

@@ -134,7 +134,7 @@ export class Reading {
     this.#dropped.push(key);
   }
 
-  /** What has no effect: `balloon`, `net0.rate`. Call it after all options were read. */
+  /** Lists the options that have no effect: `balloon`, `net0.rate`. Call it after all options were read. */
   unused(): string[] {
     const names = [...this.#values].flatMap(([key, value]) => {
       const parts = this.#parts.get(key);

@@ -1,4 +1,4 @@
-/** What each program that brings up the network of a container must tell us: its files, and whether it runs. */
+/** Each program that brings up the network of a container must tell us its files, and whether it runs. */
 import type { Card } from './cards.ts';
 import { FIRM_MARK, linesOf, MARK, section, textOf, withoutSections } from './marks.ts';
 import type { Dns } from './names.ts';

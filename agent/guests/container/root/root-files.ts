@@ -185,7 +185,7 @@ function makeFolder(place: string, mode: number): void {
   giveTo(lstatSync(dirname(place)), place);
 }
 
-/** What is new gets the owner of its folder, because the container's root may be an unprivileged user here. */
+/** A new file gets the owner of its folder, because the container's root may be an unprivileged user here. */
 const giveTo = ({ gid, uid }: Stats, place: string): void => lchownSync(place, uid, gid);
 
 /** The sentences of the changes that failed. */

@@ -1,5 +1,5 @@
 /**
- * What all clusters without our agent have in common: Corosync, read and changed over SSH. The drivers in proxmox/ and pacemaker/
+ * All clusters without our agent have Corosync, which this driver reads and changes over SSH. The drivers in proxmox/ and pacemaker/
  * add what their software can do.
  */
 import { words } from '../../../words/index.ts';

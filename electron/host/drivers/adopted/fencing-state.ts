@@ -3,7 +3,7 @@ import type { ActiveHa } from '../../api.ts';
 import type { Disarmed } from './trial/rollback-timer.ts';
 
 export interface Fencing extends ActiveHa {
-  /** How it is disarmed; null where this version cannot be. */
+  /** The way to disarm it; null where this version has none. */
   readonly disarm: Disarmed | null;
 }
 

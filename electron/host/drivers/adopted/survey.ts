@@ -24,7 +24,7 @@ export interface Survey {
   readonly manager: AdoptedManager;
   /** Nodes that answer, the best informed first. */
   readonly nodes: readonly SurveyedNode[];
-  /** As the first of them sees the cluster. */
+  /** The status that the first of these nodes reports. */
   readonly status: EngineStatus;
   /** The cluster's corosync.conf, of the first of them. */
   readonly present: string;

@@ -1,4 +1,4 @@
-/** What the app does with one host and its agent. The host may be in no cluster, so that no driver can be picked. */
+/** The app's operations on one host and its agent. The host may be in no cluster, so that no driver can be picked. */
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
 import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';

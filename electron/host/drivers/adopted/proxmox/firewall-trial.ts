@@ -37,7 +37,7 @@ interface Edit {
   readonly after: Buffer | null;
 }
 
-/** What is on trial: each file's path, and its SHA-256 before and after. */
+/** The files on trial: each one's path, and its SHA-256 before and after. */
 type Files = NonNullable<TrialMeta['firewall']>;
 
 const digestOf = (contents: Buffer | null): string | null =>

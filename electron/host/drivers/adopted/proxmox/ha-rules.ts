@@ -13,7 +13,7 @@ export interface AffinityRule {
   readonly sids: readonly string[];
   /** The highest priority first. */
   readonly nodes: readonly { readonly name: string; readonly priority: number }[];
-  /** Of a group. Null for a rule, where each resource has its own. */
+  /** Only a group has this. It is null for a rule, where each resource has its own. */
   readonly failback: boolean | null;
   /** Why the manager does not apply it; null when it does. */
   readonly unused: string | null;

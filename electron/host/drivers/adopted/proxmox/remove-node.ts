@@ -55,7 +55,7 @@ export const readGuests = (output: string): Guest[] =>
     return kind === 'qemu-server' || kind === 'lxc' ? [{ kind, id: Number(id) }] : [];
   });
 
-/** Which guests stay behind, and the commands that move or remove them. Null when there are none. */
+/** Names the guests that stay behind, and the commands that move or remove them. Null when there are none. */
 export function guestsLeft(guests: readonly Guest[], name: string, to: string): string | null {
   if (guests.length === 0) return null;
   const folder = quote(`/etc/pve/nodes/${name}`);

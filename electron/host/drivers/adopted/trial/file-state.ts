@@ -1,4 +1,4 @@
-/** Which file the nodes have after a trial, as they say themselves. Pure. */
+/** Says which file each node has after a trial, by the node's own report. Pure. */
 import { setConfigVersion } from '../../../../../agent/conf/index.ts';
 import { clusterConf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
