@@ -292,12 +292,15 @@ td {
   border-bottom: 1px solid var(--line);
 }
 
-.line,
-.side .foot {
+.line {
   display: flex;
-  flex-direction: column;
-  align-items: flex-start;
+  align-items: center;
+  justify-content: space-between;
   gap: var(--gap-2);
+}
+
+.side .foot {
+  align-items: flex-start;
 }
 
 @media (max-width: 900px) {
