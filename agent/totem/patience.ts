@@ -7,6 +7,8 @@ export class Patience {
   private readonly context: RingContext;
   private nodes: readonly NodeId[] = [];
   private until = 0;
+  /** The consensus timer was last put off to this time. */
+  private putOffTo = NaN;
 
   constructor(context: RingContext) {
     this.context = context;
@@ -43,6 +45,15 @@ export class Patience {
   /** The commit packet may be stuck at a slow node. The nodes before that one answer no join until their token timeout ends. */
   commitIsLate(candidates: readonly NodeId[], consensusMs: number): void {
     this.spare(candidates, this.context.now + this.context.timeouts.token + consensusMs);
+  }
+
+  /** A node that was held up puts off its verdict once: joins may wait in its socket, and the others have waited for its own. */
+  excuseOwnDelay(beyondMs: number): void {
+    const { now, timeouts, timers } = this.context;
+    const late = now - timers.at('consensus');
+    if (late <= beyondMs || timers.at('consensus') === this.putOffTo) return;
+    this.putOffTo = now + Math.min(late, timeouts.consensus);
+    timers.set('consensus', this.putOffTo);
   }
 
   private spare(nodes: readonly NodeId[], until: number): void {

@@ -169,12 +169,7 @@ export class Ring {
         this.lastLookEnds = timers.at('token');
       }
     }
-    // The same holds for joins, and the nodes that waited for this one have not had their time to answer.
-    const late = now - timers.at('consensus');
-    if (late > LAST_LOOK && timers.at('consensus') !== this.lastLookEnds) {
-      this.context.after('consensus', Math.min(late, this.context.timeouts.consensus));
-      this.lastLookEnds = timers.at('consensus');
-    }
+    this.patience.excuseOwnDelay(LAST_LOOK);
     for (let name = timers.take(now); name !== null; name = timers.take(now)) this.expire(name);
   }
 

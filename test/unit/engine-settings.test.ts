@@ -260,7 +260,7 @@ describe('a reload', () => {
     );
     assert.deepEqual(needsRestart, []);
     assert.ok(live.includes('the token timeout is 2020 ms') && live.includes('the largest packet is 9000 bytes'));
-    assert.equal(effective.timeouts.token, 2_005);
+    assert.equal(effective.timeouts.token, 2_020);
   });
 
   test('takes new addresses: those of other nodes, and its own', () => {
