@@ -1,5 +1,6 @@
 /** Parses the files of test/scenarios. Their README.txt describes the language. */
 import { quorumSettingsOf, type QuorumKeys } from '../../../agent/quorum/quorum.ts';
+import { messageOf } from '../../../agent/result.ts';
 import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
 import type { Absence, RingCause } from '../../../agent/totem/ring-change.ts';
 import type { RingPhase } from '../../../agent/totem/ring-types.ts';
@@ -70,7 +71,7 @@ export function readScenario(text: string): Scenario {
     try {
       reader.take(index + 1, words);
     } catch (error) {
-      throw new BadLine(`line ${index + 1}: ${error instanceof Error ? error.message : 'not understood'}: ${words}`);
+      throw new BadLine(`line ${index + 1}: ${messageOf(error)}: ${words}`);
     }
   }
   return reader.done();
