@@ -215,11 +215,14 @@ export class RemoteHost {
     } finally {
       this.#installing = null;
     }
-    this.#client?.close();
+    // The client of the former agent counts as reachable for a moment after it is closed.
+    const former = this.#client;
+    const isBack = (): boolean => this.reachable && this.#client !== former;
+    former?.close();
     this.#setAgent({ kind: 'unknown' });
     this.#pause.wake();
-    await until(() => this.reachable || this.#stopped, 30_000, 50);
-    if (!this.reachable) throw new Error(words.agentSilentOn(this.entry.name));
+    await until(() => isBack() || this.#stopped, 30_000, 50);
+    if (!isBack()) throw new Error(words.agentSilentOn(this.entry.name));
   }
 
   async #remove(ssh: SshConnection): Promise<void> {
