@@ -111,7 +111,8 @@ const WAITS_FOR_UNIT = /^(start|stop|restart|try-restart|--now)$/;
 export async function systemctl(...args: string[]): Promise<string> {
   const timeoutMs = args.some((word) => WAITS_FOR_UNIT.test(word)) ? UNIT_JOB_MS : SYSTEMCTL_MS;
   try {
-    return await runProgram('systemctl', args, { timeoutMs });
+    // The Debian package puts a systemctl that does nothing first in PATH (build/maintainer-scripts.ts).
+    return await runProgram('systemctl', args, { timeoutMs, inheritsEnv: true });
   } catch (error) {
     throw new Error(`systemctl ${args.join(' ')}: ${stderrOf(error) || messageOf(error)}`, { cause: error });
   }
