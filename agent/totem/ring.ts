@@ -331,7 +331,7 @@ export class Ring {
     if (context.phase === 'outdated') return join.leaving ? undefined : this.versions.stillNewer(join);
     if (join.leaving) return this.onGoodbye(join);
     // The join has waited in the socket, and its round may be long over. A verdict that still holds is repeated.
-    if (join.fail.length > 0 && context.hasJustWoken(LAST_LOOK)) return;
+    if (join.fail.length > 0 && context.hasJustWoken(context.timeouts.consensus / 2)) return;
     if (context.phase !== 'gather') {
       if (!this.breaksRing(join)) return;
       this.gather(causeOfJoin(join, this.members), [join.sender, ...join.proc]);

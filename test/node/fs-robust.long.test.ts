@@ -67,6 +67,8 @@ describe('the mount under fault', { skip: whyNoLab }, () => {
   });
 
   test('a node whose files are read all the time stays in the ring, and all nodes can write', async () => {
+    // pve1 can write as soon as one of the paused nodes is back.
+    await until('all nodes in the ring', 30_000, () => nodes.quorate('pve1', 3));
     nodes.run('pve1', 'echo there > /etc/pve/there');
     const rings = (): string => nodes.run('pve1', 'grep -c "ring .* votes" /var/log/ringmaster/events.jsonl');
     const before = rings();
