@@ -83,7 +83,7 @@ fails('a package imported by a pure room is an edge too', 'pure-rooms-have-no-ed
 });
 fails('two files may not import each other, not even types', 'no-circles', {
   'agent/os/layout.ts': "import type { Log } from './log.ts';\nexport type Layout = Log | null;\n",
-  'agent/node/log.ts': "import type { Layout } from './layout.ts';\nexport type Log = Layout | null;\n",
+  'agent/os/log.ts': "import type { Layout } from './layout.ts';\nexport type Log = Layout | null;\n",
 });
 fails('a driver may not import the other one', 'drivers-do-not-know-each-other', {
   'electron/host/drivers/agent/join.ts': 'export const join = 1;\n',
