@@ -445,11 +445,14 @@ const sizeOf = (job: StoreJob): number =>
 /** The engine updates its status before the view event of a ring. A status of another ring does not apply. */
 function quorumOf(status: EngineStatus, ring: RingId): Quorum {
   const current = status.ringId !== null && sameRing(status.ringId, ring);
+  // The bundled engine may tell a view when it is already in the next ring. No epoch can begin in that view, because this node's hello
+  // comes after the next one. Writers are to wait for that, and not be refused by a cluster that has quorum.
+  const isOvertaken = status.engine === 'totem' && status.ringId !== null && status.ringId.sequence > ring.sequence;
   const counted = treeVotes(status.engine, status.quorum, status.members);
   return {
     ...counted,
     ...(status.quorum.predecessors && { predecessors: status.quorum.predecessors }),
-    quorate: current && counted.quorate,
+    quorate: (current || isOvertaken) && counted.quorate,
     expected: status.quorum.expectedVotes,
     votes: new Map(status.members.map((member) => [member.nodeId, member.votes])),
   };
