@@ -13,7 +13,7 @@ export class JoinSender {
   private readonly context: RingContext;
   /** The present round, or the last one. */
   gathering: Gathering;
-  /** When the last join went out, and the last one to all nodes. */
+  /** The times at which this node last sent a join to any node, and to all nodes. */
   private sent = -Infinity;
   private sentToAll = -Infinity;
   /** The sets have changed since the last join, so that the next one goes to all. */

@@ -37,7 +37,7 @@ export function adoptedNode(facts: AdoptedFacts): AdoptedNode {
 export interface AskedNode {
   readonly name: string;
   readonly facts: AdoptedFacts;
-  /** It answers now; otherwise the facts are the last that it gave. */
+  /** True while the node answers. Otherwise the facts are the last ones that it gave. */
   readonly live: boolean;
 }
 

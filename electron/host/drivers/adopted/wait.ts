@@ -24,7 +24,7 @@ export async function firstMissing(
   return found.find((words) => words !== null) ?? null;
 }
 
-/** Null once each of these nodes has quorum and sees that node in its ring. */
+/** Says what is still missing. Returns null when every given node has quorum and sees the named node in its ring. */
 export const notSeen = (nodes: readonly SurveyedNode[], nodeId: number, name: string): Promise<string | null> =>
   firstMissing(nodes, (node, { quorum }) => {
     if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return words.doesNotSee(node.name, name);
