@@ -52,6 +52,12 @@ const LOCAL_RULES = {
       "MemberExpression[property.name='message'][object.typeAnnotation.typeName.name='Error']",
     'Use messageOf() of agent/result.ts.',
   ),
+  'no-own-ssh': forbidden(
+    ':matches(CallExpression[callee.name!=/^(failureOf|mustSucceed)$/], ArrayExpression)' +
+      ' > Literal[value=/^(ssh|scp|sftp)$/]:first-child, ' +
+      'TemplateElement[value.raw=/(^|[\\s;|(])(ssh|scp) +-/], ImportDeclaration[source.value=/ssh-root/]',
+    'Reach another node with Peers of agent/node/peers/peers.ts, which tries every link.',
+  ),
   'no-own-sleep': forbidden(
     "NewExpression[callee.name='Promise'] > ArrowFunctionExpression > CallExpression.body" +
       ":matches([callee.name='setTimeout'], [callee.object.callee.name='setTimeout'])",
@@ -186,6 +192,12 @@ const config: Linter.Config[] = [
         },
       ],
     },
+  },
+  {
+    files: ['agent/**/*.ts'],
+    // The commands reach a host that a person names, before the two trust each other: a member to join, or a witness.
+    ignores: ['agent/node/peers/peers.ts', 'agent/cli/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts'],
+    rules: { 'local/no-own-ssh': 'error' },
   },
   { files: ['{agent,electron,build}/**/*.ts'], rules: { 'local/no-own-sleep': 'error' } },
   { files: ['**/*.ts'], rules: { 'no-undef': 'off' } },

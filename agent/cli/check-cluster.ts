@@ -1,6 +1,5 @@
 /** The check-up as a command makes it: this node examines itself, and the others through SSH. It needs neither quorum nor /etc/pve. */
 import { listedNodes, localNode } from '../engine/settings.ts';
-import { sshTo } from '../guests/migration/reach-target.ts';
 import { checkUp, type Checkup } from '../health/checkup/checkup.ts';
 import type { Examination } from '../health/checkup/facts.ts';
 import { collectFacts, type Source } from '../health/cluster/collect.ts';
@@ -11,14 +10,15 @@ import { questionsFor, type Subject } from '../inspect/checkup/questions.ts';
 import { readExamination } from '../inspect/checkup/read-answers.ts';
 import { localAddresses } from '../node/network.ts';
 import type { Node } from '../node/node.ts';
+import { Peers, Unreachable } from '../node/peers/peers.ts';
 import { AGENT_PROGRAM } from '../os/engine-preference.ts';
-import { startProgram } from '../os/run-program.ts';
+import { startProgram, type Started } from '../os/run-program.ts';
 import { err, messageOf, type Result } from '../result.ts';
-import { quote } from '../shell-word.ts';
 import { ownReport, type OwnReport } from './own-facts.ts';
 import type { NodeState } from './pvecm-context.ts';
 
 const REPORT = { name: 'report', command: `${AGENT_PROGRAM} own-report` };
+const SCRIPT_MS = 120_000;
 
 export async function checkCluster(node: Node, state: NodeState): Promise<Checkup> {
   const own = ownReport(node, state);
@@ -34,9 +34,7 @@ export async function checkCluster(node: Node, state: NodeState): Promise<Checku
     members.map(async (member) => {
       const subject = { node: member, members, hasAgent: true, usesCorosync: own.engine.engine === 'corosync' };
       const isSelf = member.nodeId === self;
-      const told = await (isSelf
-        ? askNode((script) => start('sh', ['-c', script]), questionsFor(subject))
-        : askOther(node, subject));
+      const told = await (isSelf ? askSelf(subject) : askOther(node, subject));
       return { subject, told, report: isSelf ? own : told.ok ? reportIn(told.value) : null };
     }),
   );
@@ -82,24 +80,23 @@ function sourceOf(nodeId: number, report: OwnReport, examination?: Examination) 
   return { nodeId, isLive: true, report: { ...report, engine: { ...engine, links } }, inspection: null };
 }
 
-/** Tries the address of each link, because the first link may be the one that is down. */
-async function askOther({ ssh }: Node, subject: Subject): Promise<Result<NodeAnswers, string>> {
-  const { addresses, name } = subject.node;
-  if (ssh === null) return err('the nodes of a lab without root have no SSH between them');
-  let told: Result<NodeAnswers, string> = err('corosync.conf gives it no address');
-  for (const { address } of addresses) {
-    const target = sshTo({ addressOf: () => address }, name);
-    told = await askNode((script) => start('ssh', [...target, `sh -c ${quote(script)}`]), questionsFor(subject), [
-      REPORT,
-    ]);
-    if (told.ok) break;
-  }
-  return told;
+/** The working folder of this command may be in /etc/pve. */
+const askSelf = (subject: Subject): Promise<Result<NodeAnswers, string>> =>
+  askNode(
+    (script) => opened(startProgram('sh', ['-c', script], { cwd: '/', timeoutMs: SCRIPT_MS })),
+    questionsFor(subject),
+  );
+
+async function askOther(self: Node, subject: Subject): Promise<Result<NodeAnswers, string>> {
+  if (self.ssh === null) return err('the nodes of a lab without root have no SSH between them');
+  const open = (script: string): Promise<OpenScript> =>
+    new Peers(self).start(subject.node.name, script, { timeoutMs: SCRIPT_MS }).then(opened, (error: unknown) => {
+      throw error instanceof Unreachable ? new Error(error.reason) : error;
+    });
+  return askNode(open, questionsFor(subject), [REPORT]);
 }
 
-function start(program: string, args: readonly string[]): OpenScript {
-  // The working folder of this command may be in /etc/pve.
-  const { child, ended } = startProgram(program, args, { cwd: '/', timeoutMs: 120_000 });
+function opened({ child, ended }: Started): OpenScript {
   return {
     stdin: child.stdin,
     stdout: child.stdout,

@@ -1,12 +1,10 @@
 /** Reads the logs of all nodes from one of them. It needs neither quorum nor a running daemon. */
 import { model, parse, type ConfNode } from '../conf/index.ts';
-import { sshTo } from '../guests/migration/reach-target.ts';
 import { readNodeLogs, SCRIPT_MS, type LogSource, type NodeLogs } from '../incidents/nodes/read-nodes.ts';
-import { readFileOrNull } from '../os/durable-file.ts';
-import type { NodeLayout } from '../os/layout.ts';
+import type { Node } from '../node/node.ts';
+import { Peers, Unreachable } from '../node/peers/peers.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
-import { failureOf, outputOf, startProgram } from '../os/run-program.ts';
-import { forAnyShell } from '../os/sudo.ts';
+import { failureOf, outputOf, startProgram, type Started } from '../os/run-program.ts';
 import { NotInCluster } from './pvecm-context.ts';
 
 export interface ClusterLogs {
@@ -21,65 +19,49 @@ interface ClusterSources {
   readonly sources: readonly LogSource[];
 }
 
-/** The exit code of ssh itself. */
-const NOT_CONNECTED = 255;
-/** A login shell may print a greeting before the first bytes of gzip. */
-const GZIP = Buffer.from([0x1f, 0x8b]);
-
-async function outputFrom(
-  commands: readonly (readonly string[])[],
-  signal: AbortSignal | undefined,
-): Promise<Uint8Array> {
-  let failure = new Error('corosync.conf has no address of it');
-  for (const [program = '', ...args] of commands) {
-    const { bytes, code, stderr } = await outputOf(
-      startProgram(program, args, { input: '', timeoutMs: SCRIPT_MS, ...(signal && { signal }) }),
-    );
-    if (code === 0) return bytes.subarray(Math.max(0, bytes.indexOf(GZIP)));
-    failure = failureOf(program, { code, stderr: stderr.trim().replace(/^ssh: /gm, '') });
-    if (code !== NOT_CONNECTED) break;
-  }
-  throw failure;
+async function outputFrom(started: Started, program: string): Promise<Uint8Array> {
+  started.child.stdin.end();
+  const { bytes, code, stderr } = await outputOf(started);
+  if (code !== 0) throw failureOf(program, { code, stderr });
+  return bytes;
 }
 
-export async function readClusterLogs(layout: NodeLayout, sinceMs: number, signal?: AbortSignal): Promise<ClusterLogs> {
-  const { nodelist, sources } = clusterSources(layout, signal);
+export async function readClusterLogs(own: Node, sinceMs: number, signal?: AbortSignal): Promise<ClusterLogs> {
+  const { nodelist, sources } = clusterSources(own, signal);
   return { nodelist, logs: await readNodeLogs(sources, sinceMs) };
 }
 
 /** The ways from this node to all nodes of its corosync.conf. */
-export function clusterSources(layout: NodeLayout, signal?: AbortSignal): ClusterSources {
-  const conf = readFileOrNull(layout.corosyncConf)?.toString('utf8');
-  if (conf === undefined)
+export function clusterSources(own: Node, signal?: AbortSignal): ClusterSources {
+  const conf = own.files.readConf();
+  if (conf === null)
     throw new NotInCluster(
       'this machine belongs to no cluster: there is no corosync.conf. For saved logs, use --logs DIR.',
     );
   const { nodelist, totem } = model(parse(conf));
-  const own = networkAddresses().map(({ address }) => address);
+  const ownAddresses = networkAddresses().map(({ address }) => address);
   const short = (name: string | null): string => name?.replace(/\..*/, '') ?? '';
   const self =
-    nodelist.find(({ name }) => short(name) === short(layout.hostname)) ??
+    nodelist.find(({ name }) => short(name) === short(own.hostname)) ??
     nodelist.find(({ addresses }) =>
-      addresses.some(({ address }) => own.includes(address) || short(address) === short(layout.hostname)),
+      addresses.some(({ address }) => ownAddresses.includes(address) || short(address) === short(own.hostname)),
     );
+  const limits = { timeoutMs: SCRIPT_MS, ...(signal && { signal }) };
   const others = nodelist
     .filter((node) => node !== self)
     .map(({ name, addresses }): LogSource => {
       const node = name ?? addresses[0]?.address ?? '';
-      // The link that is tried first may be the one that has failed.
-      const ways = addresses.map(({ address }) => ['ssh', ...sshTo({ addressOf: () => address }, node)]);
-      return {
-        node,
-        run: (script) =>
-          outputFrom(
-            ways.map((way) => [...way, forAnyShell(script)]),
-            signal,
-          ),
+      const run = async (script: string): Promise<Uint8Array> => {
+        const started = await new Peers(own).start(node, script, limits).catch((error: unknown) => {
+          throw error instanceof Unreachable ? new Error(error.reason) : error;
+        });
+        return outputFrom(started, 'ssh');
       };
+      return { node, run };
     });
   const here: LogSource = {
-    node: self?.name ?? layout.hostname,
-    run: (script) => outputFrom([['sh', '-c', script]], signal),
+    node: self?.name ?? own.hostname,
+    run: (script) => outputFrom(startProgram('sh', ['-c', script], limits), 'sh'),
   };
-  return { cluster: totem.clusterName ?? layout.hostname, conf, nodelist, sources: [here, ...others] };
+  return { cluster: totem.clusterName ?? own.hostname, conf, nodelist, sources: [here, ...others] };
 }

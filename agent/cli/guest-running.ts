@@ -90,6 +90,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     readonly restart?: boolean;
     readonly targetstorage?: string;
     readonly targetStorage?: string;
+    readonly migration_network?: string;
   }
   program
     .command('migrate')
@@ -102,6 +103,7 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
     .option('--targetstorage <storage>', 'a storage of the other node for the disks')
     .addOption(new Option('--target-storage <storage>', 'the same, as pct of Proxmox VE has it').hideHelp())
     .addOption(flag('with-local-disks', 'local disks are always copied'))
+    .option('--migration_network <cidr>', "the network for the guest's data, in place of that in datacenter.cfg")
     .addOption(
       new Option('--migration_type <type>', 'a migration always goes through SSH').choices(['secure']).hideHelp(),
     )
@@ -114,6 +116,6 @@ export function addRunningCommands(program: Command, context: GuestContext, kind
         throw new Error(`${nameOf(guest)} runs, and a container cannot migrate while it does: use --restart`);
       // "1" means the storages of the same names (qm(1)).
       const storage = targetstorage === undefined || targetstorage === '1' ? null : targetstorage;
-      await migrateHaAware(ports, guest, { target, online, storage }, watcher);
+      await migrateHaAware(ports, guest, { target, online, storage, network: typed.migration_network }, watcher);
     });
 }

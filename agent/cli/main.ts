@@ -37,6 +37,7 @@ const commands: Readonly<Record<string, () => Promise<Command>>> = {
   'ha-part': () => import('./ha-part.ts'),
   install: () => import('./install.ts'),
   uninstall: () => import('./uninstall.ts'),
+  greet: () => import('./greet.ts'),
   version: () => Promise.resolve({ run: printVersion }),
 };
 

@@ -5,7 +5,6 @@ import { setFlagsFromString } from 'node:v8';
 import type { Command } from 'commander';
 import type { EvidenceLine, Explanation, Incident } from '../incidents/incident.ts';
 import { explainNodes } from '../incidents/nodes/read-nodes.ts';
-import { nodeLayout } from '../os/layout.ts';
 import { explainSaved, type FoundFile } from '../support-report/explain-saved.ts';
 import { isReadable } from '../support-report/saved-names.ts';
 import { visibleLine } from '../visible-text.ts';
@@ -38,8 +37,7 @@ export function addExplainCommand(program: Command, context: PvecmContext): void
     .action(async ({ brief = false, json = false, logs, since }: ExplainOptions) => {
       keepHeapSmall();
       const sinceMs = logs === undefined ? (since ?? readTime(USUAL_SPAN)) : since;
-      const explanation =
-        logs === undefined ? await ofCluster(sinceMs ?? 0, context.watcher({}).signal) : await ofFolder(logs, sinceMs);
+      const explanation = logs === undefined ? await ofCluster(context, sinceMs ?? 0) : await ofFolder(logs, sinceMs);
       const { incidents, notes } = explanation;
       if (json)
         await printAll(
@@ -76,9 +74,10 @@ async function printAll(
   }
 }
 
-async function ofCluster(sinceMs: number, signal: AbortSignal | undefined): Promise<Explanation> {
-  const { logs, nodelist } = await readClusterLogs(nodeLayout(), sinceMs, signal);
-  signal?.throwIfAborted();
+async function ofCluster(context: PvecmContext, sinceMs: number): Promise<Explanation> {
+  const { signal } = context.watcher({});
+  const { logs, nodelist } = await readClusterLogs(context.node, sinceMs, signal);
+  signal.throwIfAborted();
   return explainNodes(logs, Date.now(), { nodelist, sinceMs });
 }
 

@@ -35,7 +35,7 @@ export function addReportCommand(program: Command, context: PvecmContext): void 
     .addOption(jsonOption)
     .action(async (options: ReportOptions) => {
       const [layout, nowMs, { signal }] = [nodeLayout(), Date.now(), context.watcher({})];
-      const { cluster, conf, nodelist, sources } = clusterSources(layout, signal);
+      const { cluster, conf, nodelist, sources } = clusterSources(context.node, signal);
       const path = await placeOf(options.output, `${reportName(cluster, nowMs)}.tar.gz`, layout.mountPoint);
       // A wrong place is refused before the nodes are asked.
       const file = await open(path, 'wx', 0o600).catch(({ code }: NodeJS.ErrnoException) => {

@@ -3,16 +3,19 @@ import type { Command } from 'commander';
 import type { EngineStatus, MemberStatus } from '../engine/engine.ts';
 import { agentVersion } from '../os/program.ts';
 import { authorOf, type Node } from '../node/node.ts';
+import { Peers } from '../node/peers/peers.ts';
 import { fullSentence, Procedure, type PlannedStep, type Watcher } from '../procedure.ts';
 import { engineStatus, waitFor, whyNotWritable, type Look } from '../node/wait-for.ts';
 import { afterFailures, decidingOn } from '../quorum/failures.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
-import { rootAt } from './ssh-root.ts';
+import { complain } from './terminal.ts';
 
 /** The app waits for the same time (electron/host/drivers/agent/upgrade-in-turn.ts). */
 const WITHIN_MS = 90_000;
+/** A script may send the runtime over a slow link. */
+const SCRIPT_MS = 1_800_000;
 
 const HOME = '"${RINGMASTER_ROOT:-}/var/lib/ringmaster"';
 /** An fsync in /etc/pve ends when the node has everything that the cluster has acknowledged: see pmxcfs(8). */
@@ -23,7 +26,8 @@ const ASK_SYNC = `${IN_SYNC} 2> /dev/null && echo yes; exit 0`;
 interface OtherNode {
   readonly member: MemberStatus;
   readonly name: string;
-  readonly asRoot: ReturnType<typeof rootAt>;
+  /** Resolves to the script's standard output. Its standard error is shown here. */
+  asRoot(script: string, input?: Uint8Array): Promise<string>;
 }
 
 export function addUpgradeCommand(program: Command, context: PvecmContext): void {
@@ -48,10 +52,14 @@ async function upgradeOthers(node: Node, { members }: EngineStatus, watcher: Wat
   const others = members
     .filter(({ local }) => !local)
     .map((member): OtherNode => {
-      const { address } = member.addresses[0] ?? { address: member.name ?? '' };
-      const access = { member: address, sshPort: null, sshOptions: ['BatchMode=yes'], mayAsk: false };
-      const asRoot = rootAt(access, { what: 'the upgrade', command: 'pvecm upgrade' });
-      return { member, name: member.name ?? `node ${member.nodeId}`, asRoot };
+      const name = member.name ?? `node ${member.nodeId}`;
+      const asRoot: OtherNode['asRoot'] = async (script, input) => {
+        const { code, stderr, stdout } = await new Peers(node).run(name, script, { input, timeoutMs: SCRIPT_MS });
+        complain(stderr);
+        if (code === 0) return stdout;
+        throw new Error(`the upgrade of ${name} failed (exit code ${code ?? 'unknown'}); its message is above`);
+      };
+      return { member, name, asRoot };
     });
   const title = `Upgrade the other nodes to agent ${agentVersion()}`;
   return node.tasks.record({ kind: 'upgrade-agents', title, by: authorOf(node) }, watcher, async (watched) => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import type { MemberStatus } from '../engine/engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import type { Node } from '../node/node.ts';
+import { Peers } from '../node/peers/peers.ts';
 import { containerRunner } from './container/container-runner.ts';
 import { behindFirewall, openFirewalls } from './firewall/open-firewalls.ts';
 import { storagesOf } from './guest-files.ts';
@@ -23,7 +24,7 @@ export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node)
     journals: join(layout.home, 'moves'),
     run: layout.run,
     tasks: node.tasks,
-    addressOf: (name) => members().find((one) => one.name === name)?.addresses[0]?.address ?? null,
+    peers: new Peers(node),
     node: node.hostname,
     tree: node.tree,
     clock: node.clock,

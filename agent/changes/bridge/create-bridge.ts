@@ -1,6 +1,7 @@
 /** Plans a bridge for all nodes, and makes it on one after the other, so that the others keep their quorum. */
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { Node } from '../../node/node.ts';
+import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus, whyNotWritable } from '../../node/wait-for.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { restartRisk } from '../../pacemaker/fencing/quorum-risk.ts';
@@ -31,7 +32,7 @@ async function ringOf(self: Node, layout: NodeLayout): Promise<{ status: EngineS
       name: nameOf(member),
       nodeId: member.nodeId,
       isInRing: member.state === 'member',
-      call: member.local ? bridgePart(self, layout) : remotePart(member),
+      call: member.local ? bridgePart(self, layout) : remotePart(new Peers(self), nameOf(member)),
     }));
   return { status, members };
 }

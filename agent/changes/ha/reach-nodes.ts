@@ -1,12 +1,7 @@
 /** Calls node-part.ts on every node: directly on this one, through SSH on the others. */
-import { createBirpc } from 'birpc';
-import { boundProgram } from '../../guests/migration/bound-program.ts';
-import { sshTo } from '../../guests/migration/reach-target.ts';
-import { jsonLines } from '../../os/json-lines.ts';
-import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
-import type { Say } from '../../procedure.ts';
-import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
+import { OlderAgent, Peers } from '../../node/peers/peers.ts';
+import type { Say } from '../../procedure.ts';
 import { nodePart, type HaNodePart } from './node-part.ts';
 
 /** The functions that another node may call on this one. */
@@ -27,33 +22,31 @@ export interface NodeWith<Call extends keyof HaNodePart> {
   readonly part: Pick<HaNodePart, Call>;
 }
 
+/** The calls to a node that is not reached reject with the reason. */
 export function reachNodes(self: Node, say: Say): readonly ReachedNode[] {
   const members = self.engine.status()?.members ?? [];
-  return members.map(({ addresses, name, nodeId }): ReachedNode => {
+  return members.map(({ name, nodeId }): ReachedNode => {
     const known = name ?? `node ${nodeId}`;
     if (known === self.hostname) return { name: known, part: nodePart(self, say), close: () => undefined };
-    return reach(known, addresses[0]?.address ?? null, say);
+    return reach(new Peers(self), known, say);
   });
 }
 
-function reach(name: string, address: string | null, say: Say): ReachedNode {
-  const { child, ended } = boundProgram('ssh', [
-    ...sshTo({ addressOf: () => address }, name),
-    AGENT_PROGRAM,
-    'ha-part',
-  ]);
-  const lost = ended.then(
-    () => new Error(`${name} has ended the connection`),
-    (error: unknown) =>
-      new Error(
-        messageOf(error).includes('usage: ringmaster-agent')
-          ? `the agent of ${name} is older and knows nothing of high availability: upgrade it first`
-          : `${name} cannot be reached by SSH: ${messageOf(error)}`,
-      ),
-  );
-  const channel = jsonLines(child.stdout, child.stdin, () => child.kill());
+function reach(peers: Peers, name: string, say: Say): ReachedNode {
   const leader: HaLeader = { say: (line) => say(`${name}: ${line}`) };
-  const rpc = createBirpc<HaNodePart, HaLeader>(leader, { ...channel, timeout: -1 });
-  void lost.then((reason) => rpc.$close(reason));
-  return { name, part: rpc, close: () => void child.kill() };
+  const closing = new AbortController();
+  type Calls = Readonly<Record<string, (...args: unknown[]) => Promise<unknown>>>;
+  const connected = peers
+    .connect<Calls>(name, 'ha-part', leader, { signal: closing.signal })
+    .catch((error: unknown) => {
+      if (!(error instanceof OlderAgent)) throw error;
+      throw new Error(`the agent of ${name} is older and knows nothing of high availability: upgrade it first`);
+    });
+  connected.catch(() => undefined);
+  const part = new Proxy({} as HaNodePart, {
+    // With a `then`, a promise would take the part for another promise.
+    get: (_, call: string) =>
+      call === 'then' ? undefined : async (...args: unknown[]) => (await connected).calls[call]?.(...args),
+  });
+  return { name, part, close: () => closing.abort() };
 }

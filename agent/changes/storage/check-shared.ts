@@ -4,12 +4,13 @@ import { withNewSection } from '../../guests/conf/edit-sections.ts';
 import type { FolderStorage, Storage } from '../../guests/conf/storage-conf.ts';
 import { mounts } from '../../guests/mounts.ts';
 import { activate, canMountNfs, nfsSource } from '../../guests/storage.ts';
-import { proveShared, reasonOf, runOnNode, type ProofPorts } from '../../guests/storages/prove-shared.ts';
+import { proveShared, reasonOf, type ProofPorts } from '../../guests/storages/prove-shared.ts';
 import type { SharedProof } from '../../guests/storages/schemas.ts';
 import type { Node } from '../../node/node.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
-import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
+import { OlderAgent, Peers } from '../../node/peers/peers.ts';
 import type { Say } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
 
 /** It includes the installation of nfs-common. */
 const MOUNT_MS = 300_000;
@@ -18,10 +19,7 @@ export const clusterNodes = ({ engine, hostname }: Node): string[] => [
   ...new Set([hostname, ...(engine.status()?.members ?? []).flatMap(({ name }) => name ?? [])]),
 ];
 
-export const proofPorts = ({ engine, hostname }: Node): ProofPorts => ({
-  node: hostname,
-  addressOf: (node) => engine.status()?.members.find(({ name }) => name === node)?.addresses[0]?.address ?? null,
-});
+export const proofPorts = (self: Node): ProofPorts => ({ node: self.hostname, peers: new Peers(self) });
 
 /** Activates a storage that may be new. It installs the client for NFS, and mounts over nothing. Rejects with a sentence. */
 export async function prepareStorage({ packages }: Node, storage: Storage, say: Say): Promise<void> {
@@ -52,9 +50,11 @@ export async function checkShared(self: Node, storage: FolderStorage, mounts = t
   const input = withNewSection(Buffer.alloc(0), type, id, options).toString('utf8');
   const unmounted = await Promise.all(
     (nfs === null || !mounts ? [] : present.filter((node) => node !== self.hostname)).map(async (node) => {
-      const ran = await runOnNode(ports, node, [AGENT_PROGRAM, 'mount-storage', id], { input, timeoutMs: MOUNT_MS });
-      const why = ran.stderr.includes('usage: ringmaster-agent') ? 'its agent is older' : reasonOf(ran);
-      return ran.code === 0 ? [] : [{ node, why }];
+      const why = await ports.peers.runAgent(node, ['mount-storage', id], { input, timeoutMs: MOUNT_MS }).then(
+        (ran) => (ran.code === 0 ? null : reasonOf(ran)),
+        (error: unknown) => (error instanceof OlderAgent ? 'its agent is older' : messageOf(error)),
+      );
+      return why === null ? [] : [{ node, why }];
     }),
   );
   const failed = unmounted.flat();

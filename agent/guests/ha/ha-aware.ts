@@ -98,6 +98,10 @@ export async function migrateHaAware(
     );
   const isWhole = present?.state === 'running' && present.onlyOn === null && request.storage === null;
   if (isWhole && guest.kind === 'vm' && !request.online) throw new Error("can't migrate running VM without --online");
+  if (isWhole && request.network !== undefined)
+    throw new Error(
+      `Pacemaker migrates ${nameOf(guest)}, over the network of datacenter.cfg: leave out --migration_network`,
+    );
   if (isWhole) return migrateThroughPacemaker(ports, guest, id, request, watcher);
   if (managed.resource.group !== null)
     throw new Error(

@@ -6,19 +6,21 @@
 import { lstatSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
-import { runProgram } from '../../os/run-program.ts';
+import type { Peers } from '../../node/peers/peers.ts';
+import { boundProgram, mustSucceed } from '../../os/bound-program.ts';
+import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { throwIfCancelled } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
-import { boundProgram } from './bound-program.ts';
 
 export const arrivalFolder = (path: string, id: string): string => join(dirname(path), `.move-${id}`);
 
 const ATTRIBUTES = ['--numeric-owner', '--xattrs', '--xattrs-include=*', '--acls'];
 
-/** Copies a file to another node. `ssh`: the command line that logs in there. `onBytes` is called with the size of each piece that was sent. */
+/** Copies a file to another node, at this address of it. `onBytes` is called with the size of each piece that was sent. */
 export async function sendFile(
-  ssh: readonly string[],
+  peers: Peers,
+  { address, node }: { readonly node: string; readonly address: string },
   { from, id, to }: { readonly from: string; readonly to: string; readonly id: string },
   onBytes: (count: number) => void,
   signal: AbortSignal,
@@ -26,8 +28,9 @@ export async function sendFile(
   throwIfCancelled(signal);
   const pack = ['--create', '--sparse', '--format=posix', ...ATTRIBUTES, '-C', dirname(from), '--', basename(from)];
   const unpack = ['tar', '--extract', '--preserve-permissions', '--same-owner', ...ATTRIBUTES];
-  const sender = boundProgram('tar', pack);
-  const receiver = boundProgram('ssh', [...ssh, quoteAll([...unpack, '-C', arrivalFolder(to, id)])]);
+  const script = `exec ${quoteAll([...unpack, '-C', arrivalFolder(to, id)])}`;
+  const started = await peers.start(node, script, { through: [address], timeoutMs: DISK_JOB_MS, signal });
+  const [sender, receiver] = [boundProgram('tar', pack), mustSucceed('ssh', started)];
   receiver.child.stdout.resume();
   const stop = (): void => {
     sender.child.kill();

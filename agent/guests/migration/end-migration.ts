@@ -24,7 +24,7 @@ import {
   type SeenMigration,
 } from './migration-steps.ts';
 import { released } from './migration-volumes.ts';
-import { reachTarget } from './reach-target.ts';
+import { reachTarget, type Target } from './reach-target.ts';
 
 /**
  * Take at most this many steps at once. A migration that needs more shows that the two nodes disagree, and can wait for the next
@@ -108,8 +108,9 @@ async function askTarget(
 ): Promise<SeenMigration['copy']> {
   const { clock } = ports;
   const { id, partner, vmid } = journal;
-  const target = calls === null ? reachTarget(ports, partner) : null;
+  let target: Target | null = null;
   try {
+    if (calls === null) target = await reachTarget(ports, partner);
     const copy = await (calls ?? target?.calls)?.settle(vmid, id);
     writeJournal(ports, { ...journal, isWhole: copy === 'whole', silentSinceMs: null, silence: undefined });
     return copy ?? null;

@@ -4,12 +4,12 @@
  */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { boundProgram } from '../../os/bound-program.ts';
 import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
 import type { Clock } from '../../node/node.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
 import { attachedDisks, virsh, VIRSH_OPTIONS, type AttachedDisk } from '../vm/virsh.ts';
-import { boundProgram } from './bound-program.ts';
 import { jobProgress, Progress } from './progress.ts';
 import type { MigratingVolume } from './migration-volumes.ts';
 

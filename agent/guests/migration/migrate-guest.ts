@@ -37,7 +37,7 @@ import {
   type MigratingVolume,
 } from './migration-volumes.ts';
 import { Progress } from './progress.ts';
-import { reachTarget, sshTo, type Target } from './reach-target.ts';
+import { reachForData, reachTarget, type Target } from './reach-target.ts';
 
 export interface MigrationRequest {
   /** The name of the other node. */
@@ -49,6 +49,8 @@ export interface MigrationRequest {
   readonly online: boolean;
   /** The storage of the other node for the disks; null uses storages of the same names. */
   readonly storage: string | null;
+  /** The network for the guest's data, as a CIDR, in place of that in datacenter.cfg. */
+  readonly network?: string | undefined;
   /** The person, where the caller knows more than this machine. */
   readonly by?: string | undefined;
 }
@@ -107,10 +109,13 @@ async function lead(ports: GuestPorts, guest: GuestFile, request: MigrationReque
   const procedure = new Procedure(steps, watcher);
   let target: Target | null = null;
   try {
-    const migration = await procedure.step('check', async () => {
+    const migration = await procedure.step('check', async (say) => {
       const found = await check(ports, guest, request);
-      const forwards = found.arrival.isLive ? liveForwards(socketFolder(ports.run), guest.vmid) : undefined;
-      target = reachTarget(ports, request.target, forwards);
+      const { disks, isLive } = found.arrival;
+      const forwards = isLive ? liveForwards(socketFolder(ports.run), guest.vmid) : undefined;
+      target = await (isLive || disks.length > 0
+        ? reachForData(ports, request, forwards, say)
+        : reachTarget(ports, request.target));
       const refusal = await target.calls.check(found.arrival);
       if (refusal !== null) throw new Error(refusal);
       // The target has mounted the storages by now.
@@ -133,8 +138,8 @@ async function lead(ports: GuestPorts, guest: GuestFile, request: MigrationReque
   }
 }
 
-export function refuseAbsentTarget({ addressOf, present }: GuestPorts, target: string): void {
-  if (addressOf(target) === null) throw new Error(`no such cluster node '${target}'`);
+export function refuseAbsentTarget({ peers, present }: GuestPorts, target: string): void {
+  if (!peers.has(target)) throw new Error(`no such cluster node '${target}'`);
   if (!present().has(target)) throw new Error(`target node '${target}' is not online: it is not in the ring`);
 }
 
@@ -237,15 +242,9 @@ async function prepare({ arrival, guest, request, plan, ports, target }: Migrati
 /** The target's journal must be written before: without it, the target's service removes the rules of a guest that is not its own. */
 async function protectAtTarget(ports: GuestPorts, guest: GuestFile, target: Target, isLive: boolean): Promise<void> {
   const started = isLive ? await ports.runners.vm.startedFile(guest.vmid) : null;
-  try {
-    await target.calls.protect(guest.vmid, started);
-  } catch (error) {
-    if (!messageOf(error).includes('"protect" not found')) throw error;
-    if (await wantsFirewall(ports, { guest, started }))
-      throw new Error(`the agent of ${target.node} is older and has no firewall for guests: upgrade it first`, {
-        cause: error,
-      });
-  }
+  if (target.can('receive-guest protect')) await target.calls.protect(guest.vmid, started);
+  else if (await wantsFirewall(ports, { guest, started }))
+    throw new Error(`the agent of ${target.node} is older and has no firewall for guests: upgrade it first`);
 }
 
 async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say, signal: AbortSignal): Promise<void> {
@@ -272,7 +271,7 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
       const line = progress.line((sent += count), total, clock.monotonic());
       if (line !== null) say(line);
     };
-    await sendFile(sshTo(ports, target.node), { from, to, id }, onBytes, signal);
+    await sendFile(ports.peers, target, { from, to, id }, onBytes, signal);
     if (statSync(from).mtimeMs !== beganMs) throw new Error(`${from} was changed while it was copied`);
     await target.calls.place(vmid, id, to, measure);
   }

@@ -1,63 +1,52 @@
-/** Calls the agent of another node through SSH. The nodes of a cluster trust each other's keys. */
-import { createBirpc } from 'birpc';
-import { jsonLines } from '../../os/json-lines.ts';
-import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
-import { messageOf } from '../../result.ts';
-import type { Receiver } from './arrival.ts';
-import { boundProgram } from './bound-program.ts';
+/** Reaches the target of a migration, and chooses the network for the guest's data. */
+import { DATACENTER_FILE, isCidr, readMigration } from '../../conf/datacenter.ts';
+import { OlderAgent, Unreachable, type Connection, type ReachOptions } from '../../node/peers/peers.ts';
+import { readOrNull } from '../../node/tree/tree-files.ts';
+import type { Say } from '../../procedure.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
+import type { Receiver } from './arrival.ts';
 
-export interface Target {
-  readonly node: string;
-  readonly calls: Receiver;
-  /** Resolves with the reason when the connection is lost. */
-  readonly lost: Promise<Error>;
-  close(): void;
-}
+export type Target = Connection<Receiver>;
 
-/** Options of ssh. They notice a lost connection after 6 seconds, in which a guest may be paused on both nodes. */
-const OPTIONS = {
-  BatchMode: 'yes',
-  ConnectTimeout: '5',
-  ServerAliveInterval: '2',
-  ServerAliveCountMax: '3',
-  // QEMU runs as a user of its own, and must be able to open the forwarded sockets.
-  StreamLocalBindMask: '0111',
-  StreamLocalBindUnlink: 'yes',
-  ExitOnForwardFailure: 'yes',
-};
-
-/** The arguments with which ssh reaches root of the node. Rejects with a sentence. */
-export function sshTo({ addressOf }: Pick<GuestPorts, 'addressOf'>, node: string): readonly string[] {
-  const address = addressOf(node);
-  if (address === null) throw new Error(`no such cluster node '${node}'`);
-  const options = Object.entries({ ...OPTIONS, HostKeyAlias: node }).flatMap(([key, value]) => [
-    '-o',
-    `${key}=${value}`,
-  ]);
-  return [...options, `root@${address}`];
-}
-
-/** `forwards`: sockets of this node that lead to sockets of the other one. */
-export function reachTarget(
-  ports: Pick<GuestPorts, 'addressOf'>,
+/** Over any link, for calls that carry no data of a guest. */
+export const reachTarget = (
+  { peers }: Pick<GuestPorts, 'peers'>,
   node: string,
-  forwards: ReadonlyMap<string, string> = new Map(),
-): Target {
-  const sockets = [...forwards].flatMap(([here, there]) => ['-L', `${here}:${there}`]);
-  const { child, ended } = boundProgram('ssh', [...sockets, ...sshTo(ports, node), AGENT_PROGRAM, 'receive-guest']);
-  const lost = ended.then(
-    () => new Error(`${node} has ended the connection`),
-    (error: unknown) =>
-      new Error(
-        messageOf(error).includes('usage: ringmaster-agent')
-          ? `the agent of ${node} is older and cannot receive guests: upgrade it first`
-          : `${node} cannot be reached by SSH: ${messageOf(error)}`,
-      ),
-  );
-  const channel = jsonLines(child.stdout, child.stdin, () => child.kill());
-  const rpc = createBirpc<Receiver>({}, { ...channel, timeout: -1 });
-  // Calls that still wait for an answer then reject with this reason.
-  void lost.then((reason) => rpc.$close(reason));
-  return { node, calls: rpc, lost, close: () => void child.kill() };
+  options: ReachOptions = {},
+): Promise<Target> =>
+  peers.connect<Receiver>(node, 'receive-guest', {}, options).catch((error: unknown) => {
+    if (!(error instanceof OlderAgent)) throw error;
+    throw new Error(`the agent of ${node} is older and cannot receive guests: upgrade it first`);
+  });
+
+/**
+ * Reaches the target at the address to which the guest's data goes. `network` takes the place of that in datacenter.cfg. A chosen
+ * network is never replaced by a link of the ring: it was chosen to keep this load away from there.
+ */
+export async function reachForData(
+  ports: Pick<GuestPorts, 'peers' | 'tree'>,
+  { network: wanted, target: node }: { readonly target: string; readonly network?: string | undefined },
+  forwards: ReachOptions['forwards'],
+  say: Say,
+): Promise<Target> {
+  if (wanted !== undefined && !isCidr(wanted))
+    throw new Error(`"${wanted}" is no network: write it as a CIDR, such as 10.1.2.0/24`);
+  const setting = readMigration((await readOrNull(ports.tree, DATACENTER_FILE)) ?? '');
+  if (!setting.ok) throw new Error(setting.error);
+  if (setting.value.isInsecure)
+    say(`${DATACENTER_FILE} asks for an insecure migration, which has no effect: the data goes through SSH`);
+  const network = wanted ?? setting.value.network;
+  if (network === null) return reachTarget(ports, node, { forwards });
+  const wayOut =
+    wanted === undefined
+      ? `. Change "migration:" in /etc/pve/${DATACENTER_FILE}, or name another network with --migration_network`
+      : '';
+  const through = await ports.peers.addressesIn(node, network);
+  if (through.length === 0) throw new Error(`${node} has no address in the migration network ${network}${wayOut}`);
+  const target = await reachTarget(ports, node, { forwards, through }).catch((error: unknown) => {
+    if (!(error instanceof Unreachable)) throw error;
+    throw new Error(`${node} cannot be reached in the migration network ${network} (${error.reason})${wayOut}`);
+  });
+  say(`the data goes to ${target.address} in the migration network ${network}`);
+  return target;
 }

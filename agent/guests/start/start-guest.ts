@@ -1,6 +1,7 @@
 /** Starts a guest of this node, and makes sure that no other node runs it. */
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import type { Clock, TreeAccess } from '../../node/node.ts';
+import type { Peers } from '../../node/peers/peers.ts';
 import type { TaskLog } from '../../node/task-log/record-task.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { refuseUsedBases, volumesOf } from '../base-images.ts';
@@ -16,8 +17,7 @@ export interface GuestPorts {
   readonly runners: Readonly<Record<GuestKind, GuestRunner>>;
   /** Names of the nodes in the ring. */
   present(): ReadonlySet<string>;
-  /** The address of a node of the cluster; null for an unknown name. */
-  addressOf(node: string): string | null;
+  readonly peers: Peers;
   /** The folder for sockets and the like, gone after a restart of the machine. */
   readonly run: string;
   /** The folder of the journals of migrations, which survives a restart. */

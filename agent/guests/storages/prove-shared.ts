@@ -10,12 +10,11 @@ import { namedVolumes } from '../conf/named-volumes.ts';
 import { locateVolume, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import type { GuestFile } from '../guest-files.ts';
-import { sshTo } from '../migration/reach-target.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { limited } from './limited-script.ts';
 import type { SharedProof } from './schemas.ts';
 
-export type ProofPorts = Pick<GuestPorts, 'addressOf' | 'node'>;
+export type ProofPorts = Pick<GuestPorts, 'node' | 'peers'>;
 
 const SCRIPT_MS = 10_000;
 const SSH_MS = 10_000;
@@ -30,15 +29,11 @@ const LOOK = `for pause in 0 0.5 1; do sleep $pause; [ ! -e "$1/$2" ] || exit 0;
 const REMOVE = 'exec rm -f -- "$1/$2"';
 
 /** Runs a command here, or on another node through SSH. Never rejects: the reason is in `stderr`. */
-export async function runOnNode(
-  ports: ProofPorts,
-  node: string,
-  command: readonly string[],
-  options: { readonly timeoutMs: number; readonly input?: string },
-): Promise<Ran> {
+async function runOnNode(ports: ProofPorts, node: string, command: readonly string[]): Promise<Ran> {
+  const [[program = '', ...args], options] = [command, { timeoutMs: SCRIPT_MS + SSH_MS }];
   try {
-    const [program = '', ...args] = node === ports.node ? command : ['ssh', ...sshTo(ports, node), quoteAll(command)];
-    return await tryProgram(program, args, options);
+    if (node === ports.node) return await tryProgram(program, args, options);
+    return await ports.peers.run(node, `exec ${quoteAll(command)}`, options);
   } catch (error) {
     return { code: null, stdout: '', stderr: messageOf(error) };
   }
@@ -57,8 +52,7 @@ export async function proveShared(
   if (writer === undefined || others.length === 0)
     return { verdict: 'open', sentence: `the storage ${id} is not proven to be shared: that takes two nodes` };
   const args = [path, `.shared-${randomUUID()}`, nfs === null ? (mountPoint ?? '') : path, makesFolder ? '1' : '0'];
-  const run = (node: string, script: string): Promise<Ran> =>
-    runOnNode(ports, node, limited(script, args, SCRIPT_MS), { timeoutMs: SCRIPT_MS + SSH_MS });
+  const run = (node: string, script: string): Promise<Ran> => runOnNode(ports, node, limited(script, args, SCRIPT_MS));
   const open = (why: string): SharedProof => ({
     verdict: 'open',
     sentence: `the storage ${id} is not proven to be shared: ${why}`,

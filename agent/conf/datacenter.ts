@@ -1,0 +1,54 @@
+/** Reads datacenter.cfg(5) of Proxmox VE: one `key: value` in each line. */
+import { err, ok, type Result } from '../result.ts';
+import { isIpv6, networkOf, plainAddress } from './address.ts';
+
+export const DATACENTER_FILE = 'datacenter.cfg';
+
+/** The last line of a key counts, as in parse_config of PVE::JSONSchema. Null without such a line. */
+export const datacenterValue = (text: string, key: string): string | null =>
+  text
+    .split('\n')
+    .findLast((line) => line.startsWith(`${key}:`))
+    ?.slice(key.length + 1)
+    .trim() ?? null;
+
+export interface MigrationSetting {
+  /** The network for guests' data, as a CIDR; null when none was chosen. */
+  readonly network: string | null;
+  /** The data was asked to travel without encryption. */
+  readonly isInsecure: boolean;
+}
+
+/** Reads `migration: [type=]secure|insecure[,network=CIDR]`, and the older `migration_unsecure`. The error is a sentence. */
+export function readMigration(text: string): Result<MigrationSetting, string> {
+  const value = datacenterValue(text, 'migration') ?? '';
+  const refused = (why: string) => err(`"migration: ${value}" in /etc/pve/${DATACENTER_FILE} is wrong: ${why}`);
+  const parts = new Map<string, string>();
+  for (const part of value.split(',').map((one) => one.trim())) {
+    if (part === '') continue;
+    const [, key = 'type', word = ''] = /^(?:([^=]*)=)?(.*)$/s.exec(part) ?? [];
+    if (key !== 'type' && key !== 'network') return refused(`it takes type and network, not "${key}"`);
+    if (parts.has(key)) return refused(`it has ${key} twice`);
+    parts.set(key, word);
+  }
+  const [type, network = null] = [parts.get('type'), parts.get('network')];
+  if (type !== undefined && type !== 'secure' && type !== 'insecure')
+    return refused(`the type is secure or insecure, not "${type}"`);
+  if (network !== null && !isCidr(network)) return refused('write the network as a CIDR, such as 10.1.2.0/24');
+  const wasUnsecure = /^(?:1|on|yes|true)$/i.test(datacenterValue(text, 'migration_unsecure') ?? '');
+  return ok({ network, isInsecure: type === undefined ? wasUnsecure : type === 'insecure' });
+}
+
+/** Rejects spellings like `10.1/16` and `010.0.0.0/8`, which programs read differently. */
+export function isCidr(text: string): boolean {
+  const [, address = '', prefix = ''] = /^([^/%]+)\/([0-9]{1,3})$/.exec(text) ?? [];
+  if (isIpv6(address)) return Number(prefix) <= 128;
+  const bytes = address.split('.');
+  const isDotted = bytes.length === 4 && bytes.every((byte) => /^[0-9]{1,3}$/.test(byte) && Number(byte) < 256);
+  return isDotted && plainAddress(address) === address && Number(prefix) <= 32;
+}
+
+export function isInNetwork(address: string, cidr: string): boolean {
+  const [first = '', prefix] = cidr.split('/');
+  return networkOf(address, Number(prefix)) === networkOf(first, Number(prefix));
+}

@@ -1,0 +1,233 @@
+/**
+ * The one way from this node to another: SSH as root, over any link that works. The nodes trust each other's keys (../ssh/).
+ *
+ * The other side first says that it is there, and begins its work only when this side has answered. So a link that fails before that
+ * has done nothing, and the next one can be tried without running anything twice.
+ */
+import { randomUUID } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import { createBirpc } from 'birpc';
+import { isInNetwork } from '../../conf/datacenter.ts';
+import { mustSucceed, startBound } from '../../os/bound-program.ts';
+import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
+import { jsonLines } from '../../os/json-lines.ts';
+import { DISK_JOB_MS, outputOf, type Ran, type Started } from '../../os/run-program.ts';
+import { forAnyShell } from '../../os/sudo.ts';
+import { until, withinOr } from '../../os/wait.ts';
+import { Cancelled } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
+import { quoteAll } from '../../shell-word.ts';
+import type { Node } from '../node.ts';
+import { greetingScript, readGreeting, type Ability } from './greeting.ts';
+import { waysTo, type Ways } from './ways.ts';
+
+export interface ReachOptions {
+  /** For the whole connection; a minute unless it is given. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal | undefined;
+  /** Tries these addresses in place of the node's links. */
+  readonly through?: readonly string[] | undefined;
+  /** Sockets of this node that lead to sockets of the other one. */
+  readonly forwards?: ReadonlyMap<string, string> | undefined;
+}
+
+export interface RunOptions extends ReachOptions {
+  readonly input?: string | Uint8Array | undefined;
+}
+
+/** A command of the agent, and its arguments. */
+export type AgentCommand = readonly [Ability, ...string[]];
+
+/** A command of another agent that answers calls. */
+export interface Connection<Calls> {
+  readonly node: string;
+  readonly address: string;
+  readonly calls: Calls;
+  can(ability: Ability): boolean;
+  /** Resolves with the reason when the connection is lost. */
+  readonly lost: Promise<Error>;
+  close(): void;
+}
+
+/** No address of the node has let this one in. */
+export class Unreachable extends Error {
+  /** What ssh has said at each address. */
+  readonly reason: string;
+
+  constructor(node: string, reason: string) {
+    super(`${node} cannot be reached by SSH: ${reason}`);
+    this.reason = reason;
+  }
+}
+
+/** The node's agent does not have the command. */
+export class OlderAgent extends Error {
+  constructor(node: string, command: Ability) {
+    super(`the agent of ${node} is older and has no command ${command}: upgrade it first`);
+  }
+}
+
+/** They notice a lost connection after 6 seconds, in which a guest may be paused on both nodes. */
+const SSH_OPTIONS = {
+  BatchMode: 'yes',
+  ConnectTimeout: '5',
+  ServerAliveInterval: '2',
+  ServerAliveCountMax: '3',
+  // A shared connection may use a link that has failed since.
+  ControlPath: 'none',
+  // QEMU runs as a user of its own, and must be able to open the forwarded sockets.
+  StreamLocalBindMask: '0111',
+  StreamLocalBindUnlink: 'yes',
+  ExitOnForwardFailure: 'yes',
+};
+
+/** A login that succeeds may still hang, in PAM or in the start files of root's shell. */
+const LOGIN_MS = 60_000;
+/** A process that has just connected to its engine learns the state of the links a moment later. */
+const LINKS_MS = 500;
+
+type Caller = Pick<Node, 'engine' | 'files' | 'rootless'>;
+
+interface Login extends Started {
+  readonly address: string;
+  /** The last line that the first script has printed. */
+  readonly said: string;
+}
+
+/** Names and addresses are read anew for each call. Every call rejects with `Unreachable` when no link works. */
+export class Peers {
+  readonly #self: Caller;
+
+  constructor(self: Caller) {
+    this.#self = self;
+  }
+
+  /** Is this a node of the cluster? */
+  has(node: string): boolean {
+    return this.#ways(node) !== null;
+  }
+
+  /** Starts a POSIX script, whose standard input and output the caller serves. It needs no agent there. */
+  async start(node: string, script: string, options: ReachOptions = {}): Promise<Started> {
+    return begin(await this.#logIn(node, ':', script, options));
+  }
+
+  /** Resolves with any exit code of the script. */
+  async run(node: string, script: string, options: RunOptions = {}): Promise<Ran> {
+    return toEnd(await this.start(node, script, options), options);
+  }
+
+  /** Resolves with any exit code of the command. Rejects with `OlderAgent` when the agent lacks it. */
+  async runAgent(node: string, command: AgentCommand, options: RunOptions = {}): Promise<Ran> {
+    return toEnd(await this.#startAgent(node, command, options), options);
+  }
+
+  /** `own`: the functions that the other agent may call here. Rejects with `OlderAgent` when it lacks the command. */
+  async connect<Calls extends object>(
+    node: string,
+    command: Ability,
+    own: object = {},
+    options: ReachOptions = {},
+  ): Promise<Connection<Calls>> {
+    const started = await this.#startAgent(node, [command], { timeoutMs: DISK_JOB_MS, ...options });
+    const { child, ended } = mustSucceed('ssh', started);
+    const lost = ended.then(
+      () => new Error(`${node} has ended the connection`),
+      (error: unknown) => new Unreachable(node, messageOf(error)),
+    );
+    const close = (): void => void child.kill();
+    const rpc = createBirpc<Calls, object>(own, { ...jsonLines(child.stdout, child.stdin, close), timeout: -1 });
+    // Calls that still wait for an answer then reject with this reason.
+    void lost.then((reason) => rpc.$close(reason));
+    const { abilities, address } = started;
+    return { node, address, calls: rpc as Calls, can: (ability) => abilities.has(ability), lost, close };
+  }
+
+  /** Asks the node for its addresses in a network, which need not be one of the ring. */
+  async addressesIn(node: string, cidr: string): Promise<string[]> {
+    const { code, stderr, stdout } = await this.run(node, 'exec ip -o address show up');
+    if (code !== 0) throw new Error(`${node} does not tell its addresses: ${lastLine(stderr)}`);
+    const all = [...stdout.matchAll(/ inet6? ([0-9a-f.:]+)/g)].map(([, address = '']) => address);
+    return all.filter((address) => isInNetwork(address, cidr));
+  }
+
+  async #startAgent(node: string, command: AgentCommand, options: ReachOptions) {
+    const login = await this.#logIn(node, greetingScript(), `exec ${quoteAll([AGENT_PROGRAM, ...command])}`, options);
+    const abilities = readGreeting(login.said);
+    if (abilities?.has(command[0]) === true) return { ...begin(login), abilities };
+    login.child.kill();
+    if (abilities !== null) throw new OlderAgent(node, command[0]);
+    throw new Error(`the agent of ${node} does not start: ${login.said || 'it gives no reason'}`);
+  }
+
+  #ways(node: string): Ways | null {
+    return waysTo(node, this.#self.engine.status(), this.#self.files.readConf());
+  }
+
+  /** Runs `first` at once. `script` waits for `begin`. */
+  async #logIn(node: string, first: string, script: string, options: ReachOptions): Promise<Login> {
+    const { forwards = new Map<string, string>(), signal, through, timeoutMs } = options;
+    const { engine, rootless } = this.#self;
+    if (through === undefined && (this.#ways(node)?.addresses.length ?? 0) > 1)
+      await until(() => engine.status()?.links.length !== 0, LINKS_MS);
+    const ways = this.#ways(node);
+    if (ways === null) throw new Error(`no such cluster node '${node}'`);
+    // A lab without root has one account, and brings its own ssh in PATH, which knows the hosts by address.
+    const settings = { ...SSH_OPTIONS, ...(!rootless && ways.name !== null && { HostKeyAlias: ways.name }) };
+    const mark = `=${randomUUID()}=`;
+    const args = (address: string): string[] => [
+      ...Object.entries(settings).flatMap(([key, value]) => ['-o', `${key}=${value}`]),
+      ...[...forwards].flatMap(([here, there]) => ['-L', `${here}:${there}`]),
+      ...['-T', '--', rootless ? address : `root@${address}`],
+      forAnyShell(`printf '${mark}%s\\n' "$( (${first}) 2>&1 </dev/null | tail -n 1)"\nread -r _ || exit\n${script}`),
+    ];
+    const reasons: string[] = [];
+    for (const address of through ?? ways.addresses) {
+      // The working folder of this process may be in /etc/pve, which may hang.
+      const limits = { cwd: '/', inheritsEnv: rootless, ...(signal && { signal }), ...(timeoutMs && { timeoutMs }) };
+      const started = startBound('ssh', args(address), limits);
+      const heard = Promise.race([lineAfter(mark, started.child.stdout), whyEnded(started)]);
+      const said = await withinOr(heard, LOGIN_MS, new Error(`the login did not end within ${LOGIN_MS / 1000} s`));
+      if (typeof said === 'string') return { ...started, address, said };
+      started.child.kill();
+      if (said instanceof Cancelled) throw said;
+      reasons.push(said.message.includes(address) ? said.message : `${address}: ${said.message}`);
+    }
+    throw new Unreachable(node, reasons.join('; ') || 'corosync.conf gives it no address');
+  }
+}
+
+function begin(login: Login): Login {
+  login.child.stdin.write('\n');
+  return login;
+}
+
+async function toEnd(started: Started, { input = '' }: RunOptions): Promise<Ran> {
+  started.child.stdin.end(input);
+  const { bytes, code, stderr } = await outputOf(started);
+  return { code, stdout: bytes.toString('utf8'), stderr };
+}
+
+const lastLine = (text: string): string => text.trim().split('\n').at(-1)?.trim() ?? '';
+
+const whyEnded = ({ ended }: Started): Promise<Error> =>
+  ended.then(
+    ({ code, stderr }) => new Error(lastLine(stderr) || `ssh ended with ${code ?? 'a signal'}`),
+    // The message names setpriv, which has become ssh.
+    (error: unknown) => (error instanceof Cancelled ? error : new Error(messageOf(error).replace('setpriv', 'ssh'))),
+  );
+
+/** Skips what the start files of root's shell print. Nothing follows the line until this side answers. */
+function lineAfter(mark: string, stream: Readable): Promise<string> {
+  return new Promise((resolve) => {
+    let heard = '';
+    const read = (): void => {
+      for (let chunk: unknown = stream.read(); Buffer.isBuffer(chunk); chunk = stream.read()) heard += chunk.toString();
+      const line = new RegExp(`${mark}(.*)\n`).exec(heard)?.[1];
+      if (line === undefined) return;
+      stream.off('readable', read);
+      resolve(line);
+    };
+    stream.on('readable', read);
+  });
+}
