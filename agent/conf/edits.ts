@@ -259,7 +259,7 @@ export function removeLink(text: string, link: number): Result<string, string> {
 }
 
 /** The interface sections of a link. Corosync 2 calls its number `ringnumber`. */
-function interfacesOf(text: string, link: number): Section[] {
+export function interfacesOf(text: string, link: number): Section[] {
   const numberOf = ({ entries }: Section): string => {
     const find = (key: string) => entries.findLast(({ name }) => name === key)?.value;
     return find('linknumber') ?? find('ringnumber') ?? '0';

@@ -12,6 +12,8 @@ import {
 } from '../../agent/changes/addresses-and-names/addresses.ts';
 import type { Known } from '../../agent/changes/addresses-and-names/change-plan.ts';
 import { keepsAddresses, nodesLeftBehind, silentLinks } from '../../agent/rollout/links.ts';
+import { engineSettings } from '../../agent/engine/settings.ts';
+import { compareSettings } from '../../agent/engine/totem/compare-settings.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 
 const IDS = [1, 2, 3];
@@ -235,7 +237,30 @@ describe('a link', () => {
     assert.match(plan({}, request).after, /rrp_mode: passive/);
     assert.doesNotMatch(plan({ transport: 'knet' }, request).after, /rrp_mode/);
     assert.match(refusal({}, { ...request, addresses: { n1: '10.9.0.1' } }), /n2 needs an address on link 1/);
-    assert.match(refusal({}, { ...request, link: 2 }), /there are rings 0 and 1/);
+  });
+
+  test('with a priority, or as a third one, changes udpu to knet, and the running links keep their ports', () => {
+    const request = { kind: 'add-link', link: 2, addresses: MOVED, priority: 20 } as const;
+    for (const [priority, mode] of [
+      [20, 'passive'],
+      [null, 'rr'],
+    ] as const) {
+      const [before, after] = [known({ links: 2 }).present, plan({ links: 2 }, { ...request, priority }).after].map(
+        engineSettings,
+      );
+      assert.ok(before?.ok === true && after?.ok === true);
+      for (const [from, to] of [
+        [before, after],
+        [after, before],
+      ] as const) {
+        const { effective, needsRestart } = compareSettings(from.value, to.value, nodeId(1));
+        assert.deepEqual([needsRestart, effective], [[], to.value]);
+      }
+      const { linkMode, links, transport } = after.value;
+      assert.deepEqual([transport, linkMode, links.map(({ port }) => port)], ['knet', mode, [5405, 5405, 5407]]);
+      assert.equal(links[2]?.priority, priority ?? 1);
+    }
+    assert.match(refusal({ transport: 'udp' }, request), /needs the transport knet\. Set it in corosync\.conf/);
   });
 
   test('is removed also while a node is away: that one returns on a link that stays', () => {

@@ -16,9 +16,11 @@ import {
   plannedChanges,
   removeKey,
   removeLink,
+  rrpToKnet,
   setValue,
   type ConfNode,
 } from '../../conf/index.ts';
+import { interfacesOf, setInSection } from '../../conf/edits.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
 import { err, ok, type Result } from '../../result.ts';
@@ -164,6 +166,10 @@ function whyNotNow({ status }: Known, { kind }: AddressRequest): string | null {
     : null;
 }
 
+/** A node has not told of an address that the request gives it, or the request is wrong. */
+export const lacksAddress = (known: Known, request: AddressRequest): boolean =>
+  request.kind !== 'remove-link' && !addressesOf(known, request.addresses).ok;
+
 /** The new address of each named node by its id. */
 function addressesOf({ facts, present }: Known, given: Addresses): Result<Map<number, string>, string> {
   const { nodelist } = model(parse(present));
@@ -220,8 +226,15 @@ function pathTo(
   const { link } = request;
   const words = wordsOf(present, addresses);
   if (request.kind === 'add-link') {
-    const added = withRingMode(addLink(present, link, addresses));
+    const ready = request.priority === null && link <= 1 ? ok(present) : asKnet(present, request.priority !== null);
+    if (!ready.ok) return ready;
+    const added = withRingMode(addLink(ready.value, link, addresses));
     if (!added.ok) return added;
+    const { linkMode } = model(parse(added.value)).totem;
+    if (request.priority !== null && (linkMode === 'active' || linkMode === 'rr'))
+      return err(
+        `a priority has no effect in the mode ${linkMode}, which uses all links: leave it out, or set the mode passive in corosync.conf first`,
+      );
     const priority = request.priority === null ? {} : { knet_link_priority: String(request.priority) };
     const after = request.priority === null ? added.value : addInterface(added.value, link, priority);
     const title = `Use link ${link}, until every node has met every other there`;
@@ -248,6 +261,34 @@ function pathTo(
     return ok({ after, between: [removed], last: { title: 'Use the new addresses', command: last.command } });
   }
   return byWayOf(spare, { present, after, link, words, isBundled: engine === 'totem' });
+}
+
+/**
+ * Priorities, and more links than two, exist with the transport knet only. The bundled engine changes to it from udpu while it runs, as
+ * long as every link keeps its port.
+ */
+function asKnet(text: string, hasPriority: boolean): Result<string, string> {
+  const transport = transportOf(text);
+  if (transport === 'knet') return ok(text);
+  if (transport === 'udp')
+    return err(
+      'a priority, or a third link, needs the transport knet. Set it in corosync.conf and apply that first ("pvecm conf apply"): all nodes restart the engine.',
+    );
+  const converted = rrpToKnet(text);
+  if (!converted.ok) return converted;
+  const { rrpMode } = model(parse(text)).totem;
+  // Passive rings take turns, which knet calls rr.
+  const mode = rrpMode === 'active' ? 'active' : rrpMode === 'passive' && !hasPriority ? 'rr' : 'passive';
+  let made = setValue(converted.value.text, 'totem', 'link_mode', mode);
+  for (const link of linksOf(text)) {
+    if (portOf(made, link) === portOf(text, link)) continue;
+    const [mcastport, [section]] = [String(portOf(text, link)), interfacesOf(made, link)];
+    made =
+      section === undefined
+        ? addInterface(made, link, { mcastport })
+        : setInSection(made, section, 'mcastport', mcastport);
+  }
+  return ok(made);
 }
 
 interface Readdressing {

@@ -12,7 +12,7 @@ import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
 import type { Rollout } from '../../rollout/record.ts';
 import { newRollout, runRollout, type Begun } from '../../rollout/run-rollout.ts';
 import { allFacts } from '../../rollout/store.ts';
-import { planAddresses, type AddressRequest, type AddressPlan } from './addresses.ts';
+import { lacksAddress, planAddresses, type AddressRequest, type AddressPlan } from './addresses.ts';
 import type { ChangePlan, Known } from './change-plan.ts';
 import { planNames, type NameRequest, type NamePlan } from './names.ts';
 import { filesBelow, filesWith } from './node-folder.ts';
@@ -37,11 +37,24 @@ export async function planLiveChange(node: Node, request: LiveRequest): Promise<
   const plan =
     request.kind === 'rename-node' || request.kind === 'rename-cluster'
       ? await planNewName(node, known, request)
-      : planAddresses(known, request);
+      : planAddresses(await withNewAddresses(node, known, request), request);
   if (!plan.ok) throw new Error(plan.error);
   const { after, before, method } = plan.value;
   await refuseSelfFencing(known.status, { before, after, restarts: method !== 'reload' });
   return plan.value;
+}
+
+/** A node tells of a new address within two seconds, and an idle one within four. */
+const TOLD_MS = 5_000;
+
+/** A script may give the nodes their addresses and go on at once. */
+async function withNewAddresses({ clock, tree }: Node, first: Known, request: AddressRequest): Promise<Known> {
+  let known = first;
+  for (const end = clock.monotonic() + TOLD_MS; lacksAddress(known, request) && clock.monotonic() < end;) {
+    await clock.sleep(250);
+    known = { ...known, facts: await allFacts(tree) };
+  }
+  return known;
 }
 
 async function planNewName({ tree }: Node, known: Known, request: NameRequest): Promise<ReturnType<typeof planNames>> {

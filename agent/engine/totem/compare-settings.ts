@@ -82,7 +82,13 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
     if (old !== next) live.push(`${what} is ${next === null ? 'the engine’s own' : `${next}${unit}`}`);
   };
   waits('cluster_name', 'clusterName');
-  waits('transport', 'transport');
+  // udpu and knet send the same packets, so the ring can go on where every link keeps its port.
+  const keepsSockets =
+    before.transport === after.transport ||
+    (![before.transport, after.transport].includes('udp') &&
+      before.links.every((old) => after.links.every(({ link, port }) => link !== old.link || port === old.port)));
+  if (keepsSockets) tell('the transport', before.transport, after.transport);
+  else waits('transport', 'transport');
   tell('the use of several links', before.linkMode, after.linkMode);
   waits('ip_version', 'ipVersion');
   const encrypted = before.crypto !== 'none' || after.crypto !== 'none';
@@ -103,14 +109,14 @@ export function compareSettings(before: EngineSettings, after: EngineSettings, s
   waits('window_size', 'windowSize');
   waits('max_messages', 'maxMessages');
 
-  const sameTransport = before.transport === after.transport;
-  const links = sameTransport ? compareLinks(before.links, after.links, live, needsRestart) : before.links;
+  const links = keepsSockets ? compareLinks(before.links, after.links, live, needsRestart) : before.links;
   const nodes = compareNodes(before, after, self, live);
   for (const [name, what] of Object.entries(TIMEOUTS)) {
     const key = name as keyof typeof TIMEOUTS; // the table's own keys
     tell(what, before.timeouts[key], after.timeouts[key], ' ms');
   }
-  return { live, needsRestart, effective: { ...withoutRestart(SETTINGS, before, after), links, nodes } };
+  const { transport } = keepsSockets ? after : before;
+  return { live, needsRestart, effective: { ...withoutRestart(SETTINGS, before, after), transport, links, nodes } };
 }
 
 /** Links can be added and removed. Port and group of a link in use are bound to its socket. */
