@@ -224,4 +224,62 @@ describe('guests that migrate', { skip: whyNoGuests }, () => {
       if (keepsMemory) assert.equal(now.boots, was.boots, 'it was started anew');
     });
   }
+
+  const other = (node: string): string => (node === 'pve1' ? 'pve2' : 'pve1');
+  /** Migrates the running machine to the other node, and counts the kilobytes that each card of the source has sent. */
+  const counted = async (options = ''): Promise<{ readonly said: string; readonly sent: Record<string, number> }> => {
+    const source = await cuts.ended(LIVE, HEALED_MS);
+    const was = lab.pulse(source, LIVE.vmid) ?? assert.fail('it has no disk');
+    const cards = ['eth0', 'ring1', 'data'];
+    const read = (): number[] =>
+      cards.map((card) => Number(lab.run(source, `cat /sys/class/net/${card}/statistics/tx_bytes`)));
+    const before = read();
+    const said = lab.run(source, `qm migrate ${LIVE.vmid} ${other(source)} --online ${options} 2>&1`);
+    const sent = read().map((bytes, at) => [cards[at], Math.round((bytes - (before[at] ?? 0)) / 1024)]);
+    assert.equal((await goesOn(other(source), was)).boots, was.boots, 'it was started anew');
+    return { said, sent: Object.fromEntries(sent) as Record<string, number> };
+  };
+  const busiest = (sent: Record<string, number>): string | undefined =>
+    Object.entries(sent).sort(([, one], [, next]) => next - one)[0]?.[0];
+
+  test('with link 0 down a machine migrates, and the check-up reaches every node', async (context) => {
+    cuts.addNetwork('ring1', '10.77.1');
+    cuts.addNetwork('data', '10.77.2');
+    await until('three votes', HEALED_MS, () => NODES.every((node) => lab.quorate(node, 3)));
+    lab.run('pve1', 'pvecm link add 1 pve1=10.77.1.1 pve2=10.77.1.2 pve3=10.77.1.3');
+    cuts.cable('pve2', 'down');
+    await until(
+      'link 0 is down',
+      10_000,
+      () => lab.status('pve1')?.links.some(({ state }) => state === 'down') === true,
+    );
+    const { sent } = await counted();
+    context.diagnostic(JSON.stringify(sent));
+    assert.equal(busiest(sent), 'ring1');
+    assert.doesNotMatch(lab.on('pve1', 'pvecm doctor').out, /Everything on/);
+    cuts.cable('pve2', 'up');
+  });
+
+  test('the data takes the migration network, also through a closed firewall, or the guest stays', async (context) => {
+    lab.writeConf('datacenter.cfg', 'pve1', ['migration: insecure,network=10.77.2.0/24']);
+    lab.run('pve1', 'rm -f /etc/pve/nodes/*/host.fw');
+    lab.writeConf('firewall/cluster.fw', 'pve1', ['[OPTIONS]', 'enable: 1', 'policy_out: DROP', '[RULES]', 'IN DROP']);
+    for (const node of ['pve1', 'pve2'])
+      await until(`the rules on ${node}`, 40_000, () => lab.on(node, 'nft list ruleset').out.includes('10.77.2.3'));
+    const { said, sent } = await counted();
+    context.diagnostic(JSON.stringify(sent));
+    assert.equal(busiest(sent), 'data');
+    assert.match(said, /insecure migration, which has no effect[^]*goes to 10\.77\.2\.\d in the migration network/);
+
+    const source = await cuts.ended(LIVE, 5_000);
+    const refusal = (options = ''): string =>
+      lab.on(source, `qm migrate ${LIVE.vmid} ${other(source)} --online ${options}`).err;
+    assert.match(
+      refusal('--migration_network 10.77.9.0/24'),
+      /has no address in the migration network 10\.77\.9\.0\/24/,
+    );
+    cuts.cable(other(source), 'down', 'data');
+    assert.match(refusal(), /cannot be reached in the migration network .*--migration_network/);
+    assert.equal(busiest((await counted('--migration_network 10.77.1.0/24')).sent), 'ring1');
+  });
 });

@@ -96,12 +96,27 @@ export class MigrationCuts {
     process.kill(Number(this.#init(node)), 'SIGKILL');
   }
 
-  /** Unplugs the network cable of the node, or plugs it in again. */
-  cable(node: string, state: 'down' | 'up'): void {
+  #ip(place: string, ...args: readonly string[]): void {
     const { id } = JSON.parse(readFileSync(join(this.#lab.directory, 'lab.json'), 'utf8')) as { id: string };
-    const args = ['-n', `rml${id}-switch`, 'link', 'set', node, state];
-    const { status, stderr } = spawnSync('ip', args, { encoding: 'utf8' });
+    const words = args.map((word) => word.replace('LAB', `rml${id}`));
+    const { status, stderr } = spawnSync('ip', ['-n', `rml${id}-${place}`, ...words], { encoding: 'utf8' });
     assert.equal(status, 0, stderr);
+  }
+
+  /** Unplugs a network cable of the node, or plugs it in again. `card`: one of `addNetwork`, in place of the first. */
+  cable(node: string, state: 'down' | 'up', card?: string): void {
+    this.#ip('switch', 'link', 'set', card === undefined ? node : `${node}-${card}`, state);
+  }
+
+  /** Gives every node one more card, on a switch of its own. The first node has the address `${prefix}.1`. */
+  addNetwork(card: string, prefix: string): void {
+    this.#ip('switch', 'link', 'add', card, 'up', 'type', 'bridge');
+    for (const [index, node] of this.#nodes.entries()) {
+      const peer = ['peer', 'name', card, 'netns', `LAB-${node}`];
+      this.#ip('switch', 'link', 'add', `${node}-${card}`, 'up', 'master', card, 'type', 'veth', ...peer);
+      this.#ip(node, 'address', 'add', `${prefix}.${index + 1}/24`, 'dev', card);
+      this.#ip(node, 'link', 'set', card, 'up');
+    }
   }
 
   /** The nodes on which the guest runs now. */

@@ -40,9 +40,10 @@ function checked(
   more: (id: number) => Answers = () => ({}),
   members = listed(),
   others: Partial<CheckupFacts> = {},
+  hasAgent = false,
 ): Checkup {
   const examined = members.map((node) => {
-    const subject = { node, members, hasAgent: false, usesCorosync: true };
+    const subject = { node, members, hasAgent, usesCorosync: true };
     const given: Answers = {
       conf: CONF,
       corosync: COROSYNC,
@@ -127,6 +128,20 @@ test('storage and migration share the card of the ring through a VLAN on its bri
     /eno1 carries link 0, and also the migration network 10.50.0.0\/24/,
   );
   assert.deepEqual(ids(checked(proxmox({ datacenter: 'migration: network=10.60.0.0/24\n' }))), ['info one-link']);
+});
+
+test('on our nodes a migration setting that would refuse, or has no effect, is named', () => {
+  const found = (datacenter: string): string[] =>
+    checked(() => ({ tree: [CONF, '0', '', '', datacenter].join('\f') }), listed(), {}, true)
+      .findings.filter(({ id }) => id === 'migration-setting')
+      .map(({ message, severity }) => `${severity}: ${message}`);
+  assert.deepEqual(found('migration: network=10.60.0.0/24'), []);
+  assert.match(
+    found('migration: network=10.70.0.0/24').join(),
+    /^warning: .* to db1, db2 and db3: there is no address/,
+  );
+  assert.match(found('migration: network=storage').join(), /^warning: .*write the network as a CIDR/);
+  assert.match(found('migration_unsecure: 1').join(), /^info: .*has no effect/);
 });
 
 test('names in corosync.conf that do not resolve, mean loopback or differ are errors, and so is a host name on Proxmox VE a warning', () => {

@@ -10,10 +10,11 @@ import { confOf } from './sbd-cluster.ts';
 const SHUT = '[OPTIONS]\nenable: 1\npolicy_out: DROP\n[IPSET blacklist]\n0.0.0.0/0\n[RULES]\nIN DROP\nOUT DROP';
 
 /** The lines for nft that accept packets. */
-async function accepted(conf: string): Promise<string[]> {
+async function accepted(conf: string, migration: readonly string[] = []): Promise<string[]> {
   const around = await new SurroundingsFinder({
     confs: () => Promise.resolve([conf]),
     resolve: () => Promise.resolve([]),
+    migrationAddresses: () => Promise.resolve(migration),
     ownAddresses: () => [],
     isWitness: () => false,
     sessionPorts: () => Promise.resolve([22]),
@@ -37,6 +38,14 @@ void test('a ring on SCTP is let in and out, and no other cluster has that rule'
       side,
     );
   assert.deepEqual(await sctp(confOf(2)), []);
+});
+
+void test('SSH passes in and out between the addresses in the migration network, and nothing else does', async () => {
+  const lines = (await accepted(confOf(2), ['10.30.0.1'])).filter((line) => line.includes('10.30.0.1'));
+  assert.deepEqual(lines.map((line) => /([sd]addr).*tcp dport (?:\{ )?22\b(?!,)/.exec(line)?.[1]).sort(), [
+    'daddr',
+    'saddr',
+  ]);
 });
 
 void test('a witness is reached on a port of its own', async () => {

@@ -14,6 +14,8 @@ export interface FoundPorts {
   confs(): Promise<readonly string[]>;
   /** The addresses of a host name; empty when it cannot be resolved. */
   resolve(name: string): Promise<readonly string[]>;
+  /** The addresses of the nodes in the migration network. */
+  migrationAddresses?(): Promise<readonly string[]>;
   ownAddresses(): readonly OwnAddress[];
   isWitness(): boolean;
   /** The ports of sshd that the present SSH sessions use. */
@@ -63,8 +65,10 @@ export class SurroundingsFinder {
       return err(`the address of the node ${unknown} cannot be found: check /etc/hosts or DNS`);
     const witnesses = await Promise.all(parts.flatMap((one) => one.witnesses).map((name) => this.#resolve(name)));
     const known = nodes.flat();
+    const migration = (await this.#ports.migrationAddresses?.()) ?? [];
     return ok({
       nodes: known.toSorted(),
+      ...(migration.length > 0 && { migration: migration.toSorted() }),
       witnesses: witnesses.flat().toSorted(),
       clusterPorts: [USUAL, ...parts.flatMap(({ ports, witnessPorts }) => [...ports, ...witnessPorts])],
       ...(parts.some(({ usesSctp }) => usesSctp) && { usesSctp: true }),

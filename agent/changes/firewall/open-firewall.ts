@@ -1,5 +1,6 @@
 /** The firewall of the node that this process runs on. */
 import { existsSync } from 'node:fs';
+import { DATACENTER_FILE, isInNetwork, readMigration } from '../../conf/datacenter.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { witnessedClusters } from '../../engine/witness/server.ts';
 import { bootId } from '../../os/boot-id.ts';
@@ -10,6 +11,7 @@ import type { Idle } from '../../os/idle.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { requestRollback } from '../../rollout/run-rollout.ts';
+import { allFacts } from '../../rollout/store.ts';
 import { TREE_CONF } from '../../node/conf-write.ts';
 import { localNetwork } from '../../node/network.ts';
 import type { TreeAccess } from '../../node/node.ts';
@@ -33,7 +35,7 @@ const QNETD_KEYS = '/etc/corosync/qnetd/nssdb/qnetd-cacert.crt';
 /** `changing`: files that the cluster is changing to. */
 export function surroundingsFinder(
   layout: NodeLayout,
-  tree: Pick<TreeAccess, 'read'>,
+  tree: TreeAccess,
   changing: () => readonly string[] = () => [],
 ): SurroundingsFinder {
   const network = localNetwork(layout.root !== '');
@@ -44,11 +46,21 @@ export function surroundingsFinder(
       return [...new Set([...known, ...changing()])];
     },
     resolve: (name) => network.resolve(name),
+    migrationAddresses: () => migrationAddresses(tree).catch(() => []),
     ownAddresses: () => network.addresses(),
     isWitness: () => witnessedClusters(layout).length > 0 || existsSync(QNETD_KEYS),
     sessionPorts: async () => (await sshSessions()).map(({ port }) => port),
     monotonic: () => performance.now(),
   });
+}
+
+/** Only the nodes' own addresses: the network may be a large one, with other machines in it. */
+async function migrationAddresses(tree: TreeAccess): Promise<string[]> {
+  const setting = readMigration((await readOrNull(tree, DATACENTER_FILE)) ?? '');
+  const network = setting.ok ? setting.value.network : null;
+  if (network === null) return [];
+  const all = [...(await allFacts(tree)).values()].flatMap(({ interfaces = [] }) => interfaces);
+  return all.map((one) => one.replace(/\/.*/, '')).filter((address) => isInNetwork(address, network));
 }
 
 export interface OpenFirewall {

@@ -83,6 +83,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
     { traffic: traffic(TCP, { toPorts: [...around.clusterPorts, ...ssh] }) },
   ];
   const sctp = { traffic: traffic(SCTP, { toPorts: around.clusterPorts }) };
+  const migration = around.migration === undefined ? null : addresses(around.migration);
   const everyWay = (['in', 'out'] as const).flatMap((direction) => [
     ...[ICMP, ICMPV6].flatMap((protocol) =>
       (ICMP_TYPES[protocol] ?? []).map((icmpType) =>
@@ -96,6 +97,14 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
     given(direction, CLUSTER, { ...ring, ...(direction === 'in' ? fromNear : toNear) }),
     ...(around.usesSctp ? [given(direction, CLUSTER, { ...sctp, ...(direction === 'in' ? fromNear : toNear) })] : []),
     given(direction, CLUSTER, { ...others, ...(direction === 'in' ? fromNodes : toNodes) }),
+    ...(migration === null
+      ? []
+      : [
+          given(direction, CLUSTER, {
+            traffic: traffic(TCP, { toPorts: ssh }),
+            [direction === 'in' ? 'source' : 'target']: migration,
+          }),
+        ]),
   ]);
   const dhcp = (direction: Direction, [v4, v6]: readonly [number, number], [to4, to6]: readonly [number, number]) => [
     given(direction, OWN_ADDRESS, { traffic: traffic(UDP, { fromPorts: [port(v4)], toPorts: [port(to4)] }) }),

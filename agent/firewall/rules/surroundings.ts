@@ -14,6 +14,8 @@ export const REMEMBERED_S = 7 * 24 * 3600;
 export interface Surroundings {
   /** Addresses of all nodes of the cluster, on all links. */
   readonly nodes: readonly string[];
+  /** Addresses of the nodes in the migration network of datacenter.cfg. Missing without one. */
+  readonly migration?: readonly string[];
   /** Addresses of machines that vote for this cluster and are no members. */
   readonly witnesses: readonly string[];
   /** This machine is the witness of another cluster. */

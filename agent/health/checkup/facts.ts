@@ -1,4 +1,6 @@
 /** The facts that a check-up adds to those of the live view. agent/inspect/checkup collects them with a shell on each node. */
+import type { MigrationSetting } from '../../conf/datacenter.ts';
+import type { Result } from '../../result.ts';
 import type { ClusterFacts } from '../cluster/facts.ts';
 import type { LinkEnd } from '../cluster/flaps.ts';
 import type { RetransmitCount } from '../cluster/retransmits.ts';
@@ -43,8 +45,6 @@ export interface ProxmoxFacts {
   readonly hasWatchdog: boolean;
   /** The line of `ha-manager status` that says so; null while fencing is armed. */
   readonly disarmed: string | null;
-  /** The network of datacenter.cfg. */
-  readonly migrationNetwork: string | null;
   /** The servers and networks of storage.cfg and ceph.conf. */
   readonly storages: readonly { readonly name: string; readonly address: string }[];
 }
@@ -94,6 +94,8 @@ export interface Examination extends Pick<LinkEnd, 'name' | 'nodeId' | 'runsForS
   readonly treeHang: string | null;
   /** Of the whole cluster. */
   readonly guests: number;
+  /** What datacenter.cfg says of migrations, or why that is wrong. */
+  readonly migration: Result<MigrationSetting, string>;
   readonly proxmox: ProxmoxFacts | null;
   readonly pacemaker: PacemakerFacts | null;
   readonly runsSbd: boolean;

@@ -1,5 +1,6 @@
 /** Rules for the networks under the links: their number, their MTU, their losses, and what else uses their cards. */
 import { familyOf, networkOf, plainAddress } from '../../conf/address.ts';
+import { isInNetwork } from '../../conf/datacenter.ts';
 import { listed } from '../../conf/named-node.ts';
 import { flappingLinks } from '../cluster/flaps.ts';
 import { manyRetransmits } from '../cluster/retransmits.ts';
@@ -152,9 +153,11 @@ const storageUses = (node: Examination): Use[] => [
 
 const sharedWithStorage: CheckupRule = (facts) => sharedWith('storage', 'storage', true, sharing(facts, storageUses));
 
-/** Our nodes migrate over their first link. Proxmox VE takes the network of datacenter.cfg, or else that of the node's name. */
+const migrationNetwork = ({ migration }: Examination): string | null => (migration.ok ? migration.value.network : null);
+
+/** Without a network in datacenter.cfg our nodes migrate over their first link, and Proxmox VE over the network of the node's name. */
 function migrationUses(facts: CheckupFacts, node: Examination): Use[] {
-  const network = node.proxmox?.migrationNetwork ?? null;
+  const network = migrationNetwork(node);
   if (network !== null) return [{ through: interfaceFor(node, network), what: `the migration network ${network}` }];
   if (node.guests === 0) return [];
   const through =
@@ -164,13 +167,39 @@ function migrationUses(facts: CheckupFacts, node: Examination): Use[] {
 
 /** One card for all is how a cluster begins, so only a network that somebody chose for migration is worth a warning. */
 const sharedWithMigration: CheckupRule = (facts) => {
-  const isChosen = facts.examined.some(({ proxmox }) => typeof proxmox?.migrationNetwork === 'string');
+  const isChosen = facts.examined.some((node) => migrationNetwork(node) !== null);
   return sharedWith(
     'migration',
     'migration',
     isChosen,
     sharing(facts, (node) => migrationUses(facts, node)),
   );
+};
+
+/** Finds before the next migration, which HA may begin at night, what would refuse it. */
+const migrationSetting: CheckupRule = ({ examined }) => {
+  const own = examined.filter(({ hasAgent }) => hasAgent);
+  const remedy = 'Change "migration:" in /etc/pve/datacenter.cfg.';
+  const [wrong] = own.flatMap(({ migration }) => (migration.ok ? [] : migration.error));
+  if (wrong !== undefined)
+    return [finding('migration-setting', 'warning', `No guest's data can migrate: ${wrong}.`, { remedy })];
+  const network = own.map(migrationNetwork).find((one) => one !== null);
+  const isOutside = ({ interfaces }: Examination): boolean =>
+    network !== undefined &&
+    interfaces.length > 0 &&
+    !interfaces.some(({ addresses }) => addresses.some(({ address }) => isInNetwork(address, network)));
+  const nodes = own.filter(isOutside).map(({ name }) => name);
+  if (nodes.length > 0) {
+    const message = `No guest's data can migrate to ${listed(nodes)}: there is no address in the migration network ${network}.`;
+    const details = {
+      nodes,
+      remedy: `Give every node an address there, or change "migration:" in /etc/pve/datacenter.cfg.`,
+    };
+    return [finding('migration-setting', 'warning', message, details)];
+  }
+  if (!own.some(({ migration }) => migration.ok && migration.value.isInsecure)) return [];
+  const message = 'datacenter.cfg asks for an insecure migration, which has no effect: the data goes through SSH.';
+  return [finding('migration-setting', 'info', message, { remedy })];
 };
 
 const oneLink: CheckupRule = (facts) => {
@@ -193,4 +222,12 @@ const oneLink: CheckupRule = (facts) => {
   return nodes.length === 0 ? [] : [finding('one-link', 'info', message, { nodes, evidence, remedy })];
 };
 
-export const NETWORK_RULES = [mtus, retransmits, flaps, sharedWithStorage, sharedWithMigration, oneLink];
+export const NETWORK_RULES = [
+  mtus,
+  retransmits,
+  flaps,
+  sharedWithStorage,
+  sharedWithMigration,
+  migrationSetting,
+  oneLink,
+];

@@ -99,7 +99,7 @@ ${WITHOUT_KEY} corosync.conf
 printf '\\f'; ls nodes/*/qemu-server nodes/*/lxc | grep -c '^[0-9]*\\.conf$'
 printf '\\f'; grep -E '^[a-z]+:|^[[:space:]]+(server|portal|monhost|disable)' storage.cfg
 printf '\\f'; grep -E '^[[:space:]]*(public|cluster)[_ ]network' ceph.conf
-printf '\\f'; grep '^migration:' datacenter.cfg
+printf '\\f'; grep '^migration' datacenter.cfg
 printf '\\f'; grep -cE '^(vm|ct):' ha/resources.cfg
 exit 0`;
 

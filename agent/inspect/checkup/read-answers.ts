@@ -1,4 +1,5 @@
 /** Turns the answers of one node into the facts of a check-up, and names each check whose answer is missing. Pure. */
+import { readMigration } from '../../conf/datacenter.ts';
 import { bundledTimers, cmapOf, effectiveTimers, model, parse } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { differingSettings, readBackTotem } from '../../engine/read-back.ts';
@@ -101,6 +102,7 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
     diskWait: readDiskWait(text('disk-before'), text('disk-after'), flushes, QUESTION_S * 1000),
     treeHang: treeHangOf(answers),
     guests: Number(guests.trim()) || 0,
+    migration: readMigration(tree[2] ?? ''),
     proxmox,
     pacemaker,
     runsSbd: sbd?.runs === true,

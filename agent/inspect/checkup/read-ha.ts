@@ -29,13 +29,12 @@ export function readPacemaker(text: string): PacemakerFacts | null {
 /** `tree`: the parts of the answer about /etc/pve that follow the guests. Null on any other system. */
 export function readProxmox(machine: string, tree: readonly string[], haStatus: string): ProxmoxFacts | null {
   if (!machine.includes('proxmox')) return null;
-  const [storage = '', ceph = '', datacenter = '', resources = ''] = tree;
+  const [storage = '', ceph = '', , resources = ''] = tree;
   const networks = [...ceph.matchAll(/=(.*)$/gm)].flatMap(([, list = '']) => list.trim().split(/[\s,]+/));
   return {
     haResources: Number(resources.trim()) || 0,
     hasWatchdog: machine.includes('watchdog'),
     disarmed: /^fencing disarm.*$/m.exec(haStatus)?.[0] ?? null,
-    migrationNetwork: /\bnetwork=([^,\s]+)/.exec(datacenter)?.[1] ?? null,
     storages: [...serversIn(storage), ...networks.map((address) => ({ name: 'Ceph', address }))],
   };
 }
