@@ -8,6 +8,7 @@ import { vmSettings } from '../../guests/conf/vm-settings.ts';
 import type { GuestKind } from '../../guests/guest-files.ts';
 import { withoutEffect } from '../../guests/guest-runner.ts';
 import { whyNoBridge } from '../../guests/network.ts';
+import { asRawFirmwareDisk } from './firmware-disk.ts';
 import { wantedDisk } from './new-disks.ts';
 
 export interface NodeFacts {
@@ -24,7 +25,8 @@ export function checkOptions(kind: GuestKind, text: string, set: readonly string
   // A new disk has no volume yet, so this check gives it a made-up name.
   const later = [...readGuest(text).options].flatMap(([slot, value]) => {
     const disk = wantedDisk(kind, slot, value);
-    if (disk === null) return [];
+    if (disk === null)
+      return slot === 'efidisk0' && set.includes(slot) ? [[slot, asRawFirmwareDisk(value)] as const] : [];
     const parts = [...disk.parts].map(([key, part]) => `${key}=${part}`);
     return [[slot, [`${firstPart(kind)}=${disk.storage}:0/new.${disk.format ?? 'raw'}`, ...parts].join(',')] as const];
   });

@@ -27,6 +27,7 @@ import { forgetUnfinished, noteUnfinished } from '../../guests/unfinished-disks.
 import { SMALL_VARIABLES, variablesFile } from '../../guests/vm/firmware.ts';
 import type { Say } from '../../procedure.ts';
 import type { TreeAccess } from '../../node/node.ts';
+import { fitFirmwareDisk } from './firmware-disk.ts';
 
 export interface DiskPlace {
   readonly kind: GuestKind;
@@ -84,7 +85,10 @@ export async function makeDisks(
         await makeCloudInitDrive(place, drive, formatOf('.qcow2', readProperties(value, 'file').get('format'))),
       );
     else if (disk !== null) written.set(slot, await makeDisk(place, disk, say));
-    else if (isDiskSlot(place.kind, slot)) written.set(slot, await withSize(place, slot, value));
+    else if (isDiskSlot(place.kind, slot)) {
+      const fitted = slot === 'efidisk0' ? await fitFirmwareDisk(place, options, say) : null;
+      for (const [name, text] of fitted ?? [[slot, await withSize(place, slot, value)]]) written.set(name, text);
+    }
   }
   return written;
 }
