@@ -77,6 +77,7 @@ async function placeSystemFiles(root: string, program: string): Promise<void> {
     'bin/vzdump',
     'sbin/qmrestore',
     'sbin/pvesm',
+    'bin/pvesh',
   ]) {
     const text = `#!/bin/sh\nexec /var/lib/ringmaster/current/ringmaster-agent ${basename(command)} "$@"\n`;
     await write(join(root, 'usr', command), text, 0o755);

@@ -9,7 +9,7 @@ import type { NodeLayout } from '../os/layout.ts';
 import { programFolder } from '../os/program.ts';
 import { MARK } from './installed-mark.ts';
 
-const COMMANDS = ['pvecm', 'pmxcfs', 'qm', 'pct', 'vzdump', 'qmrestore', 'pvesm'] as const;
+const COMMANDS = ['pvecm', 'pmxcfs', 'qm', 'pct', 'vzdump', 'qmrestore', 'pvesm', 'pvesh'] as const;
 
 interface InstalledFile {
   /** Below /usr/local. */

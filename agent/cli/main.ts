@@ -24,6 +24,7 @@ const commands: Readonly<Record<string, () => Promise<Command>>> = {
   vzdump: () => import('./vzdump.ts'),
   qmrestore: () => import('./qmrestore.ts'),
   pvesm: () => import('./pvesm.ts'),
+  pvesh: () => import('./pvesh.ts'),
   'mount-storage': () => import('./mount-storage.ts'),
   prepare: () => import('./prepare.ts'),
   witness: () => import('./witness.ts'),

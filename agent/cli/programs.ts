@@ -6,6 +6,7 @@ import { pctProgram } from './pct.ts';
 import { pmxcfsProgram } from './pmxcfs-program.ts';
 import { openContext } from './pvecm-context.ts';
 import { pvecmProgram } from './pvecm.ts';
+import { pveshProgram } from './pvesh.ts';
 import { pvesmProgram } from './pvesm.ts';
 import { qmProgram } from './qm.ts';
 import { qmrestoreProgram } from './qmrestore.ts';
@@ -18,6 +19,8 @@ export function allPrograms(): Command[] {
   return [
     pvecmProgram(openContext(nodeLayout({}), new AbortController().signal)),
     pmxcfsProgram(nothing, () => undefined),
-    ...[qmProgram, pctProgram, vzdumpProgram, qmrestoreProgram, pvesmProgram].map((program) => program(guests)),
+    ...[qmProgram, pctProgram, vzdumpProgram, qmrestoreProgram, pvesmProgram, pveshProgram].map((program) =>
+      program(guests),
+    ),
   ];
 }

@@ -2,6 +2,7 @@
 import { Argument, Command, CommanderError } from 'commander';
 import type { NodeLayout } from '../os/layout.ts';
 import { messageOf } from '../result.ts';
+import { applyEffects } from './command-effects.ts';
 import { completionScript, type Shell } from './completion.ts';
 import { addManualHelp } from './manual/add-help.ts';
 import { addBridgeCommand } from './pvecm-bridge.ts';
@@ -50,6 +51,7 @@ export function pvecmProgram(context: PvecmContext): Command {
     .description('form servers into a cluster, show it and change it')
     .exitOverride()
     .configureOutput({ writeErr: complain });
+  applyEffects(program, context.node, context.watcher({}).signal);
   addMemberCommands(program, context);
   addClusterCommands(program, context);
   addRemovalCommands(program, context);

@@ -6,6 +6,13 @@ import { ALGORITHMS, DOWNLOAD_CONTENT, type Checksum, type WantedFile } from '..
 import { downloadImage, type DownloadRequest } from '../changes/storage/download-image.ts';
 import { FIXED, type StorageChange } from '../changes/storage/plan-change.ts';
 import { filenameOf, sourceOf, USUAL_IMAGES } from '../changes/storage/usual-images.ts';
+import {
+  allocateVolume,
+  freeVolume,
+  VOLUME_FORMATS,
+  volumeNamed,
+  type Allocation,
+} from '../changes/storage/volumes.ts';
 import { refuseWithoutRoot } from '../changes/guests/prepare-node.ts';
 import { ALL_CONTENT, contentOf, storageNotes } from '../guests/conf/storage-conf.ts';
 import { onOff, wordsOf } from '../guests/conf/tables/checks.ts';
@@ -14,6 +21,7 @@ import { storagesOf } from '../guests/guest-files.ts';
 import { storageReports } from '../guests/storages/status.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import type { Watcher } from '../procedure.ts';
+import { applyEffects } from './command-effects.ts';
 import { addUnsupported } from './guest-changing.ts';
 import {
   answerIn,
@@ -34,17 +42,19 @@ export const run = (args: string[], layout: NodeLayout): Promise<number> => runG
 
 export function pvesmProgram(context: GuestContext): Command {
   const program = guestProgram('pvesm', 'show and change the storages of the cluster, and download images');
+  applyEffects(program, context.node, context.signal);
   const command = (name: string, description: string): Command => program.command(name).description(description);
   addReading(command, context);
   addChanging(command, context);
+  addVolumes(command, context);
   addDownloading(command, context);
   for (const one of program.commands)
     one
       .addOption(formatOption())
       .addOption(new Option('--json', 'the same as --output-format json').implies({ outputFormat: 'json' }));
   addUnsupported(program, [
-    ...['alloc', 'apiinfo', 'cifsscan', 'export', 'extractconfig', 'free', 'import', 'iscsiscan', 'lvmscan'],
-    ...['lvmthinscan', 'nfsscan', 'path', 'prune-backups', 'scan', 'zfsscan'],
+    ...['apiinfo', 'cifsscan', 'export', 'extractconfig', 'import', 'iscsiscan', 'lvmscan'],
+    ...['lvmthinscan', 'nfsscan', 'prune-backups', 'scan', 'zfsscan'],
   ]);
   addManualHelp(program);
   return program;
@@ -160,6 +170,49 @@ function addChanging(command: NewCommand, context: GuestContext): void {
   command('remove', 'remove a storage from storage.cfg; its files stay')
     .addArgument(storageArgument())
     .action((id: string, options: FormatOption) => change({ kind: 'remove', id }, options));
+}
+
+function addVolumes(command: NewCommand, context: GuestContext): void {
+  const { node, ports } = context;
+  const volumeArgument = (): Argument => new Argument('<volume>', 'like local:100/vm-100-disk-0.qcow2');
+  command('alloc', 'make an empty disk; an existing one is never overwritten')
+    .addArgument(storageArgument())
+    .argument('<vmid>', 'the guest that owns it, which need not exist yet', guestNumber)
+    .argument('<filename>', "like vm-100-disk-0.qcow2; '' takes the next free name")
+    .argument('<size>', 'in KiB, or with M or G')
+    .addOption(new Option('--format <format>', 'that of the filename when not given').choices(VOLUME_FORMATS))
+    .action(
+      async (
+        storage: string,
+        vmid: number,
+        filename: string,
+        size: string,
+        options: FormatOption & Pick<Allocation, 'format'>,
+      ) => {
+        const request = { storage, vmid, filename, size, format: options.format };
+        const volid = await allocateVolume(node, request, printing(context, options));
+        answerIn(options, { volid }, `successfully created '${volid}'\n`);
+      },
+    );
+  command('path', 'print the path of a volume on this node')
+    .addArgument(volumeArgument())
+    .action(async (volid: string, options: FormatOption) => {
+      const { path } = await volumeNamed(node, volid);
+      answerIn(options, { volid, path }, `${path}\n`);
+    });
+  command('free', 'delete a disk, image, template or backup that no guest uses')
+    .addArgument(volumeArgument())
+    .option('--storage <storage>', 'the storage, for a volume that is named without it')
+    .action(async (name: string, options: FormatOption & { readonly storage?: string }) => {
+      const { storage } = options;
+      const volid = storage === undefined || name.includes(':') ? name : `${storage}:${name}`;
+      if (storage !== undefined && !volid.startsWith(`${storage}:`))
+        throw new Error(`storage ID mismatch: ${volid} is not on ${storage}`);
+      await context.settled();
+      const changed = await freeVolume(node, ports, volid, printing(context, options));
+      if (!changed) complain(`volume '${volid}' does not exist\n`);
+      answerIn(options, { volid, changed }, changed ? `Removed volume '${volid}'\n` : '');
+    });
 }
 
 interface DownloadOptions extends FormatOption {

@@ -34,6 +34,7 @@ function formerPort(layout: NodeLayout): MetricsPort | null {
 /** Resolves when the port has answered. */
 export async function enablePort(layout: NodeLayout, services: Services, where: MetricsPort): Promise<void> {
   const former = formerPort(layout);
+  if (former?.address === where.address && former.port === where.port && (await servesMetrics(where))) return;
   const tryPort = async (): Promise<void> =>
     void (await once((await serveMetrics(where, () => Promise.resolve(''))).close(), 'close'));
   // Our own service may have the port. Any other one is tried while the service goes on.

@@ -2,6 +2,7 @@
  * Reads and writes the record of a rollout in the tree. There is only one record, and it is also the lock: a write
  * succeeds only if the record has not changed since it was read.
  */
+import { AsyncLocalStorage } from 'node:async_hooks';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
 import { ConfChanged, TREE_CONF } from '../node/conf-write.ts';
 import type { TreeAccess } from '../node/node.ts';
@@ -67,11 +68,23 @@ export class RolloutOpen extends Error {
   }
 }
 
+const caller = new AsyncLocalStorage<{ isBegun: boolean }>();
+
+/** Runs `work`, and sets `own.isBegun` when it begins a rollout. */
+export const notingOwnRollouts = <T>(own: { isBegun: boolean }, work: () => Promise<T>): Promise<T> =>
+  caller.run(own, work);
+
 /**
  * Begins a rollout. Rejects with RolloutOpen while another one is open, and with ConfChanged when corosync.conf is not as
  * planned.
  */
 export async function beginRollout(tree: TreeAccess, rollout: Rollout): Promise<void> {
+  await writeFirstRecord(tree, rollout);
+  const own = caller.getStore();
+  if (own !== undefined) own.isBegun = true;
+}
+
+async function writeFirstRecord(tree: TreeAccess, rollout: Rollout): Promise<void> {
   for (const folder of [FOLDER, HISTORY, FACTS]) await makeFolder(tree, folder);
   const { change } = rollout;
   const present = change.kind !== 'conf' ? null : isByHand(rollout) ? change.after : change.before;

@@ -55,6 +55,7 @@ import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { slowdownFor } from '../totem/crowd.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
+import { withCallEffects } from './call-effects.ts';
 import { tailEvents } from './event-tail.ts';
 import { composeReport, confFile } from './report.ts';
 import { monotonicMs } from '../os/monotonic.ts';
@@ -309,7 +310,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
   };
 
   return {
-    api,
+    api: withCallEffects(node, api),
     close: async () => {
       watching = false;
       clearInterval(heartbeat);

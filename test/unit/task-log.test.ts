@@ -41,6 +41,7 @@ function host(name: string, cluster: MemoryNode): Host {
     setClock: (nowMs) => void (now = nowMs),
     log: taskLog({ ...ports, login: { user: 'ann', from: '192.0.2.9' } }),
     keeper: keepTasks({
+      node: name,
       tree: cluster.ports.tree,
       regularly,
       disk: { size: () => disk.length, read: () => disk, append },
@@ -97,6 +98,19 @@ describe('a task', () => {
 });
 
 describe('the log of tasks in a cluster', () => {
+  it('ends the departure of a node when that is a host of its own', async () => {
+    const { disk, keeper, log } = host('pve1', memoryNode('pve1'));
+    for (const name of ['pve1', 'pve10'])
+      void log.record(
+        { kind: 'remove-node', title: `Remove ${name} from the cluster` },
+        UNWATCHED,
+        () => new Promise(() => undefined),
+      );
+    await keeper.look();
+    keeper.close();
+    assert.deepEqual(summary(disk), ['running: Remove pve10 from the cluster', 'done: Remove pve1 from the cluster']);
+  });
+
   it('is the same on every node, with the past of a host that joins', async () => {
     const cluster = memoryNode('pve1');
     const [one, two] = [host('pve1', cluster), host('pve2', cluster)];

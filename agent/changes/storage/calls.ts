@@ -49,7 +49,7 @@ export const storageCalls = (self: Node, operate: Operate): StorageApi => ({
 });
 
 /** Rejects with a sentence when this node cannot use the storage now. */
-async function activeStorage(self: Node, id: string): Promise<FolderStorage> {
+export async function activeStorage(self: Node, id: string): Promise<FolderStorage> {
   refuseWithoutRoot(self);
   const storage = usableStorage(await storagesOf(self.tree), id, self.hostname);
   if (!storage.ok) throw new Error(storage.error);

@@ -42,6 +42,7 @@ export function changeStorage(
     // The proof takes time, in which others may have changed the file or a guest.
     for (let isWritten = false; !isWritten;) {
       const { contents, file } = await plan(self, change);
+      if (file.toString('base64') === contents) break;
       const write = async (): Promise<boolean> => {
         await self.tree.write(FILE, file.toString('base64'), { contents });
         return true;

@@ -20,6 +20,7 @@ const BECAUSE: Readonly<Record<Cause, string>> = {
   restored: 'its backup was restored in its place',
   migrated: 'the other node of a migration has the guest',
   unfinished: 'the operation that made it has failed',
+  freed: 'a person has freed it',
 };
 
 export async function deletionView({

@@ -10,9 +10,10 @@ import { isWithin } from '../mounts.ts';
 
 /**
  * The reason for deleting a volume. `destroyed` and `removed`: a person has named its guest, or the volume itself. `restored` and `migrated`:
- * a whole copy has taken its place. `unfinished`: the operation that made it has failed.
+ * a whole copy has taken its place. `unfinished`: the operation that made it has failed. `freed`: a person has named a volume
+ * of any kind, without its guest.
  */
-export type Cause = 'destroyed' | 'removed' | 'restored' | 'migrated' | 'unfinished';
+export type Cause = 'destroyed' | 'removed' | 'restored' | 'migrated' | 'unfinished' | 'freed';
 
 export interface DeletionView {
   readonly node: string;
@@ -37,7 +38,7 @@ export const isOwnDisk = (path: string, vmid: number): boolean =>
 export function whyKeep(view: DeletionView, { cause, path, vmid }: Deletion): string | null {
   // A migration copies every volume in the guest's folder, whatever its name.
   const isOwn = cause === 'migrated' ? basename(dirname(path)) === String(vmid) : isOwnDisk(path, vmid);
-  if (!isOwn) return `it is not a disk of guest ${vmid}`;
+  if (!isOwn && cause !== 'freed') return `it is not a disk of guest ${vmid}`;
   // The guest's own file names the volume until its end, and the copy on the other node by the same name.
   const others = view.guests.filter((guest) => guest.vmid !== vmid || (cause !== 'destroyed' && cause !== 'migrated'));
   const users = usersOf({ ...view, guests: others }, path);

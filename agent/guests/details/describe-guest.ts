@@ -91,7 +91,8 @@ function withPending(text: string): GuestConf {
 const bySlot = (a: { readonly slot: string }, b: { readonly slot: string }): number =>
   a.slot.localeCompare(b.slot, 'en', { numeric: true });
 
-function disksOf(conf: GuestConf, kind: GuestFacts['kind']): GuestDetails['disks'] {
+/** The disk from which it boots comes first. */
+export function disksOf(conf: GuestConf, kind: GuestFacts['kind']): GuestDetails['disks'] {
   const order = /(?:^|,)order=([^,]*)/.exec(conf.options.get('boot') ?? '')?.[1]?.split(';') ?? [];
   const first = [...order, conf.options.get('bootdisk') ?? 'rootfs'];
   const disks = namedVolumes(conf, kind).map(({ isBackedUp, isCdrom, slot, volume }) => {

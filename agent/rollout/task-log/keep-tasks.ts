@@ -19,6 +19,8 @@ const BROUGHT = 100;
 const POLL_MS = 2_000;
 
 export interface TaskKeeperPorts {
+  /** The name of this node. */
+  readonly node: string;
   readonly tree: TreeAccess;
   readonly regularly: typeof regularly;
   /** The tasks on this node's disk. */
@@ -42,6 +44,9 @@ export interface TaskKeeper {
   close(): void;
 }
 
+const isDepartureOf = ({ kind, title }: Task, node: string): boolean =>
+  kind === 'dissolve' || (kind === 'remove-node' && title.split(/[ ,]+/).includes(node));
+
 export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
   const { disk, isLiving, log, now, tree } = ports;
   /** The tasks on this node's disk, and whether their end is there too. */
@@ -52,6 +57,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
   let earlier: ReadonlySet<string> | null = null;
   let size = -1;
   let own: Task[] = [];
+  let departures: Task[] = [];
   let isChanged = true;
   let running: Promise<void> | null = null;
   let said = '';
@@ -70,6 +76,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
     const begunHere = new Set(lines.flatMap((task) => (task.process === undefined ? [] : task.id)));
     const tasks = latest(lines);
     for (const task of tasks) kept.set(task.id, isOver(task));
+    departures = tasks.filter((task) => !isOver(task) && isDepartureOf(task, ports.node));
     const past = (earlier ??= begunHere);
     // After the clock was set back, a new task is not among the latest.
     own = tasks.filter(({ id }) => begunHere.has(id)).filter(({ id }, index) => index < BROUGHT || !past.has(id));
@@ -84,6 +91,12 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
       keep(ended);
       return ended;
     });
+  }
+
+  /** A node that leaves loses the tree before the rollout of its departure ends. That it is a host of its own tells the end. */
+  async function endDeparture(): Promise<void> {
+    if (departures.length === 0 || (await tree.status())?.mode !== 'local') return;
+    for (const task of departures) keep({ ...task, outcome: 'done', endedMs: now() });
   }
 
   async function share(): Promise<void> {
@@ -121,6 +134,7 @@ export function keepTasks(ports: TaskKeeperPorts): TaskKeeper {
   async function work(): Promise<void> {
     readDisk();
     endBroken();
+    await endDeparture();
     if (isChanged) {
       isChanged = false;
       await take();

@@ -24,7 +24,7 @@ export function openTasks(layout: NodeLayout, { engine, log, regularly, tree }: 
   const folder = taskFolder(layout);
   const append = appendTo(folder, (message) => log('warning', message));
   const disk = { append, read: () => readTasks(folder), size: () => sizeOfTasks(folder) };
-  const keeper = keepTasks({ tree, disk, isLiving, now: Date.now, log, regularly });
+  const keeper = keepTasks({ node: layout.hostname, tree, disk, isLiving, now: Date.now, log, regularly });
   return {
     ...keeper,
     confWritten: (attempt) => {
