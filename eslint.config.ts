@@ -45,7 +45,31 @@ const RUN_WITHOUT_LIMIT = [
   'electron/lab/{command,ha/equipment,namespace/boot,process/*}.ts',
 ];
 
+/** The code that carries out what people ask of guests. */
+const GUEST_OPERATIONS = ['agent/changes/guests/**', 'agent/cli/{guest-*,qm*,pct,vzdump}.ts'];
+
 const LOCAL_RULES = {
+  'no-forged-gate': forbidden(
+    "TSAsExpression[typeAnnotation.typeName.name=/^Held(Guest|Number)?$/], ImportSpecifier[imported.name='PASSED']",
+    'Only agent/guests/gate/gate.ts makes this value: call throughGate().',
+  ),
+  'no-stop-past-gate': forbidden(
+    "ImportSpecifier[imported.name='stopPastGate']",
+    'Only Pacemaker, a shutdown of the node and the end of a stray guest pass the gate by: call stopGuest().',
+  ),
+  'no-change-past-gate': forbidden(
+    "CallExpression[callee.property.name='record']:matches([callee.object.name='tasks'], [callee.object.property.name='tasks']), " +
+      "ImportSpecifier[imported.name='oneStepTask'], " +
+      "CallExpression:matches([callee.name='editFile'], [callee.property.name=/^(write|remove|rename|changeIf)$/]) > " +
+      ":matches(Identifier[name='path'], MemberExpression[property.name='path'], CallExpression[callee.name='guestPath']).arguments",
+    "The gate records the task and writes the guest's file: use agent/guests/gate/.",
+  ),
+  'no-runner-past-gate': forbidden(
+    'MemberExpression[property.name=/^(start|shutdown|stop|pause|resume|forget)$/]' +
+      ":matches([object.name='runner'], [object.object.name='runners'], [object.object.property.name='runners']), " +
+      'ImportDeclaration[source.value=/virsh\\.ts$/]',
+    'A command or a call changes a guest through an operation of agent/changes/guests/, which passes the gate.',
+  ),
   'no-literal-spread': noLiteralSpread,
   'no-own-message': forbidden(
     "ConditionalExpression[test.operator='instanceof'][test.right.name='Error'][consequent.property.name='message'], " +
@@ -199,6 +223,19 @@ const config: Linter.Config[] = [
     ignores: ['agent/node/peers/peers.ts', 'agent/cli/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts'],
     rules: { 'local/no-own-ssh': 'error' },
   },
+  { files: ['agent/**/*.ts'], ignores: ['agent/guests/gate/gate.ts'], rules: { 'local/no-forged-gate': 'error' } },
+  {
+    files: ['agent/**/*.ts'],
+    ignores: ['agent/guests/ha/resource-actions.ts', 'agent/guests/service/{end-strays,shut-down}.ts'],
+    rules: { 'local/no-stop-past-gate': 'error' },
+  },
+  {
+    files: GUEST_OPERATIONS,
+    // These record tasks that belong to no guest: a backup job that cannot begin, and the operations on storages.
+    ignores: ['agent/changes/guests/{backup-job,scheduled-backups,one-step-task}.ts'],
+    rules: { 'local/no-change-past-gate': 'error' },
+  },
+  { files: ['agent/{cli,rpc}/**/*.ts'], rules: { 'local/no-runner-past-gate': 'error' } },
   { files: ['{agent,electron,build}/**/*.ts'], rules: { 'local/no-own-sleep': 'error' } },
   { files: ['**/*.ts'], rules: { 'no-undef': 'off' } },
   {

@@ -3,13 +3,12 @@ import { createHash } from 'node:crypto';
 import { Option, type Command } from 'commander';
 import { changeGuestOptions } from '../changes/guests/change-options.ts';
 import { destroyGuest } from '../changes/guests/destroy-guest.ts';
-import { editGuest, needWrites } from '../changes/guests/edit-file.ts';
 import { resizeDisk } from '../changes/guests/resize-disk.ts';
-import { changeGuest } from '../guests/conf/guest-conf.ts';
+import { unlockGuest } from '../changes/guests/unlock-guest.ts';
 import { typedEntries } from '../guests/conf/guest-options.ts';
 import { wordsOf } from '../guests/conf/tables/checks.ts';
 import type { GuestKind } from '../guests/guest-files.ts';
-import { flag, notes, type GuestContext } from './guest-context.ts';
+import { flag, notes, noteUnused, type GuestContext } from './guest-context.ts';
 import { askedPassword, keysInFile } from './guest-login.ts';
 import { SWITCH } from '../guests/conf/tables/table.ts';
 import { skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
@@ -49,6 +48,7 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
   interface SetTyped extends LockOption {
     readonly delete?: string;
     readonly digest?: string;
+    readonly force?: boolean;
   }
   const set = program
     .command('set')
@@ -58,12 +58,13 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
     .addOption(flag('force', 'for scripts that have it; it changes nothing').hideHelp())
     .option('--digest <digest>', 'change nothing unless the file has this SHA-1 sum')
     .addOption(skipLock())
-    .action(async (vmid: number, { delete: names = '', digest, skiplock = false }: SetTyped) => {
+    .action(async (vmid: number, { delete: names = '', digest, force, skiplock = false }: SetTyped) => {
       const guest = await context.own(kind, vmid);
       const isSeen = digest === createHash('sha1').update(guest.text).digest('hex');
       const seen = digest === undefined ? {} : { seen: isSeen ? guest.text : '' };
       const change = { set: await typedIn(set, kind), remove: wordsOf(names), skipLock: skiplock, ...seen };
       if (Object.keys(change.set).length + change.remove.length === 0) throw new Error('no options specified');
+      noteUnused({ force }, 'the disk of a removed drive stays as unusedN, which --delete unusedN deletes');
       notes(await changeGuestOptions(node, ports, guest, change, watcher));
     });
   addGuestOptions(set, kind);
@@ -89,7 +90,7 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
         unreferenced: destroyUnreferencedDisks === true,
         withSnapshots: withSnapshots === true,
       };
-      await destroyGuest(node, ports, await context.own(kind, vmid), request, watcher);
+      await destroyGuest(ports, await context.own(kind, vmid), request, watcher);
     });
   if (kind === 'vm')
     destroy.addOption(flag('with-snapshots', 'also delete its snapshots; without this, a machine with one is refused'));
@@ -97,16 +98,12 @@ export function addChangingCommands(program: Command, context: GuestContext, kin
     .command('unlock')
     .description('remove the lock of an operation that was broken off')
     .addArgument(vmidArgument())
-    .action(async (vmid: number) => {
-      const guest = await context.own(kind, vmid);
-      await needWrites(node.tree);
-      await editGuest(node.tree, guest, (text) => changeGuest(text, new Map([['lock', null]])));
-    });
+    .action(async (vmid: number) => unlockGuest(ports, await context.own(kind, vmid), watcher));
   addResizeCommand(program, context, kind);
 }
 
 export function addResizeCommand(program: Command, context: GuestContext, kind: GuestKind): void {
-  const { node, ports, watcher } = context;
+  const { ports, watcher } = context;
   program
     .command('resize')
     .description('enlarge a disk')
@@ -115,7 +112,7 @@ export function addResizeCommand(program: Command, context: GuestContext, kind: 
     .argument('<size>', '40G, or +8G')
     .addOption(skipLock())
     .action(async (vmid: number, slot: string, size: string, { skiplock = false }: LockOption) => {
-      await resizeDisk(node, ports, await context.own(kind, vmid), { slot, size, skipLock: skiplock }, watcher);
+      await resizeDisk(ports, await context.own(kind, vmid), { slot, size, skipLock: skiplock }, watcher);
     });
 }
 

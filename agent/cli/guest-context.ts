@@ -1,8 +1,9 @@
 /** Shared by qm, pct, vzdump, qmrestore and pvesm: the node they act on, their exit codes, and how they read their options. */
 
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander';
+import { TURN_STEP } from '../guests/gate/gate.ts';
 import { openGuests } from '../guests/open-guests.ts';
-import { ownGuest, type GuestFile, type GuestKind } from '../guests/guest-files.ts';
+import { NoSuchGuest, ownGuest, type GuestFile, type GuestKind } from '../guests/guest-files.ts';
 import type { GuestPorts } from '../guests/start/start-guest.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import type { Watcher } from '../procedure.ts';
@@ -17,8 +18,6 @@ import { complain, print } from './terminal.ts';
 /** Proxmox VE's tools end with 2 when the configuration file does not exist, and with 255 for every other failure. */
 const EXIT_NO_GUEST = 2;
 const EXIT_FAILED = 255;
-
-export class NoSuchGuest extends Error {}
 
 export interface GuestContext {
   readonly node: Node;
@@ -53,7 +52,8 @@ export function openGuestContext(layout: NodeLayout, signal: AbortSignal): Guest
     exitCode: 0,
     watcher: {
       signal,
-      onStep: ({ output, state }) => {
+      onStep: ({ id, output, state, title }) => {
+        if (id === TURN_STEP && state === 'running') complain(`${title}\n`);
         if (state === 'done') for (const text of output) print(`${text}\n`);
       },
     },
@@ -156,3 +156,7 @@ export function answerIn({ outputFormat = 'text' }: FormatOption, value: unknown
 export const notes = (lines: readonly string[]): void => {
   for (const line of lines) complain(`${line}\n`);
 };
+
+/** Names the flags that a person has given, and that have no effect. `given`: their values, by their names. */
+export const noteUnused = (given: Readonly<Record<string, unknown>>, why: string): void =>
+  notes(Object.entries(given).flatMap(([name, value]) => (value ? [`--${name} has no effect: ${why}`] : [])));

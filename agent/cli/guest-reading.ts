@@ -4,7 +4,7 @@ import { Argument, type Command } from 'commander';
 import { readGuest } from '../guests/conf/guest-conf.ts';
 import { pendingOptions, pendingText, type PendingOption } from '../guests/conf/pending.ts';
 import { findSnapshot } from '../guests/conf/snapshots.ts';
-import { guestFiles, type GuestKind } from '../guests/guest-files.ts';
+import { guestFiles, type GuestFile, type GuestKind } from '../guests/guest-files.ts';
 import type { LocalGuest } from '../guests/guest-runner.ts';
 import { ok } from '../result.ts';
 import { answerIn, flag, formatOption, guestNumber, type FormatOption, type GuestContext } from './guest-context.ts';
@@ -50,15 +50,24 @@ export function addReadingCommands(program: Command, context: GuestContext, kind
     .command('config')
     .description('print the options of a guest')
     .addArgument(vmidArgument())
-    .addOption(flag('current', 'for scripts that have it; it changes nothing'))
+    .addOption(flag('current', 'the options in force, without those that wait for the next start'))
     .option('--snapshot <name>', 'the options of this snapshot')
     .addOption(formatOption())
-    .action(async (vmid: number, options: FormatOption & { readonly snapshot?: string }) => {
-      const guest = await context.own(kind, vmid);
-      const shown = options.snapshot === undefined ? ok(guest) : findSnapshot(guest.text, options.snapshot);
-      if (!shown.ok) throw new Error(shown.error);
-      answerIn(options, configValues(shown.value), configText(shown.value));
-    });
+    .action(
+      async (vmid: number, options: FormatOption & { readonly snapshot?: string; readonly current?: boolean }) => {
+        const guest = await context.own(kind, vmid);
+        const { current = false, snapshot } = options;
+        const inForce = async (): Promise<Pick<GuestFile, 'conf'>> => {
+          const values = await pendingOf(context, kind, vmid);
+          const entries = values.flatMap(({ key, value }) => (value === undefined ? [] : [[key, value] as const]));
+          return { conf: { ...guest.conf, options: new Map(entries) } };
+        };
+        const shown =
+          snapshot === undefined ? ok(current ? await inForce() : guest) : findSnapshot(guest.text, snapshot);
+        if (!shown.ok) throw new Error(shown.error);
+        answerIn(options, configValues(shown.value), configText(shown.value));
+      },
+    );
   program
     .command('pending')
     .description('print the options in force (cur), and what the next start changes (new, del)')

@@ -14,7 +14,7 @@ import { SYSTEM_PATH } from '../os/run-program.ts';
 import { readSavedText } from '../os/saved-text.ts';
 import { addChangingCommands, addGuestOptions, addUnsupported, typedIn } from './guest-changing.ts';
 import { addCloningCommands } from './guest-cloning.ts';
-import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
+import { flag, guestProgram, notes, noteUnused, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
 import { addManualHelp } from './manual/add-help.ts';
@@ -69,6 +69,7 @@ function addCreateCommands(program: Command, { node, ports, watcher }: GuestCont
       .action(async (vmid: number, file: string, typed: CreateTyped) => {
         const { force = false, restore = name === 'restore', start = false, storage = null } = typed;
         const options = { ...(await typedIn(command, 'container')), ...(await loginOf(typed)) };
+        if (!restore) noteUnused({ force, unique: typed.unique }, 'it is for a restore');
         const made = restore
           ? await restoreGuest(
               ...([node, ports] as const),

@@ -4,13 +4,12 @@ import { Option } from 'commander';
 import { createGuest } from '../changes/guests/create-guest.ts';
 import { restoreGuest } from '../changes/guests/restore-guest.ts';
 import { nameOf } from '../guests/start/start-guest.ts';
-import { domainName, serialSocket } from '../guests/vm/domain-xml.ts';
-import { virsh } from '../guests/vm/virsh.ts';
+import { serialSocket } from '../guests/vm/domain-xml.ts';
 import { socketFolder } from '../guests/vm/vm-runner.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { addGuestOptions, addChangingCommands, addUnsupported, typedIn } from './guest-changing.ts';
 import { addCloningCommands } from './guest-cloning.ts';
-import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
+import { flag, guestProgram, notes, noteUnused, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
 import { addManualHelp } from './manual/add-help.ts';
@@ -45,6 +44,7 @@ export function qmProgram(context: GuestContext): Command {
     .action(async (vmid: number, typed: CreateTyped) => {
       const { archive, force = false, start = false, storage = null, unique = false } = typed;
       const options = await typedIn(create, 'vm');
+      if (archive === undefined) noteUnused({ force, storage, unique }, 'it is for --archive');
       const made =
         archive === undefined
           ? await createGuest(node, ports, { kind: 'vm', vmid, options, storage, start }, watcher)
@@ -59,17 +59,6 @@ export function qmProgram(context: GuestContext): Command {
   addCloudInitCommands(program, context);
   addCloningCommands(program, context, 'vm');
   addSnapshotCommands(program, context);
-  program
-    .command('reset')
-    .description('restart a virtual machine at once, as its reset button does')
-    .addArgument(vmidArgument())
-    .action(async (vmid: number) => {
-      const guest = await context.own('vm', vmid);
-      if (!(await localGuests(context, 'vm')).has(vmid)) throw new Error(`${nameOf(guest)} not running`);
-      await node.tasks.record({ kind: 'reset-guest', title: `Reset ${nameOf(guest)}` }, watcher, () =>
-        virsh('reset', domainName(vmid)),
-      );
-    });
   program
     .command('wait')
     .description('wait until a virtual machine is off')
@@ -88,7 +77,7 @@ export function qmProgram(context: GuestContext): Command {
     .command('terminal')
     .description('open the first serial port of a virtual machine; Ctrl-O leaves it')
     .addArgument(vmidArgument())
-    .option('--iface <port>', 'serial0')
+    .addOption(new Option('--iface <port>', 'only the first port has a terminal').choices(['serial0']))
     .option('--escape <key>', 'the key that leaves it: ^o', '^o')
     .action(async (vmid: number, { escape }: { readonly escape: string }) => {
       const guest = await context.own('vm', vmid);

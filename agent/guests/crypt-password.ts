@@ -2,10 +2,16 @@
 import { randomBytes } from 'node:crypto';
 import { runProgramSync } from '../os/run-program.ts';
 
+/** `setting`: the method and the salt. A whole hash serves too (crypt(3)). */
+const crypt = (password: string, setting: string): string =>
+  runProgramSync('perl', ['-e', 'chomp(my ($s, $p) = <STDIN>); print crypt($p, $s)'], {
+    input: `${setting}\n${password}\n`,
+  });
+
 export function cryptPassword(password: string): string {
-  const program = 'my $p = <STDIN>; chomp $p; print crypt($p, q($6$).$ARGV[0].q($))';
-  const salt = randomBytes(12).toString('base64').replaceAll('+', '.');
-  const hash = runProgramSync('perl', ['-e', program, salt], { input: `${password}\n` });
+  const hash = crypt(password, `$6$${randomBytes(12).toString('base64').replaceAll('+', '.')}$`);
   if (!hash.startsWith('$6$')) throw new Error('the password was not set: perl made no hash of it');
   return hash;
 }
+
+export const isHashOf = (hash: string, password: string): boolean => crypt(password, hash) === hash;

@@ -18,6 +18,11 @@ export interface GuestFile {
   readonly conf: GuestConf;
 }
 
+export type NamedGuest = Pick<GuestFile, 'kind' | 'vmid'>;
+
+/** This node has no such guest. The commands have an exit code for that. */
+export class NoSuchGuest extends Error {}
+
 /** The kinds of guests that can run here. Proxmox VE no longer uses openvz. */
 const KINDS: Readonly<Partial<Record<Guest['type'], GuestKind>>> = { 'qemu-server': 'vm', lxc: 'container' };
 const FOLDERS: Readonly<Record<GuestKind, Guest['type']>> = { vm: 'qemu-server', container: 'lxc' };

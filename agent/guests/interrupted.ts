@@ -4,7 +4,7 @@ import { messageOf } from '../result.ts';
 import { undoBases } from './base-images.ts';
 import { storagesOf, type GuestFile } from './guest-files.ts';
 import { runs } from './guest-runner.ts';
-import { whileOff } from './ha/ha-aware.ts';
+import { whileOff } from './ha/leave-alone.ts';
 import { removeOldLocks } from './old-locks.ts';
 import { withProcessLock } from './process-lock.ts';
 import { publishedBy } from './published-guests.ts';
@@ -12,9 +12,11 @@ import { finishRollback, withoutHalfSnapshots } from './snapshots/finish-snapsho
 import type { GuestPorts } from './start/start-guest.ts';
 import { deleteAbandoned } from './unfinished-disks.ts';
 
-export async function endInterrupted(ports: GuestPorts): Promise<void> {
+/** `vmid`: do nothing unless this guest has such an operation. */
+export async function endInterrupted(ports: GuestPorts, vmid?: number): Promise<void> {
   const { locks = [], unfinished = [] } = await publishedBy(ports.tree, ports.node);
-  if ([...locks, ...unfinished].every(({ process }) => isLiving(process))) return;
+  const concerned = [...locks, ...unfinished].filter((one) => vmid === undefined || one.vmid === vmid);
+  if (concerned.every(({ process }) => isLiving(process))) return;
   await withProcessLock('interrupted', 'interrupted operations', async () => {
     await removeOldLocks(ports, (guest) => repaired(ports, guest));
     await deleteAbandoned(ports);

@@ -137,7 +137,44 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
     nodes.run('pve1', 'qm set 121 --ide2 none --memory 32');
     assert.doesNotMatch(nodes.run('pve1', 'virsh domblklist vm-121'), /a\.iso/);
     assert.match(nodes.run('pve1', 'qm pending 121'), /^cur ide2: none,media=cdrom\ncur memory: 16\nnew memory: 32\n/m);
-    nodes.run('pve1', 'qm destroy 121 --force');
+    assert.match(nodes.run('pve1', 'qm config 121 --current'), /^memory: 16$/m);
+    nodes.run('pve1', 'echo "lock: snapshot" >> /etc/pve/qemu-server/121.conf');
+    assert.match(nodes.on('pve1', 'qm stop 121').err, /VM 121 is locked \(snapshot\)/);
+    nodes.run('pve1', 'qm suspend 121 --skiplock && qm unlock 121 && qm destroy 121 --force');
+    assert.match(nodes.run('pve1', 'pvecm log'), /Unlock VM 121/);
+  });
+
+  test('commands at the same time all succeed, and the same command again changes nothing', async () => {
+    const atOnce = async (...lines: readonly (readonly [node: string, line: string])[]): Promise<void> => {
+      for (const { code, err } of await Promise.all(lines.map(([node, line]) => nodes.begin(node, line).ended)))
+        assert.equal(code, 0, err);
+    };
+    await atOnce(
+      ['pve1', 'qm create 130 --memory 16 --template 1 --scsi0 local:0.001'],
+      ['pve2', 'qm create 135 --memory 16 --scsi0 local:0.001'],
+    );
+    await atOnce(
+      ['pve1', 'qm clone 130 131'],
+      ['pve1', 'qm clone 130 132 --target pve2'],
+      ['pve1', 'qm clone 130 133 --target pve2'],
+      ['pve2', 'qm clone 135 136'],
+      ['pve2', 'qm clone 135 137'],
+      ['pve2', 'qm snapshot 135 first'],
+    );
+    nodes.run('pve1', 'ssh-keygen -q -t ed25519 -N "" -f /root/anna');
+    const sets = [
+      'qm set 131 --cipassword secret --sshkeys /root/anna.pub --net0 virtio,bridge=vmbr0',
+      'qm set 131 --ide2 local:cloudinit --scsi1 local:0.001',
+      'qm resize 131 scsi0 4M',
+    ];
+    const state = (): string =>
+      nodes.run('pve1', 'cat /etc/pve/qemu-server/131.conf; qm cloudinit dump 131 meta; ls /var/lib/vz/images/131');
+    await atOnce(...sets.map((line) => ['pve1', line] as const));
+    const first = state();
+    for (const part of [/^cipassword: \$6\$/m, /^scsi1: /m, /size=4M/]) assert.match(first, part);
+    await atOnce(...sets.map((line) => ['pve1', line] as const));
+    assert.equal(state(), first);
+    nodes.run('pve1', 'qm destroy 131 && qm destroy 130');
   });
 
   test('a storage that is not mounted takes no disk and no backup', () => {

@@ -57,8 +57,11 @@ describe('cloud-init', () => {
   });
 
   test('a hash stays as it is, unless cloud-init would take it for the password', () => {
-    assert.deepEqual(withHashedPassword({ cipassword: '$5$salt$abc' }), { cipassword: '$5$salt$abc' });
-    assert.throws(() => withHashedPassword({ cipassword: '$y$j9T$salt$abc' }), /does not know this kind of hash/);
+    assert.deepEqual(withHashedPassword({ cipassword: '$5$salt$abc' }, new Map()), { cipassword: '$5$salt$abc' });
+    assert.throws(
+      () => withHashedPassword({ cipassword: '$y$j9T$salt$abc' }, new Map()),
+      /does not know this kind of hash/,
+    );
   });
 
   test('wrong addresses and a second drive are refused', () => {

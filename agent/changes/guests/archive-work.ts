@@ -1,5 +1,5 @@
 /** The input of a backup, for virtual machines and containers. Types only. */
-import type { GuestFile } from '../../guests/guest-files.ts';
+import type { HeldGuest } from '../../guests/gate/held-guest.ts';
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import type { Say } from '../../procedure.ts';
 
@@ -14,7 +14,7 @@ export type BackupPhase = 'backup-start' | 'pre-stop' | 'pre-restart' | 'post-re
 
 export interface ArchiveWork {
   readonly ports: GuestPorts;
-  readonly guest: GuestFile;
+  readonly guest: HeldGuest;
   readonly mode: BackupMode;
   /** The text of the guest's firewall file; null when it has none. */
   readonly firewall: string | null;

@@ -11,15 +11,16 @@ import { folderOf, storageNotes } from '../../guests/conf/storage-conf.ts';
 import { deleteTemporary, pruneBackups } from '../../guests/deletion/delete.ts';
 import { whyUnreadable } from '../../guests/deletion/may-delete.ts';
 import { flushDisk, openStorage } from '../../guests/disks/make-disk.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { whileLocked } from '../../guests/gate/edit-guest.ts';
+import { throughGate } from '../../guests/gate/gate.ts';
+import type { HeldGuest } from '../../guests/gate/held-guest.ts';
+import { storagesOf, type NamedGuest } from '../../guests/guest-files.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Cancelled, Procedure, type Say, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import { archiveContainer } from './archive-container.ts';
 import { archiveVm } from './archive-vm.ts';
 import type { ArchiveWork, BackupMode, BackupPhase } from './archive-work.ts';
-import { needWrites, whileLocked } from './edit-file.ts';
 
 export interface BackupRequest {
   readonly mode: BackupMode;
@@ -50,22 +51,19 @@ export type BackupHook = (phase: BackupPhase, target: string) => Promise<void>;
 
 /** Rejects with a sentence; no half file is left then, and a guest that ran runs. */
 export function backUpGuest(
-  self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   request: BackupRequest,
   watcher: Watcher,
   hook: BackupHook = () => Promise.resolve(),
 ): Promise<Backup> {
-  const title = `Back ${nameOf(guest)} up to ${request.to}`;
-  return self.tasks.record({ kind: 'back-up-guest', title, by: request.by }, watcher, (watched) =>
-    backUp(ports, guest, request, watched, hook),
-  );
+  const task = { operation: 'backup', title: `Back ${nameOf(named)} up to ${request.to}`, by: request.by } as const;
+  return throughGate(ports, named, task, watcher, (guest, watched) => backUp(ports, guest, request, watched, hook));
 }
 
 async function backUp(
   ports: GuestPorts,
-  guest: GuestFile,
+  guest: HeldGuest,
   request: BackupRequest,
   watcher: Watcher,
   hook: BackupHook,
@@ -80,50 +78,50 @@ async function backUp(
     ],
     watcher,
   );
-  const { folder, retention } = await procedure.step('check', async (say) => {
-    await needWrites(tree);
-    return placeOf(ports, request, say);
-  });
+  const { folder, retention } = await procedure.step('check', (say) => placeOf(ports, request, say));
   const stem = join(folder, backupStem(kind, vmid, clock.now()));
   const path = `${stem}${archiveEnding(kind, request.compress)}`;
   const [partial, own] = [`${stem}.dat`, `${stem}.tmp`];
   const reach = (phase: BackupPhase): Promise<void> => hook(phase, path);
-  await procedure.step('archive', (say) =>
-    whileLocked(tree, guest, 'backup', async () => {
-      if (existsSync(path)) throw new Error(`${path} exists already`);
-      // The lock of the guest keeps other backups from writing temporary files, so these are of a backup that was killed.
+  const archive = async (locked: HeldGuest, say: Say): Promise<void> => {
+    if (existsSync(path)) throw new Error(`${path} exists already`);
+    // The lock of the guest keeps other backups from writing temporary files, so these are of a backup that was killed.
+    deleteTemporary(folder, guest);
+    mkdirSync(own, { mode: 0o711 });
+    try {
+      await reach('backup-start');
+      const work: ArchiveWork = {
+        ports,
+        guest: { ...locked, text: guest.text, conf: guest.conf },
+        say,
+        reach,
+        mode: request.mode,
+        folder: own,
+        signal: watcher.signal,
+        excludedPaths: request.excludedPaths ?? [],
+        firewall: await readOrNull(tree, `firewall/${vmid}.fw`),
+        store: (data) => store(data, partial, request.compress, watcher.signal),
+      };
+      await (kind === 'vm' ? archiveVm(work) : archiveContainer(work));
+      if (request.isProtected === true) writeFileSync(`${path}.protected`, '');
+      if (request.notes !== null && request.notes !== undefined) writeFileSync(`${path}.notes`, request.notes);
+      await flushDisk({ path: partial });
+      renameSync(partial, path);
+      // Older backups are pruned next, so a power cut must not lose this one.
+      await flushDisk({ path });
+      say(`archive '${path}' has ${aboutSize(statSync(path).size)}`);
+    } catch (error) {
+      await reach('backup-abort').catch(() => undefined);
+      throw error;
+    } finally {
       deleteTemporary(folder, guest);
-      mkdirSync(own, { mode: 0o711 });
-      try {
-        await reach('backup-start');
-        const work: ArchiveWork = {
-          ports,
-          guest,
-          say,
-          reach,
-          mode: request.mode,
-          folder: own,
-          signal: watcher.signal,
-          excludedPaths: request.excludedPaths ?? [],
-          firewall: await readOrNull(tree, `firewall/${vmid}.fw`),
-          store: (archive) => store(archive, partial, request.compress, watcher.signal),
-        };
-        await (kind === 'vm' ? archiveVm(work) : archiveContainer(work));
-        if (request.isProtected === true) writeFileSync(`${path}.protected`, '');
-        if (request.notes !== null && request.notes !== undefined) writeFileSync(`${path}.notes`, request.notes);
-        await flushDisk({ path: partial });
-        renameSync(partial, path);
-        // Older backups are pruned next, so a power cut must not lose this one.
-        await flushDisk({ path });
-        say(`archive '${path}' has ${aboutSize(statSync(path).size)}`);
-      } catch (error) {
-        await reach('backup-abort').catch(() => undefined);
-        throw error;
-      } finally {
-        deleteTemporary(folder, guest);
-      }
-    }),
+    }
+  };
+  await procedure.step('archive', (say) =>
+    whileLocked(ports, guest, { lock: 'backup', work: (locked) => archive(locked, say) }),
   );
+  // The hook script may have a command for this guest at "backup-end".
+  await guest.endTurn();
   const { size } = statSync(path);
   const made = readBackupName(basename(path));
   const removed = await procedure.step('prune', (say) =>

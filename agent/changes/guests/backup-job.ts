@@ -7,7 +7,8 @@ import { folderOf, usableStorage } from '../../guests/conf/storage-conf.ts';
 import { wordsOf } from '../../guests/conf/tables/checks.ts';
 import { VZDUMP_TABLE } from '../../guests/conf/tables/job-table.ts';
 import { Reading } from '../../guests/conf/tables/table.ts';
-import { guestFiles, ownGuest, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { TURN_STEP } from '../../guests/gate/gate.ts';
+import { guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
 import { tryLock, type Unlock } from '../../guests/process-lock.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
@@ -159,6 +160,7 @@ async function backUpOne(
   const watcher: Watcher = {
     signal: output.signal,
     onStep: (step) => {
+      if (step.id === TURN_STEP && step.state === 'running') output.line('INFO', step.title);
       if (step.state === 'done') for (const text of step.output) output.line('INFO', text);
     },
   };
@@ -167,9 +169,7 @@ async function backUpOne(
   let unlock: Unlock | null = null;
   try {
     unlock = await turnOf(self, guest, job, output);
-    const present = await ownGuest(ports.tree, ports.node, guest.kind, guest.vmid);
-    if (!present.ok) throw new Error(present.error);
-    await backUpGuest(self, ports, present.value, { ...request, notes: notes ?? null }, watcher, (phase, target) =>
+    await backUpGuest(ports, guest, { ...request, notes: notes ?? null }, watcher, (phase, target) =>
       hookOf(job, output)([phase, request.mode, String(guest.vmid)], {
         VMTYPE: type,
         HOSTNAME: guestname,

@@ -1,9 +1,9 @@
 /** The changes that the desktop asks for, each on one guest of this node, as procedures with steps. */
 import { findGuest, type GuestFile } from '../../guests/guest-files.ts';
-import { migrateHaAware, startHaAware, stopHaAware } from '../../guests/ha/ha-aware.ts';
+import { migrateHaAware } from '../../guests/ha/ha-aware.ts';
 import type { MigrationRequest } from '../../guests/migration/migrate-guest.ts';
-import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
-import { Procedure, type Watcher } from '../../procedure.ts';
+import type { GuestPorts } from '../../guests/start/start-guest.ts';
+import type { Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { backUpGuest, type BackupRequest } from './back-up-guest.ts';
 import { changeGuestOptions, type OptionChange } from './change-options.ts';
@@ -13,6 +13,7 @@ import { deleteSnapshot, type DeleteSnapshotRequest } from './delete-snapshot.ts
 import { destroyGuest, type DestroyRequest } from './destroy-guest.ts';
 import { importDisk, type ImportRequest } from './import-disk.ts';
 import { makeTemplate } from './make-template.ts';
+import { powerGuest } from './power-guest.ts';
 import { resizeDisk, type ResizeRequest } from './resize-disk.ts';
 import { restoreGuest, type RestoreRequest } from './restore-guest.ts';
 import { rollBackGuest, type RollbackRequest } from './roll-back-guest.ts';
@@ -73,28 +74,22 @@ export async function carryOut(
   if (request.kind === 'create') return (await createGuest(self, ports, request.guest, watcher)).notes;
   if (request.kind === 'restore') return (await restoreGuest(self, ports, request.restore, watcher)).notes;
   const guest = await ownGuest(ports, request.vmid);
-  const run = (verb: string, title: string, work: Work): Promise<readonly string[]> => {
-    const task = { kind: `${request.kind}-guest`, title: `${title} ${nameOf(guest)}` };
-    const by = 'by' in request ? request.by : undefined;
-    return self.tasks.record({ ...task, by }, watcher, (watched) => oneStep(guest, verb, task.title, watched, work));
-  };
   switch (request.kind) {
     case 'start':
-      return run('start', 'Start', () => startHaAware(ports, guest));
-    case 'shut-down':
-      return run('shutdown', 'Shut down', () => stopHaAware(ports, guest, { signal: watcher.signal }));
     case 'stop':
-      return run('stop', 'Stop', () => stopHaAware(ports, guest, { atOnce: true }));
+      return powerGuest(ports, guest, { operation: request.kind, by: request.by }, watcher);
+    case 'shut-down':
+      return powerGuest(ports, guest, { operation: 'shutdown', by: request.by }, watcher);
     case 'move':
       await migrateHaAware(ports, guest, request.move, watcher);
       return [];
     case 'change':
       return changeGuestOptions(self, ports, guest, request.change, watcher);
     case 'destroy':
-      await destroyGuest(self, ports, guest, request.destroy, watcher);
+      await destroyGuest(ports, guest, request.destroy, watcher);
       return [];
     case 'back-up': {
-      const { path } = await backUpGuest(self, ports, guest, request.backup, watcher);
+      const { path } = await backUpGuest(ports, guest, request.backup, watcher);
       return [`The backup is ${path}`];
     }
     case 'template':
@@ -107,7 +102,7 @@ export async function carryOut(
     case 'import-disk':
       return [await importDisk(self, ports, guest, request.disk, watcher)];
     case 'resize':
-      await resizeDisk(self, ports, guest, request.resize, watcher);
+      await resizeDisk(ports, guest, request.resize, watcher);
       return [];
     case 'snapshot':
       return takeSnapshot(self, ports, guest, request.snapshot, watcher);
@@ -128,23 +123,4 @@ async function ownGuest({ node, tree }: GuestPorts, vmid: number): Promise<Guest
   if (guest === null) throw new Error(`there is no guest ${vmid} any more`);
   if (guest.node !== node) throw new Error(`guest ${vmid} is on ${guest.node} now: try again`);
   return guest;
-}
-
-type Work = () => Promise<readonly string[] | void>;
-
-/** `verb`: of qm and pct. */
-async function oneStep(
-  guest: GuestFile,
-  verb: string,
-  title: string,
-  watcher: Watcher,
-  work: Work,
-): Promise<readonly string[]> {
-  const command = `${guest.kind === 'vm' ? 'qm' : 'pct'} ${verb} ${guest.vmid}`;
-  const procedure = new Procedure([{ id: verb, title, command }], watcher);
-  return procedure.step(verb, async (say) => {
-    const notes = (await work()) ?? [];
-    for (const note of notes) say(note);
-    return notes;
-  });
 }

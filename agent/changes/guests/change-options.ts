@@ -11,10 +11,13 @@ import { isUnusedSlot, volumesAmong } from '../../guests/conf/named-volumes.ts';
 import { isOn } from '../../guests/conf/properties.ts';
 import { findVolume, locateVolume, type Storage } from '../../guests/conf/storage-conf.ts';
 import { typedOptions } from '../../guests/conf/typed-options.ts';
-import { withChange, withMeantDisks } from '../../guests/conf/unused-disks.ts';
+import { withChange, withKeptDisks, withMeantDisks } from '../../guests/conf/unused-disks.ts';
 import { deleteVolumes } from '../../guests/deletion/delete.ts';
-import { isProtected, whyUnreadable } from '../../guests/deletion/may-delete.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { whyUnreadable } from '../../guests/deletion/may-delete.ts';
+import { editGuest } from '../../guests/gate/edit-guest.ts';
+import { throughGate } from '../../guests/gate/gate.ts';
+import type { HeldGuest } from '../../guests/gate/held-guest.ts';
+import { storagesOf, type GuestFile, type NamedGuest } from '../../guests/guest-files.ts';
 import { runs } from '../../guests/guest-runner.ts';
 import { installGuestPrograms } from '../../guests/install-programs.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
@@ -24,7 +27,6 @@ import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { checkVolumes } from './check-volumes.ts';
 import { checkOptions, nodeFacts } from './check-options.ts';
-import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
 import { isDiskSlot, makeDisks, makingDisks, type DiskPlace } from './new-disks.ts';
 
 export interface OptionChange {
@@ -44,21 +46,25 @@ export interface OptionChange {
 export function changeGuestOptions(
   self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   change: OptionChange,
   watcher: Watcher,
 ): Promise<readonly string[]> {
   const names = [...Object.keys(change.set), ...change.remove].join(', ');
-  const title = `Change ${names} of ${nameOf(guest)}`;
-  return self.tasks.record({ kind: 'change-guest', title, by: change.by }, watcher, (watched) =>
-    carryOut(self, ports, guest, change, watched),
-  );
+  const task = {
+    operation: names === 'protection' && isOn(change.set['protection']) ? 'protect' : 'set',
+    title: `Change ${names} of ${nameOf(named)}`,
+    by: change.by,
+    skipLock: change.skipLock,
+    removesDisk: change.remove.find((name) => isUnusedSlot(name) || isDiskSlot(named.kind, name)),
+  } as const;
+  return throughGate(ports, named, task, watcher, (guest, watched) => carryOut(self, ports, guest, change, watched));
 }
 
 async function carryOut(
   self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  guest: HeldGuest,
   change: OptionChange,
   watcher: Watcher,
 ): Promise<readonly string[]> {
@@ -74,22 +80,27 @@ async function carryOut(
     watcher,
   );
   const { isRunning, notes, options, place } = await procedure.step('check', async (say) => {
-    await needWrites(tree);
-    refuseChanged(guest.text, guest, change);
-    const read = typedOptions(kind, withHashedPassword(change.set), guest.conf.options, randomBytes);
+    refuseChanged(guest.text, change);
+    const read = typedOptions(
+      kind,
+      withHashedPassword(change.set, guest.conf.options),
+      guest.conf.options,
+      randomBytes,
+    );
     if (!read.ok) throw new Error(read.error);
     const missing = change.remove.find((name) => !guest.conf.options.has(name) && name !== 'description');
     if (missing !== undefined) throw new Error(`cannot delete '${missing}' - not set in current configuration!`);
     const storages = await storagesOf(tree);
     const exists = (volume: string): boolean => existsSync(locateVolume(storages, volume)?.path ?? '');
-    const { notes: meant, options } = withMeantDisks(read.value, guest.conf, exists);
+    const kept = withKeptDisks(guest, read.value, exists);
+    const { notes: meant, options } = withMeantDisks(kept.options, guest.conf, exists);
     const both = change.remove.find((name) => options.has(name));
     if (both !== undefined) throw new Error(`you can't use '-${both}' and '-delete ${both}' at the same time`);
     const result = changeGuest(
       guest.text,
       new Map([...options, ...change.remove.map((name) => [name, null] as const)]),
     );
-    const notes = [...meant, ...checkOptions(kind, result, [...options.keys()], nodeFacts())];
+    const notes = [...kept.notes, ...meant, ...checkOptions(kind, result, [...options.keys()], nodeFacts())];
     await checkVolumes({ kind, node, storages }, options);
     const isRunning = await runs(ports, guest);
     const conf = readGuest(result);
@@ -118,7 +129,7 @@ async function carryOut(
     written = await procedure.step('disks', (say) => makeDisks(place, options, say));
     await procedure.step('write', () =>
       editGuest(tree, guest, (text) => {
-        refuseChanged(text, guest, change);
+        refuseChanged(text, change);
         const next = withChange(guest, text, written, change.remove);
         freed = next.freed;
         return next.text;
@@ -151,17 +162,14 @@ async function keepBases({ tree }: GuestPorts, guest: GuestFile, next: GuestConf
     );
 }
 
-function refuseChanged(text: string, guest: GuestFile, { seen, skipLock = false }: OptionChange): void {
+function refuseChanged(text: string, { seen }: OptionChange): void {
   if (seen !== undefined && text !== seen)
     throw new Error('detected modified configuration - file changed by other user? Try again.');
-  if (!skipLock) refuseLocked({ ...guest, text });
 }
 
 function refuseUsedDisks(guest: GuestFile, remove: readonly string[], isRunning: boolean): void {
-  const disk = remove.find((name) => name.startsWith('unused') || isDiskSlot(guest.kind, name));
-  if (disk === undefined) return;
-  if (isProtected(guest.conf)) throw new Error(`can't remove ${disk} - protection mode enabled`);
-  if (isRunning && disk.startsWith('unused'))
+  const disk = remove.find(isUnusedSlot);
+  if (isRunning && disk !== undefined)
     throw new Error(`${nameOf(guest)} runs and may still have ${disk}: shut it down first`);
 }
 

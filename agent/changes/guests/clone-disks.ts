@@ -11,7 +11,7 @@ import { vmSettings } from '../../guests/conf/vm-settings.ts';
 import { deleteUnfinished } from '../../guests/deletion/delete.ts';
 import { runCopy } from '../../guests/disks/copy-program.ts';
 import { flushDisk, imageInfo, openStorage, type MadeDisk } from '../../guests/disks/make-disk.ts';
-import type { GuestFile } from '../../guests/guest-files.ts';
+import type { HeldGuest } from '../../guests/gate/held-guest.ts';
 import { runs } from '../../guests/guest-runner.ts';
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
@@ -22,7 +22,7 @@ import { makeCloudInitDrive, reserveFor, type DiskPlace } from './new-disks.ts';
 
 export interface Cloning {
   readonly ports: GuestPorts;
-  readonly source: GuestFile;
+  readonly source: HeldGuest;
   /** That of the clone. */
   readonly place: DiskPlace;
   readonly isFull: boolean;

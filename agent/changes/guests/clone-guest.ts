@@ -12,22 +12,25 @@ import { typedOptions } from '../../guests/conf/typed-options.ts';
 import type { ImageFormat } from '../../guests/conf/vm-disks.ts';
 import { withContainerFiles } from '../../guests/container/container-files.ts';
 import { renewIdentity } from '../../guests/container/set-up-root.ts';
-import { findGuest, guestPath, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
-import { migrateGuest, refuseAbsentTarget } from '../../guests/migration/migrate-guest.ts';
-import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { editGuest, putNewGuest, whileLocked } from '../../guests/gate/edit-guest.ts';
+import { holdGuest, holdNumber, NumberTaken, throughGate } from '../../guests/gate/gate.ts';
+import type { HeldGuest, HeldNumber } from '../../guests/gate/held-guest.ts';
+import { findGuest, storagesOf, type GuestFile, type NamedGuest } from '../../guests/guest-files.ts';
+import { migrateHaAware } from '../../guests/ha/ha-aware.ts';
+import { refuseAbsentTarget } from '../../guests/migration/migrate-guest.ts';
+import { RESERVED } from '../../guests/old-locks.ts';
+import { nameOf, toolOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
 import { Procedure, UNWATCHED, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
 import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
 import { cloneDisks, type Cloning } from './clone-disks.ts';
-import { isGuestNumber, nextNumber, type MadeGuest } from './create-guest.ts';
+import { isGuestNumber, withNumber, type MadeGuest } from './create-guest.ts';
 import { destroyGuest } from './destroy-guest.ts';
-import { editGuest, putNewGuest, whileLocked } from './edit-file.ts';
 import { asTemplate } from './make-template.ts';
 import { makingDisks, type DiskPlace } from './new-disks.ts';
 import { prepareNode } from './prepare-node.ts';
-import { readyGuest } from './repairable-lock.ts';
 
 export interface CloneRequest {
   /** Null for the next free number. */
@@ -48,25 +51,32 @@ export interface CloneRequest {
 }
 
 /** Rejects with a sentence; no file and no disk is left behind. */
-export async function cloneGuest(
+export function cloneGuest(
   self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   request: CloneRequest,
   watcher: Watcher,
 ): Promise<MadeGuest> {
-  const vmid = request.newid ?? (await nextNumber(ports.tree));
-  const title = `Clone ${nameOf(guest)} to ${nameOf({ kind: guest.kind, vmid })}`;
-  return self.tasks.record({ kind: 'clone-guest', title, by: request.by }, watcher, async (watched) => ({
-    vmid,
-    notes: await clone(self, ports, guest, { ...request, newid: vmid }, watched),
-  }));
+  return withNumber(ports.tree, request.newid, (vmid) => {
+    const title = `Clone ${nameOf(named)} to ${nameOf({ kind: named.kind, vmid })}`;
+    return throughGate(
+      ports,
+      named,
+      { operation: 'clone', title, by: request.by },
+      watcher,
+      async (guest, watched) => ({
+        vmid,
+        notes: await clone(self, ports, guest, { ...request, newid: vmid }, watched),
+      }),
+    );
+  });
 }
 
 async function clone(
   self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  guest: HeldGuest,
   request: CloneRequest & { readonly newid: number },
   watcher: Watcher,
 ): Promise<string[]> {
@@ -76,7 +86,7 @@ async function clone(
   const procedure = new Procedure(
     [
       { id: 'check', title: `Check that ${nameOf(guest)} can be cloned`, command: null },
-      { id: 'disks', title: 'Clone its disks', command: `${kind === 'vm' ? 'qm' : 'pct'} clone ${guest.vmid} ${vmid}` },
+      { id: 'disks', title: 'Clone its disks', command: `${toolOf(guest)} clone ${guest.vmid} ${vmid}` },
       ...(target === node ? [] : [{ id: 'migrate', title: `Migrate the clone to ${target}`, command: null }]),
     ],
     watcher,
@@ -84,23 +94,32 @@ async function clone(
   const { isFull, options, source, storages } = await procedure.step('check', async (say) => {
     if (!isGuestNumber(vmid)) throw new Error(`newid: ${vmid} is not the number of a guest`);
     if (target !== node) refuseAbsentTarget(ports, target);
-    const present = await readyGuest(self, ports, guest);
+    // Two clones that each wait for the turn of the other one's source would wait for ever.
+    const owner = await findGuest(tree, vmid);
+    if (owner !== null && owner.text !== RESERVED) throw new NumberTaken(guest.intent, { kind, vmid }, owner);
     const storages = await storagesOf(tree);
-    const isFull = isFullClone(present, request, storages, target);
-    optionsOf(present, request);
-    await prepareNode(self, ports, present, say, watcher.signal);
+    const isFull = isFullClone(guest, request, storages, target);
+    optionsOf(guest, request);
+    await prepareNode(self, ports, guest, say, watcher.signal);
     // A template that was restored, or made by "qm set --template 1", has no base images yet.
-    const source = isFull ? present : await asTemplate(ports, present);
+    const source = isFull ? guest : await asTemplate(ports, guest);
     return { isFull, options: optionsOf(source, request), source, storages };
   });
   const place: DiskPlace = { kind, vmid, node, tree, storages, idMap: [], signal: watcher.signal, made: [] };
   const isHere = storage === null || usableStorage(storages, storage, node).ok;
   const notes = await procedure.step('disks', (say) =>
-    putClone({ ports, source, place, isFull, storage: isHere ? storage : null, format, snapshot, say }, options),
+    holdNumber(ports, { kind, vmid }, { operation: 'create' }, watcher, (number) =>
+      putClone(
+        { ports, source, place, isFull, storage: isHere ? storage : null, format, snapshot, say },
+        number,
+        options,
+      ),
+    ),
   );
   if (target === node) return notes;
+  await guest.endTurn();
   await procedure.rollBack({ id: 'migrate', title: `Migrate the clone to ${target}`, command: null }, (say) =>
-    sendClone(self, ports, { ...request, target, storage: isHere ? undefined : request.storage }, say, watcher.signal),
+    sendClone(ports, { ...request, target, storage: isHere ? undefined : request.storage }, say, watcher.signal),
   );
   return notes;
 }
@@ -142,9 +161,9 @@ function optionsOf(source: GuestFile, { description, name, snapshot }: CloneRequ
 }
 
 /** Resolves to sentences for the person. */
-async function putClone(cloning: Cloning, options: ReadonlyMap<string, string>): Promise<string[]> {
+async function putClone(cloning: Cloning, number: HeldNumber, options: ReadonlyMap<string, string>): Promise<string[]> {
   const { place, ports, source } = cloning;
-  const { kind, node, tree, vmid } = place;
+  const { kind, tree, vmid } = place;
   const notes = sharedAddresses(options);
   const rules = await readOrNull(tree, guestFile(source.vmid));
   let hasRules = false;
@@ -160,15 +179,17 @@ async function putClone(cloning: Cloning, options: ReadonlyMap<string, string>):
     }
     return text;
   };
-  const put = (unchanged: readonly GuestFile[]): Promise<void> =>
-    makingDisks(ports, place, () =>
-      putNewGuest(ports, { kind, vmid, path: guestPath(node, kind, vmid) }, null, work, unchanged),
-    ).catch(async (error: unknown) => {
+  const put = async (unchanged: readonly GuestFile[]): Promise<void> => {
+    try {
+      await makingDisks(ports, place, () => putNewGuest(ports, number, work, unchanged));
+    } catch (error) {
       if (hasRules) await tree.remove(guestFile(vmid)).catch(() => undefined);
       throw error;
-    });
-  // A template never runs and needs no lock, so that many clones of it can be made at the same time.
-  await (isOn(source.conf.options.get('template')) ? put([source]) : whileLocked(tree, source, 'clone', () => put([])));
+    }
+  };
+  // A template never runs, so its file needs no lock.
+  if (isOn(source.conf.options.get('template'))) await put([source]);
+  else await whileLocked(ports, source, { lock: 'clone', work: () => put([]) });
   return notes;
 }
 
@@ -181,7 +202,6 @@ async function giveIdentity({ node, storages, vmid }: DiskPlace, text: string): 
 
 /** Destroys the clone when it stays here, because nobody has asked for one on this node. */
 async function sendClone(
-  self: Node,
   ports: GuestPorts,
   { by, newid, storage, target }: CloneRequest & { readonly newid: number; readonly target: string },
   say: Say,
@@ -191,13 +211,20 @@ async function sendClone(
   const made = await findGuest(tree, newid);
   if (made === null) throw new Error(`the clone ${newid} was removed at this moment`);
   try {
-    await migrateGuest(ports, made, { target, online: false, storage: storage ?? null, by }, { ...UNWATCHED, signal });
+    await migrateHaAware(
+      ports,
+      made,
+      { target, online: false, storage: storage ?? null, by },
+      { ...UNWATCHED, signal },
+    );
     say(`${nameOf(made)} is on ${target}`);
   } catch (error) {
     const left = await findGuest(tree, newid);
     if (left?.node !== node || left.conf.options.has('lock')) throw error;
-    const text = await editGuest(tree, left, (present) => changeGuest(present, new Map([['protection', null]])));
-    await destroyGuest(self, ports, { ...left, text, conf: readGuest(text) }, { by }, UNWATCHED);
+    await holdGuest(ports, left, { operation: 'set' }, UNWATCHED, (held) =>
+      editGuest(tree, held, (text) => changeGuest(text, new Map([['protection', null]]))),
+    );
+    await destroyGuest(ports, left, { by }, UNWATCHED);
     throw new Error(`no clone was made: ${messageOf(error)}`, { cause: error });
   }
 }

@@ -4,13 +4,15 @@ import { withHashedPassword } from '../../guests/cloud-init/password.ts';
 import { newGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { ownersOf } from '../../guests/conf/id-map.ts';
 import { newUuid, typedOptions } from '../../guests/conf/typed-options.ts';
-import { guestPath, storagesOf, type GuestKind } from '../../guests/guest-files.ts';
+import { putNewGuest } from '../../guests/gate/edit-guest.ts';
+import { newThroughGate, NumberTaken } from '../../guests/gate/gate.ts';
+import type { HeldNumber } from '../../guests/gate/held-guest.ts';
+import { storagesOf, type GuestKind } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
-import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { nameOf, startGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { checkOptions, nodeFacts } from './check-options.ts';
-import { needWrites, putNewGuest, startPresent } from './edit-file.ts';
 import { fillRoot, findTemplate } from './new-container.ts';
 import { makeDisks, makingDisks, type DiskPlace } from './new-disks.ts';
 import { prepareNode } from './prepare-node.ts';
@@ -50,19 +52,31 @@ export async function nextNumber(tree: TreeAccess): Promise<number> {
   for (let vmid = LOWEST; ; vmid++) if (!taken.has(vmid)) return vmid;
 }
 
+/** `wanted`: null for the next free number. When another command takes that one first, `make` gets the one after it. */
+export async function withNumber<T>(
+  tree: TreeAccess,
+  wanted: number | null,
+  make: (vmid: number) => Promise<T>,
+): Promise<T> {
+  for (;;) {
+    try {
+      return await make(wanted ?? (await nextNumber(tree)));
+    } catch (error) {
+      if (wanted !== null || !(error instanceof NumberTaken)) throw error;
+    }
+  }
+}
+
 /** Rejects with a sentence; no file and no disk is left behind. */
-export async function createGuest(
-  self: Node,
-  ports: GuestPorts,
-  guest: NewGuest,
-  watcher: Watcher,
-): Promise<MadeGuest> {
-  const vmid = guest.vmid ?? (await nextNumber(ports.tree));
-  const name = guest.options['name'] ?? guest.options['hostname'];
-  const title = `Create ${nameOf({ kind: guest.kind, vmid })}${name === undefined ? '' : ` (${name})`}`;
-  return self.tasks.record({ kind: 'create-guest', title, by: guest.by }, watcher, (watched) =>
-    create(self, ports, { ...guest, vmid }, watched),
-  );
+export function createGuest(self: Node, ports: GuestPorts, guest: NewGuest, watcher: Watcher): Promise<MadeGuest> {
+  const { by, kind, options } = guest;
+  const name = options['name'] ?? options['hostname'];
+  return withNumber(ports.tree, guest.vmid, (vmid) => {
+    const title = `Create ${nameOf({ kind, vmid })}${name === undefined ? '' : ` (${name})`}`;
+    return newThroughGate(ports, { kind, vmid }, { operation: 'create', title, by }, watcher, (number, watched) =>
+      create(self, ports, number, guest, watched),
+    );
+  });
 }
 
 const steps = (kind: GuestKind, start: boolean): PlannedStep[] => [
@@ -76,17 +90,17 @@ const steps = (kind: GuestKind, start: boolean): PlannedStep[] => [
 async function create(
   self: Node,
   ports: GuestPorts,
-  guest: NewGuest & { readonly vmid: number },
+  number: HeldNumber,
+  guest: NewGuest,
   watcher: Watcher,
 ): Promise<MadeGuest> {
   const { node, tree } = ports;
-  const { kind, start = false, vmid } = guest;
+  const { kind, vmid } = number;
+  const { start = false } = guest;
   const procedure = new Procedure(steps(kind, start), watcher);
-  const path = guestPath(node, kind, vmid);
   const { ostemplate, password = null, 'ssh-public-keys': keys = null, ...typed } = guest.options;
   const { notes, options, storages, template } = await procedure.step('check', async () => {
     if (!isGuestNumber(vmid)) throw new Error(`vmid: ${vmid} is not a number from ${LOWEST} to ${HIGHEST}`);
-    await needWrites(tree);
     const storages = await storagesOf(tree);
     const options = optionsOf(guest, typed);
     const notes = checkOptions(kind, newGuest(options), Object.keys(typed), nodeFacts());
@@ -105,8 +119,8 @@ async function create(
     signal: watcher.signal,
     made: [],
   };
-  await makingDisks(ports, place, () =>
-    putNewGuest(ports, { kind, vmid, path }, null, async () => {
+  const made = await makingDisks(ports, place, () =>
+    putNewGuest(ports, number, async () => {
       const written = await procedure.step('disks', (say) => makeDisks(place, options, say));
       if (template !== null)
         notes.push(
@@ -118,12 +132,12 @@ async function create(
     }),
   );
   if (!start) return { vmid, notes };
-  const started = await procedure.step('start', () => startPresent(ports, { kind, vmid }));
+  const started = await procedure.step('start', () => startGuest(ports, made));
   return { vmid, notes: [...new Set([...notes, ...started])] };
 }
 
 function optionsOf({ kind, storage }: NewGuest, typed: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
-  const read = typedOptions(kind, withHashedPassword(typed), new Map(), randomBytes);
+  const read = typedOptions(kind, withHashedPassword(typed, new Map()), new Map(), randomBytes);
   if (!read.ok) throw new Error(read.error);
   const options = new Map(read.value);
   if (kind === 'vm') {

@@ -3,13 +3,15 @@ import { dirname, join } from 'node:path';
 import { refuseUsedBases } from '../../guests/base-images.ts';
 import { withoutGuest } from '../../guests/conf/backup-jobs.ts';
 import { isCloudInitDrive } from '../../guests/conf/cloud-init.ts';
-import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { namedVolumes, snapshotVolumes } from '../../guests/conf/named-volumes.ts';
 import { findVolume, usableStorage, type Storage } from '../../guests/conf/storage-conf.ts';
 import { deleteVolumes } from '../../guests/deletion/delete.ts';
-import { isOwnDisk, isProtected, whyKeepSnapshots, whyUnreadable } from '../../guests/deletion/may-delete.ts';
+import { isOwnDisk, whyKeepSnapshots, whyUnreadable } from '../../guests/deletion/may-delete.ts';
 import { disksOf } from '../../guests/disks/make-disk.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { readAgain, removeGuestFile, setLock } from '../../guests/gate/edit-guest.ts';
+import { throughGate } from '../../guests/gate/gate.ts';
+import type { HeldGuest } from '../../guests/gate/held-guest.ts';
+import { storagesOf, type GuestFile, type NamedGuest } from '../../guests/guest-files.ts';
 import { runs } from '../../guests/guest-runner.ts';
 import { haGuest } from '../../guests/ha/ha-guests.ts';
 import { nameOf, withGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
@@ -17,9 +19,7 @@ import { stopGuest } from '../../guests/start/stop-guest.ts';
 import { activate, silentFolders } from '../../guests/storage.ts';
 import { publishGuests } from '../../guests/published-guests.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../node/node.ts';
-import { readOrNull, unless } from '../../node/tree/tree-files.ts';
-import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
+import { editFile, readOrNull, unless } from '../../node/tree/tree-files.ts';
 
 export interface DestroyRequest {
   /** Also remove the guest from the scheduled backups. */
@@ -36,22 +36,20 @@ export interface DestroyRequest {
 
 /** Resolves to the paths of the removed disks. */
 export function destroyGuest(
-  self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   request: DestroyRequest,
   watcher: Watcher,
 ): Promise<readonly string[]> {
-  const title = `Destroy ${nameOf(guest)}`;
-  return self.tasks.record({ kind: 'destroy-guest', title, by: request.by }, watcher, (watched) =>
-    destroy(ports, guest, request, watched),
-  );
+  const { by, skipLock } = request;
+  const task = { operation: 'destroy', title: `Destroy ${nameOf(named)}`, by, skipLock } as const;
+  return throughGate(ports, named, task, watcher, (guest, watched) => destroy(ports, guest, request, watched));
 }
 
 async function destroy(
   ports: GuestPorts,
-  guest: GuestFile,
-  { force = false, purge = false, skipLock = false, unreferenced = false, withSnapshots = false }: DestroyRequest,
+  guest: HeldGuest,
+  { force = false, purge = false, unreferenced = false, withSnapshots = false }: DestroyRequest,
   watcher: Watcher,
 ): Promise<readonly string[]> {
   const { node, runners, tree } = ports;
@@ -64,34 +62,21 @@ async function destroy(
     ],
     watcher,
   );
-  const refuseSnapshots = (text: string): void => {
-    const refusal = withSnapshots ? null : whyKeepSnapshots({ kind, vmid, conf: readGuest(text) });
-    if (refusal !== null) throw new Error(refusal);
-  };
   const { left, paths } = await procedure.step('check', async () => {
-    await needWrites(tree);
     if (haGuest(vmid) !== null)
       throw new Error(`can't remove ${nameOf(guest)} - Pacemaker manages it (HA): "pvecm ha remove ${vmid}" ends that`);
-    if (isProtected(guest.conf)) throw new Error(`can't remove ${nameOf(guest)} - protection mode enabled`);
-    // An interrupted destruction leaves the lock "destroyed", which must not stop the next one.
-    if (!skipLock && guest.conf.options.get('lock') !== 'destroyed') refuseLocked(guest);
     const storages = await storagesOf(tree);
-    const unreadable = whyUnreadable(guest, storages);
-    if (unreadable !== null) throw new Error(unreadable);
-    refuseSnapshots(guest.text);
+    const refusal = whyUnreadable(guest, storages) ?? (withSnapshots ? null : whyKeepSnapshots(guest));
+    if (refusal !== null) throw new Error(refusal);
     const disks = await disksToDelete(guest, storages, unreferenced);
     await refuseUsedBases(
       tree,
       disks.paths.filter((path) => isOwnDisk(path, vmid)),
       `remove ${nameOf(guest)}`,
     );
-    if (force) await stopGuest(ports, guest, { atOnce: true });
+    if (force) await stopGuest(ports, await readAgain(tree, guest), { atOnce: true });
     else if (await runs(ports, guest)) throw new Error(`${nameOf(guest)} is running - destroy failed`);
-    await editGuest(tree, guest, (text) => {
-      // Somebody may have taken a snapshot since the check.
-      refuseSnapshots(text);
-      return changeGuest(text, new Map([['lock', 'destroyed']]));
-    });
+    await setLock(tree, guest, 'destroyed');
     if (runners[kind].whyNot() === null) await runners[kind].forget(vmid);
     return disks;
   });
@@ -101,11 +86,11 @@ async function destroy(
     return deleteVolumes(ports, { vmid, paths, cause: 'destroyed' }, say);
   });
   await procedure.step('file', async () => {
-    await tree.remove(guest.path);
+    await removeGuestFile(tree, guest);
     await unless('ENOENT', undefined, () => tree.remove(`firewall/${vmid}.fw`));
     await publishGuests(tree, node, withGuest(vmid, null));
     if (purge && (await readOrNull(tree, 'jobs.cfg')) !== null)
-      await editGuest(tree, { path: 'jobs.cfg' }, (text) => withoutGuest(text, vmid));
+      await editFile(tree, 'jobs.cfg', (text) => withoutGuest(text, vmid));
   });
   return removed;
 }

@@ -4,15 +4,15 @@ import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { namedVolumes } from '../../guests/conf/named-volumes.ts';
 import type { ImageFormat } from '../../guests/conf/vm-disks.ts';
 import { withChange, withUnused } from '../../guests/conf/unused-disks.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { editGuest } from '../../guests/gate/edit-guest.ts';
+import { stepThroughGate } from '../../guests/gate/gate.ts';
+import { storagesOf, type NamedGuest } from '../../guests/guest-files.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
 import type { Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { checkOptions, nodeFacts } from './check-options.ts';
-import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
 import { isDiskSlot, makeDisk, makingDisks, type DiskPlace } from './new-disks.ts';
-import { oneStepTask } from './one-step-task.ts';
 import { prepareNode } from './prepare-node.ts';
 
 export interface ImportRequest {
@@ -30,23 +30,22 @@ export interface ImportRequest {
 export function importDisk(
   self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   { by, format, slot, source, storage }: ImportRequest,
   watcher: Watcher,
 ): Promise<string> {
   const { node, tree } = ports;
-  const { kind, vmid } = guest;
-  const task = { kind: 'import-disk', title: `Import ${basename(source)} into ${nameOf(guest)}`, by };
+  const { kind, vmid } = named;
+  const title = `Import ${basename(source)} into ${nameOf(named)}`;
+  const command = `qm disk import ${vmid} ${source} ${storage}`;
   const refuseTaken = (text: string): void => {
-    refuseLocked({ kind, text, vmid });
     if (slot !== undefined && readGuest(text).options.has(slot)) throw new Error(`${slot} is in use already`);
   };
-  return oneStepTask(ports, task, `qm disk import ${vmid} ${source} ${storage}`, watcher, async (say) => {
+  return stepThroughGate(ports, named, { operation: 'import', title, command, by }, watcher, async (guest, say) => {
     if (kind !== 'vm') throw new Error('only virtual machines import disks');
     if (slot !== undefined && !isDiskSlot(kind, slot))
       throw new Error(`target-disk: "${slot}" is not a slot like scsi0`);
     if (slot !== undefined) checkOptions(kind, `${slot}: ${storage}:1\n`, [], nodeFacts());
-    await needWrites(tree);
     refuseTaken(guest.text);
     const storages = await storagesOf(tree);
     await pathsOf(storages, node, [{ slot: 'source', volume: source }]);
@@ -62,7 +61,7 @@ export function importDisk(
           ? withUnused(kind, text, [volume])
           : withChange(guest, text, new Map([[slot, value]]), []).text;
       });
-      const taken = namedVolumes(readGuest(written), kind).find((one) => one.volume === volume);
+      const taken = namedVolumes(written.conf, kind).find((one) => one.volume === volume);
       return `${taken?.slot}: successfully imported disk '${volume}'`;
     });
   });

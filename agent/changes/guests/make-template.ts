@@ -5,31 +5,33 @@ import { changeGuest, withRenamedVolumes } from '../../guests/conf/guest-conf.ts
 import { isOn } from '../../guests/conf/properties.ts';
 import { deletionView } from '../../guests/deletion/delete.ts';
 import { whyNotAlone } from '../../guests/deletion/may-delete.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { whileLocked } from '../../guests/gate/edit-guest.ts';
+import { stepThroughGate } from '../../guests/gate/gate.ts';
+import type { HeldGuest } from '../../guests/gate/held-guest.ts';
+import { storagesOf, type NamedGuest } from '../../guests/guest-files.ts';
 import { runs } from '../../guests/guest-runner.ts';
 import { haGuest } from '../../guests/ha/ha-guests.ts';
-import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { ensureGuestService } from '../../guests/service/ensure-service.ts';
+import { nameOf, toolOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import type { Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
-import { oneStepTask } from './one-step-task.ts';
-import { readyGuest, withRepairableLock } from './repairable-lock.ts';
 
 export function makeTemplate(
   self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   { by }: { readonly by?: string | undefined },
   watcher: Watcher,
 ): Promise<void> {
-  const task = { kind: 'template-guest', title: `Convert ${nameOf(guest)} to a template`, by };
-  return oneStepTask(ports, task, `${guest.kind === 'vm' ? 'qm' : 'pct'} template ${guest.vmid}`, watcher, async () => {
-    const present = await readyGuest(self, ports, guest);
-    if ((await asTemplate(ports, present)) === present) throw new Error("you can't convert a template to a template");
+  const [title, command] = [`Convert ${nameOf(named)} to a template`, `${toolOf(named)} template ${named.vmid}`];
+  return stepThroughGate(ports, named, { operation: 'template', title, command, by }, watcher, async (guest) => {
+    await ensureGuestService(self);
+    if ((await asTemplate(ports, guest)) === guest) throw new Error("you can't convert a template to a template");
   });
 }
 
 /** Resolves to the template's file, which is `guest` itself when there was nothing to convert. */
-export async function asTemplate(ports: GuestPorts, guest: GuestFile): Promise<GuestFile> {
+export async function asTemplate(ports: GuestPorts, guest: HeldGuest): Promise<HeldGuest> {
   const { conf, kind, text, vmid } = guest;
   const name = nameOf(guest);
   const bases = kind === 'vm' ? await futureBases(guest, await storagesOf(ports.tree)) : [];
@@ -45,7 +47,7 @@ export async function asTemplate(ports: GuestPorts, guest: GuestFile): Promise<G
     if (existsSync(basePath)) throw new Error(`${slot}: ${basePath} exists already`);
   }
   const renamed = Object.fromEntries(bases.map(({ becomes, volume }) => [volume, becomes]));
-  return withRepairableLock(ports, guest, {
+  return whileLocked(ports, guest, {
     lock: 'template',
     begun: text,
     work: async () => {

@@ -1,4 +1,4 @@
-/** Runs an operation on a guest as a procedure of one step, and records it in the log of tasks. */
+/** Runs an operation on a storage as a procedure of one step, and records it in the log of tasks. */
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import { Procedure, type Say, type Watcher } from '../../procedure.ts';
 

@@ -9,15 +9,16 @@ import { readSize, writeSize } from '../../guests/conf/sizes.ts';
 import { releaseContainerFiles } from '../../guests/container/container-files.ts';
 import { enlargeFileSystem } from '../../guests/disks/file-system.ts';
 import { enlargeImage, imageInfo } from '../../guests/disks/make-disk.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { editGuest } from '../../guests/gate/edit-guest.ts';
+import { stepThroughGate } from '../../guests/gate/gate.ts';
+import type { HeldGuest } from '../../guests/gate/held-guest.ts';
+import { storagesOf, type NamedGuest } from '../../guests/guest-files.ts';
 import { runs } from '../../guests/guest-runner.ts';
-import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { nameOf, toolOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
 import { domainName } from '../../guests/vm/domain-xml.ts';
 import { virsh } from '../../guests/vm/virsh.ts';
-import { Procedure, type Watcher } from '../../procedure.ts';
-import type { Node } from '../../node/node.ts';
-import { editGuest, needWrites, refuseLocked } from './edit-file.ts';
+import type { Watcher } from '../../procedure.ts';
 import { isDiskSlot } from './new-disks.ts';
 
 export interface ResizeRequest {
@@ -31,24 +32,20 @@ export interface ResizeRequest {
 
 /** Resolves to the new size: 40G. A guest that runs sees it at once. */
 export function resizeDisk(
-  self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   request: ResizeRequest,
   watcher: Watcher,
 ): Promise<string> {
-  const title = `Enlarge ${request.slot} of ${nameOf(guest)} (${request.size})`;
-  return self.tasks.record({ kind: 'resize-disk', title, by: request.by }, watcher, async (watched) => {
-    const procedure = new Procedure([{ id: 'resize', title: `Enlarge ${request.slot}`, command: null }], watched);
-    return procedure.step('resize', () => resize(ports, guest, request));
-  });
+  const { by, size, skipLock, slot } = request;
+  const title = `Enlarge ${slot} of ${nameOf(named)} (${size})`;
+  const command = `${toolOf(named)} resize ${named.vmid} ${slot} ${size}`;
+  return stepThroughGate(ports, named, { operation: 'resize', title, command, by, skipLock }, watcher, (guest) =>
+    resize(ports, guest, request),
+  );
 }
 
-async function resize(
-  ports: GuestPorts,
-  guest: GuestFile,
-  { size, skipLock = false, slot }: ResizeRequest,
-): Promise<string> {
+async function resize(ports: GuestPorts, guest: HeldGuest, { size, slot }: ResizeRequest): Promise<string> {
   const { kind, vmid } = guest;
   const { node, tree } = ports;
   const first = firstPart(kind);
@@ -60,8 +57,6 @@ async function resize(
   if (parts.get('media') === 'cdrom') throw new Error(`can't resize a cdrom`);
   if (isBaseImage(volume))
     throw new Error(`can't resize ${slot}: a base image is read-only. Enlarge the disks of its clones`);
-  await needWrites(tree);
-  if (!skipLock) refuseLocked(guest);
   const path = (await pathsOf(await storagesOf(tree), node, [{ slot, volume }])).get(volume) ?? volume;
   const facts = statSync(path);
   if (facts.isDirectory()) throw new Error(`${slot} is a folder: it has no size, and takes what ${path} has`);

@@ -8,17 +8,19 @@ import { isOn } from '../../guests/conf/properties.ts';
 import { findVolume, type Storage } from '../../guests/conf/storage-conf.ts';
 import { overFormer } from '../../guests/conf/unused-disks.ts';
 import { deleteVolumes } from '../../guests/deletion/delete.ts';
-import { isProtected, whyUnreadable } from '../../guests/deletion/may-delete.ts';
+import { whyUnreadable } from '../../guests/deletion/may-delete.ts';
 import { flushDisk } from '../../guests/disks/make-disk.ts';
-import { findGuest, guestPath, storagesOf, type GuestFile, type GuestKind } from '../../guests/guest-files.ts';
+import { putNewGuest } from '../../guests/gate/edit-guest.ts';
+import { newThroughGate } from '../../guests/gate/gate.ts';
+import type { HeldGuest, HeldNumber } from '../../guests/gate/held-guest.ts';
+import { storagesOf, type GuestFile, type GuestKind } from '../../guests/guest-files.ts';
 import { runs } from '../../guests/guest-runner.ts';
-import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { nameOf, startGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { activate } from '../../guests/storage.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
-import { isGuestNumber, nextNumber, type MadeGuest } from './create-guest.ts';
-import { needWrites, putNewGuest, refuseLocked, startPresent } from './edit-file.ts';
+import { isGuestNumber, withNumber, type MadeGuest } from './create-guest.ts';
 import { makingDisks, type DiskPlace } from './new-disks.ts';
 import { prepareNode } from './prepare-node.ts';
 import { unpackContainer } from './unpack-container.ts';
@@ -28,18 +30,21 @@ import type { RestoreRequest, Unpacked, Unpacking } from './unpacking.ts';
 export type { RestoreRequest } from './unpacking.ts';
 
 /** Rejects with a sentence; a guest that was to be replaced stays as it was. */
-export async function restoreGuest(
+export function restoreGuest(
   self: Node,
   ports: GuestPorts,
   request: RestoreRequest,
   watcher: Watcher,
 ): Promise<MadeGuest> {
-  const vmid = request.vmid ?? (await nextNumber(ports.tree));
-  const kind = kindOf(request.archive);
-  const title = `Restore ${nameOf({ kind, vmid })} from ${basename(request.archive)}`;
-  return self.tasks.record({ kind: 'restore-guest', title, by: request.by }, watcher, (watched) =>
-    restore(self, ports, { ...request, vmid }, kind, watched),
-  );
+  const { archive, by, force = false } = request;
+  const kind = kindOf(archive);
+  return withNumber(ports.tree, request.vmid, (vmid) => {
+    const title = `Restore ${nameOf({ kind, vmid })} from ${basename(archive)}`;
+    const task = { operation: 'restore', title, by, replaces: force && request.vmid !== null } as const;
+    return newThroughGate(ports, { kind, vmid }, task, watcher, (number, watched) =>
+      restore(self, ports, number, request, watched),
+    );
+  });
 }
 
 /** Reads the kind of guest from the ending, because a person may have renamed the file. */
@@ -51,12 +56,13 @@ function kindOf(archive: string): GuestKind {
 async function restore(
   self: Node,
   ports: GuestPorts,
-  request: RestoreRequest & { readonly vmid: number },
-  kind: GuestKind,
+  number: HeldNumber,
+  request: RestoreRequest,
   watcher: Watcher,
 ): Promise<MadeGuest> {
   const { node, tree } = ports;
-  const { start = false, vmid } = request;
+  const { former, kind, vmid } = number;
+  const { start = false } = request;
   const procedure = new Procedure(
     [
       { id: 'check', title: 'Check the backup and the number', command: null },
@@ -66,38 +72,36 @@ async function restore(
     ],
     watcher,
   );
-  const { former, path, storages } = await procedure.step('check', async () => {
+  const { path, storages } = await procedure.step('check', async () => {
     if (!isGuestNumber(vmid)) throw new Error(`vmid: ${vmid} is not the number of a guest`);
-    await needWrites(tree);
     const storages = await storagesOf(tree);
-    const former = await findGuest(tree, vmid);
-    if (former !== null) await refuseReplacing(ports, former, kind, request.force === true, storages);
-    return { former, path: await archivePath(storages, node, request.archive), storages };
+    if (former !== null) await refuseReplacing(ports, former, storages);
+    return { path: await archivePath(storages, node, request.archive), storages };
   });
   await procedure.step('install', (say) =>
     prepareNode(self, ports, { kind, conf: readGuest('') }, say, watcher.signal),
   );
   const place: DiskPlace = { kind, vmid, node, tree, storages, idMap: [], signal: watcher.signal, made: [] };
-  const notes = await procedure.step('unpack', (say) =>
-    putInPlace({ self, ports, request, path, place, say, former: former?.text ?? null }, former),
+  const { made, notes } = await procedure.step('unpack', (say) =>
+    putInPlace({ self, ports, request, path, place, say, former: former?.text ?? null }, number),
   );
   if (!start) return { vmid, notes };
-  const started = await procedure.step('start', () => startPresent(ports, { kind, vmid }));
+  const started = await procedure.step('start', () => startGuest(ports, made));
   return { vmid, notes: [...new Set([...notes, ...started])] };
 }
 
-/** The former guest loses nothing until the new disks are flushed and the tree has the new file. Resolves to sentences. */
-async function putInPlace(unpacking: Unpacking, former: GuestFile | null): Promise<string[]> {
+/** The former guest loses nothing until the new disks are flushed and the tree has the new file. */
+async function putInPlace(unpacking: Unpacking, number: HeldNumber): Promise<{ made: HeldGuest; notes: string[] }> {
   const { place, ports, say, self } = unpacking;
   const { kind, node, storages, vmid } = place;
   const notes: string[] = [];
   let [firewall, replaced]: [string, readonly string[]] = ['', []];
-  await makingDisks(ports, place, () =>
-    putNewGuest(ports, { kind, vmid, path: guestPath(node, kind, vmid) }, former, async () => {
+  const made = await makingDisks(ports, place, () =>
+    putNewGuest(ports, number, async () => {
       const unpacked = await (kind === 'vm' ? unpackVm : unpackContainer)(unpacking);
       await prepareNode(self, ports, { kind, conf: readGuest(unpacked.text) }, say, place.signal);
       for (const disk of place.made) await flushDisk(disk);
-      const over = overFormer(kind, former?.text ?? '', unpacked);
+      const over = overFormer(kind, unpacking.former ?? '', unpacked);
       notes.push(
         ...unpacked.notes,
         ...twinNotes(unpacked, vmid),
@@ -115,7 +119,7 @@ async function putInPlace(unpacking: Unpacking, former: GuestFile | null): Promi
     .map((volume) => findVolume(storages, volume, node))
     .flatMap((found) => (found.ok ? [found.value.path] : []));
   await deleteVolumes(ports, { vmid, paths, cause: 'restored' }, say);
-  return notes;
+  return { made, notes };
 }
 
 function twinNotes({ sources, text }: Unpacked, vmid: number): string[] {
@@ -125,18 +129,8 @@ function twinNotes({ sources, text }: Unpacked, vmid: number): string[] {
     : ['it starts with its node, as the guest in the backup does: set --onboot 0 unless both are to run'];
 }
 
-async function refuseReplacing(
-  ports: GuestPorts,
-  former: GuestFile,
-  kind: GuestKind,
-  force: boolean,
-  storages: readonly Storage[],
-): Promise<void> {
+async function refuseReplacing(ports: GuestPorts, former: GuestFile, storages: readonly Storage[]): Promise<void> {
   const name = nameOf(former);
-  if (!force || former.node !== ports.node || former.kind !== kind)
-    throw new Error(`unable to restore ${name} - ${name} already exists on node '${former.node}'`);
-  refuseLocked(former);
-  if (isProtected(former.conf)) throw new Error(`unable to restore ${name} - protection mode enabled`);
   if (await runs(ports, former)) throw new Error(`unable to restore ${name} - it is running`);
   await refuseUsedBases(ports.tree, volumesOf(former), `restore ${name}`);
   const unreadable = whyUnreadable(former, storages);

@@ -5,8 +5,12 @@ import { findSnapshot, rolledBack, type Snapshot } from '../../guests/conf/snaps
 import { newUuid } from '../../guests/conf/typed-options.ts';
 import { deletionView } from '../../guests/deletion/delete.ts';
 import { whyNotAlone, whyUnreadable } from '../../guests/deletion/may-delete.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
-import { keepRunning, whileOff } from '../../guests/ha/ha-aware.ts';
+import { readAgain, whileLocked } from '../../guests/gate/edit-guest.ts';
+import { stepThroughGate } from '../../guests/gate/gate.ts';
+import { storagesOf, type GuestFile, type NamedGuest } from '../../guests/guest-files.ts';
+import { keepRunning } from '../../guests/ha/ha-aware.ts';
+import { whileOff } from '../../guests/ha/leave-alone.ts';
+import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import { hasSnapshot } from '../../guests/snapshots/disk-snapshots.ts';
 import { finishRollback, snapshotPaths } from '../../guests/snapshots/finish-snapshots.ts';
 import { canRestore } from '../../guests/snapshots/memory-file.ts';
@@ -16,8 +20,6 @@ import { pathsOf } from '../../guests/storage.ts';
 import type { Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
-import { oneStepTask } from './one-step-task.ts';
-import { readyGuest, withRepairableLock } from './repairable-lock.ts';
 
 export interface RollbackRequest {
   readonly name: string;
@@ -30,22 +32,22 @@ export interface RollbackRequest {
 export function rollBackGuest(
   self: Node,
   ports: GuestPorts,
-  named: GuestFile,
+  named: NamedGuest,
   { by, name, start = false }: RollbackRequest,
   watcher: Watcher,
 ): Promise<readonly string[]> {
-  const task = { kind: 'rollback-guest', title: `Roll ${nameOf(named)} back to ${name}`, by };
-  return oneStepTask(ports, task, `qm rollback ${named.vmid} ${name}`, watcher, async () => {
-    const guest = await readyGuest(self, ports, named);
+  const [title, command] = [`Roll ${nameOf(named)} back to ${name}`, `qm rollback ${named.vmid} ${name}`];
+  return stepThroughGate(ports, named, { operation: 'rollback', title, command, by }, watcher, async (guest) => {
+    await ensureGuestService(self);
     const snapshot = await wholeSnapshot(ports, guest, name);
     const memory = await memoryOf(ports, snapshot);
     const lost = snapshot.vmstate !== null && memory === undefined;
     const notes = lost ? [`the memory in ${snapshot.vmstate} was saved by another program: the guest boots anew`] : [];
     return whileOff(ports, guest, async () => {
-      await stopGuest(ports, guest, { atOnce: true });
+      await stopGuest(ports, await readAgain(ports.tree, guest), { atOnce: true });
       // libvirt refuses the definition of the snapshot while it has one with another id.
       await ports.runners.vm.forget(guest.vmid);
-      const rolled = await withRepairableLock(ports, guest, {
+      const rolled = await whileLocked(ports, guest, {
         lock: 'rollback',
         begun: rolledBack(guest.text, snapshot, newUuid(randomBytes)),
         work: (locked) => finishRollback(ports, locked),

@@ -6,8 +6,12 @@ import { snapshotDisks, whyNotName, withPrepared, withTaken } from '../../guests
 import { folderOf, locateVolume, type Storage } from '../../guests/conf/storage-conf.ts';
 import { vmSettings, type VmSettings } from '../../guests/conf/vm-settings.ts';
 import { openStorage, type MadeDisk } from '../../guests/disks/make-disk.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { whileLocked } from '../../guests/gate/edit-guest.ts';
+import { stepThroughGate } from '../../guests/gate/gate.ts';
+import type { HeldGuest } from '../../guests/gate/held-guest.ts';
+import { storagesOf, type GuestFile, type NamedGuest } from '../../guests/guest-files.ts';
 import { stateOf } from '../../guests/guest-runner.ts';
+import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import { hasSnapshot, openImages, takeDiskSnapshots, type OpenImages } from '../../guests/snapshots/disk-snapshots.ts';
 import { snapshotPaths } from '../../guests/snapshots/finish-snapshots.ts';
 import { runningMachine, saveMemory } from '../../guests/snapshots/memory-file.ts';
@@ -15,8 +19,6 @@ import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { atOneMoment } from '../../guests/vm/copy-running.ts';
 import type { Say, Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
-import { oneStepTask } from './one-step-task.ts';
-import { readyGuest, withRepairableLock } from './repairable-lock.ts';
 
 export interface SnapshotRequest {
   readonly name: string;
@@ -30,21 +32,19 @@ export interface SnapshotRequest {
 export function takeSnapshot(
   self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   request: SnapshotRequest,
   watcher: Watcher,
 ): Promise<readonly string[]> {
-  const task = {
-    kind: 'snapshot-guest',
-    title: `Take the snapshot ${request.name} of ${nameOf(guest)}`,
-    by: request.by,
-  };
-  return oneStepTask(ports, task, `qm snapshot ${guest.vmid} ${request.name}`, watcher, async (say) =>
-    take(ports, await readyGuest(self, ports, guest), request, say),
-  );
+  const { by, name } = request;
+  const [title, command] = [`Take the snapshot ${name} of ${nameOf(named)}`, `qm snapshot ${named.vmid} ${name}`];
+  return stepThroughGate(ports, named, { operation: 'snapshot', title, command, by }, watcher, async (guest, say) => {
+    await ensureGuestService(self);
+    return take(ports, guest, request, say);
+  });
 }
 
-async function take(ports: GuestPorts, guest: GuestFile, request: SnapshotRequest, say: Say): Promise<string[]> {
+async function take(ports: GuestPorts, guest: HeldGuest, request: SnapshotRequest, say: Say): Promise<string[]> {
   const { conf, text, vmid } = guest;
   const { description = '', name, vmstate = false } = request;
   const storages = await storagesOf(ports.tree);
@@ -62,7 +62,7 @@ async function take(ports: GuestPorts, guest: GuestFile, request: SnapshotReques
   refuseOtherDisks(guest, settings, open, storages);
   const runs = state === 'running';
   const moment = { vmid, hasAgent: runs && memory === null && settings.hasAgent && settings.freezes };
-  await withRepairableLock(ports, guest, {
+  await whileLocked(ports, guest, {
     lock: 'snapshot',
     begun: withPrepared(text, name, own),
     work: async () => {

@@ -49,7 +49,7 @@ export async function unpackVm({ former: replaced, request, path, place, ports, 
         await writers.get(disk)?.(at, data);
       }
     });
-    const typed = typedOptions('vm', withHashedPassword(request.options ?? {}), options, randomBytes);
+    const typed = typedOptions('vm', withHashedPassword(request.options ?? {}, options), options, randomBytes);
     if (!typed.ok) throw new Error(typed.error);
     const lost = withoutData('vm', text, [...sources.keys(), ...typed.value.keys()], replaced);
     for (const { slot } of lost) changes.set(slot, null);

@@ -3,15 +3,14 @@ import { drivePath, writeDrive, type SeedPlace } from '../../guests/cloud-init/w
 import { isCloudInitOption } from '../../guests/conf/cloud-init.ts';
 import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { vmSettings } from '../../guests/conf/vm-settings.ts';
-import { storagesOf, type GuestFile } from '../../guests/guest-files.ts';
+import { stepThroughGate } from '../../guests/gate/gate.ts';
+import { storagesOf, type NamedGuest } from '../../guests/guest-files.ts';
 import { runs } from '../../guests/guest-runner.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { reinsertDisc } from '../../guests/vm/change-disc.ts';
 import { noteStartedFile, startedFile } from '../../guests/vm/started-file.ts';
 import type { Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
-import { refuseLocked } from './edit-file.ts';
-import { oneStepTask } from './one-step-task.ts';
 import { prepareNode } from './prepare-node.ts';
 
 export async function seedPlace(self: Node, { node, run, tree }: GuestPorts, vmid: number): Promise<SeedPlace> {
@@ -22,14 +21,14 @@ export async function seedPlace(self: Node, { node, run, tree }: GuestPorts, vmi
 export function updateCloudInit(
   self: Node,
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
   { by }: { readonly by?: string | undefined },
   watcher: Watcher,
 ): Promise<readonly string[]> {
-  const { conf, path: file, vmid } = guest;
-  const task = { kind: 'update-cloud-init', title: `Generate the cloud-init drive of ${nameOf(guest)}`, by };
-  return oneStepTask(ports, task, `qm cloudinit update ${vmid}`, watcher, async (say) => {
-    refuseLocked(guest);
+  const { vmid } = named;
+  const [title, command] = [`Generate the cloud-init drive of ${nameOf(named)}`, `qm cloudinit update ${vmid}`];
+  return stepThroughGate(ports, named, { operation: 'cloudinit', title, command, by }, watcher, async (guest, say) => {
+    const { conf, path: file } = guest;
     const settings = vmSettings(conf);
     if (!settings.ok) throw new Error(`${file}: ${settings.error}`);
     const drive = settings.value.disks.find(({ isCloudInit }) => isCloudInit);

@@ -1,8 +1,9 @@
 /** Shuts a guest down for its backup, and starts it again whatever happens. */
-import { whileOff } from '../../guests/ha/ha-aware.ts';
+import { readAgain } from '../../guests/gate/edit-guest.ts';
+import { whileOff } from '../../guests/ha/leave-alone.ts';
+import { startGuest } from '../../guests/start/start-guest.ts';
 import { stopGuest } from '../../guests/start/stop-guest.ts';
 import type { ArchiveWork } from './archive-work.ts';
-import { startPresent } from './edit-file.ts';
 
 export const whileStopped = ({ guest, ports, reach }: ArchiveWork, work: () => Promise<void>): Promise<void> =>
   whileOff(ports, guest, async () => {
@@ -12,7 +13,7 @@ export const whileStopped = ({ guest, ports, reach }: ArchiveWork, work: () => P
       await work();
       await reach('pre-restart');
     } finally {
-      await startPresent(ports, guest, { skipLock: true });
+      await startGuest(ports, await readAgain(ports.tree, guest), { skipLock: true });
     }
     await reach('post-restart');
   });

@@ -1,11 +1,15 @@
 /** Hashes `cipassword` before it reaches a guest's file, which every node has. */
-import { cryptPassword } from '../crypt-password.ts';
+import { cryptPassword, isHashOf } from '../crypt-password.ts';
 
 /** The hashes that cloud-init recognises (cc_set_passwords.py). It would take any other one for the password itself. */
 const KNOWN_HASH = /^\$(?:[156]|2[ay])(?:\$[\w./=]+){2,3}$/;
 const OTHER_HASH = /^\$(?:y|gy|7|2b)\$.*\$/;
 
-export function withHashedPassword(options: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
+/** `present`: the guest's options. The same password keeps its hash, because another salt would give the guest a new instance id. */
+export function withHashedPassword(
+  options: Readonly<Record<string, string>>,
+  present: ReadonlyMap<string, string>,
+): Readonly<Record<string, string>> {
   const { cipassword } = options;
   if (cipassword === undefined || cipassword === '' || KNOWN_HASH.test(cipassword.trim())) return options;
   if (OTHER_HASH.test(cipassword))
@@ -13,5 +17,7 @@ export function withHashedPassword(options: Readonly<Record<string, string>>): R
       'cipassword: cloud-init does not know this kind of hash: give the password, or "openssl passwd -6"',
     );
   if (/[\r\n\0]/.test(cipassword)) throw new Error('cipassword: it must be one line');
-  return { ...options, cipassword: cryptPassword(cipassword) };
+  const former = present.get('cipassword') ?? '';
+  const isSame = KNOWN_HASH.test(former) && isHashOf(former, cipassword);
+  return { ...options, cipassword: isSame ? former : cryptPassword(cipassword) };
 }

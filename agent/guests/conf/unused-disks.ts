@@ -1,8 +1,18 @@
 /** Keeps disks that lose their place in a guest's file as `unusedN`, so that nothing but a person's word deletes them. Pure. */
 import { isCloudInitDrive } from './cloud-init.ts';
-import type { GuestKind } from '../guest-files.ts';
+import type { GuestFile, GuestKind } from '../guest-files.ts';
 import { changeGuest, readGuest, sectionsOf, type GuestConf } from './guest-conf.ts';
-import { isUnusedSlot, namedVolumes, snapshotVolumes, volumesAmong, type NamedVolume } from './named-volumes.ts';
+import {
+  firstPart,
+  isUnusedSlot,
+  namedVolumes,
+  snapshotVolumes,
+  volumesAmong,
+  type NamedVolume,
+} from './named-volumes.ts';
+import { diskValue, newDisk } from './new-disk.ts';
+import { isOn, readProperties } from './properties.ts';
+import { writeSize } from './sizes.ts';
 
 const isDiskOfStorage = ({ isCdrom, volume }: NamedVolume): boolean => !isCdrom && !volume.startsWith('/');
 
@@ -50,7 +60,7 @@ export function withChange(
 
 /**
  * Tutorials attach an imported disk by the name that it has on their storage: local:vm-9000-disk-0, or with the ending of another
- * format. Returns the options with the guest's own unused disk of that name in the place of such a volume, and a sentence for each.
+ * format. Returns the options with the guest's own disk of that name in the place of such a volume, and a sentence for each.
  */
 export function withMeantDisks(
   options: ReadonlyMap<string, string>,
@@ -58,15 +68,49 @@ export function withMeantDisks(
   exists: (volume: string) => boolean,
 ): { readonly options: ReadonlyMap<string, string>; readonly notes: readonly string[] } {
   const stemOf = (volume: string): string => volume.replace(/:[0-9]+\//, ':').replace(/\.(?:raw|qcow2|vmdk)$/, '');
-  const unused = namedVolumes(conf, 'vm').filter(({ slot }) => isUnusedSlot(slot));
+  const present = namedVolumes(conf, 'vm');
   const [meant, notes]: [Map<string, string>, string[]] = [new Map(options), []];
   for (const { slot, volume } of volumesAmong(options, 'vm')) {
-    const own = unused.find((one) => stemOf(one.volume) === stemOf(volume))?.volume;
+    const own = present.find(
+      (one) => (isUnusedSlot(one.slot) || one.slot === slot) && stemOf(one.volume) === stemOf(volume),
+    )?.volume;
     if (own === undefined || own === volume || exists(volume)) continue;
     meant.set(slot, options.get(slot)?.replace(volume, () => own) ?? own);
     notes.push(`${slot} gets ${own}, which is the name of that disk here`);
   }
   return { options: meant, notes };
+}
+
+/**
+ * `--scsi1 local:8` asks for a new disk. A slot that has such a disk keeps it, so that a script that runs again does not give the guest
+ * an empty disk in the place of its data. Returns the options with the volumes of those disks, and a sentence for each.
+ */
+export function withKeptDisks(
+  { conf, kind, vmid }: Pick<GuestFile, 'conf' | 'kind' | 'vmid'>,
+  options: ReadonlyMap<string, string>,
+  exists: (volume: string) => boolean,
+): { readonly options: ReadonlyMap<string, string>; readonly notes: readonly string[] } {
+  const first = firstPart(kind);
+  const [kept, notes]: [Map<string, string>, string[]] = [new Map(options), []];
+  for (const { slot, volume } of namedVolumes(conf, kind).filter(isDiskOfStorage)) {
+    const read = newDisk(slot, options.get(slot) ?? '', first);
+    const wanted = read.ok ? read.value : null;
+    if (wanted === null || wanted.importFrom !== null || !volume.startsWith(`${wanted.storage}:${vmid}/`)) continue;
+    const has = readProperties(conf.options.get(slot) ?? '', first);
+    const size = has.get('size') ?? null;
+    // The firmware decides the size of its variables, whatever the number says.
+    const fits =
+      slot === 'efidisk0'
+        ? (wanted.parts.get('efitype') ?? '4m') === (has.get('efitype') ?? '2m') &&
+          isOn(wanted.parts.get('pre-enrolled-keys')) === isOn(has.get('pre-enrolled-keys'))
+        : size === (wanted.size === 0 ? null : writeSize(wanted.size));
+    if (!fits || (wanted.format !== null && !volume.endsWith(`.${wanted.format}`)) || !exists(volume)) continue;
+    const parts = new Map(wanted.parts);
+    if (has.has('efitype')) parts.set('efitype', has.get('efitype') ?? '');
+    kept.set(slot, diskValue({ parts }, first, volume, size));
+    notes.push(`${slot} keeps ${volume}, which is such a disk. For an empty one, "--delete ${slot}" comes first`);
+  }
+  return { options: kept, notes };
 }
 
 export interface Restored {

@@ -2,7 +2,6 @@
  * Starts, stops and migrates a guest for a person. When Pacemaker manages the guest, this changes Pacemaker's configuration
  * instead, so that the two never work against each other.
  */
-import { messageOf } from '../../result.ts';
 import type { HaResource } from '../../pacemaker/ha-state.ts';
 import {
   clearMove,
@@ -15,12 +14,15 @@ import {
 } from '../../pacemaker/pacemaker.ts';
 import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
 import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
-import type { GuestFile } from '../guest-files.ts';
-import { migrateGuest, type MigrationRequest } from '../migration/migrate-guest.ts';
-import { nameOf, startGuest, type GuestPorts, type StartOptions } from '../start/start-guest.ts';
+import { throughGate } from '../gate/gate.ts';
+import type { HeldGuest } from '../gate/held-guest.ts';
+import type { GuestFile, NamedGuest } from '../guest-files.ts';
+import { migrateGuest, migrationTask, type MigrationRequest } from '../migration/migrate-guest.ts';
+import { nameOf, startGuest, toolOf, type GuestPorts, type StartOptions } from '../start/start-guest.ts';
 import { DOWN_S } from '../start/start-order.ts';
 import { stopGuest, type StopOptions } from '../start/stop-guest.ts';
 import { haGuest } from './ha-guests.ts';
+import { whileLeftAlone } from './leave-alone.ts';
 
 const POLL_MS = 500;
 const START_MS = 240_000;
@@ -37,13 +39,17 @@ const lookAt = async (id: string): Promise<HaResource> => {
 /** Resolves to sentences for the person. */
 export async function startHaAware(
   ports: GuestPorts,
-  guest: GuestFile,
+  guest: HeldGuest,
   options: StartOptions = {},
 ): Promise<readonly string[]> {
   const id = haGuest(guest.vmid)?.resource.id;
   if (id === undefined) return startGuest(ports, guest, options);
   const before = await lookAt(id);
   if (before.state === 'running') throw new Error(`${nameOf(guest)} already running`);
+  if (guest.conf.options.has('lock'))
+    throw new Error(`Pacemaker starts no guest that is locked: "${toolOf(guest)} unlock ${guest.vmid}" comes first`);
+  // Pacemaker's resource agent needs the turn.
+  await guest.endTurn();
   await setMeta(id, 'target-role', null);
   // Pacemaker does not start a resource that has failed before, until the failure is forgotten.
   if (before.failures.length > 0) await refreshResource(id);
@@ -63,22 +69,33 @@ export async function startHaAware(
 }
 
 /** Resolves when it is off. It stays off until a person starts it. */
-export async function stopHaAware(ports: GuestPorts, guest: GuestFile, options: StopOptions = {}): Promise<void> {
+export async function stopHaAware(ports: GuestPorts, guest: HeldGuest, options: StopOptions = {}): Promise<void> {
   const id = haGuest(guest.vmid)?.resource.id;
   if (id === undefined) return stopGuest(ports, guest, options);
   await setMeta(id, 'target-role', 'Stopped');
   if (options.atOnce === true) await stopGuest(ports, guest, options);
   const { clock } = ports;
-  const endMs = clock.monotonic() + (options.withinS ?? DOWN_S) * 1000 + MARGIN_MS;
+  const dueMs = clock.monotonic() + (options.withinS ?? DOWN_S) * 1000;
   for (; (await lookAt(id)).state !== 'stopped'; await clock.sleep(POLL_MS, options.signal)) {
     if (options.signal !== undefined) throwIfCancelled(options.signal);
-    if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} does not end: see pvecm ha status`);
+    if (options.force === true && clock.monotonic() > dueMs) await stopGuest(ports, guest, { atOnce: true });
+    if (clock.monotonic() > dueMs + MARGIN_MS) throw new Error(`${nameOf(guest)} does not end: see pvecm ha status`);
   }
 }
 
-export async function migrateHaAware(
+export const migrateHaAware = (
   ports: GuestPorts,
-  guest: GuestFile,
+  named: NamedGuest,
+  request: MigrationRequest,
+  watcher: Watcher,
+): Promise<void> =>
+  throughGate(ports, named, migrationTask(named, request), watcher, (guest, watched) =>
+    migrate(ports, guest, request, watched),
+  );
+
+async function migrate(
+  ports: GuestPorts,
+  guest: HeldGuest,
   request: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
@@ -110,32 +127,32 @@ export async function migrateHaAware(
   await migrateUnmanaged(ports, guest, id, request, watcher);
 }
 
-function migrateThroughPacemaker(
-  { clock, tasks }: GuestPorts,
-  guest: GuestFile,
+async function migrateThroughPacemaker(
+  { clock }: GuestPorts,
+  guest: HeldGuest,
   id: string,
-  { by, target }: MigrationRequest,
+  { target }: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
   const title = `Migrate ${nameOf(guest)} to ${target}`;
-  return tasks.record({ kind: 'move-guest', title, by }, watcher, async (watched) => {
-    const command = `crm_resource --move --resource ${id} --node ${target}`;
-    const procedure = new Procedure([{ id: 'move', title, command }], watched);
-    await procedure.step('move', async () => {
-      await moveResource(id, target);
-      try {
-        for (const endMs = clock.monotonic() + MIGRATION_MS; ; await clock.sleep(POLL_MS)) {
-          const { failures, nodes, state } = await lookAt(id);
-          if (state === 'running' && nodes.join() === target) return;
-          const failure = failures.find(({ operation }) => operation !== 'monitor');
-          if (failure !== undefined && state !== 'moving' && state !== 'starting')
-            throw new Error(`${nameOf(guest)} did not migrate: ${failure.reason}`);
-          if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} has not arrived on ${target} yet`);
-        }
-      } finally {
-        await clearMove(id);
+  const command = `crm_resource --move --resource ${id} --node ${target}`;
+  const procedure = new Procedure([{ id: 'move', title, command }], watcher);
+  // Pacemaker's resource agent needs the turn.
+  await guest.endTurn();
+  await procedure.step('move', async () => {
+    await moveResource(id, target);
+    try {
+      for (const endMs = clock.monotonic() + MIGRATION_MS; ; await clock.sleep(POLL_MS)) {
+        const { failures, nodes, state } = await lookAt(id);
+        if (state === 'running' && nodes.join() === target) return;
+        const failure = failures.find(({ operation }) => operation !== 'monitor');
+        if (failure !== undefined && state !== 'moving' && state !== 'starting')
+          throw new Error(`${nameOf(guest)} did not migrate: ${failure.reason}`);
+        if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} has not arrived on ${target} yet`);
       }
-    });
+    } finally {
+      await clearMove(id);
+    }
   });
 }
 
@@ -145,7 +162,7 @@ function migrateThroughPacemaker(
  */
 async function migrateUnmanaged(
   ports: GuestPorts,
-  guest: GuestFile,
+  guest: HeldGuest,
   id: string,
   request: MigrationRequest,
   watcher: Watcher,
@@ -166,37 +183,4 @@ async function migrateUnmanaged(
 export async function keepRunning({ vmid }: Pick<GuestFile, 'vmid'>): Promise<void> {
   const id = haGuest(vmid)?.resource.id;
   if (id !== undefined) await setMeta(id, 'target-role', null);
-}
-
-/** Keeps Pacemaker from starting a guest while `work` has stopped it. */
-export function whileOff<T>(
-  ports: Pick<GuestPorts, 'clock' | 'log'>,
-  { vmid }: Pick<GuestFile, 'vmid'>,
-  work: () => Promise<T>,
-): Promise<T> {
-  const id = haGuest(vmid)?.resource.id;
-  return id === undefined ? work() : whileLeftAlone(ports, id, work);
-}
-
-async function whileLeftAlone<T>(
-  { clock, log }: Pick<GuestPorts, 'clock' | 'log'>,
-  id: string,
-  work: () => Promise<T>,
-): Promise<T> {
-  await setMeta(id, 'is-managed', 'false');
-  try {
-    return await work();
-  } finally {
-    try {
-      // Pacemaker first looks where the guest runs now, before it controls the guest again.
-      await refreshResource(id);
-      await clock.sleep(POLL_MS);
-      await setMeta(id, 'is-managed', null);
-    } catch (error) {
-      log(
-        'error',
-        `Pacemaker leaves ${id} alone until "crm_resource -r ${id} --meta -d is-managed": ${messageOf(error)}`,
-      );
-    }
-  }
 }

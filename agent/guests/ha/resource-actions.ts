@@ -6,11 +6,12 @@ import { messageOf } from '../../result.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import type { SeenState } from '../../pacemaker/monitor.ts';
 import { readStartup } from '../conf/startup.ts';
+import { holdGuest, throughGate } from '../gate/gate.ts';
 import { findGuest, type GuestFile } from '../guest-files.ts';
-import { migrateGuest } from '../migration/migrate-guest.ts';
+import { migrateGuest, migrationTask } from '../migration/migrate-guest.ts';
 import { nameOf, startGuest, whyReadOnly, type GuestPorts } from '../start/start-guest.ts';
 import { DOWN_S } from '../start/start-order.ts';
-import { stopGuest } from '../start/stop-guest.ts';
+import { stopPastGate } from '../start/stop-guest.ts';
 import { CannotRunHere, hasEndedMigration, takeOver } from './take-over.ts';
 
 export interface HaPorts extends GuestPorts {
@@ -36,8 +37,10 @@ export async function startHaGuest(ports: HaPorts, named: Named): Promise<void> 
       if (readOnly !== null) throw new Error(readOnly);
       const guest = await findGuest(tree, named.vmid);
       if (guest === null) throw new CannotRunHere(`${nameOf(named)} does not exist: no node has its file`);
-      await startGuest(ports, await takeOver(ports, guest, () => ports.look()), { isUnattended: true });
-      return;
+      const own = await takeOver(ports, guest, () => ports.look());
+      return await holdGuest(ports, own, { operation: 'start', waitMs: AGAIN_MS }, UNWATCHED, async (held) => {
+        await startGuest(ports, held, { isUnattended: true });
+      });
     } catch (error) {
       if (error instanceof CannotRunHere || clock.monotonic() + AGAIN_MS >= deadlineMs) throw error;
       ports.log('info', `${nameOf(named)} does not start yet: ${messageOf(error)}`);
@@ -63,7 +66,7 @@ export async function stopHaGuest(ports: HaPorts, named: Named): Promise<void> {
   const startup = readStartup(guest?.conf.options.get('startup'));
   const wished = (startup.ok ? startup.value.down : null) ?? DOWN_S;
   const withinS = Math.max(1, Math.min(wished, (deadlineMs - clock.monotonic() - END_MS) / 1000));
-  await stopGuest(ports, named, { withinS, force: true }).catch((error: unknown) => {
+  await stopPastGate(ports, named, { withinS, force: true }).catch((error: unknown) => {
     ports.log('warning', `${nameOf(named)} is ended at once: ${messageOf(error)}`);
     return endForCertain(ports, named);
   });
@@ -86,12 +89,18 @@ async function endForCertain({ clock, deadlineMs, runners }: HaPorts, { kind, vm
   }
 }
 
+/** Pacemaker does nothing else during a migration, so it does not wait long for a person's command. */
+const TURN_MS = 60_000;
+
 /** Migrates the guest live, with its memory. Only called for virtual machines. */
 export async function sendHaGuest(ports: HaPorts, { vmid }: Named, target: string): Promise<void> {
   const guest = await findGuest(ports.tree, vmid);
   if (guest === null) throw new Error(`guest ${vmid} does not exist`);
   if (guest.node === target) return;
-  await migrateGuest(ports, guest, { target, online: true, storage: null, by: 'Pacemaker' }, UNWATCHED);
+  const request = { target, online: true, storage: null, by: 'Pacemaker' };
+  await throughGate(ports, guest, { ...migrationTask(guest, request), waitMs: TURN_MS }, UNWATCHED, (held, watched) =>
+    migrateGuest(ports, held, request, watched),
+  );
 }
 
 export async function receiveHaGuest(ports: HaPorts, named: Named): Promise<void> {

@@ -4,8 +4,10 @@ import { dirname } from 'node:path';
 import { bootId } from '../../os/boot-id.ts';
 import { messageOf } from '../../result.ts';
 import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
+import { UNWATCHED } from '../../procedure.ts';
 import { readGuest } from '../conf/guest-conf.ts';
 import { deleteArrival, deleteVolumes, removeIfEmpty } from '../deletion/delete.ts';
+import { holdGuest } from '../gate/gate.ts';
 import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { nameOf, runningElsewhere, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
@@ -208,9 +210,9 @@ async function goOn(
     if (role === 'target' && kind === 'vm') await renameInStartedFile(vmid, journal.renamed);
   } else if (runs) {
     // The guest belongs to this node even when it does not start. Its entry in the tree then says why.
-    await startGuest(ports, own, { skipLock: true }).catch((error: unknown) =>
-      log('error', `${nameOf(guest)} ${words}, and did not start: ${messageOf(error)}`),
-    );
+    await holdGuest(ports, own, { operation: 'arrive', skipLock: true }, UNWATCHED, (held) =>
+      startGuest(ports, held, { skipLock: true }),
+    ).catch((error: unknown) => log('error', `${nameOf(guest)} ${words}, and did not start: ${messageOf(error)}`));
   }
   if (role === 'target') for (const disk of journal.disks) deleteArrival(arrivalFolder(disk, journal.id));
   forgetJournal(ports, vmid);

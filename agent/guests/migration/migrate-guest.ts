@@ -12,7 +12,9 @@ import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { flattenImage, imageInfo } from '../disks/make-disk.ts';
 import { wantsFirewall } from '../firewall/guest-firewalls.ts';
-import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
+import type { GuestTask } from '../gate/gate.ts';
+import type { HeldGuest } from '../gate/held-guest.ts';
+import { findGuest, storagesOf, type GuestFile, type NamedGuest } from '../guest-files.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
 import { stopGuest } from '../start/stop-guest.ts';
 import { pathsOf } from '../storage.ts';
@@ -58,7 +60,7 @@ export interface MigrationRequest {
 interface Migration {
   readonly target: Target;
   readonly ports: GuestPorts;
-  readonly guest: GuestFile;
+  readonly guest: HeldGuest;
   readonly plan: MigrationPlan;
   readonly arrival: Arrival;
   readonly request: MigrationRequest;
@@ -82,29 +84,28 @@ const stepsOf = (guest: GuestFile, { online, target }: MigrationRequest): readon
   ];
 };
 
+export const migrationTask = (guest: NamedGuest, { by, target }: MigrationRequest): GuestTask => ({
+  operation: 'migrate',
+  title: `Migrate ${nameOf(guest)} to ${target}`,
+  by,
+});
+
 /**
  * Resolves when the other node has the guest, and runs it if it ran here. Rejects with a sentence, which also says so when the
- * guest has already left this node. The migration is in the log of tasks.
+ * guest has already left this node.
  */
-export function migrateGuest(
+export async function migrateGuest(
   ports: GuestPorts,
-  guest: GuestFile,
+  guest: HeldGuest,
   request: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
-  const title = `Migrate ${nameOf(guest)} to ${request.target}`;
-  return ports.tasks.record({ kind: 'move-guest', title, by: request.by }, watcher, async (recorded) => {
-    const unlock = await lockMigration(ports.journals, guest.vmid);
-    if (unlock === null) throw new Error(`${nameOf(guest)} is migrating already`);
-    try {
-      await lead(ports, guest, request, recorded);
-    } finally {
-      await unlock();
-    }
-  });
+  const unlock = await lockMigration(ports.journals, guest.vmid);
+  if (unlock === null) throw new Error(`${nameOf(guest)} is migrating already`);
+  await lead(ports, guest, request, watcher).finally(unlock);
 }
 
-async function lead(ports: GuestPorts, guest: GuestFile, request: MigrationRequest, watcher: Watcher): Promise<void> {
+async function lead(ports: GuestPorts, guest: HeldGuest, request: MigrationRequest, watcher: Watcher): Promise<void> {
   const steps = stepsOf(guest, request);
   const procedure = new Procedure(steps, watcher);
   let target: Target | null = null;
@@ -145,20 +146,16 @@ export function refuseAbsentTarget({ peers, present }: GuestPorts, target: strin
 
 async function check(
   ports: GuestPorts,
-  guest: GuestFile,
+  guest: HeldGuest,
   request: MigrationRequest,
 ): Promise<Omit<Migration, 'target'>> {
   const { node, runners, tree } = ports;
   const { kind, vmid } = guest;
   if (request.target === node) throw new Error('target is local node.');
   refuseAbsentTarget(ports, request.target);
-  const status = await tree.status();
-  if (status?.writability.kind !== 'writable') throw new Error('cluster not ready - no quorum?');
   await endMigration(ports, vmid, null);
   if (readJournal(ports, vmid) !== null)
     throw new Error(`an earlier migration of ${nameOf(guest)} has not ended yet: try again`);
-  const lock = guest.conf.options.get('lock');
-  if (lock !== undefined) throw new Error(`${nameOf(guest)} is locked (${lock})`);
   const state = (await runners[kind].list()).find((one) => one.vmid === vmid)?.state ?? 'off';
   const isLive = kind === 'vm' && state !== 'off';
   if (isLive && !request.online) throw new Error("can't migrate running VM without --online");

@@ -2,7 +2,7 @@
 import { messageOf } from '../../result.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { nameOf, withGuest } from '../start/start-guest.ts';
-import { stopGuest } from '../start/stop-guest.ts';
+import { stopPastGate } from '../start/stop-guest.ts';
 import type { GuestStep } from '../steps.ts';
 import { publishGuests } from '../published-guests.ts';
 
@@ -29,7 +29,7 @@ export function strayGuests(ports: GuestPorts): StrayGuests {
   async function end({ guest, kind, owner }: GuestStep): Promise<void> {
     const runner = runners[guest.kind];
     if (kind === 'stop') await runner.stop(guest.vmid);
-    if (kind === 'shut-down') await stopGuest(ports, guest, { force: true });
+    if (kind === 'shut-down') await stopPastGate(ports, guest, { force: true });
     await runner.forget(guest.vmid);
     await publishGuests(tree, node, withGuest(guest.vmid, null));
     if (kind === 'stop') log('warning', `${nameOf(guest)} was ended here: its file is on ${owner ?? 'no node'}`);

@@ -6,7 +6,7 @@ import { beforeShutdown } from '../ha/before-shutdown.ts';
 import { changeBootStarts } from '../start/boot-starts.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
 import { DOWN_S, stopGroups } from '../start/start-order.ts';
-import { stopGuest } from '../start/stop-guest.ts';
+import { stopPastGate } from '../start/stop-guest.ts';
 
 const KINDS: readonly GuestKind[] = ['vm', 'container'];
 const NO_WISHES: Startup = { order: null, up: 0, down: null };
@@ -28,7 +28,7 @@ export async function shutDownGuests(ports: GuestPorts, say: (line: string) => v
     say(`Shutting down ${group.map(nameOf).join(', ')}`);
     await Promise.all(
       group.map((guest) =>
-        stopGuest(ports, guest, { withinS: guest.startup.down ?? DOWN_S, force: true }).catch((error: unknown) =>
+        stopPastGate(ports, guest, { withinS: guest.startup.down ?? DOWN_S, force: true }).catch((error: unknown) =>
           say(`${nameOf(guest)}: ${messageOf(error)}`),
         ),
       ),

@@ -4,9 +4,13 @@
  */
 import { messageOf } from '../../result.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
+import { UNWATCHED } from '../../procedure.ts';
 import { isOn } from '../conf/properties.ts';
 import { readStartup } from '../conf/startup.ts';
+import { holdGuest } from '../gate/gate.ts';
+import type { HeldGuest } from '../gate/held-guest.ts';
 import { guestFiles, type GuestFile } from '../guest-files.ts';
+import { runs } from '../guest-runner.ts';
 import { haGuests } from '../ha/ha-guests.ts';
 import { changeBootStarts, readBootStarts } from '../start/boot-starts.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';
@@ -18,6 +22,9 @@ import { allPublished, publishGuests, type PublishedGuests } from '../published-
  * Pauses after failed starts, because the storage or the bridge of a guest may come up later than this node. Milliseconds.
  */
 const AGAIN_AFTER_MS = [10_000, 30_000, 60_000] as const;
+
+/** The service has other guests too, so a longer wait for a person's command counts as a failed start. */
+const TURN_MS = 10_000;
 
 const startsWithNode = ({ conf: { options } }: GuestFile): boolean =>
   isOn(options.get('onboot')) && !isOn(options.get('template'));
@@ -113,12 +120,13 @@ export class BootStarter {
 
   /** Resolves to false when there is no quorum any more. */
   async #start(guest: GuestFile): Promise<boolean> {
-    const { clock, log, node, runners, tree } = this.#ports;
+    const { clock, log, node, tree } = this.#ports;
     const { vmid } = guest;
     try {
-      const present = (await runners[guest.kind].list()).find((one) => one.vmid === vmid);
-      if (present === undefined || present.state === 'off')
-        await startGuest(this.#ports, guest, { isUnattended: true });
+      const start = async (held: HeldGuest): Promise<unknown> =>
+        (await runs(this.#ports, held)) || startGuest(this.#ports, held, { isUnattended: true });
+      if (!(await runs(this.#ports, guest)))
+        await holdGuest(this.#ports, guest, { operation: 'start', waitMs: TURN_MS }, UNWATCHED, start);
       this.#done(vmid);
       return true;
     } catch (error) {

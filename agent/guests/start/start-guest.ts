@@ -6,6 +6,7 @@ import type { TaskLog } from '../../node/task-log/record-task.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { refuseUsedBases, volumesOf } from '../base-images.ts';
 import { isOn } from '../conf/properties.ts';
+import type { HeldGuest } from '../gate/held-guest.ts';
 import type { GuestFile, GuestKind } from '../guest-files.ts';
 import type { GuestRunner, RunOptions } from '../guest-runner.ts';
 import { allPublished, publishGuests, type PublishedGuest, type PublishedGuests } from '../published-guests.ts';
@@ -30,17 +31,17 @@ export interface GuestPorts {
 export const nameOf = ({ kind, vmid }: Pick<GuestFile, 'kind' | 'vmid'>): string =>
   `${kind === 'vm' ? 'VM' : 'CT'} ${vmid}`;
 
+export const toolOf = ({ kind }: Pick<GuestFile, 'kind'>): string => (kind === 'vm' ? 'qm' : 'pct');
+
 export interface StartOptions extends RunOptions {
-  /**
-   * Start the guest although it is locked, or although a node that is away may run it. The person takes the responsibility.
-   */
+  /** Start the guest although a node that is away may run it. The person takes the responsibility. */
   readonly skipLock?: boolean;
 }
 
 /** Resolves to sentences about settings that have no effect here. Rejects with a sentence. */
 export async function startGuest(
   ports: GuestPorts,
-  guest: GuestFile,
+  guest: HeldGuest,
   options: StartOptions = {},
 ): Promise<readonly string[]> {
   const { clock, log, node, runners, tree } = ports;
@@ -76,10 +77,8 @@ async function whyNotStart(
 ): Promise<string | null> {
   const { node, present, tree } = ports;
   const { options } = guest.conf;
-  const lock = options.get('lock');
   if (isOn(options.get('template')))
     return `you can't start a ${guest.kind === 'vm' ? 'vm' : 'container'} if it's a template`;
-  if (lock !== undefined && !skipLock) return `${nameOf(guest)} is locked (${lock})`;
   const readOnly = await whyReadOnly(tree);
   if (readOnly !== null) return readOnly;
   const elsewhere = runningElsewhere(await allPublished(tree), node, guest.vmid, present());
@@ -93,6 +92,12 @@ export async function whyReadOnly(tree: Pick<TreeAccess, 'status'>): Promise<str
   return status.writability.kind === 'writable'
     ? null
     : `cluster not ready - no quorum? (${status.writability.reason})`;
+}
+
+/** Rejects with a sentence while the tree is read-only. Call it first, because everything after it would have to be undone. */
+export async function needWrites(tree: Pick<TreeAccess, 'status'>): Promise<void> {
+  const reason = await whyReadOnly(tree);
+  if (reason !== null) throw new Error(reason);
 }
 
 /** Tells whether another node has reported that it runs the guest, and has not reported its end. Pure. */

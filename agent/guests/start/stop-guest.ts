@@ -1,6 +1,7 @@
 /** Shuts a guest of this node down, or ends it at once. */
 import { throwIfCancelled } from '../../procedure.ts';
-import type { GuestFile } from '../guest-files.ts';
+import type { HeldGuest } from '../gate/held-guest.ts';
+import type { NamedGuest } from '../guest-files.ts';
 import { publishGuests } from '../published-guests.ts';
 import { DOWN_S } from './start-order.ts';
 import { nameOf, withGuest, type GuestPorts } from './start-guest.ts';
@@ -22,9 +23,16 @@ const POLL_MS = 200;
  * Resolves when nothing on this node holds the guest's disks, also when it was off before. Rejects with Proxmox VE's words when it does not shut down in
  * time.
  */
-export async function stopGuest(
+export const stopGuest = (ports: GuestPorts, guest: HeldGuest, options: StopOptions = {}): Promise<void> =>
+  stopPastGate(ports, guest, options);
+
+/**
+ * The same without a turn, a lock or a file. Only for stops that nothing may refuse or delay: Pacemaker fences a node that cannot stop a
+ * guest, a node that shuts down would cut its power, and a guest whose file is elsewhere may run twice.
+ */
+export async function stopPastGate(
   ports: GuestPorts,
-  guest: Pick<GuestFile, 'kind' | 'vmid'>,
+  guest: NamedGuest,
   { atOnce = false, force = false, signal, withinS = DOWN_S }: StopOptions = {},
 ): Promise<void> {
   const { clock, log, node, runners, tree } = ports;

@@ -77,3 +77,16 @@ export async function makeFoldersAbove(tree: TreeAccess, path: string): Promise<
   const names = path.split('/').slice(0, -1);
   for (const index of names.keys()) await makeFolder(tree, names.slice(0, index + 1).join('/'));
 }
+
+/** Changes a file, and keeps what others write at the same moment. Resolves to the new text. `change` may be called several times. */
+export async function editFile(tree: TreeAccess, path: string, change: (text: string) => string): Promise<string> {
+  for (;;) {
+    const text = await readOrNull(tree, path);
+    if (text === null) throw new Error(`Configuration file '${path}' does not exist`);
+    const next = change(text);
+    if (next === text) return text;
+    const contents = toBase64(text);
+    if (await unless('ESTALE', false, () => tree.write(path, toBase64(next), { contents }).then(() => true)))
+      return next;
+  }
+}

@@ -1,0 +1,104 @@
+/** The rules of the gate: which operation may change a guest in which state, and which one waits for another. Pure. */
+import type { GuestConf } from '../conf/guest-conf.ts';
+import { isProtected } from '../deletion/may-delete.ts';
+import type { GuestKind } from '../guest-files.ts';
+import { nameOf } from '../start/start-guest.ts';
+import type { Intent, Operation } from './held-guest.ts';
+
+interface Rule {
+  /** Its kind in the log of tasks. */
+  readonly task: string;
+  /** It does not change the guest's file. */
+  readonly worksWithoutQuorum?: true;
+  /** The values of `lock:` that do not stop it. */
+  passes?(lock: string, guest: Pick<SeenGuest, 'isOff' | 'kind'>): boolean;
+  /** It does not wait for the turn while one of these has it. */
+  readonly overtakes?: readonly Operation[] | 'all';
+}
+
+const ALWAYS = { passes: () => true, overtakes: 'all' } as const;
+
+/**
+ * The exceptions are those of Proxmox VE: _do_vm_stop() in QemuServer.pm, vm_suspend() and vm_resume() in QemuServer/RunState.pm, and
+ * API2/LXC/Status.pm. Unlike there, a backup keeps a machine from starting and a container from resuming, because it reads their disks.
+ */
+export const RULES: Readonly<Record<Operation, Rule>> = {
+  create: { task: 'create-guest' },
+  restore: { task: 'restore-guest' },
+  // An interrupted destruction leaves its lock, which must not stop the next one.
+  destroy: { task: 'destroy-guest', passes: (lock) => lock === 'destroyed' },
+  clone: { task: 'clone-guest' },
+  template: { task: 'template-guest' },
+  migrate: { task: 'move-guest' },
+  // The last step of a migration, whose own process may have the turn.
+  arrive: { task: 'end-guest-move', ...ALWAYS },
+  backup: { task: 'back-up-guest' },
+  start: { task: 'start-guest' },
+  shutdown: { task: 'shut-down-guest', worksWithoutQuorum: true, passes: (_, { isOff }) => isOff },
+  stop: {
+    task: 'stop-guest',
+    worksWithoutQuorum: true,
+    passes: (lock, { isOff, kind }) => isOff || (kind === 'container' && lock === 'mounted'),
+    // These may take long, and a stop does them no harm.
+    overtakes: ['shutdown', 'reboot', 'set', 'import', 'resize', 'cloudinit'],
+  },
+  // Without quorum the guest would shut down, and not start again.
+  reboot: { task: 'reboot-guest' },
+  reset: { task: 'reset-guest', worksWithoutQuorum: true, overtakes: ['shutdown', 'reboot'] },
+  suspend: {
+    task: 'suspend-guest',
+    worksWithoutQuorum: true,
+    passes: (lock, { kind }) => kind === 'vm' && lock === 'backup',
+  },
+  resume: {
+    task: 'resume-guest',
+    worksWithoutQuorum: true,
+    passes: (lock, { kind }) => (kind === 'vm' ? lock === 'backup' : lock !== 'backup'),
+    // A paused machine does not shut down until it resumes.
+    overtakes: ['shutdown', 'reboot'],
+  },
+  set: { task: 'change-guest' },
+  // A destruction looks at the protection again before it deletes anything.
+  protect: { task: 'change-guest', overtakes: ['destroy'] },
+  unlock: { task: 'unlock-guest', ...ALWAYS },
+  resize: { task: 'resize-disk' },
+  import: { task: 'import-disk' },
+  cloudinit: { task: 'update-cloud-init', worksWithoutQuorum: true },
+  push: { task: 'push-file', worksWithoutQuorum: true, ...ALWAYS },
+  pull: { task: 'pull-file', worksWithoutQuorum: true, ...ALWAYS },
+  snapshot: { task: 'snapshot-guest' },
+  rollback: { task: 'rollback-guest' },
+  delsnapshot: { task: 'delete-snapshot' },
+};
+
+export interface SeenGuest {
+  readonly kind: GuestKind;
+  readonly vmid: number;
+  readonly conf: GuestConf;
+  /** It is known not to run. */
+  readonly isOff: boolean;
+}
+
+/** Says in Proxmox VE's words why the guest's file forbids the operation; null when it does not. */
+export function whyRefused({ operation, removesDisk, skipLock }: Intent, guest: SeenGuest): string | null {
+  const name = nameOf(guest);
+  if (isProtected(guest.conf)) {
+    if (operation === 'restore') return `unable to restore ${name} - protection mode enabled`;
+    if (operation === 'destroy' || removesDisk !== undefined)
+      return `can't remove ${removesDisk ?? name} - protection mode enabled`;
+  }
+  const lock = guest.conf.options.get('lock');
+  if (lock === undefined || skipLock === true || RULES[operation].passes?.(lock, guest) === true) return null;
+  return `${name} is locked (${lock})`;
+}
+
+/** These may last for hours, so a command gets its answer at once, as in Proxmox VE. A backup's hook script may be that command. */
+const LONG_LOCKS: readonly string[] = ['backup', 'migrate'];
+
+/** Whether the operation waits while another one has the turn. `holder`: null when that one does not say what it is. */
+export function waits({ isPatient, operation, skipLock }: Intent, holder: string | null, lock?: string): boolean {
+  const { overtakes = [] } = RULES[operation];
+  if (overtakes === 'all' || (isPatient !== true && overtakes.some((one) => one === holder))) return false;
+  if (skipLock === true && (lock !== undefined || operation === 'stop')) return false;
+  return lock === undefined || !LONG_LOCKS.includes(lock);
+}
