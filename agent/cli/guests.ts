@@ -76,6 +76,9 @@ async function serve(
   const note = readGuestsNote(layout);
   const care = new GuestCare({
     ...ports,
+    get node() {
+      return ports.node;
+    },
     engine: () => engine.status(),
     startsGuests: note !== null && note.boot !== bootId(layout),
     isBetweenClusters: () => joinDisk(layout).read() !== null || readLeftCluster(layout) !== null,

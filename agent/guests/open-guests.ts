@@ -6,14 +6,17 @@ import type { Node } from '../node/node.ts';
 import { Peers } from '../node/peers/peers.ts';
 import { containerRunner } from './container/container-runner.ts';
 import { behindFirewall, openFirewalls } from './firewall/open-firewalls.ts';
+import { firstClusterName } from './first-cluster-name.ts';
 import { storagesOf } from './guest-files.ts';
 import { vmRunner, type GuestHost } from './vm/vm-runner.ts';
 import type { GuestPorts } from './start/start-guest.ts';
 
 export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node): GuestPorts {
   const host: GuestHost = {
-    node: node.hostname,
-    cluster: () => node.engine.status()?.clusterName ?? node.hostname,
+    get node() {
+      return node.hostname;
+    },
+    cluster: () => firstClusterName(node),
     run: layout.run,
     storages: () => storagesOf(node.tree),
   };
@@ -25,7 +28,9 @@ export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node)
     run: layout.run,
     tasks: node.tasks,
     peers: new Peers(node),
-    node: node.hostname,
+    get node() {
+      return node.hostname;
+    },
     tree: node.tree,
     clock: node.clock,
     runners: {

@@ -5,7 +5,7 @@
 import * as z from 'zod/mini';
 import { firewallRefusal } from '../rollout/kinds/firewall-change.ts';
 import type { TreeAccess } from '../node/node.ts';
-import { FOLDER, makeFolder, namesIn, readOrNull, toBase64 } from '../node/tree/tree-files.ts';
+import { FOLDER, makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../node/tree/tree-files.ts';
 
 /** Raised when an older agent would misread the file. */
 const FORMAT = 1;
@@ -98,6 +98,14 @@ export async function publishGuests(
       if ((present === null ? null : toBase64(present)) !== contents) return false;
     }
   }
+}
+
+/** Gives the report of a node its new name. Under the old name it would say for good that the guests run on a node that is away. */
+export async function renamePublished(tree: TreeAccess, from: string, to: string): Promise<void> {
+  const text = await readOrNull(tree, fileOf(from));
+  if (text === null) return;
+  await tree.changeIf([{ path: fileOf(to), contents: null }], { path: fileOf(to), contents: toBase64(text) });
+  await removeAll(tree, fileOf(from));
 }
 
 function parsed(text: string | null): PublishedGuests {

@@ -5,7 +5,8 @@ import type { LocalGuest } from './guest-runner.ts';
 export interface SeenGuests {
   /** The tree is in sync and has quorum, so its contents are those of now. */
   readonly isCurrent: boolean;
-  readonly self: string;
+  /** The names of the other nodes of the cluster. */
+  readonly others: ReadonlySet<string>;
   /** The node of each guest's file. */
   readonly owners: ReadonlyMap<number, string>;
   readonly local: readonly (LocalGuest & { readonly kind: GuestKind })[];
@@ -26,13 +27,14 @@ export interface GuestStep {
 
 /**
  * Ends nothing without quorum. A node that a failed switch has cut off goes on with its guests, and no other node starts them,
- * because none can know that they have stopped.
+ * because none can know that they have stopped. A guest also goes on while its file is in a folder that belongs to no other
+ * node, as during the renaming of this one.
  */
-export function guestSteps({ isCurrent, local, migrating, owners, self }: SeenGuests): GuestStep[] {
+export function guestSteps({ isCurrent, local, migrating, others, owners }: SeenGuests): GuestStep[] {
   if (!isCurrent) return [];
   return local.flatMap((guest): GuestStep[] => {
     const owner = owners.get(guest.vmid) ?? null;
-    if (owner === self || migrating.has(guest.vmid)) return [];
+    if ((owner !== null && !others.has(owner)) || migrating.has(guest.vmid)) return [];
     if (guest.state === 'off') return [{ kind: 'forget', guest, owner }];
     return [{ kind: owner === null ? 'shut-down' : 'stop', guest, owner }];
   });

@@ -9,7 +9,7 @@ import { outageOf } from '../health/node/outage.ts';
 import { endpointFault } from '../health/node/ring.ts';
 import { readEvents } from '../os/event-log.ts';
 import { engineState, lastTurnOfPmxcfs, SILENT_PMXCFS, WITHOUT_PMXCFS } from '../os/engine-in-pmxcfs.ts';
-import { presentHostname, type NodeLayout } from '../os/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { processState } from '../os/process-state.ts';
 import type { ServiceState } from '../os/supervisor-control.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
@@ -70,8 +70,7 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
     const conf = node.files.readConf();
     // A change on trial renames the machine and its node one after the other, and has its own checks.
     if (conf === null || node.onTrial() !== null) return null;
-    const hostname = presentHostname();
-    return keepLong('machine', `${hostname} ${startsWith(node)}`, () => machineFacts({ ...layout, hostname }, conf));
+    return keepLong('machine', `${layout.hostname} ${startsWith(node)}`, () => machineFacts(layout, conf));
   };
   return async (look) => {
     if (look.status === null) return [];

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { NodeEngine } from '../node/node-engine.ts';
-import { presentHostname, type NodeLayout } from '../os/layout.ts';
+import type { NodeLayout } from '../os/layout.ts';
 import { monotonicMs } from '../os/monotonic.ts';
 import { hasPacemakerNote } from '../os/pacemaker-note.ts';
 import { agentVersion } from '../os/program.ts';
@@ -52,7 +52,7 @@ export async function collectMetrics(layout: NodeLayout, engine: NodeEngine): Pr
   ];
   return metricsText([
     gauge('ringmaster_agent_info', 'The name of this node and the version of its agent; always 1.', [
-      [{ node: presentHostname(), version: agentVersion() }, 1],
+      [{ node: layout.hostname, version: agentVersion() }, 1],
     ]),
     ...(status === null ? [] : engineMetrics(status, reading)),
     ...treeMetrics(tree.value),

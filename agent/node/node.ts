@@ -126,6 +126,7 @@ export interface NodeSsh {
 export const authorOf = ({ hostname, login }: Pick<Node, 'hostname' | 'login'>): string => `${login.user}@${hostname}`;
 
 export interface Node {
+  /** The name of this node. It changes with a renaming, so a service reads it at each use. */
   readonly hostname: string;
   /** A node below RINGMASTER_ROOT, which may live on loopback addresses. */
   readonly rootless: boolean;

@@ -25,8 +25,15 @@ export function thisNode(
   { isQuiet = false, onTrial }: Pick<Node, 'onTrial'> & { readonly isQuiet?: boolean },
 ): Node {
   const [log, login] = [eventLog(layout, 'cluster', isQuiet), loginOf(process.pid)];
+  let name = layout.hostname;
   return {
-    hostname: layout.hostname,
+    // A host name that the cluster does not know, for instance one from DHCP, would hide this node's guests from its services.
+    get hostname() {
+      const { hostname } = layout;
+      if (hostname !== name && (engine.status()?.members.find(({ local }) => local)?.name ?? hostname) === hostname)
+        name = hostname;
+      return name;
+    },
     rootless: layout.root !== '',
     paths: {
       conf: layout.corosyncConf,

@@ -8,7 +8,10 @@ import { hostname } from 'node:os';
 export interface NodeLayout {
   /** Empty on a real node; the directory of all its files on a lab node without root. */
   readonly root: string;
-  /** The node's host name (RINGMASTER_HOSTNAME overrides it where there is no UTS namespace). */
+  /**
+   * The present host name (RINGMASTER_HOSTNAME overrides it where there is no UTS namespace). A node can be renamed while its
+   * processes run, so a service reads this at each use.
+   */
   readonly hostname: string;
   readonly corosyncConf: string; // /etc/corosync/corosync.conf
   readonly authkey: string; // /etc/corosync/authkey
@@ -33,7 +36,9 @@ export function nodeLayout(env: NodeJS.ProcessEnv = process.env): NodeLayout {
   const run = at('/run/ringmaster');
   return {
     root,
-    hostname: presentHostname(env),
+    get hostname() {
+      return env['RINGMASTER_HOSTNAME'] ?? hostname();
+    },
     corosyncConf: at('/etc/corosync/corosync.conf'),
     authkey: at('/etc/corosync/authkey'),
     ringState: at('/var/lib/corosync'),
@@ -50,10 +55,6 @@ export function nodeLayout(env: NodeJS.ProcessEnv = process.env): NodeLayout {
     sshConfig: at('/etc/ssh'),
   };
 }
-
-/** A node can be renamed while its processes run. */
-export const presentHostname = (env: NodeJS.ProcessEnv = process.env): string =>
-  env['RINGMASTER_HOSTNAME'] ?? hostname();
 
 /** The next cluster key while the key is being replaced: it decrypts, and does not encrypt yet. */
 export const acceptedKeyFile = ({ authkey }: Pick<NodeLayout, 'authkey'>): string => `${authkey}.accepted`;

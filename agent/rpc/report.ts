@@ -6,7 +6,7 @@ import { openFirewallChange } from '../changes/firewall/read-state.ts';
 import { messageOf } from '../result.ts';
 import { modelOf, versionOf } from '../node/conf-write.ts';
 import { readStandby } from '../node/standby.ts';
-import { presentHostname } from '../os/layout.ts';
+import { nodeLayout } from '../os/layout.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
 import { agentVersion } from '../os/program.ts';
 import type { Node } from '../node/node.ts';
@@ -67,7 +67,7 @@ export async function composeReport(
   // Do not report the last status of a process that does not answer now.
   const fileSystem = isOfPmxcfs(trouble, status, told) ? null : told;
   return {
-    hostname: presentHostname(),
+    hostname: nodeLayout().hostname,
     agentVersion: agentVersion(),
     os: node.packages.osName(),
     supervision: node.services.supervision,

@@ -13,7 +13,7 @@ const local = (vmid: number, state: LocalGuest['state']) => ({ vmid, state, pid:
 void describe('guests run only where the tree has their file', () => {
   const seen = {
     isCurrent: true,
-    self: 'pve1',
+    others: new Set(['pve2']),
     migrating: new Set([104]),
     owners: new Map([
       [100, 'pve1'],
@@ -29,6 +29,11 @@ void describe('guests run only where the tree has their file', () => {
   void test('others are ended here', () => {
     const steps = guestSteps(seen).map(({ guest, kind, owner }) => `${guest.vmid} ${kind} ${owner}`);
     assert.deepEqual(steps, ['101 stop pve2', '102 forget pve2', '103 shut-down null']);
+  });
+
+  void test('a guest goes on while its file moves to the new name of this node', () => {
+    const renamed = { ...seen, owners: new Map([[100, 'pve9']]), local: [local(100, 'running')] };
+    assert.deepEqual(guestSteps(renamed), []);
   });
 
   void test('nothing is ended without quorum', () => assert.deepEqual(guestSteps({ ...seen, isCurrent: false }), []));

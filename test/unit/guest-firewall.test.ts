@@ -81,7 +81,7 @@ test('a guest whose rules fail keeps its old ones, and holds no other guest back
   let loaded: LoadedGuests = new Map();
   const text = (guests = loaded): string => guestTables([...guests.values()].map(({ rules }) => rules));
   const host: Pick<FirewallHost, 'cluster' | 'kernel' | 'localNetwork'> = {
-    cluster: () => 'prod',
+    cluster: async () => 'prod',
     localNetwork: () => [],
     kernel: {
       loaded: () => loaded,
@@ -127,7 +127,7 @@ function sharedTree() {
     const host: FirewallHost = {
       node,
       tree,
-      cluster: () => 'prod',
+      cluster: async () => 'prod',
       localNetwork: () => [],
       alone: (work) => work(),
       holdEarlierFiles: () => holdEarlierFiles(layout, shared.ports),

@@ -10,6 +10,8 @@ import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { ownCommand } from '../../os/program.ts';
 import { UNWATCHED } from '../../procedure.ts';
+import { isOfConf, isOpen } from '../../rollout/record.ts';
+import { lastRollout } from '../../rollout/store.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 
 /** Raised when an older agent would misread the file. */
@@ -20,10 +22,14 @@ const memory = z.object({
 });
 
 /** `home`: the agent's folder, which survives a restart. */
-export function backupSchedule({ clock, log, node, tasks, tree }: GuestPorts, home: string): () => Promise<void> {
+export function backupSchedule(ports: GuestPorts, home: string): () => Promise<void> {
   let isFirst = true;
   let said = '';
   return async () => {
+    const { clock, log, node, tasks, tree } = ports;
+    const rollout = await lastRollout(tree);
+    // A job that is due runs afterwards, when jobs.cfg, the guests' folder and the host have the same name again.
+    if (isOpen(rollout) && isOfConf(rollout) && rollout.change.rename !== undefined) return;
     const text = (await readOrNull(tree, 'jobs.cfg')) ?? '';
     const before = readJobMemory(home);
     const found = dueJobs({ jobs: readJobs(text), node, nowMs: clock.now(), memory: before, isFirst });

@@ -5,6 +5,7 @@ import { changeGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { vmSettings } from '../../guests/conf/vm-settings.ts';
 import { stepThroughGate } from '../../guests/gate/gate.ts';
 import { storagesOf, type NamedGuest } from '../../guests/guest-files.ts';
+import { firstClusterName } from '../../guests/first-cluster-name.ts';
 import { runs } from '../../guests/guest-runner.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { reinsertDisc } from '../../guests/vm/change-disc.ts';
@@ -14,7 +15,7 @@ import type { Node } from '../../node/node.ts';
 import { prepareNode } from './prepare-node.ts';
 
 export async function seedPlace(self: Node, { node, run, tree }: GuestPorts, vmid: number): Promise<SeedPlace> {
-  return { vmid, node, run, cluster: self.engine.status()?.clusterName ?? node, storages: await storagesOf(tree) };
+  return { vmid, node, run, cluster: await firstClusterName(self), storages: await storagesOf(tree) };
 }
 
 /** Resolves to sentences for the person. */

@@ -39,7 +39,8 @@ export const lxcCommand = (run: string, tool: string, vmid: number, ...args: str
   ...args,
 ];
 
-export function containerRunner({ node, run, storages }: GuestHost): GuestRunner {
+export function containerRunner(host: GuestHost): GuestRunner {
+  const { run, storages } = host;
   const home = homeIn(run);
   const folder = (vmid: number): string => join(home, String(vmid));
   const lxc = (tool: string, vmid: number, ...args: string[]): Promise<string> =>
@@ -104,7 +105,7 @@ export function containerRunner({ node, run, storages }: GuestHost): GuestRunner
     if (!read.ok) throw new Error(`${path}: ${read.error}`);
     const settings = read.value;
     const { networks } = settings;
-    const paths = await pathsOf(await storages(), node, [settings.root, ...settings.mounts]);
+    const paths = await pathsOf(await storages(), host.node, [settings.root, ...settings.mounts]);
     const bridges = await bridgesFor(networks);
     const folderOf = async ({ options, slot, volume }: MountPoint): Promise<string> => {
       const [source, at] = [paths.get(volume) ?? volume, join(folder(vmid), slot === 'rootfs' ? 'root' : slot)];
@@ -146,12 +147,12 @@ export function containerRunner({ node, run, storages }: GuestHost): GuestRunner
     });
     for (const { index, isDown } of networks)
       if (isDown) await runProgram('ip', ['link', 'set', vethName(vmid, index), 'down']);
-    const unlimited = [withoutLimits(node, cgroups), withoutLxcfs].filter((sentence) => sentence !== null);
+    const unlimited = [withoutLimits(host.node, cgroups), withoutLxcfs].filter((sentence) => sentence !== null);
     return [...settings.ignored.map(withoutEffect), ...notes, ...unlimited];
   };
 
   return {
-    whyNot: () => (canRun('container') ? null : whyNoPrograms('container', node)),
+    whyNot: () => (canRun('container') ? null : whyNoPrograms('container', host.node)),
     list,
     usage: async () => (await list()).flatMap(({ pid, vmid }) => (pid === null ? [] : [{ vmid, ...usageOf(pid) }])),
     start: (guest) =>

@@ -17,8 +17,8 @@ export interface FirewallHost {
   readonly node: string;
   readonly tree: TreeAccess;
   readonly kernel: GuestKernel;
-  /** The name of the cluster. */
-  cluster(): string;
+  /** See guests/first-cluster-name.ts. */
+  cluster(): Promise<string>;
   /** The alias `local_network`. */
   localNetwork(): readonly string[];
   /** Resolves to false while the files from before an upgrade are not noted yet (held-files.ts). */
@@ -38,22 +38,19 @@ export const refusalWords = ({ line, path, reason }: PublishedRefusal): string =
 
 const because = (reason: string): PublishedRefusal => ({ path: null, line: null, reason });
 
-const cardsOf = (
-  host: Pick<FirewallHost, 'cluster'>,
-  { guest, started }: GuestHere,
-): ReturnType<typeof protectedCards> =>
-  protectedCards(guest, host.cluster(), started === null ? null : readGuest(started));
+const cardsOf = (cluster: string, { guest, started }: GuestHere): ReturnType<typeof protectedCards> =>
+  protectedCards(guest, cluster, started === null ? null : readGuest(started));
 
 /** Null: the guest has no firewall. `present` is returned when nothing has changed. */
-function wantedRules(
+async function wantedRules(
   host: Pick<FirewallHost, 'cluster' | 'localNetwork'>,
   here: GuestHere,
   texts: GuestTexts,
   present: LoadedGuest | undefined,
-): Result<LoadedGuest | null, PublishedRefusal> {
+): Promise<Result<LoadedGuest | null, PublishedRefusal>> {
   if (texts.guest === '') return ok(null);
   const { path, vmid } = here.guest;
-  const cards = cardsOf(host, here);
+  const cards = cardsOf(await host.cluster(), here);
   if (!cards.ok) return err({ path, line: null, reason: cards.error });
   const request = { vmid, cards: cards.value, texts, localNetwork: host.localNetwork() };
   const digest = digestOf(request);
@@ -86,10 +83,10 @@ async function rulesInstead(
   const guests = await orLastGood(texts.guest, guestFile(here.guest.vmid));
   for (const cluster of await orLastGood(texts.cluster, CLUSTER_FILE))
     for (const guest of guests) {
-      const former = wantedRules(host, here, { ...texts, cluster, guest }, undefined);
+      const former = await wantedRules(host, here, { ...texts, cluster, guest }, undefined);
       if (former.ok) return former;
     }
-  const closed = wantedRules(host, here, CLOSED_TEXTS, undefined);
+  const closed = await wantedRules(host, here, CLOSED_TEXTS, undefined);
   return closed.ok && closed.value !== null ? ok({ ...closed.value, digest: CLOSED }) : closed;
 }
 
@@ -107,7 +104,7 @@ export function protect(host: FirewallHost, here: GuestHere, isUnattended = fals
     if (!(await host.holdEarlierFiles())) return refuse('the node has had no quorum since its upgrade');
     const loaded = kernel.loaded();
     const texts = await (await firewallFiles(tree)).ofGuest(vmid, node);
-    const written = wantedRules(host, here, texts, loaded.get(vmid));
+    const written = await wantedRules(host, here, texts, loaded.get(vmid));
     const wanted = written.ok || !isUnattended ? written : await rulesInstead(host, here, texts);
     if (!wanted.ok) return refuse(refusalWords(written.ok ? wanted.error : written.error));
     const isThere =
@@ -125,7 +122,7 @@ export async function wantsFirewall(
   { node, tree }: Pick<FirewallHost, 'node' | 'tree'>,
   here: GuestHere,
 ): Promise<boolean> {
-  const cards = cardsOf({ cluster: () => '' }, here);
+  const cards = cardsOf('', here);
   const texts = await (await firewallFiles(tree)).ofGuest(here.guest.vmid, node);
   return isGuestFirewallOn(texts) && (!cards.ok || cards.value.length > 0);
 }
@@ -152,7 +149,7 @@ export async function follow(
   for (const vmid of before.keys()) if (!listed.has(vmid) && !spared.has(vmid)) changes.set(vmid, null);
   for (const { here, texts } of guests) {
     const { vmid } = here.guest;
-    const wanted = wantedRules(host, here, texts, before.get(vmid));
+    const wanted = await wantedRules(host, here, texts, before.get(vmid));
     const closed = before.get(vmid)?.digest === CLOSED ? ' The cards of the guest are closed meanwhile.' : '';
     if (!wanted.ok) refusals.set(vmid, { ...wanted.error, reason: wanted.error.reason + closed });
     else if (wanted.value !== (before.get(vmid) ?? null)) changes.set(vmid, wanted.value);

@@ -3,6 +3,7 @@ import { networkOf } from '../../conf/index.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { networkAddresses } from '../../os/network-addresses.ts';
 import type { Node } from '../../node/node.ts';
+import { firstClusterName } from '../first-cluster-name.ts';
 import type { GuestRunner } from '../guest-runner.ts';
 import { withProcessLock } from '../process-lock.ts';
 import { protect, type FirewallHost } from './guest-firewalls.ts';
@@ -10,15 +11,17 @@ import { guestKernel } from './guest-kernel.ts';
 import { holdEarlierFiles } from './held-files.ts';
 
 export function openFirewalls(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node): FirewallHost {
-  const { engine, hostname, tree } = node;
+  const { engine, tree } = node;
   let localNetwork: readonly string[] = [];
   return {
-    node: hostname,
+    get node() {
+      return node.hostname;
+    },
     tree,
     kernel: guestKernel(layout.run),
-    cluster: () => engine.status()?.clusterName ?? hostname,
+    cluster: () => firstClusterName(node),
     localNetwork: () => {
-      const links = engine.status()?.members.find(({ name }) => name === hostname)?.addresses;
+      const links = engine.status()?.members.find(({ local }) => local)?.addresses;
       // While the engine restarts, the networks stay what they were.
       if (links !== undefined)
         localNetwork = networkAddresses()

@@ -18,7 +18,7 @@ export interface StrayGuests {
 }
 
 export function strayGuests(ports: GuestPorts): StrayGuests {
-  const { log, node, runners, tree } = ports;
+  const { log, runners, tree } = ports;
   /** When the file of each guest vanished. */
   const goneSince = new Map<number, number>();
   const busy = new Set<number>();
@@ -31,7 +31,7 @@ export function strayGuests(ports: GuestPorts): StrayGuests {
     if (kind === 'stop') await runner.stop(guest.vmid);
     if (kind === 'shut-down') await stopPastGate(ports, guest, { force: true });
     await runner.forget(guest.vmid);
-    await publishGuests(tree, node, withGuest(guest.vmid, null));
+    await publishGuests(tree, ports.node, withGuest(guest.vmid, null));
     if (kind === 'stop') log('warning', `${nameOf(guest)} was ended here: its file is on ${owner ?? 'no node'}`);
     if (kind === 'shut-down') log('warning', `${nameOf(guest)} was shut down: nobody has its file any more`);
   }

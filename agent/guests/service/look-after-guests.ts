@@ -15,7 +15,7 @@ import {
   type BootStarts,
 } from '../start/boot-starts.ts';
 import { guestSteps } from '../steps.ts';
-import { publishGuests } from '../published-guests.ts';
+import { publishGuests, renamePublished } from '../published-guests.ts';
 import { strayGuests, type StrayGuests } from './end-strays.ts';
 import { republished } from './republish.ts';
 import { BootStarter, guestsToStart } from './start-at-boot.ts';
@@ -46,9 +46,12 @@ export class GuestCare {
   #epoch: number | null = null;
   #lookedMs = -Infinity;
   #hasChanged = true;
+  /** The name under which this node has last reported its guests. */
+  #reportedAs: string;
 
   constructor(ports: ServicePorts) {
     this.#ports = ports;
+    this.#reportedAs = ports.node;
     this.#strays = strayGuests(ports);
     this.#starter = new BootStarter(ports);
   }
@@ -97,11 +100,17 @@ export class GuestCare {
   }
 
   async #lookAtGuests(epoch: number, isNewLife: boolean): Promise<void> {
-    const { clock, node, tree } = this.#ports;
+    const { clock, engine, node, tree } = this.#ports;
+    if (node !== this.#reportedAs) await renamePublished(tree, this.#reportedAs, node);
+    this.#reportedAs = node;
+    const status = engine();
+    // An engine that is down only guesses which member this node is.
+    const members = status === null || status.state.kind === 'down' ? [] : status.members;
+    const others = new Set(members.flatMap(({ local, name }) => (local || name === node ? [] : (name ?? []))));
     const local = await this.#local();
     const migrating = migratingGuests(this.#ports);
     const owners = await guestOwners(tree);
-    this.#strays.carryOut(guestSteps({ isCurrent: true, self: node, owners, local, migrating }), monotonicMs());
+    this.#strays.carryOut(guestSteps({ isCurrent: true, others, owners, local, migrating }), monotonicMs());
     const own = new Set([...owners].flatMap(([vmid, owner]) => (owner === node ? [vmid] : [])));
     const starting = readBootStarts(this.#ports)?.pending ?? [];
     await publishGuests(tree, node, (before) =>

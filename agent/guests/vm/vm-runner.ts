@@ -28,8 +28,8 @@ import { longVirsh, virsh } from './virsh.ts';
 export interface GuestHost {
   /** The name of this node. */
   readonly node: string;
-  /** The name of the cluster. */
-  cluster(): string;
+  /** See first-cluster-name.ts. */
+  cluster(): Promise<string>;
   /** The folder for sockets and the like, gone after a restart of the machine. */
   readonly run: string;
   storages(): Promise<readonly Storage[]>;
@@ -63,7 +63,7 @@ function ownerOfQemu(): number | null {
 }
 
 export function vmRunner(host: GuestHost): GuestRunner {
-  const { cluster, node, run, storages } = host;
+  const { run, storages } = host;
   const unlessGone = async (vmid: number, work: Promise<string>): Promise<void> => {
     try {
       await work;
@@ -72,20 +72,21 @@ export function vmRunner(host: GuestHost): GuestRunner {
     }
   };
   return {
-    whyNot: () => (canRun('vm') ? null : whyNoPrograms('vm', node)),
+    whyNot: () => (canRun('vm') ? null : whyNoPrograms('vm', host.node)),
     startedFile,
     list,
     usage,
     start: async (guest, { isUnattended = false, memory } = {}) => {
       const read = vmSettings(guest.conf);
       if (!read.ok) throw new Error(`${guest.path}: ${read.error}`);
-      const here = { vmid: guest.vmid, cluster: cluster(), node, run, storages: await storages() };
+      const [cluster, node] = [await host.cluster(), host.node];
+      const here = { vmid: guest.vmid, cluster, node, run, storages: await storages() };
       const paths = new Map(await pathsOf(here.storages, node, volumesOf(read.value)));
       const ofCloudInit = await addCloudInit(read.value, here, paths, isUnattended);
       const { notes, settings } = await onThisNode(read.value, paths, node);
       const bridges = await bridgesFor(settings.networks);
       const sockets = socketFolder(run);
-      const place = { vmid: guest.vmid, cluster: cluster(), hasKvm: hasKvm(), sockets, paths, bridges };
+      const place = { vmid: guest.vmid, cluster, hasKvm: hasKvm(), sockets, paths, bridges };
       const file = join(sockets, `${guest.vmid}.xml`);
       writeFileSync(file, domainXml(settings, { ...place, startedFile: guest.text }), { mode: 0o600 });
       await virsh('define', file);

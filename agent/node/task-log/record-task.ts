@@ -36,10 +36,11 @@ export interface TaskLogPorts {
   newer(): number;
 }
 
-export const taskLog = ({ append, login, newer, node, now, process: mark, read }: TaskLogPorts): TaskLog => ({
-  newer,
-  search: (query) => matching(latest(read()), query),
+export const taskLog = (ports: TaskLogPorts): TaskLog => ({
+  newer: ports.newer,
+  search: (query) => matching(latest(ports.read()), query),
   record: async (begun, watcher, work) => {
+    const { append, login, node, now, process: mark } = ports;
     const steps = new Map<string, Step>();
     const task: Task = {
       format: TASK_FORMAT,
@@ -85,7 +86,9 @@ export function ownTaskLog(
   login: Login = loginOf(process.pid),
 ): TaskLog {
   return taskLog({
-    node: layout.hostname,
+    get node() {
+      return layout.hostname;
+    },
     login,
     process: processMark(process.pid),
     now: Date.now,
