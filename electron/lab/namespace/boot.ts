@@ -186,7 +186,9 @@ ${PRIVATE_DIRECTORIES.map((path) => `mount -c --bind ${path} /${path}`).join('\n
 for owned in /usr/bin/pmxcfs /lib/systemd/system/pve-cluster.service; do
   [ ! -f "$owned" ] || mount --bind /dev/null "$owned"
 done
-printf '%s' "$1" > /proc/sys/kernel/hostname
+# The node may have been renamed.
+read -r name < /etc/hostname || name=$1
+printf '%s' "$name" > /proc/sys/kernel/hostname
 cd /
 # A kernel without overlayfs gives the node no fence agent, and the rest works.
 [ ! -f ${EQUIPMENT_IN_NODE}/attach.sh ] || sh ${EQUIPMENT_IN_NODE}/attach.sh || :
