@@ -15,6 +15,7 @@ import { preferEngine, preferredEngine, type EngineKind } from '../os/engine-pre
 import { hostNameOf } from '../os/host-name.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { localConf, tryWriteConf } from '../os/local-conf.ts';
+import { readMetricsPort } from '../os/metrics-port.ts';
 import { networkAddresses } from '../os/network-addresses.ts';
 import { agentVersion } from '../os/program.ts';
 import { regularly } from '../os/regularly.ts';
@@ -37,7 +38,7 @@ import { nodeClock } from '../node/clock.ts';
 import { localAddresses } from '../node/network.ts';
 import { nodeFiles } from '../node/node-files.ts';
 import { nodePackages } from '../node/packages/node-packages.ts';
-import { judgeOwnFencing, whyNoNewKey } from '../pacemaker/fencing/own-sbd.ts';
+import type { ShapeChange } from './dependents/change.ts';
 import { openWitnessClient } from './witness/client.ts';
 import { openFirewall } from './firewall/open-firewall.ts';
 import { ownMachine } from '../node/own-machine.ts';
@@ -128,6 +129,11 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     },
     engine: { kind, status: () => engine.status() },
   });
+  // Loaded at the first change: the list brings an XML parser, which an idle pmxcfs does not need in its memory.
+  const whyRefused = async (changes: readonly ShapeChange[]): Promise<string | null> => {
+    const { askDependents, refusalIn } = await import('./dependents/ask.ts');
+    return refusalIn(await askDependents({ hostname: layout.hostname, tree, files }, engine.status(), changes));
+  };
   const conf = new ConfPart({
     self,
     tree,
@@ -153,7 +159,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
       restartPmxcfs: () => void services.restart('pmxcfs').catch((error: unknown) => log('error', messageOf(error))),
     },
     machine: (change) => ownMachine(layout.hostname, change),
-    whySelfFencing: async (step) => (await judgeOwnFencing(engine.status(), step)).refusal,
+    whyRefused,
     startFault: async (text, target, isRunning = false) =>
       whyNotAgain(record.read(), text, isRunning, instant()) ?? startFault(layout, text, target),
     confirmed: {
@@ -178,7 +184,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     log,
     disk: keyDisk(layout),
     engine: { kind, reload },
-    whySelfFencing: whyNoNewKey,
+    whyRefused: () => whyRefused([{ kind: 'key' }]),
     rank: () =>
       engine.status().members.filter(({ nodeId, state }) => state === 'member' && nodeId < self.nodeId).length,
   });
@@ -218,6 +224,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     status,
     readConf: files.readConf,
     newKey: newAuthkey,
+    forgetInHa: async (name) => (await import('./ha/follow-members.ts')).forgetInHa(kind(), name),
     log,
     key: () => {
       const base64 = files.readAuthkey();
@@ -254,6 +261,14 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
         isDissolution: change.kind === 'dissolution',
       }),
     tidy: async (look) => (await votes.give(look)) || traces.tidy(look),
+    metrics: () => {
+      try {
+        return readMetricsPort(layout)?.address;
+      } catch {
+        // A damaged file opens no port.
+        return undefined;
+      }
+    },
     interfaces: () => networkAddresses().map(({ address, prefix }) => `${address}/${prefix}`),
   });
   const look = (): void => {

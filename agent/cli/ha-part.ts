@@ -3,6 +3,7 @@
  * standard input and output.
  */
 import { createBirpc } from 'birpc';
+import { followingCalls } from '../changes/ha/follow-members.ts';
 import { nodePart } from '../changes/ha/node-part.ts';
 import type { HaLeader } from '../changes/ha/reach-nodes.ts';
 import { jsonLines } from '../os/json-lines.ts';
@@ -19,7 +20,8 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     await new Promise<void>((resolve) => {
       for (const signal of ['SIGTERM', 'SIGINT', 'SIGHUP'] as const) process.once(signal, resolve);
       const channel = jsonLines(process.stdin, process.stdout, () => resolve());
-      const part = nodePart(context.node, (line) => void leader.say(line).catch(() => undefined));
+      const say = (line: string): void => void leader.say(line).catch(() => undefined);
+      const part = { ...nodePart(context.node, say), ...followingCalls(context.node, say) };
       const leader = createBirpc<HaLeader, typeof part>(part, { ...channel, timeout: -1, eventNames: ['say'] });
     });
     return 0;

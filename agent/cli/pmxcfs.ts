@@ -108,7 +108,8 @@ async function serve(args: readonly string[], options: ServeOptions, layout: Nod
     return EXIT.running;
   }
   if (options.foreground !== true && options.debug !== true) return inBackground(args, layout);
-  return inForeground(options, layout);
+  // The mount has one name for its lifetime, and a renaming restarts pmxcfs (changes/addresses-and-names/renaming.ts).
+  return inForeground(options, { ...layout });
 }
 
 /**
@@ -145,6 +146,11 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
     await openServices(layout, () => preferredEngine(layout))
       .stop('qdevice')
       .catch(() => undefined);
+    const pacemaker = await import('../pacemaker/pacemaker.ts');
+    if (pacemaker.hasConfiguration())
+      await pacemaker
+        .leavePacemaker(openServices(layout, () => preferredEngine(layout)))
+        .catch((error: unknown) => log('error', `Pacemaker does not stop: ${messageOf(error)}`));
     setClusterFilesAside(layout);
   }
   const conf = options.local === true ? null : restoreMissingConf(layout, log);

@@ -125,7 +125,15 @@ export async function planAddThisNode(ports: Node, request: AddThisNode): Promis
     return {
       ...found,
       checks: [...own, ...found.checks],
-      steps: [first, NETWORK_STEP, ...joinSteps(ports, found.engine)],
+      steps: [
+        first,
+        NETWORK_STEP,
+        ...joinSteps(
+          ports,
+          found.engine,
+          found.checks.some(({ id }) => id === 'ha-follows'),
+        ),
+      ],
     };
   });
 }

@@ -3,6 +3,7 @@ import { InvalidArgumentError, type Command } from 'commander';
 import type { BridgePlan, NodeBridgePlan } from '../changes/bridge/bridge-requests.ts';
 import { chosenIn, createBridge, planBridge, TRIAL_S } from '../changes/bridge/create-bridge.ts';
 import { nameOf } from '../changes/bridge/reach-node.ts';
+import { answerLines } from '../changes/dependents/answer-words.ts';
 import { authorOf } from '../node/node.ts';
 import { nodeLayout } from '../os/layout.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
@@ -75,7 +76,9 @@ export function addBridgeCommand(program: Command, context: PvecmContext): void 
         ? await createBridge(node, nodeLayout(), { order, author: authorOf(node) }, context.watcher(options))
         : await planBridge(node, nodeLayout(), order);
       const shown = plan.nodes.filter((one) => card.length === 0 || Object.hasOwn(order.cards, one.node));
-      const notes = changes ? [] : [...plan.warnings, ...(plan.refusal === null ? [] : [plan.refusal])];
+      const notes = changes
+        ? []
+        : [...answerLines(plan.dependents), ...plan.warnings, ...(plan.refusal === null ? [] : [plan.refusal])];
       const text = [
         ...shown.map((one) => nodeText(one, bridge, dryRun)),
         ...notes.map((note) => `${note}\n`),

@@ -4,6 +4,7 @@ import { Argument, type Command } from 'commander';
 import { allFindings } from '../health/cluster/rules.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
 import { authorOf } from '../node/node.ts';
+import { answerLines } from '../changes/dependents/answer-words.ts';
 import { moveEngine, planMove } from '../changes/move-engine/move.ts';
 import { expectVotes } from '../changes/engine/expect-votes.ts';
 import { installProcedure } from '../node/packages/install.ts';
@@ -103,7 +104,11 @@ function addEngineCommands(program: Command, context: PvecmContext): void {
       const to = ENGINES[engine];
       if (options.dryRun === true) {
         const plan = await planMove(node, to);
-        return answer(options, plan, `${[...plan.notes, ...plan.sentences].join('\n')}\n`);
+        return answer(
+          options,
+          plan,
+          `${[...plan.notes, ...plan.sentences, ...answerLines(plan.dependents)].join('\n')}\n`,
+        );
       }
       const plan = await moveEngine(node, { to, author: authorOf(node) }, context.watcher(options));
       answer(options, plan, `The cluster runs on the engine ${engine}, with corosync.conf version ${plan.version}.\n`);

@@ -1,9 +1,10 @@
 /** The commands of pvecm for keys: those of the ring, and those with which the nodes log in to each other. */
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { writeNewFile } from '../os/durable-file.ts';
-import { cancelKey, replaceKey } from '../changes/replace-key/replace-key.ts';
+import { answerLines } from '../changes/dependents/answer-words.ts';
+import { cancelKey, planKey, replaceKey } from '../changes/replace-key/replace-key.ts';
 import { enterKeys } from '../node/ssh/introduce.ts';
 import { authorOf } from '../node/node.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
@@ -11,6 +12,7 @@ import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-
 interface RekeyOptions extends JsonOption {
   readonly without?: string[];
   readonly cancel?: boolean;
+  readonly dryRun?: boolean;
 }
 
 export function addKeyCommands(program: Command, context: PvecmContext): void {
@@ -33,9 +35,18 @@ export function addKeyCommands(program: Command, context: PvecmContext): void {
     .description('replace the cluster key on all nodes while the cluster runs')
     .option('--without <node...>', 'do not wait for these nodes: they need the key by hand')
     .option('--cancel', 'cancel the replacement that is under way, if no node encrypts with the new key yet')
+    .addOption(
+      new Option('--dry-run', 'say what a new key means to guests, HA and the rest, and do nothing').conflicts(
+        'cancel',
+      ),
+    )
     .addOption(jsonOption)
     .action(async (options: RekeyOptions) => {
       await context.clusterStatus();
+      if (options.dryRun === true) {
+        const dependents = await planKey(node);
+        return answer(options, { changed: false, dependents }, `${answerLines(dependents).join('\n')}\n`);
+      }
       if (options.cancel === true)
         return answer(options, { outcome: 'cancelled' }, `${await cancelKey(node, authorOf(node))}\n`);
       const request = { without: options.without ?? [], author: authorOf(node) };

@@ -13,6 +13,7 @@ import {
   type LiveRequest,
   type LivePlan,
 } from '../changes/addresses-and-names/carry-out.ts';
+import { answerLines } from '../changes/dependents/answer-words.ts';
 import { authorOf } from '../node/node.ts';
 import { agreed } from './terminal.ts';
 import { answer, ANSWER_MS, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
@@ -155,7 +156,7 @@ async function change(context: PvecmContext, request: LiveRequest, options: Chan
 function formatPlan(plan: LivePlan): string {
   const steps = plan.steps.map(({ title }, index) => `  ${index + 1}. ${title}\n`);
   const about = 'nodes' in plan ? [...table(plan.nodes), plan.sentences.at(-1) ?? ''] : plan.sentences;
-  return `${about.join('\n')}\n${steps.join('')}`;
+  return `${[...about, ...answerLines(plan.dependents)].join('\n')}\n${steps.join('')}`;
 }
 
 function table(nodes: AddressPlan['nodes']): string[] {

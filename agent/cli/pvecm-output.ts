@@ -1,4 +1,5 @@
 /** The texts that pvecm prints. `status` and `nodes` have the layout of corosync-quorumtool(8), as in Proxmox VE's pvecm(1). */
+import { answersAndWarnings } from '../changes/dependents/answer-words.ts';
 import type { EngineStatus, MemberStatus, WitnessContact } from '../engine/engine.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import { unusedWords } from '../pmxcfs/store/take-over.ts';
@@ -180,7 +181,7 @@ const EFFECT = {
 } as const;
 
 export function formatPlan(plan: ApplyPlan): string {
-  const { fromVersion, version, changes, nodes, warnings, merged, method } = plan;
+  const { dependents, fromVersion, version, changes, nodes, merged, method } = plan;
   const lines = [
     `corosync.conf version ${fromVersion} becomes version ${version}:`,
     ...(changes.length === 0 ? ['  Comments or order only.'] : []),
@@ -191,7 +192,7 @@ export function formatPlan(plan: ApplyPlan): string {
     METHOD[method],
     ...(merged ? ['The file was changed since you opened it: both changes are merged.'] : []),
     ...nodes.map(({ name, effect, drift }) => `  ${name} ${effect}${drift === null ? '' : ` It ${drift}.`}`),
-    ...warnings.map((warning) => `warning: ${warning}`),
+    ...answersAndWarnings(dependents, plan.warnings),
   ];
   return `${lines.join('\n')}\n`;
 }

@@ -9,6 +9,7 @@ import { Procedure, type Say, type Watcher } from '../procedure.ts';
 import { addWitness, greetWitness, planWitness, removeWitness, type WitnessPlan } from '../changes/witness/set-up.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
+import { answerLines } from '../changes/dependents/answer-words.ts';
 import { addressOf, rootAt, type SshAccess } from './ssh-root.ts';
 
 interface SetUpOptions extends JsonOption {
@@ -122,9 +123,9 @@ async function sendAgent(onHost: ReturnType<typeof rootAt>, say: Say): Promise<v
   await onHost(unpackAgent(parts.version), packed);
 }
 
-const dryRun = ({ changes, host, sentences, steps }: WitnessPlan): string =>
+const dryRun = ({ changes, dependents, host, sentences, steps }: WitnessPlan): string =>
   changes
-    ? `${[...sentences, ...steps.map(({ title }) => `  ${title}`)].join('\n')}\n`
+    ? `${[...sentences, ...answerLines(dependents), ...steps.map(({ title }) => `  ${title}`)].join('\n')}\n`
     : `${host} is the witness of this cluster already.\n`;
 
 function witnessText({ members, quorum }: EngineStatus, host: string | null, resting: string | null): string {

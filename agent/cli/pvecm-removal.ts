@@ -1,8 +1,13 @@
 /** The commands of pvecm by which nodes leave a cluster. */
 import { Argument, type Command, Option } from 'commander';
-import { dissolvingWarnings } from '../changes/firewall/leaving-words.ts';
-import { firewallState } from '../changes/firewall/read-state.ts';
-import { dissolveCluster, planRemovalOf, removeNodes, standAlone } from '../changes/remove/remove-node.ts';
+import { answerLines, answersAndWarnings, warningsIn } from '../changes/dependents/answer-words.ts';
+import {
+  dissolveCluster,
+  planDissolution,
+  planRemovalOf,
+  removeNodes,
+  standAlone,
+} from '../changes/remove/remove-node.ts';
 import { restoreFormerTree } from '../changes/remove/former-tree.ts';
 import { removedNodes } from '../rollout/news/removed-nodes.ts';
 import { archivedNodes, restoreFiles } from '../changes/remove/traces.ts';
@@ -48,7 +53,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       if (needsAgreement(plan, isOff)) {
         const word = plan.regainsQuorum === true ? '--off' : '--yes';
         if (!(await isAgreed(plan, options, `pvecm delnode ${quoteAll(nodes)} ${word}`))) return;
-      } else warn(plan.firewallWarnings);
+      } else warn(warningsIn(plan.dependents ?? []));
       // The manual of pvecm says: "If the operation succeeds no output is returned".
       const traces = await removeNodes(node, { nodes, author: authorOf(node), isOff }, context.watcher({ json: true }));
       answer(options, { changed: true, node: nodes[0], nodes, traces }, '');
@@ -65,7 +70,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
         const { members } = await context.clusterStatus();
         const plan = members.length > 1 ? await planRemovalOf(node, [node.hostname]) : null;
         if (options.dryRun === true) return plan === null ? print('This is the last node.\n') : show(options, plan);
-        if (plan === null) await warnOfAllFirewalls(context);
+        if (plan === null) warn(warningsIn(await planDissolution(node)));
         if (!(await isAgreed(plan, options, 'pvecm leave --yes'))) return;
         if (plan === null) await dissolveCluster(node, authorOf(node), context.watcher(options));
         else
@@ -90,7 +95,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     .action(async (name: string, options: LeaveOptions) => {
       const { clusterName } = await context.clusterStatus();
       if (name !== clusterName) throw new Error(`this node is in the cluster ${clusterName}, not in ${name}`);
-      await warnOfAllFirewalls(context);
+      for (const line of answerLines(await planDissolution(node))) complain(`${line}\n`);
       if (!(await isAgreed(null, options, `pvecm dissolve ${quote(name)} --yes`))) return;
       await dissolveCluster(node, authorOf(node), context.watcher(options));
       answer(options, { changed: true }, `The cluster ${name} does not exist any more.\n`);
@@ -145,16 +150,11 @@ function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void
 export const SHARED_STORAGE_WARNING =
   'The node keeps its access to shared storage. Two clusters must never use the same storage: their guests get the same numbers. Take that access away first.';
 
-const planText = ({ sentences, warnings }: RemovalPlan): string =>
-  [...sentences, ...warnings.map((words) => `warning: ${words}`)].map((line) => `${line}\n`).join('');
+const planText = ({ dependents, sentences, warnings }: RemovalPlan): string =>
+  [...sentences, ...answersAndWarnings(dependents, warnings)].map((line) => `${line}\n`).join('');
 
-function warn(warnings: readonly string[] = []): void {
+function warn(warnings: readonly string[]): void {
   for (const words of warnings) complain(`warning: ${words}\n`);
-}
-
-async function warnOfAllFirewalls({ node }: PvecmContext): Promise<void> {
-  const { nodes } = await firewallState(node, () => null);
-  warn(dissolvingWarnings(nodes));
 }
 
 const show = (options: JsonOption, plan: RemovalPlan): void =>
@@ -175,7 +175,7 @@ function needsAgreement({ guests, mayGoOnElsewhere, nodes = [], regainsQuorum }:
  */
 async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command: string): Promise<boolean> {
   if (options.yes === true) {
-    warn(plan?.firewallWarnings);
+    warn(warningsIn(plan?.dependents ?? []));
     return true;
   }
   complain(plan === null ? `warning: ${SHARED_STORAGE_WARNING}\n` : planText(plan));

@@ -1,5 +1,7 @@
 /** `pvecm upgrade`: gives the other nodes the agent of this one, one after the other. */
 import type { Command } from 'commander';
+import { answerLines } from '../changes/dependents/answer-words.ts';
+import { consentOfDependents } from '../changes/dependents/ask.ts';
 import type { EngineStatus, MemberStatus } from '../engine/engine.ts';
 import { agentVersion } from '../os/program.ts';
 import { authorOf, type Node } from '../node/node.ts';
@@ -34,10 +36,14 @@ export function addUpgradeCommand(program: Command, context: PvecmContext): void
   program
     .command('upgrade')
     .description('give the other nodes the agent of this one, one after the other')
+    .option('--dry-run', 'say what an upgrade means to guests, HA and the rest, and do nothing')
     .addOption(jsonOption)
-    .action(async (options: JsonOption) => {
+    .action(async (options: JsonOption & { readonly dryRun?: boolean }) => {
       const status = await context.clusterStatus();
       const version = agentVersion();
+      const dependents = await consentOfDependents(context.node, status, [{ kind: 'upgrade' }]);
+      if (options.dryRun === true)
+        return answer(options, { changed: false, version, dependents }, `${answerLines(dependents).join('\n')}\n`);
       const upgraded = await upgradeOthers(context.node, status, context.watcher(options));
       const names =
         upgraded.length === 0

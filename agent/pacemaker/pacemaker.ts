@@ -1,6 +1,8 @@
 /** Controls Pacemaker through its own tools on this node. Their changes apply to the whole cluster. */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { readFileOrNull } from '../os/durable-file.ts';
+import type { Services } from '../os/services.ts';
 import { messageOf } from '../result.ts';
 import { isDevice, readConfiguration, type Configuration } from './configuration.ts';
 import { readMonitor, type SeenState } from './monitor.ts';
@@ -13,6 +15,17 @@ export const CONFIGURATION_FILE = '/var/lib/pacemaker/cib/cib.xml';
 export const isInstalled = (): boolean => existsSync(PACEMAKERD) && existsSync('/usr/sbin/crm_resource');
 /** Pacemaker writes the file at its first start. */
 export const hasConfiguration = (): boolean => existsSync(CONFIGURATION_FILE);
+
+/** The configuration on this node's disk, also while Pacemaker does not run. Null without one. */
+export function storedConfiguration(): Configuration | null {
+  const text = isInstalled() ? readFileOrNull(CONFIGURATION_FILE)?.toString('utf8') : undefined;
+  try {
+    return text === undefined ? null : readConfiguration(text);
+  } catch {
+    // Pacemaker replaces a damaged file by an older one, or by that of another node.
+    return null;
+  }
+}
 
 export interface Seen extends SeenState {
   readonly configuration: Configuration;
@@ -105,8 +118,26 @@ export async function storedHistory(): Promise<ReadonlySet<string>> {
   return new Set(allIn(status, 'lrm_resource').map((one) => valueOf(one, 'id')));
 }
 
-/** Removes a node that has left the cluster, and the fence device that was for this node alone. */
-export async function forgetNode(name: string, { primitives }: Configuration): Promise<void> {
+/** Has all constraints that name a node use its new name. */
+export async function renameInRules(from: string, to: string): Promise<void> {
+  const rules = readXml(await runToolWell('cibadmin', ['--query', '--scope', 'constraints']), "Pacemaker's rules");
+  const named = [
+    ...allIn(rules, 'rsc_location').map((element) => ({ element, attribute: 'node' })),
+    ...allIn(rules, 'expression')
+      .filter((element) => valueOf(element, 'attribute') === '#uname')
+      .map((element) => ({ element, attribute: 'value' })),
+  ];
+  for (const { attribute, element } of named) {
+    if (valueOf(element, attribute) !== from) continue;
+    const xml = `<${element.tagName} id="${escaped(valueOf(element, 'id'))}" ${attribute}="${escaped(to)}"/>`;
+    await runToolWell('cibadmin', ['--modify', '--scope', 'constraints', '--xml-pipe', '--sync-call'], xml);
+  }
+}
+
+/** Removes a node that has left the cluster, the fence device that was for this node alone, and the rules that prefer it. */
+export async function forgetNode(name: string, { primitives, rules }: Configuration): Promise<void> {
+  for (const { id, kind, nodes } of rules)
+    if (kind === 'prefer' && nodes.includes(name)) await removeFromConfiguration('constraints', 'rsc_location', id);
   for (const { id, options } of primitives.filter(isDevice))
     if (options.get('pcmk_host_list') === name) {
       await removeFromConfiguration('constraints', 'rsc_location', `${id}-elsewhere`);
@@ -115,8 +146,12 @@ export async function forgetNode(name: string, { primitives }: Configuration): P
   await runToolWell('crm_node', ['--force', '--remove', name]);
 }
 
-/** Removes this node's copies of the configuration, as ClusterLabs describes it for a node that leaves. Pacemaker must be stopped. */
-export function forgetCluster(): void {
+/**
+ * Stops Pacemaker, and removes this node's copies of its configuration, as ClusterLabs describes it for a node that leaves. With
+ * them the node would fence the members of its former cluster from its next one.
+ */
+export async function leavePacemaker(services: Pick<Services, 'stop'>): Promise<void> {
+  await services.stop('pacemaker');
   const folder = dirname(CONFIGURATION_FILE);
   for (const name of existsSync(folder) ? readdirSync(folder) : []) rmSync(join(folder, name), { force: true });
 }

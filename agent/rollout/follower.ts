@@ -74,6 +74,8 @@ export interface FollowerPorts {
   readonly agent: string;
   /** The addresses of its interfaces with their prefixes. */
   interfaces(): readonly string[];
+  /** The address at which it serves metrics, if it does. */
+  metrics?(): string | undefined;
   readonly tree: TreeAccess;
   readonly clock: Clock;
   readonly idle: Pick<Idle, 'isIdle' | 'wake'>;
@@ -282,9 +284,9 @@ export class Follower {
   }
 
   async #tell(): Promise<void> {
-    const { agent, interfaces, parts, self, tree } = this.#ports;
+    const { agent, interfaces, metrics, parts, self, tree } = this.#ports;
     const told = await Promise.all(Object.values(parts).map((part) => part.facts()));
-    const own: Partial<NodeFacts> = Object.assign({}, ...told, { interfaces: [...interfaces()] });
+    const own: Partial<NodeFacts> = Object.assign({}, ...told, { interfaces: [...interfaces()], metrics: metrics?.() });
     const facts: NodeFacts = {
       disk: null,
       running: null,

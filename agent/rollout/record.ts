@@ -170,6 +170,8 @@ const facts = z.object({
   rollsOutEdits: z.optional(z.literal(true)),
   /** Missing from agents that do not answer the question of a plan (changes/edit-conf/ask-nodes.ts). */
   answersPlans: z.optional(z.literal(true)),
+  /** The address at which it serves metrics. */
+  metrics: z.optional(z.string()),
   /** Missing from agents that know no firewall. */
   firewall: z.optional(firewallFacts),
   answer: z.optional(answer),

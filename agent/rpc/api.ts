@@ -49,6 +49,7 @@ import type { Task, TaskQuery } from '../node/task-log/task.ts';
 import type { ServiceState } from '../os/supervisor-control.ts';
 
 export type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
+export type { DependentAnswer } from '../changes/dependents/change.ts';
 export type { RemovalPlan } from '../changes/remove/plan.ts';
 export type { RemovalRequest } from '../changes/remove/remove-node.ts';
 export type { HealthProblem } from '../health/node/reported.ts';

@@ -26,6 +26,7 @@ import type {
   WitnessPlan,
   OpenApply,
   RemovalPlan,
+  DependentAnswer,
   Step,
   Cause,
   Task,
@@ -88,6 +89,7 @@ export type {
   EngineMovePlan,
   ForeignSoftware,
   RemovalPlan,
+  DependentAnswer,
   WitnessPlan,
 };
 

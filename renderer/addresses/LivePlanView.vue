@@ -2,6 +2,7 @@
 import { ArrowRight } from '@lucide/vue';
 import { computed } from 'vue';
 import type { LivePlan } from '../../electron/host/api.ts';
+import DependentAnswers from '../apply/DependentAnswers.vue';
 import { texts } from '../words/texts/addresses.ts';
 
 /** The plan of a change of addresses, links or names: before and after, and its steps. */
@@ -24,6 +25,7 @@ const sentences = computed(() => ('nodes' in plan ? plan.sentences.slice(-1) : p
       </tbody>
     </table>
     <p v-for="sentence in sentences" :key="sentence">{{ sentence }}</p>
+    <DependentAnswers :answers="plan.dependents" />
     <ol class="steps muted stack-2">
       <li v-for="(step, index) in plan.steps" :key="step.id">
         <span class="number" aria-hidden="true">{{ index + 1 }}</span>{{ step.title }}

@@ -1,5 +1,7 @@
 <script setup lang="ts">
+import { computed } from 'vue';
 import type { ConfPlan } from '../../electron/host/api.ts';
+import DependentAnswers from './DependentAnswers.vue';
 import ChangeList from '../configuration/ChangeList.vue';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
@@ -9,6 +11,7 @@ import { texts } from '../words/texts/apply.ts';
 const { plan } = defineProps<{ plan: ConfPlan }>();
 /** Whether to disarm high availability during the trial, where the plan offers it. */
 const disarmHa = defineModel<boolean>('disarmHa', { required: true });
+const warnings = computed(() => plan.warnings.filter((one) => !plan.dependents?.some(({ detail }) => detail === one)));
 const METHODS = {
   reload: { tone: 'good', name: 'No restart', words: texts.everyNodeLoadsFileNothing },
   'rolling-restart': {
@@ -54,10 +57,14 @@ const METHODS = {
         </li>
       </ul>
     </section>
-    <section v-if="plan.warnings.length > 0">
+    <section v-if="plan.dependents !== undefined">
+      <h3>{{ texts.whatDependsOnIt }}</h3>
+      <DependentAnswers :answers="plan.dependents" />
+    </section>
+    <section v-if="warnings.length > 0">
       <h3>{{ texts.warnings }}</h3>
       <ul class="stack-1">
-        <li v-for="warning in plan.warnings" :key="warning">{{ warning }}</li>
+        <li v-for="warning in warnings" :key="warning">{{ warning }}</li>
       </ul>
     </section>
   </div>

@@ -5,6 +5,7 @@ import type { BridgePlan, NodeBridgePlan } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import { useDrawer } from '../operation/drawer.ts';
+import DependentAnswers from '../apply/DependentAnswers.vue';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
 import Field from '../ui/Field.vue';
@@ -87,6 +88,7 @@ async function create(): Promise<void> {
           <p class="note muted">{{ texts.addOtherSettings }}</p>
         </Fold>
       </template>
+      <DependentAnswers :answers="plan.dependents" />
       <Fold v-if="possible.length > 0" :text="texts.newFiles" :icon="FileText">
         <BridgeFiles v-for="one in possible" :key="one.node" :plan="one" />
       </Fold>

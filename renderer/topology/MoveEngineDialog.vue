@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { computed, onMounted, ref } from 'vue';
 import type { EngineKind, EngineMovePlan } from '../../electron/host/api.ts';
+import DependentAnswers from '../apply/DependentAnswers.vue';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../operation/drawer.ts';
@@ -47,6 +48,7 @@ const move = async (): Promise<void> => drawer.follow(await backend.moveEngine(c
           <li v-for="note in plan.notes" :key="note">{{ note }}</li>
         </ul>
       </template>
+      <DependentAnswers :answers="plan.dependents" />
     </div>
   </ActionDialog>
 </template>

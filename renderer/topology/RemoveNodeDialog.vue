@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { computed, onMounted, ref, shallowRef, watch } from 'vue';
 import type { RemovalPlan } from '../../electron/host/api.ts';
+import DependentAnswers from '../apply/DependentAnswers.vue';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../operation/drawer.ts';
@@ -28,9 +29,13 @@ const planning = useCall();
 /** Its vote and its guests are told by MayStop. */
 const isInRing = computed(() => member.value?.state === 'member');
 const warnings = computed(() => {
-  const { guestWarnings = [], warnings: all = [] } = plan.value ?? {};
-  return isInRing.value ? all.filter((one) => !guestWarnings.includes(one)) : all;
+  const { dependents = [], guestWarnings = [], warnings: all = [] } = plan.value ?? {};
+  const shown = [...dependents.map(({ detail }) => detail), ...(isInRing.value ? guestWarnings : [])];
+  return all.filter((one) => !shown.includes(one));
 });
+const answers = computed(() =>
+  plan.value?.dependents?.filter(({ id, verdict }) => !(isInRing.value && id === 'guests' && verdict === 'warns')),
+);
 /** The user says that the node is switched off. */
 const isOff = ref(false);
 /** An older agent has no plan without quorum, and removes the node when only its vote is missing. */
@@ -93,6 +98,7 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     <Loading v-if="planning.busy.value" :text="texts.checkingCluster" />
     <template v-if="plan !== null">
       <RemovalVotes v-if="!isInRing" :plan="plan" :names="name" />
+      <DependentAnswers :answers="answers" />
       <Banner v-for="warning in warnings" :key="warning" tone="warn">{{ warning }}</Banner>
       <ul class="effects">
         <li v-for="sentence in plan.sentences.slice(1)" :key="sentence">{{ sentence }}</li>

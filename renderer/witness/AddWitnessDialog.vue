@@ -7,6 +7,7 @@ import { useDrawer } from '../operation/drawer.ts';
 import PlannedSteps from '../operation/PlannedSteps.vue';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
+import DependentAnswers from '../apply/DependentAnswers.vue';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -86,6 +87,7 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
         <div class="words stack-2" data-testid="witness-plan">
           <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>
         </div>
+        <DependentAnswers :answers="plan.dependents" />
         <PlannedSteps :steps="plan.steps" :aria-label="texts.steps" />
       </template>
     </div>

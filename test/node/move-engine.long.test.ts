@@ -25,7 +25,7 @@ describe('"pvecm move-engine"', { skip: whyNoCorosyncLab }, () => {
     assert.match(out, /transport changes from udpu to knet: Corosync encrypts with no other/);
     assert.match(
       out,
-      /Writes to the tree pause for about 4 s; it stays mounted and can be read\. Guests are not touched/,
+      /Writes to the tree pause for about 4 s; it stays mounted and can be read\.\n[^]*Not concerned: Guests, HA/,
     );
     assert.equal(lab.engineOf('pve2'), 'totem');
     assert.match(lab.on('pve2', 'pvecm move-engine bundled --dry-run').err, /runs on the bundled engine already/);

@@ -107,7 +107,7 @@ describe('the plan of a move', () => {
     assert.ok(plan.ok);
     assert.equal(plan.value.version, 5);
     assert.match(plan.value.text, /config_version: 5/);
-    assert.match(plan.value.sentences.join(' '), /pause for about 4 s; it stays mounted.*Guests are not touched/);
+    assert.match(plan.value.sentences.join(' '), /pause for about 4 s; it stays mounted/);
     assert.ok(pauseMs('corosync', 9) > pauseMs('corosync', 3));
   });
 

@@ -5,8 +5,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { newConf } from '../../agent/conf/index.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
-import { planRemoval, type RemovalKnown } from '../../agent/changes/remove/plan.ts';
-import { dissolvingWarnings } from '../../agent/changes/firewall/leaving-words.ts';
+import { planRemoval, withAnswers, type RemovalKnown } from '../../agent/changes/remove/plan.ts';
 import { modelOf } from '../../agent/node/conf-write.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
 
@@ -75,31 +74,6 @@ test('a removal that restarts Corosync, because an earlier edit waits for that, 
   assert.match(plan.warnings[0] ?? '', /waits for a restart of Corosync on pve1, pve2 and pve3/);
 });
 
-describe('the warning that a firewall goes with the cluster', () => {
-  test('names the leaving nodes whose firewall is on', () => {
-    const firewall = { sinceMs: 1, refusal: null, sshPorts: [22], isWitness: false, loggedIn: [], addresses: [] };
-    const facts = new Map(
-      [1, 2, 3, 4].map((id) => [
-        id,
-        { nodeId: id, name: `pve${id}`, disk: null, running: 1, firewall: { ...firewall, isOn: id !== 4 } },
-      ]),
-    );
-    const warned = (...names: string[]): string =>
-      planned({ ...known(7, 7), facts }, ...names)
-        .plan.warnings.filter((words) => words.includes('firewall'))
-        .join();
-    assert.match(warned('pve1'), /^pve1 loses its firewall with the cluster: all of its ports are open/);
-    assert.match(warned('pve2', 'pve3', 'pve4'), /^pve2 and pve3 lose their firewall/);
-    assert.equal(warned('pve4', 'pve5'), '');
-  });
-
-  test('names all such nodes when the cluster is dissolved', () => {
-    const nodes = (['on', 'off', 'on'] as const).map((state, index) => ({ node: `pve${index + 1}`, state }));
-    assert.match(dissolvingWarnings(nodes).join(), /^pve1 and pve3 lose their firewall .* all of their ports are open/);
-    assert.deepEqual(dissolvingWarnings(nodes.slice(1, 2)), []);
-  });
-});
-
 describe('the last survivor', () => {
   for (const count of [2, 3, 4, 5])
     test(`of ${count} nodes removes all others at once`, () => {
@@ -140,14 +114,17 @@ describe('a removal', () => {
     assert.match(refusal(known(3, 2), 'pve2'), /would lose quorum: .*: pvecm delnode pve2 pve3 --off$/);
   });
 
-  test('with quorum asks for nothing, and says where the guests of a dead node go', () => {
+  test('with quorum asks for nothing', () => {
     const { plan } = planned(known(3, 2), 'pve3');
     assert.deepEqual([plan.regainsQuorum, plan.mayGoOnElsewhere], [false, false]);
-    assert.match(planned(known(3, 1, 1), 'pve2').plan.warnings.join(' '), /guest 102\. "pvecm restore-files pve2"/);
-    assert.match(
-      planned(known(4, 4), 'pve2').plan.warnings.join(' '),
-      /guest 102\. Migrate them to another node first/,
-    );
+  });
+
+  test('has the warnings of the dependents in the fields of earlier releases, and its own last', () => {
+    const { plan } = planned(known(3, 1, 1), 'pve2');
+    const warning = (id: string) => ({ id, title: id, verdict: 'warns', detail: `of ${id}` }) as const;
+    const { firewallWarnings, guestWarnings, warnings } = withAnswers(plan, [warning('guests'), warning('firewall')]);
+    assert.deepEqual([guestWarnings, firewallWarnings], [['of guests'], ['of firewall']]);
+    assert.deepEqual(warnings, ['of guests', 'of firewall', ...plan.warnings]);
   });
 
   test('counts a node once, whatever it is called', () => {

@@ -16,7 +16,10 @@ import { lacksAddress, planAddresses, type AddressRequest, type AddressPlan } fr
 import type { ChangePlan, Known } from './change-plan.ts';
 import { planNames, type NameRequest, type NamePlan } from './names.ts';
 import { filesBelow, filesWith } from './node-folder.ts';
-import { refuseSelfFencing } from '../../pacemaker/fencing/own-sbd.ts';
+import { answerLines } from '../dependents/answer-words.ts';
+import { consentOfDependents } from '../dependents/ask.ts';
+import { changesOfEdit, type ShapeChange } from '../dependents/change.ts';
+import { renameUnderHa } from '../ha/follow-members.ts';
 
 export type LiveRequest = AddressRequest | NameRequest;
 export type LivePlan = AddressPlan | NamePlan;
@@ -39,9 +42,14 @@ export async function planLiveChange(node: Node, request: LiveRequest): Promise<
       ? await planNewName(node, known, request)
       : planAddresses(await withNewAddresses(node, known, request), request);
   if (!plan.ok) throw new Error(plan.error);
-  const { after, before, method } = plan.value;
-  await refuseSelfFencing(known.status, { before, after, restarts: method !== 'reload' });
-  return plan.value;
+  const { after, before, method, rename, steps } = plan.value;
+  const changes: ShapeChange[] =
+    rename === undefined
+      ? changesOfEdit({ before, after, restarts: method !== 'reload' })
+      : [{ kind: 'rename-node', from: rename.from, to: rename.to }];
+  const dependents = await consentOfDependents(node, known.status, changes);
+  const hasHaStep = rename !== undefined && dependents.some(({ id, verdict }) => id === 'ha' && verdict === 'follows');
+  return { ...plan.value, dependents, steps: hasHaStep ? [...steps, HA_STEP] : steps };
 }
 
 /** A node tells of a new address within two seconds, and an idle one within four. */
@@ -56,6 +64,8 @@ async function withNewAddresses({ clock, tree }: Node, first: Known, request: Ad
   }
   return known;
 }
+
+const HA_STEP = { id: 'ha', title: 'Restart Pacemaker there under the new name', command: 'pvecm ha resume' };
 
 async function planNewName({ tree }: Node, known: Known, request: NameRequest): Promise<ReturnType<typeof planNames>> {
   if (request.kind === 'rename-cluster') return planNames({ ...known, filesOf: () => [], mentions: () => [] }, request);
@@ -96,7 +106,7 @@ export async function changeLive(
   const rollout = await procedure.step('begin', async (say) => {
     const { present, status } = await changeableConf(self);
     if (present !== plan.before) throw new Error('corosync.conf has changed at this moment. Look at the plan again.');
-    plan.sentences.forEach(say);
+    [...plan.sentences, ...answerLines(plan.dependents)].forEach(say);
     const added = newAddresses(plan);
     // Only advice: the rollout itself proves the addresses, and rolls back the change where they do not work.
     if (added.length > 0) for (const { detail } of await checkAddresses(self, added, watcher.signal)) say(detail);
@@ -104,7 +114,10 @@ export async function changeLive(
     return rolloutOf(plan, { node: self, status, author }, asked);
   });
   const back = { id: 'back', title: 'Return every node to its old state', command: 'pvecm conf revert' };
-  await runRollout(self, rollout, { procedure, signal: watcher.signal }, back);
+  const run = (): Promise<void> => runRollout(self, rollout, { procedure, signal: watcher.signal }, back);
+  if (plan.steps.includes(HA_STEP))
+    await renameUnderHa(self, rollout.id, run, (work) => procedure.step(HA_STEP.id, work));
+  else await run();
   self.log('notice', `${plan.done} ${author} changed it.`);
   return plan;
 }

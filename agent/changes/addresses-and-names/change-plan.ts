@@ -4,6 +4,7 @@
  */
 import { setConfigVersion } from '../../conf/index.ts';
 import type { MemberStatus } from '../../engine/engine.ts';
+import type { WithDependents } from '../dependents/change.ts';
 import { highestVersion, type Known as KnownConf } from '../edit-conf/plan.ts';
 import { versionOf } from '../../node/conf-write.ts';
 import type { PlannedStep } from '../../procedure.ts';
@@ -11,10 +12,8 @@ import type { Stage } from '../../rollout/record.ts';
 import type { ConfChange } from '../../rollout/kinds/conf-change.ts';
 
 /** The plan holds the whole texts, so that exactly the plan that was shown is carried out. */
-export interface ChangePlan extends Pick<
-  ConfChange,
-  'fromVersion' | 'version' | 'before' | 'after' | 'method' | 'rename'
-> {
+export interface ChangePlan
+  extends WithDependents, Pick<ConfChange, 'fromVersion' | 'version' | 'before' | 'after' | 'method' | 'rename'> {
   readonly between: readonly string[];
   /** The change in words, for a person. */
   readonly sentences: readonly string[];

@@ -9,6 +9,7 @@ import { pauseMs } from '../move-engine/express.ts';
 import { nodeNamed } from '../../conf/named-node.ts';
 import { checkClusterName, checkNodeName } from '../../conf/valid-names.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
+import { NODE_LISTS } from './node-lists.ts';
 import { namesOf, numbered, whyOtherAgents, WRITE, type ChangePlan, type Known } from './change-plan.ts';
 
 export type NameRequest =
@@ -61,9 +62,8 @@ function planNode(
   }
   const renamed = setNodeKey(present, nodeId, 'name', to);
   if (!renamed.ok) return renamed;
-  const guests = filesOf(name).filter((path) => /^(qemu-server|lxc)\/\d+\.conf$/.test(path)).length;
   const usesName = addresses.filter(({ address }) => address === name).map(({ link }) => `ring${link}_addr`);
-  const others = mentions(name);
+  const others = mentions(name).filter((path) => !NODE_LISTS.some((list) => list.path === path));
   return planned(known, renamed.value, {
     kind: 'rename-node',
     from: name,
@@ -73,9 +73,6 @@ function planNode(
     done: `The node ${name} is called ${to}.`,
     sentences: [
       `${name} becomes ${to}: in corosync.conf, as the host name of the machine, and as its folder in /etc/pve/nodes.`,
-      guests === 0
-        ? 'Nothing restarts but pmxcfs on that node: /etc/pve is away there for about a second.'
-        : `Its ${counted(guests, 'guest moves', 'guests move')} to the new folder without a stop. /etc/pve is away on that node for about a second.`,
       ...(usesName.length > 0
         ? [`${usesName.join(', ')} stays ${name}: every node must go on to resolve that name.`]
         : []),
@@ -116,7 +113,7 @@ function planCluster(known: Known, { to }: Extract<NameRequest, { kind: 'rename-
     done: `The cluster ${from} is called ${to}.`,
     sentences: [
       `The cluster ${from} becomes ${to}.`,
-      `All nodes restart their engine together. Writes to the tree wait for about ${seconds} s; it stays mounted, and guests are not touched.`,
+      `All nodes restart their engine together. Writes to the tree wait for about ${seconds} s; it stays mounted.`,
     ],
     stages: confStages(status.engine, 'whole-restart'),
     steps: [

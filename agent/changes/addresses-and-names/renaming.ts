@@ -1,5 +1,8 @@
 /** A node's part in its new name: the host is called so, pmxcfs starts anew with it, and the node's files move in the tree. */
 import type { HostName } from '../../os/host-name.ts';
+import { renamePublished } from '../../guests/published-guests.ts';
+import { unless } from '../../node/tree/tree-files.ts';
+import { NODE_LISTS, withRenamedNode } from './node-lists.ts';
 import { moveNodeFolder } from './node-folder.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import type { Said } from '../../rollout/follower.ts';
@@ -61,11 +64,24 @@ export class Renaming {
     const [from, to] = [`nodes/${change.rename.from}`, `nodes/${change.rename.to}`];
     if (outcome !== null && outcome.kind !== 'confirmed') {
       if (present.stage > 0) await moveNodeFolder(tree, to, from);
+      if (present.stage > 0) await renamePublished(tree, change.rename.to, change.rename.from);
     } else if (stages[stage]?.name === 'rename') await moveNodeFolder(tree, from, to);
+    if (outcome?.kind === 'confirmed') await followInFiles(tree, change.rename.from, change.rename.to);
   }
 
   #restart(): void {
     this.#isEnding = true;
     this.#ports.host.restartPmxcfs();
   }
+}
+
+/** Runs only when the renaming is certain, so nothing has to take it back. May be repeated. */
+async function followInFiles(tree: TreeAccess, from: string, to: string): Promise<void> {
+  await renamePublished(tree, from, to);
+  for (const { option, path } of NODE_LISTS)
+    for (let isDone = false; !isDone;) {
+      const contents = await unless<string | null>('ENOENT', null, () => tree.read(path));
+      const next = withRenamedNode(Buffer.from(contents ?? '', 'base64'), option, from, to).toString('base64');
+      isDone = next === (contents ?? '') || (await tree.changeIf([{ path, contents }], { path, contents: next }));
+    }
 }

@@ -1,4 +1,5 @@
 /** The types of a request for a bridge and of its plan. The app imports them too. */
+import type { WithDependents } from '../dependents/change.ts';
 import type { NetworkFile } from './files/network-file.ts';
 
 export interface BridgeRequest {
@@ -21,7 +22,7 @@ export interface NodeBridgePlan {
   readonly files: readonly NetworkFile[];
 }
 
-export interface BridgePlan {
+export interface BridgePlan extends WithDependents {
   readonly bridge: string;
   readonly nodes: readonly NodeBridgePlan[];
   /** Why no node may be changed now, as a sentence; or null. */

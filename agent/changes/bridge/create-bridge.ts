@@ -8,6 +8,7 @@ import { restartRisk } from '../../pacemaker/fencing/quorum-risk.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { changeUnderWay } from '../../rollout/store.ts';
+import { askDependents } from '../dependents/ask.ts';
 import type { BridgePlan, BridgeRequest, NodeBridgePlan } from './bridge-requests.ts';
 import { bridgePart, type BridgeCall, type NodeSurvey } from './node-part.ts';
 import { nameOf, remotePart } from './reach-node.ts';
@@ -73,7 +74,12 @@ export async function planBridge(self: Node, layout: NodeLayout, request: Bridge
     surveys.find((one) => one.refusal !== null)?.refusal ??
     (readOnly === null ? await changeUnderWay(self.tree) : `The cluster cannot be changed: ${readOnly}.`) ??
     (risky.length > 0 && absent.length > 0 ? `${risk} Bring ${absent.join(', ')} back first.` : null);
-  return { bridge, nodes, refusal, warnings: risky.length > 0 && refusal === null ? [risk] : [] };
+  const planned = nodes.flatMap(({ card, node, state }) =>
+    state === 'possible' && card !== null ? [[node, card] as const] : [],
+  );
+  const change = { kind: 'bridge', bridge, cards: Object.fromEntries(planned) } as const;
+  const dependents = planned.length === 0 || refusal !== null ? [] : await askDependents(self, status, [change]);
+  return { bridge, nodes, refusal, dependents, warnings: risky.length > 0 && refusal === null ? [risk] : [] };
 }
 
 /** The chosen nodes in this state. */

@@ -6,8 +6,8 @@ import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { underSystemd } from '../../os/services.ts';
 import { until } from '../../os/wait.ts';
-import { refuseUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
-import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
+import { engineStatus } from '../../node/wait-for.ts';
+import { consentOfDependents } from '../dependents/ask.ts';
 import { messageOf } from '../../result.ts';
 import type { NodeBridgePlan } from './bridge-requests.ts';
 import { lostSettings, type Card } from './card.ts';
@@ -82,11 +82,12 @@ async function those(addresses: readonly string[], answers: (address: string) =>
 export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
   const folder = trialFolder(layout.home);
 
-  const refuseInterruption = async (): Promise<void> => {
+  const refuseInterruption = async (bridge: string, card: string | null): Promise<void> => {
     if (trialState(folder) !== 'none')
       throw new Error(`A bridge is on trial on ${self.hostname}: wait until that has ended.`);
-    await refuseUnderPacemaker(`The network of ${self.hostname} is interrupted`);
-    await refuseUnderSbd(`${self.hostname} has no quorum while its network is interrupted.`);
+    const status = await engineStatus(self);
+    const cards = { [self.hostname]: card ?? '' };
+    if (status !== null) await consentOfDependents(self, status, [{ kind: 'bridge', bridge, cards }]);
   };
 
   const planOf = async (bridge: string, wanted: string | null): Promise<NodeBridgePlan> => {
@@ -135,7 +136,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
   const part: BridgePart = {
     survey: async ({ bridge, card }) => ({
       plan: await planOf(bridge, card),
-      refusal: await refuseInterruption().then(() => null, messageOf),
+      refusal: await refuseInterruption(bridge, card).then(() => null, messageOf),
     }),
     prepare: async ({ bridge, card: name }) => {
       const { card, program } = await trialOf(bridge, name);
@@ -145,7 +146,7 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
       return { card, gateways: await those(gateways, (gateway) => answersPing(gateway, name)) };
     },
     begin: async ({ bridge, card, withinS }) => {
-      await refuseInterruption();
+      await refuseInterruption(bridge, card);
       await beginTrial({ ...(await trialOf(bridge, card)), withinS });
       self.log('notice', `the bridge ${bridge} is on trial on ${card}, for ${withinS} s`);
       return null;

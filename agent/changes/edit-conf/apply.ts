@@ -6,8 +6,10 @@ import type { EngineStatus } from '../../engine/engine.ts';
 import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
 import { readTreeConf, TREE_CONF } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
-import { refuseSelfFencing } from '../../pacemaker/fencing/own-sbd.ts';
-import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
+
+import { warningsIn } from '../dependents/answer-words.ts';
+import { consentOfDependents } from '../dependents/ask.ts';
+import { changesOfEdit } from '../dependents/change.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import { steered } from '../../rollout/decide.ts';
 import {
@@ -116,7 +118,6 @@ export class RefusedByNode extends Error {
 export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPlan> {
   const plan = await planText(node, wanted);
   const { method, text: after } = plan;
-  if (method !== 'reload') await refuseUnderPacemaker('Corosync restarts');
   const { status, present } = await changeableConf(node);
   const facts = await allFacts(node.tree);
   const inRing = plan.nodes.filter(({ state }) => state === 'member');
@@ -152,8 +153,9 @@ export async function planText(node: Node, wanted: PlanRequest): Promise<ApplyPl
   const plan = planApply({ status, present, running, facts, history, digest: node.digest }, wanted);
   if (!plan.ok) throw new Error(plan.error);
   const { method, text: after, warnings } = plan.value;
-  const more = await refuseSelfFencing(status, { before: running, after, restarts: method !== 'reload' });
-  return { ...plan.value, warnings: [...warnings, ...more] };
+  const changes = changesOfEdit({ before: running, after, restarts: method !== 'reload' });
+  const dependents = await consentOfDependents(node, status, changes);
+  return { ...plan.value, dependents, warnings: [...warnings, ...warningsIn(dependents)] };
 }
 
 /** The tree's corosync.conf and the engine's status. Rejects when no rollout could begin now. */

@@ -10,7 +10,8 @@ import type { ConfPartPorts } from './conf-ports.ts';
 import { noteConfirmed, type ConfTrial } from './conf-trial.ts';
 import type { Said } from '../../rollout/follower.ts';
 import { whyLeftBehind } from '../../rollout/links.ts';
-import { leavingOf, titleOf, type ConfRollout } from '../../rollout/record.ts';
+import { changesOfEdit } from '../dependents/change.ts';
+import { isByHand, leavingOf, titleOf, type ConfRollout } from '../../rollout/record.ts';
 import type { Renaming } from '../addresses-and-names/renaming.ts';
 
 export const cannotWrite = (error: unknown): string => `it cannot be written here: ${messageOf(error)}`;
@@ -26,7 +27,7 @@ export async function checkConf(
   const fixed = renaming.whyNot(rollout.change);
   if (fixed !== null) return refused(fixed);
   const { before } = rollout.change;
-  const refusal = await whyNotHere(ports, rollout.change, await ports.machine?.(rollout.change));
+  const refusal = await whyNotHere(ports, rollout.change, await ports.machine?.(rollout.change), isByHand(rollout));
   if (refusal !== null) return refused(refusal);
   // Note the present file as the last good one before the change: a rollback returns to it.
   if (disk.readConf() === before) await noteConfirmed(ports, before, undefined, false);
@@ -42,9 +43,10 @@ export async function checkConf(
 
 /** Why this node could not run the file, or null. Changes nothing, so the plan of an apply asks it too. */
 export async function whyNotHere(
-  { engine, self, startFault, tree, whySelfFencing }: ConfPartPorts,
+  { engine, self, startFault, tree, whyRefused }: ConfPartPorts,
   planned: Pick<ConfRollout['change'], 'before' | 'after' | 'between' | 'engine' | 'method'>,
   own: OwnMachine | undefined,
+  isEdit = true,
 ): Promise<string | null> {
   const { after, before, between = [], engine: change, method } = planned;
   const kind = change?.to ?? engine.kind();
@@ -63,7 +65,9 @@ export async function whyNotHere(
   const behind = method === 'reload' ? whyLeftBehind(before, between[0] ?? after, engine.status()) : null;
   // The likely cause is a wrong address of another node. Its facts in the tree may be seconds old, so they only explain a refusal.
   if (behind !== null) return mistake(knownMachines(engine.status(), await allFacts(tree))) ?? behind;
-  return (await whySelfFencing?.({ before, after, restarts: method !== 'reload' || change !== undefined })) ?? null;
+  const step = { before, after, restarts: method !== 'reload' || change !== undefined };
+  // A command has asked about its own change, and follows it.
+  return (await whyRefused?.(isEdit ? changesOfEdit(step) : [{ kind: 'conf', ...step }])) ?? null;
 }
 
 /** Waits until the leaving nodes are gone, and keeps the quorum that their votes may have carried. */

@@ -1,7 +1,8 @@
 /** The tree's corosync.conf follows the record of a rollout. The node that takes the record on calls this before each change of it. */
 import { listedNodes } from '../../engine/settings.ts';
 import type { ExpectedFile } from '../../pmxcfs/control.ts';
-import { TREE_CONF } from '../../node/conf-write.ts';
+import { keepFirstClusterName } from '../../guests/first-cluster-name.ts';
+import { modelOf, TREE_CONF } from '../../node/conf-write.ts';
 import { writeRemoved } from '../../rollout/news/removed-nodes.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import { renameNodeKeys } from '../../node/ssh/node-keys.ts';
@@ -34,6 +35,8 @@ export async function changeTreeConf(
   const before = { path: TREE_CONF, contents: toBase64(change.before) };
   const after = { path: TREE_CONF, contents: toBase64(change.after) };
   await renaming.moveFiles(record.rollout, next);
+  const [oldName = null, name] = [change.before, change.after].map((text) => modelOf(text).totem.clusterName);
+  if (oldName !== null && oldName !== name) await keepFirstClusterName(tree, oldName);
   if (outcome !== null) {
     const [old, present] = [listedNodes(change.before).nodes, listedNodes(change.after).nodes];
     await (outcome.kind === 'confirmed' ? renameNodeKeys(tree, old, present) : renameNodeKeys(tree, present, old));

@@ -10,7 +10,7 @@ import type { NodeFacts } from '../../rollout/record.ts';
 import type { RenamingPorts } from '../addresses-and-names/renaming.ts';
 import type { TrialDisk } from '../../rollout/trial-disk.ts';
 import type { Instant } from '../../os/stored-deadline.ts';
-import type { ConfStep } from '../../pacemaker/fencing/quorum-risk.ts';
+import type { ShapeChange } from '../dependents/change.ts';
 
 export interface ConfPartPorts {
   readonly self: { readonly nodeId: number; readonly name: string };
@@ -36,8 +36,8 @@ export interface ConfPartPorts {
   };
   readonly host: RenamingPorts['host'];
   readonly witness: WitnessClient;
-  /** Why this change may make a node reset itself by its watchdog, or null. A simulated node has no watchdog. */
-  whySelfFencing?(step: ConfStep): Promise<string | null>;
+  /** Why a dependent of this node refuses the changes, such as its sbd; or null. A simulated node has none. */
+  whyRefused?(changes: readonly ShapeChange[]): Promise<string | null>;
   /** The facts of this machine for a change. A node that has them answers the questions of plans; a simulated one has none. */
   machine?(change: { readonly before: string; readonly after: string }): Promise<OwnMachine>;
   /** Writers to the tree wait instead of being refused, until the new engine has quorum. */

@@ -18,6 +18,7 @@ import type { NodeFacts } from '../../rollout/record.ts';
 import type { ApplyMethod } from '../../rollout/kinds/conf-change.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';
 import { harmToRing } from '../../rollout/harm-to-ring.ts';
+import type { WithDependents } from '../dependents/change.ts';
 import { waitingEdits, waitingWarning } from './waiting-edits.ts';
 
 export interface PlannedNode {
@@ -41,7 +42,7 @@ export interface PlanRequest {
 }
 
 /** The effects of an apply, described before anything is changed. */
-export interface ApplyPlan {
+export interface ApplyPlan extends WithDependents {
   readonly fromVersion: number;
   readonly version: number;
   /** Digest of the tree's file it was planned against: the apply refuses when that has changed since. */

@@ -2,10 +2,9 @@
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import type { Node } from '../../node/node.ts';
-import { refuseRestartUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
-import { refuseUnderPacemaker } from '../../pacemaker/restart-guard.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import { engineStatus, waitFor } from '../../node/wait-for.ts';
+import { consentOfDependents } from '../dependents/ask.ts';
 
 /** A ring of Corosync with nine nodes forms in 8 s (measured). */
 const RING_MS = 30_000;
@@ -26,9 +25,8 @@ async function restart(node: Node, author: string, watcher: Watcher): Promise<vo
     watcher,
   );
   try {
-    await refuseUnderPacemaker('Corosync restarts');
     const before = await engineStatus(node);
-    if (before !== null) await refuseRestartUnderSbd(before, node.files.readConf() ?? '');
+    if (before !== null) await consentOfDependents(node, before, [{ kind: 'restart' }]);
     node.log('notice', `${author} restarts the cluster engine`);
     await procedure.step('engine', () => node.services.restart('engine'));
     await procedure.step('ring', () =>

@@ -14,7 +14,7 @@ import { moveEngine, planMove } from '../move-engine/move.ts';
 import type { HaRequest, HaPlan } from './ha-requests.ts';
 import { readNames, type HaName } from './names.ts';
 import { itemName, planFrom, type HaKnown, type Item, type PlannedHa } from './plan.ts';
-import { reachNodes, type ReachedNode } from './reach-nodes.ts';
+import { withNodes, type ReachedNode } from './reach-nodes.ts';
 import { tryDevices, useDevices } from './set-up-fencing.ts';
 import { prepareWatchdogs, useWatchdogs } from './set-up-watchdogs.ts';
 import { unprovenStorage } from './unproven-storage.ts';
@@ -27,15 +27,6 @@ export async function planHa(node: Node, request: HaRequest): Promise<HaPlan> {
     (reached) => plan(node, request, reached),
   );
   return { checks, isPossible, steps, offer };
-}
-
-async function withNodes<T>(node: Node, say: Say, work: (reached: readonly ReachedNode[]) => Promise<T>): Promise<T> {
-  const reached = reachNodes(node, say);
-  try {
-    return await work(reached);
-  } finally {
-    for (const one of reached) one.close();
-  }
 }
 
 function namesIn({ fencing, names }: HaRequest): readonly HaName[] {

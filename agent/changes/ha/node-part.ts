@@ -15,7 +15,7 @@ import type { DeviceAnswer } from '../../pacemaker/fencing/judge-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { SBD_FILE, watchdogSettings, type Sbd } from '../../pacemaker/fencing/sbd.ts';
 import type { FencingTimes } from '../../pacemaker/fencing/times.ts';
-import { forgetCluster, isInstalled, lookAtPacemaker } from '../../pacemaker/pacemaker.ts';
+import { isInstalled, leavePacemaker, lookAtPacemaker } from '../../pacemaker/pacemaker.ts';
 import { UNWATCHED, type Say } from '../../procedure.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
 import { installCorosync } from '../../node/packages/install.ts';
@@ -56,6 +56,8 @@ export interface HaNodePart {
   restartEngine(author: string): Promise<void>;
   /** Resolves when Pacemaker answers here. */
   startPacemaker(): Promise<void>;
+  /** In maintenance mode the resources keep running. */
+  stopPacemaker(): Promise<void>;
   /** Stops everything that Pacemaker runs here, and removes its configuration, before the node leaves the cluster. */
   leavePacemaker(): Promise<void>;
   /**
@@ -127,15 +129,14 @@ export function nodePart(node: Node, say: Say): HaNodePart {
       await services.start('pacemaker');
       for (const last = clock.monotonic() + READY_MS; ; await clock.sleep(POLL_MS)) {
         const seen = await lookAtPacemaker().catch(() => null);
-        if (seen?.nodes.find(({ name }) => name === hostname)?.state === 'online') return;
+        if (/^(online|standby|maintenance)$/.test(seen?.nodes.find(({ name }) => name === hostname)?.state ?? ''))
+          return;
         if (clock.monotonic() > last)
           throw new Error(`Pacemaker does not answer on ${hostname}: see /var/log/pacemaker`);
       }
     },
-    leavePacemaker: async () => {
-      await services.stop('pacemaker');
-      forgetCluster();
-    },
+    stopPacemaker: () => services.stop('pacemaker'),
+    leavePacemaker: () => leavePacemaker(services),
     releaseServices: async (wanted, elsewhere) => {
       const running: string[] = [];
       for (const service of wanted) {

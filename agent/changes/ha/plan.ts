@@ -7,8 +7,10 @@ import { isOn } from '../../guests/conf/properties.ts';
 import type { Storage } from '../../guests/conf/storage-conf.ts';
 import type { GuestFile } from '../../guests/guest-files.ts';
 import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';
-import { fenceDevices, fencingKind, guestOf, type Configuration } from '../../pacemaker/configuration.ts';
+import { fencingKind, guestOf, type Configuration } from '../../pacemaker/configuration.ts';
 import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';
+import { devicesOf } from '../../pacemaker/fencing/node-devices.ts';
+import type { Seen } from '../../pacemaker/pacemaker.ts';
 import { guestId, serviceId } from '../../pacemaker/written.ts';
 import type { Check, PlannedStep } from '../../procedure.ts';
 import type { FencingRequest, HaRequest, HaPlan } from './ha-requests.ts';
@@ -105,13 +107,38 @@ export function checkFencing(
   return warn('fencing', title, 'sbd is set up on each node, which then resets itself when it loses the others.');
 }
 
-/**
- * Finds the nodes that no fence device can fence. A device without a list of nodes may know them itself, so it counts for all.
- */
-function withoutDevice(configuration: Configuration, nodes: readonly HaNodeFacts[]): HaNodeFacts[] {
-  const devices = fenceDevices(configuration);
-  if (devices.some(({ targets }) => targets.length === 0)) return [];
-  return nodes.filter(({ node }) => !devices.some(({ targets }) => targets.includes(node)));
+const withoutDevice = (configuration: Configuration, nodes: readonly HaNodeFacts[]): HaNodeFacts[] =>
+  nodes.filter(({ node }) => devicesOf(configuration, node).length === 0);
+
+/** Holds a running Pacemaker against the members of the cluster, of which it may not know all. */
+export function checkMembers(
+  { members }: Pick<EngineStatus, 'members'>,
+  { configuration, nodes }: Pick<Seen, 'configuration' | 'nodes'>,
+): Check[] {
+  const names = members.flatMap(({ name }) => name ?? []);
+  const bare =
+    fencingKind(configuration) === 'devices' ? names.filter((name) => devicesOf(configuration, name).length === 0) : [];
+  const lacking = members.flatMap(({ name, state }) => {
+    const known = nodes.find((one) => one.name.toLowerCase() === name?.toLowerCase())?.state ?? 'pending';
+    return state === 'member' && known === 'pending' ? (name ?? []) : [];
+  });
+  const title = 'Pacemaker on every node';
+  return [
+    bare.length === 0
+      ? checkFencing(configuration, null, [])
+      : fail(
+          'fencing',
+          'Fencing',
+          `No device fences ${bare.join(', ')}. Add --fence AGENT ${bare[0]}:OPTION=VALUE to "pvecm ha add".`,
+        ),
+    lacking.length === 0
+      ? pass('nodes', title, 'It knows every node of the ring.')
+      : fail(
+          'nodes',
+          title,
+          `It does not run on ${lacking.join(', ')}, or is just starting. Setting up the fencing again starts it there.`,
+        ),
+  ];
 }
 
 const listed = (nodes: readonly HaNodeFacts[]): string => nodes.map(({ node }) => node).join(', ');

@@ -10,9 +10,9 @@ export interface HaLeader {
 }
 
 /** A node and its functions, which all return promises. */
-export interface ReachedNode {
+export interface ReachedNode<Part = HaNodePart> {
   readonly name: string;
-  readonly part: HaNodePart;
+  readonly part: Part;
   close(): void;
 }
 
@@ -23,27 +23,41 @@ export interface NodeWith<Call extends keyof HaNodePart> {
 }
 
 /** The calls to a node that is not reached reject with the reason. */
-export function reachNodes(self: Node, say: Say): readonly ReachedNode[] {
+export async function withNodes<T>(
+  self: Node,
+  say: Say,
+  work: (reached: readonly ReachedNode[]) => Promise<T>,
+): Promise<T> {
+  const reached = reachNodes(self, say);
+  try {
+    return await work(reached);
+  } finally {
+    for (const one of reached) one.close();
+  }
+}
+
+function reachNodes(self: Node, say: Say): readonly ReachedNode[] {
   const members = self.engine.status()?.members ?? [];
   return members.map(({ name, nodeId }): ReachedNode => {
     const known = name ?? `node ${nodeId}`;
     if (known === self.hostname) return { name: known, part: nodePart(self, say), close: () => undefined };
-    return reach(new Peers(self), known, say);
+    return reachOther<HaNodePart>(self, known, say);
   });
 }
 
-function reach(peers: Peers, name: string, say: Say): ReachedNode {
+/** `Part`: calls that cli/ha-part.ts serves. */
+export function reachOther<Part extends object>(self: Node, name: string, say: Say): ReachedNode<Part> {
   const leader: HaLeader = { say: (line) => say(`${name}: ${line}`) };
   const closing = new AbortController();
   type Calls = Readonly<Record<string, (...args: unknown[]) => Promise<unknown>>>;
-  const connected = peers
+  const connected = new Peers(self)
     .connect<Calls>(name, 'ha-part', leader, { signal: closing.signal })
     .catch((error: unknown) => {
       if (!(error instanceof OlderAgent)) throw error;
       throw new Error(`the agent of ${name} is older and knows nothing of high availability: upgrade it first`);
     });
   connected.catch(() => undefined);
-  const part = new Proxy({} as HaNodePart, {
+  const part = new Proxy({} as Part, {
     // With a `then`, a promise would take the part for another promise.
     get: (_, call: string) =>
       call === 'then' ? undefined : async (...args: unknown[]) => (await connected).calls[call]?.(...args),

@@ -54,7 +54,9 @@ export async function useDevices(devices: readonly WrittenDevice[]): Promise<voi
   await storeDevices(devices);
   await allowFencing();
   await until('Pacemaker does not get an answer from all devices: see pvecm ha status', async () => {
-    const { fencing } = await lookAtPacemaker();
+    const { fencing, isPaused } = await lookAtPacemaker();
+    // In maintenance mode Pacemaker starts no device.
+    if (isPaused) return true;
     return devices.every(({ node }) =>
       fencing.devices.some(({ id, runsOn }) => id === deviceId(node) && runsOn !== null),
     );

@@ -4,7 +4,8 @@ import type { HaState } from '../../pacemaker/ha-state.ts';
 import { hasConfiguration, isInstalled, lookAtPacemaker, setProperty, type Seen } from '../../pacemaker/pacemaker.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
-import { checkEngine, checkFencing, checkVotes } from './plan.ts';
+import { followNames, untilPacemakerIsWhole } from './follow-members.ts';
+import { checkEngine, checkFencing, checkMembers, checkVotes } from './plan.ts';
 
 const EMPTY = {
   isPaused: false,
@@ -33,13 +34,21 @@ export async function haState(node: Pick<Node, 'engine'>): Promise<HaState> {
 const checksOf = (status: EngineStatus | null, seen: Seen | null): HaState['checks'] =>
   status === null
     ? []
-    : [checkEngine(status, null), checkVotes(status), checkFencing(seen?.configuration ?? null, null, [])];
+    : [
+        checkEngine(status, null),
+        checkVotes(status),
+        ...(seen === null ? [checkFencing(null, null, [])] : checkMembers(status, seen)),
+      ];
 
 /** In maintenance mode, Pacemaker starts, stops and fences nothing. */
 export async function pauseHa(
-  node: Pick<Node, 'log'>,
+  node: Node,
   { author, isPaused }: { readonly isPaused: boolean; readonly author: string },
 ): Promise<void> {
+  if (!isPaused && isInstalled()) {
+    await untilPacemakerIsWhole(node);
+    await followNames(node, () => undefined);
+  }
   await setProperty('maintenance-mode', isPaused ? 'true' : null);
   node.log('notice', `${author} ${isPaused ? 'paused' : 'resumed'} high availability`);
 }

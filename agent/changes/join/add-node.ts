@@ -32,7 +32,9 @@ import { takeOut } from './take-out.ts';
 import { engineStatus, waitFor, whyNotWritable } from '../../node/wait-for.ts';
 import { writableConf } from '../edit-conf/writable-conf.ts';
 import { watchdogTerms, type WatchdogTerms } from '../../pacemaker/fencing/joining-node.ts';
-import { refuseSelfFencing } from '../../pacemaker/fencing/own-sbd.ts';
+import { answerLines } from '../dependents/answer-words.ts';
+import { consentOfDependents, haFacts } from '../dependents/ask.ts';
+import { forgetInHa } from '../ha/follow-members.ts';
 
 /** A member makes this for a new node, which needs it to join. */
 export interface JoinTicket extends WatchdogTerms {
@@ -44,6 +46,8 @@ export interface JoinTicket extends WatchdogTerms {
   readonly authkey: string | null;
   /** The ids of the members that are in the ring. Missing from older agents. */
   readonly inRing?: readonly number[];
+  /** The new node is to enter HA after its join. Missing from older agents. */
+  readonly hasHa?: true;
   /** The nodes that join with it. Their tickets differ by the node id only. */
   readonly more?: readonly { readonly name: string; readonly nodeId: number }[];
 }
@@ -93,6 +97,7 @@ export async function addNodeToCluster(
       return found;
     });
     const terms = await watchdogTerms(node.engine.choice());
+    const hasHa = (await haFacts({ engine: node.engine.choice() })) !== null;
     const begin = async (say: Say): Promise<ConfRollout> =>
       (begun = await beginJoin(node, requests, known, watcher.signal, say));
     const planned = await procedure.step('write', begin);
@@ -117,6 +122,7 @@ export async function addNodeToCluster(
         authkey,
         inRing: idsInRing(node.engine.status()),
         ...terms,
+        ...(hasHa && { hasHa }),
         ...(others.length > 0 && { more: others }),
       };
     });
@@ -158,7 +164,11 @@ async function beginJoin(
     const { places, text: after, version } = added.value;
     refuseErrors(node, after);
     const status = await runningStatus(node);
-    for (const warning of await refuseSelfFencing(status, { before, after, restarts: false })) say(warning);
+    const dependents = await consentOfDependents(node, status, [
+      { kind: 'join', names: requests.map(({ name }) => name) },
+      { kind: 'conf', before, after, restarts: false },
+    ]);
+    answerLines(dependents).forEach(say);
     const owed = requests.length === 1 ? null : owedVotes(await endedRollouts(node.tree), before);
     const change: ConfChange = {
       kind: 'conf',
@@ -234,6 +244,10 @@ async function takeBack(node: Node, rollout: Rollout, reason: string, say: Say):
   await regainQuorum(node, joiningOf(rollout), new AbortController().signal, say);
   await requestRollback(node, rollout.id, { by: authorOf(node), reason });
   const words = await untilRolledBack(node, rollout.id);
+  // Pacemaker notes every node that was in the ring for a moment, and would wait for its fencing.
+  for (const { name } of joiningOf(rollout))
+    if (!modelOf((await readTreeConf(node)) ?? '').nodelist.some((one) => one.name === name))
+      await forgetInHa(node.engine.choice(), name).catch((error: unknown) => say(messageOf(error)));
   say(words);
   return words;
 }

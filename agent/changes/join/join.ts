@@ -10,8 +10,10 @@ import { refuseForeign, refuseMembers } from '../create/create.ts';
 import { installCorosync, installStep } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
-import { fullSentence, type PlannedStep, Procedure, type Watcher } from '../../procedure.ts';
+import { fullSentence, type PlannedStep, Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
+import { hasConfiguration, leavePacemaker } from '../../pacemaker/pacemaker.ts';
+import { enterHa } from '../ha/follow-members.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';
 import { lastRollout } from '../../rollout/store.ts';
 import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
@@ -20,7 +22,7 @@ import { waitFor, type Look } from '../../node/wait-for.ts';
 /** Real Corosync needs 3.8 s from a restart until all nodes are online (measured); the transfer of the tree comes on top. */
 const JOIN_DEADLINE_MS = 60_000;
 
-export function joinSteps(node: Node, engine: EngineKind): PlannedStep[] {
+export function joinSteps(node: Node, engine: EngineKind, hasHa = false): PlannedStep[] {
   const { paths, services } = node;
   return [
     { id: 'check', title: 'Check the ticket against this node', command: null },
@@ -39,6 +41,9 @@ export function joinSteps(node: Node, engine: EngineKind): PlannedStep[] {
     { id: 'sync', title: 'Wait until the configuration tree is in sync', command: `ls ${paths.mount}` },
     ...trustSteps(node),
     { id: 'arrival', title: 'Put these guests and files into the cluster’s tree', command: null },
+    ...(hasHa
+      ? [{ id: 'ha', title: 'Give this node its fencing, and start Pacemaker', command: 'pvecm ha add --fence' }]
+      : []),
   ];
 }
 
@@ -55,7 +60,7 @@ export async function joinCluster(node: Node, ticket: JoinTicket, watcher: Watch
 
 async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<void> {
   const { paths, services } = node;
-  const procedure = new Procedure(joinSteps(node, ticket.engine), watcher);
+  const procedure = new Procedure(joinSteps(node, ticket.engine, ticket.hasHa), watcher);
   const allowance = allowanceMs(ticket.engine, modelOf(ticket.conf).nodelist.length);
   const withinMs = JOIN_DEADLINE_MS + allowance;
   let isChanged = false;
@@ -85,7 +90,8 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
       const copy = node.files.setTreeAside();
       say(copy === null ? 'there was none' : `kept as ${copy}`);
     });
-    await procedure.step('conf', (say) => {
+    await procedure.step('conf', async (say) => {
+      if (node.leftCluster() !== null && hasConfiguration()) await leavePacemaker(services);
       if (node.leftCluster() !== null) node.files.forgetFormerCluster();
       node.engine.choose(ticket.engine);
       if (ticket.authkey !== null) {
@@ -139,6 +145,18 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
     if (!isChanged) throw error;
     const restored = await putBack(node, procedure);
     throw new Error(`${fullSentence(error)} ${restored}`, { cause: error });
+  }
+  // The node is a member by now, so neither a failure nor a cancellation takes the join back.
+  if (ticket.hasHa === true) await procedure.step('ha', (say) => enterOrWarn(node, say)).catch(() => procedure.end());
+}
+
+async function enterOrWarn(node: Node, say: Say): Promise<void> {
+  try {
+    await enterHa(node, say);
+  } catch (error) {
+    const words = `${node.hostname} has joined, and is not in HA yet: ${fullSentence(error)} "pvecm ha add --fence" on another node completes that.`;
+    node.log('warning', words);
+    say(`warning: ${words}`);
   }
 }
 

@@ -9,6 +9,8 @@ import { allGuests } from '../../guests/guests.ts';
 import { publishedBy } from '../../guests/published-guests.ts';
 import { isExampleConf } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';
+import { answerChecks } from '../dependents/answer-words.ts';
+import { askDependents } from '../dependents/ask.ts';
 import { knownNodes, whyApart, withNodes } from './places.ts';
 import { removedWords } from '../../node/left-cluster/left-cluster.ts';
 import { checkNodeName, isLoopback } from '../../conf/valid-names.ts';
@@ -77,6 +79,7 @@ export async function preflightAdd(
   const apart = text === null ? null : await whyApart(node, text, [first, ...more]);
   const requests = apart === null ? [first, ...more] : [first];
   let places: readonly NewPlace[] = [];
+  let texts = null as { readonly before: string; readonly after: string } | null;
   const found = await checks([
     ['writable', 'The cluster is quorate and writable', () => quorate(node)],
     [
@@ -88,6 +91,7 @@ export async function preflightAdd(
         const verdict = withNodes(present, requests, await knownNodes(node, present));
         if (!verdict.ok) return fail(verdict.error);
         ({ places } = verdict.value);
+        texts = { before: present, after: verdict.value.text };
         return pass(places.map(({ nodeId }, index) => `${requests[index]?.name} becomes node ${nodeId}`).join(', '));
       },
     ],
@@ -111,9 +115,16 @@ export async function preflightAdd(
     ],
   ]);
   const [place = null] = places;
+  const status = node.engine.status();
+  const names = [first, ...more].map(({ name }) => name);
+  const step = texts === null ? [] : [{ kind: 'conf', ...texts, restarts: false } as const];
+  const isPossible = status !== null && found.every(({ state }) => state !== 'fail');
+  const dependents = isPossible
+    ? answerChecks(await askDependents(node, status, [{ kind: 'join', names }, ...step]))
+    : [];
   return {
     // Without a place there is no address to look for.
-    checks: place === null ? found.filter(({ id }) => id !== 'route') : found,
+    checks: place === null ? found.filter(({ id }) => id !== 'route') : [...found, ...dependents],
     place,
     ...(places.length > 1 && { places }),
     ...(apart !== null && { apart }),
@@ -166,7 +177,7 @@ function alone(node: Node, clusterName: string): Verdict {
 
 async function hostName(node: Node): Promise<Verdict> {
   const valid = checkNodeName(node.hostname);
-  if (!valid.ok) return fail(`${valid.error}. Change the host name before the join; later it cannot be changed.`);
+  if (!valid.ok) return fail(`${valid.error}. Change the host name before the join.`);
   const found = await node.network.resolve(node.hostname);
   if (found.length === 0) {
     return warn(`${node.hostname} cannot be resolved; add it to /etc/hosts so that other software finds it`);

@@ -2,13 +2,16 @@
  * Moves a cluster to the other engine. The ring stops for a few seconds, and /etc/pve stays mounted. The move is a rollout of
  * corosync.conf that starts the other engine; no person has to confirm it.
  */
-import { deviceOf, raiseConfigVersion, restingHost } from '../../conf/index.ts';
+import { raiseConfigVersion } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { agentVersion } from '../../os/program.ts';
-import { refuseUnderSbd } from '../../pacemaker/fencing/own-sbd.ts';
-import { refuseWithoutCorosync } from '../../pacemaker/restart-guard.ts';
 import { err, ok, type Result } from '../../result.ts';
+import { answerLines } from '../dependents/answer-words.ts';
+import { consentOfDependents } from '../dependents/ask.ts';
+import type { WithDependents } from '../dependents/change.ts';
+import { afterRollback, leaveHa } from '../ha/follow-members.ts';
+import { withNodes } from '../ha/reach-nodes.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
 import type { PastApply } from '../edit-conf/plan.ts';
 import { versionOf } from '../../node/conf-write.ts';
@@ -20,7 +23,7 @@ import { allFacts } from '../../rollout/store.ts';
 import { expressFor, NAMES, pauseMs, whyNotKey } from './express.ts';
 
 /** The effects of a move to the other engine, described before anything is changed. */
-export interface EngineMovePlan {
+export interface EngineMovePlan extends WithDependents {
   readonly from: EngineKind;
   readonly to: EngineKind;
   readonly fromVersion: number;
@@ -68,12 +71,6 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
       `${named(strange)} runs another version of the agent than this node (${agent}), and may not know how to change its engine. Install the same version on every node first.`,
     );
   }
-  const witness = deviceOf(present)?.host ?? restingHost(present);
-  if (witness !== null) {
-    return err(
-      `the witness ${witness} can vote for ${NAMES[status.engine]} only. Remove it ("pvecm qdevice remove"), move the cluster, and set it up again.`,
-    );
-  }
   const expressed = expressFor(present, to);
   if (!expressed.ok) return expressed;
   const key = whyNotKey(expressed.value.text, to, known.key);
@@ -94,7 +91,7 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
     nodes: status.members.map(({ name, nodeId }) => name ?? `node ${nodeId}`),
     sentences: [
       `All ${status.members.length} nodes leave ${NAMES[status.engine]} together and start ${NAMES[to]}.`,
-      `Writes to the tree pause for about ${seconds} s; it stays mounted and can be read. Guests are not touched.`,
+      `Writes to the tree pause for about ${seconds} s; it stays mounted and can be read.`,
       'If the new engine does not carry the whole cluster in time, every node rolls back by its own clock.',
     ],
   });
@@ -102,18 +99,17 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
 
 /** Rejects with a sentence that says why it cannot be done. Changes nothing. */
 export async function planMove(node: Node, to: EngineKind): Promise<EngineMovePlan> {
-  if (to === 'totem') {
-    await refuseWithoutCorosync();
-    await refuseUnderSbd('Corosync would stop on all nodes.');
-  }
   const known = {
     ...(await changeableConf(node)),
     facts: await allFacts(node.tree),
     history: await endedApplies(node),
   };
+  // They answer first, because a witness also makes the file unfit for the other engine.
+  const dependents =
+    known.status.engine === to ? [] : await consentOfDependents(node, known.status, [{ kind: 'engine', to }]);
   const plan = planFrom({ ...known, key: node.files.readAuthkey(), agent: agentVersion() }, to);
   if (!plan.ok) throw new Error(plan.error);
-  return plan.value;
+  return { ...plan.value, dependents };
 }
 
 /**
@@ -143,15 +139,16 @@ export async function moveEngine(
     ],
     watcher,
   );
-  const { plan, rollout } = await procedure.step('begin', async (say) => {
+  const { plan, rollout, returnToHa } = await procedure.step('begin', async (say) => {
     const planned = await planMove(self, to);
     const { status, present } = await changeableConf(self);
     const { from, fromVersion, notes, text: after, version } = planned;
-    for (const words of [...notes, ...planned.sentences]) say(words);
+    for (const words of [...notes, ...planned.sentences, ...answerLines(planned.dependents)]) say(words);
     const sentences = [`The engine changes from ${NAMES[from]} to ${NAMES[to]}.`, ...notes];
     const method = 'whole-restart';
     return {
       plan: planned,
+      returnToHa: await leaveHa(self, planned.nodes, say),
       rollout: newRollout({
         node: self,
         status,
@@ -162,7 +159,15 @@ export async function moveEngine(
     };
   });
   const back = { id: 'back', title: 'Return every node to the old engine', command: null };
-  await runRollout(self, rollout, { procedure, signal: watcher.signal }, back);
+  await runRollout(self, rollout, { procedure, signal: watcher.signal }, back).catch((error: unknown) =>
+    afterRollback(self, rollout.id, returnToHa, error),
+  );
+  if (plan.dependents?.some(({ id, verdict }) => id === 'ha' && verdict !== 'unconcerned') === true)
+    await withNodes(
+      self,
+      () => undefined,
+      (reached) => Promise.all(reached.map(({ part }) => part.leavePacemaker())),
+    );
   self.log('notice', `${author} moved the cluster from ${NAMES[plan.from]} to ${NAMES[to]}`);
   return plan;
 }

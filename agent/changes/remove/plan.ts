@@ -6,9 +6,8 @@ import { err, ok, type Result } from '../../result.ts';
 import { loweredVotes, mayGoOnElsewhere } from '../../rollout/harm-to-ring.ts';
 import { waitingEdits, waitingWarning } from '../edit-conf/waiting-edits.ts';
 import { planApply, type ApplyPlan, type Known } from '../edit-conf/plan.ts';
-import { leavingWarnings } from '../firewall/leaving-words.ts';
+import type { DependentAnswer, WithDependents } from '../dependents/change.ts';
 import { modelOf } from '../../node/conf-write.ts';
-import { quote } from '../../shell-word.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
 
 interface Votes {
@@ -25,7 +24,7 @@ interface LeavingNode {
 }
 
 /** `nodeId`, `name` and `state` are those of the first node. */
-export interface RemovalPlan extends LeavingNode {
+export interface RemovalPlan extends LeavingNode, WithDependents {
   /** All nodes that leave together. Older agents remove one at a time and do not send it. */
   readonly nodes?: readonly LeavingNode[];
   /** The node that was asked for the removal leaves itself. */
@@ -88,10 +87,6 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
   const guests = new Map(nodes.map(({ name }) => [name, known.guestsOf(name)]));
   const waiting = waitingEdits(present, asIfGone(status, leaving).members, known.facts);
   const isContested = mayGoOnElsewhere(status);
-  const guestWarnings = guestWarningsOf(nodes, guests);
-  const firewallWarnings = leavingWarnings(
-    nodes.filter(({ nodeId }) => known.facts.get(nodeId)?.firewall?.isOn === true).map(({ name }) => name),
-  );
   return ok({
     apply: applied.value,
     plan: {
@@ -109,15 +104,25 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
       // The warning comes last, because the app asks its question right below it.
       warnings: [
         ...waitingWarning([...waiting.sentences], waiting.nodes),
-        ...guestWarnings,
-        ...firewallWarnings,
         ...warningsOf(nodes, after),
         ...(isContested ? [contestedWords(status)] : []),
       ],
-      guestWarnings,
-      ...(firewallWarnings.length > 0 && { firewallWarnings }),
     },
   });
+}
+
+/** The warnings of the dependents also stand in the fields in which earlier releases had them. */
+export function withAnswers<Plan extends RemovalPlan>(plan: Plan, dependents: readonly DependentAnswer[]): Plan {
+  const warned = (wanted?: string): string[] =>
+    dependents.flatMap(({ detail, id, verdict }) => (verdict === 'warns' && (wanted ?? id) === id ? detail : []));
+  const firewallWarnings = warned('firewall');
+  return {
+    ...plan,
+    dependents,
+    warnings: [...warned(), ...plan.warnings],
+    guestWarnings: warned('guests'),
+    ...(firewallWarnings.length > 0 && { firewallWarnings }),
+  };
 }
 
 /** Each node once, in the order of the ring. */
@@ -206,19 +211,6 @@ function contestedWords({ members }: EngineStatus): string {
     `reach ${them}, the cluster goes on there, and this would make a second one: both change the same files, and two nodes may run ` +
     `the same guest. Make sure that ${listed(away)} ${are} switched off for good.`
   );
-}
-
-function guestWarningsOf(nodes: readonly LeavingNode[], guests: ReadonlyMap<string, readonly number[]>): string[] {
-  return nodes.flatMap(({ name, state }) => {
-    const numbers = guests.get(name) ?? [];
-    if (numbers.length === 0) return [];
-    const has = `${name} has the ${numbers.length === 1 ? 'guest' : 'guests'} ${numbers.join(', ')}.`;
-    return state === 'member'
-      ? [`${has} Migrate them to another node first, unless they are to leave with it.`]
-      : [
-          `${has} "pvecm restore-files ${quote(name)}" brings ${numbers.length === 1 ? 'its' : 'their'} configuration back from the archive.`,
-        ];
-  });
 }
 
 function warningsOf(nodes: readonly LeavingNode[], { expected }: Votes): string[] {

@@ -7,18 +7,20 @@ import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts'
 import { allGuests } from '../../guests/guests.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
-import { forgetInHa, leaveHa } from '../ha/leave.ts';
+import { answerLines } from '../dependents/answer-words.ts';
+import { askDependents, consentOfDependents, refusalIn } from '../dependents/ask.ts';
+import type { DependentAnswer } from '../dependents/change.ts';
+import { afterRollback, forgetInHa, leaveHa } from '../ha/follow-members.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Stage } from '../../rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts, beginRollout, lastRollout } from '../../rollout/store.ts';
 import { waitFor } from '../../node/wait-for.ts';
-import { planRemoval, type PlannedRemoval, type RemovalPlan } from './plan.ts';
+import { planRemoval, withAnswers, type PlannedRemoval, type RemovalPlan } from './plan.ts';
 import { regainQuorum, withoutQuorum } from './regain-quorum.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { readRemoved } from '../../rollout/news/removed-nodes.ts';
 import { isKeyRefusedForSbd } from '../replace-key/replace-key.ts';
-import { refuseSelfFencing, refuseUnderSbd, whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
 
 export interface RemovalRequest {
   /** Names or ids. They leave with one change of corosync.conf. */
@@ -52,14 +54,17 @@ async function planned(node: Node, wanted: readonly string[]): Promise<PlannedRe
     digest: node.digest,
     facts: await allFacts(node.tree),
     history: await endedApplies(node),
-    keepsKey: status.engine === 'corosync' && (await whyNoNewKey()) !== null,
+    keepsKey: refusalIn(await askDependents(node, status, [{ kind: 'key' }])) !== null,
     guestsOf: (name: string) => guests.filter((one) => one.node === name).map(({ vmid }) => vmid),
   };
   const plan = planRemoval(known, wanted);
   if (!plan.ok) throw new Error(plan.error);
   const { method, text: after } = plan.value.apply;
-  await refuseSelfFencing(status, { before: present, after, restarts: method !== 'reload' });
-  return { ...plan.value, present };
+  const dependents = await consentOfDependents(node, status, [
+    { kind: 'remove', nodes: plan.value.plan.nodes, after },
+    { kind: 'conf', before: present, after, restarts: method !== 'reload' },
+  ]);
+  return { ...plan.value, plan: withAnswers(plan.value.plan, dependents), present };
 }
 
 /** Resolves to what became of the nodes' traces. Rejects with what went wrong; the nodes are then members as before. */
@@ -76,10 +81,10 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
     if ((await withoutQuorum(self)) === null) return say('the cluster has quorum');
     return regainQuorum(self, (await planned(self, request.nodes)).plan, request.isOff, watcher.signal, say);
   });
-  const { plan, rollout } = await procedure.step('look', async (say) => {
+  const { plan, rollout, returnToHa } = await procedure.step('look', async (say) => {
     const { apply, plan: removal, present } = await planned(self, request.nodes);
-    removal.sentences.forEach(say);
-    await leaveHa(self, names, say);
+    [...removal.sentences, ...answerLines(removal.dependents)].forEach(say);
+    const returnToHa = await leaveHa(self, names, say);
     const { fromVersion, version, text: after, method } = apply;
     const status = (await changeableConf(self)).status;
     const change = {
@@ -94,17 +99,22 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
     };
     const [check, ...others] = confStages(status.engine, method);
     const stages = [...(check === undefined ? [] : [check]), DEPART, ...others];
-    return { plan: removal, rollout: newRollout({ node: self, status, author: request.author, change, stages }) };
+    return {
+      plan: removal,
+      returnToHa,
+      rollout: newRollout({ node: self, status, author: request.author, change, stages }),
+    };
   });
+  const stays = (error: unknown): Promise<never> => afterRollback(self, rollout.id, returnToHa, error);
   if (plan.isLocal) {
     // The other nodes go on without this one, so it cannot follow the rollout to its end.
-    await beginRollout(self.tree, rollout);
-    await procedure.step('check', () => untilOwnEnd(self, rollout.id, watcher.signal));
+    await beginRollout(self.tree, rollout).catch(stays);
+    await procedure.step('check', () => untilOwnEnd(self, rollout.id, watcher.signal)).catch(stays);
     for (const step of ['depart', 'install', 'load', 'tidy']) await procedure.step(step, () => undefined);
     return [`${plan.name} is a host of its own. Its files from before are kept in ${self.paths.tree}.`];
   }
   const back = { id: 'back', title: `Keep ${listed(names)} in the cluster`, command: null };
-  await runRollout(self, rollout, { procedure, signal: watcher.signal }, back);
+  await runRollout(self, rollout, { procedure, signal: watcher.signal }, back).catch(stays);
   return procedure.step('tidy', async (say) => {
     const traces = await untilTidy(
       self,
@@ -112,7 +122,8 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
       watcher.signal,
     );
     traces.forEach(say);
-    await forgetInHa(names, say);
+    // The node that has removed the traces may have no Pacemaker.
+    for (const name of names) await forgetInHa(self.engine.choice(), name);
     return traces;
   });
 }
@@ -192,6 +203,10 @@ async function separate(self: Node, watcher: Watcher): Promise<void> {
   });
 }
 
+/** Rejects with the sentences of the dependents that refuse the end of the cluster. Changes nothing. */
+export const planDissolution = async (self: Node): Promise<DependentAnswer[]> =>
+  consentOfDependents(self, (await changeableConf(self)).status, [{ kind: 'dissolve' }]);
+
 /** Every node of the cluster becomes a host of its own. */
 export async function dissolveCluster(self: Node, author: string, watcher: Watcher): Promise<void> {
   const procedure = new Procedure(
@@ -201,7 +216,7 @@ export async function dissolveCluster(self: Node, author: string, watcher: Watch
     ],
     watcher,
   );
-  const rollout = await procedure.step('look', async () => {
+  const rollout = await procedure.step('look', async (say) => {
     const { status } = await changeableConf(self);
     const away = status.members
       .filter(({ state }) => state === 'absent')
@@ -210,8 +225,13 @@ export async function dissolveCluster(self: Node, author: string, watcher: Watch
       throw new Error(
         `${away.join(', ')} is not in the ring and would look for the cluster for ever. Start it, or remove it first.`,
       );
-    await refuseUnderSbd('The nodes that stop last would lose the quorum.');
+    answerLines(await planDissolution(self)).forEach(say);
     const leaving = status.members.map(({ nodeId, name }) => ({ nodeId, name: name ?? `node ${nodeId}` }));
+    await leaveHa(
+      self,
+      leaving.map(({ name }) => name),
+      say,
+    );
     const stages = [{ name: 'check', withinMs: 15_000 } as const, { ...DEPART, isFinal: true }];
     return newRollout({ node: self, status, author, change: { kind: 'dissolution', leaving }, stages });
   });

@@ -22,8 +22,8 @@ export interface KeyPartPorts {
   readonly engine: { kind(): EngineKind; reload(): Promise<unknown> };
   /** How many nodes of the ring have a lower id. */
   rank(): number;
-  /** Why this node might reset itself if Corosync changed its key; null when it would not. */
-  whySelfFencing?(): Promise<string | null>;
+  /** Why a dependent of this node refuses a new key, such as its sbd; or null. */
+  whyRefused?(): Promise<string | null>;
   log(severity: 'info' | 'notice' | 'warning' | 'error', message: string): void;
 }
 
@@ -74,7 +74,7 @@ export class KeyPart implements Part {
     const { disk, engine, log, tree } = this.#ports;
     const keys = disk.read();
     if (name === 'accept') {
-      const reset = engine.kind() === 'corosync' ? ((await this.#ports.whySelfFencing?.()) ?? null) : null;
+      const reset = engine.kind() === 'corosync' ? ((await this.#ports.whyRefused?.()) ?? null) : null;
       if (reset !== null) return { state: 'failed', detail: reset };
       if (keys.accepted !== digest && keys.sealing !== digest) {
         const key = await tree.read(keyFile(digest));

@@ -2,7 +2,9 @@
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
-import { whyNoNewKey } from '../../pacemaker/fencing/own-sbd.ts';
+import { answerLines } from '../dependents/answer-words.ts';
+import { consentOfDependents } from '../dependents/ask.ts';
+import type { DependentAnswer } from '../dependents/change.ts';
 import { isRefusedForSbd } from '../../pacemaker/fencing/self-fencing.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
 import { proofOf } from '../../rollout/news/exchange.ts';
@@ -43,6 +45,10 @@ export const KEY_STAGES: Readonly<Record<EngineKind, readonly Stage[]>> = {
 const FORGET_MS = 20_000;
 const POLL_MS = 150;
 
+/** Rejects with a sentence that says why the key cannot be replaced. Changes nothing. */
+export const planKey = async (self: Node): Promise<DependentAnswer[]> =>
+  consentOfDependents(self, await encryptedStatus(self), [{ kind: 'key' }]);
+
 /**
  * Replaces the key. An abort rolls it back as long as no node encrypts with the new one. Rejects with a sentence for a
  * person.
@@ -62,8 +68,7 @@ export async function replaceKey(self: Node, request: RekeyRequest, watcher: Wat
   );
   const { digest, rollout, without } = await procedure.step('begin', async (say) => {
     const status = await encryptedStatus(self);
-    const reset = status.engine === 'corosync' ? await whyNoNewKey() : null;
-    if (reset !== null) throw new Error(reset);
+    answerLines(await planKey(self)).forEach(say);
     const left = leftOut(status, request.without);
     // Forget the facts of the nodes that are left out: they name the old key, and the others would keep it for them.
     for (const { nodeId } of left) await forgetFacts(self, nodeId);

@@ -19,10 +19,12 @@ import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { requestCertificate, takeCertificate } from '../../node/witness/certificates.ts';
 import { removeCredentials, writeCredentials } from '../../node/witness/credentials.ts';
 import { witnessSentences, withoutWitness, withWitness, type WitnessRequest } from './plan.ts';
-import { refuseSelfFencing } from '../../pacemaker/fencing/own-sbd.ts';
+import { answerLines } from '../dependents/answer-words.ts';
+import { consentOfDependents } from '../dependents/ask.ts';
+import { changesOfEdit, type WithDependents } from '../dependents/change.ts';
 
 /** The effects of a witness, described before anything is changed. */
-export interface WitnessPlan {
+export interface WitnessPlan extends WithDependents {
   readonly host: string;
   readonly clusterName: string;
   readonly engine: EngineKind;
@@ -77,7 +79,8 @@ export async function planWitness(node: Node, request: WitnessRequest): Promise<
   const refusal = whyNoReload({ present, status, facts: await allFacts(node.tree) });
   if (refusal !== null) throw new Error(refusal);
   const text = newText(status, present, request);
-  if (text !== null) await refuseSelfFencing(status, { before: present, after: text, restarts: false });
+  const changes = text === null ? [] : changesOfEdit({ before: present, after: text, restarts: false });
+  const dependents = await consentOfDependents(node, status, changes);
   const lack = status.engine === 'totem' ? null : whyNoQdevice(node.packages);
   if (lack !== null) throw new Error(lack);
   const { greet, accept } = witnessRecipe(status.engine, request.host, status.clusterName);
@@ -87,6 +90,7 @@ export async function planWitness(node: Node, request: WitnessRequest): Promise<
     clusterName: status.clusterName,
     engine: status.engine,
     changes: text !== null,
+    dependents,
     sentences: witnessSentences(text ?? present, status.members.length),
     steps: [...onHost, ...stepsFor(node, request.host)],
   };
@@ -206,6 +210,7 @@ async function rollOut(
     if (text === null) return null;
     const plan = await planText(self, { text, baseDigest: self.digest(present), editedMs: null });
     for (const { sentence } of plan.changes) say(sentence);
+    answerLines(plan.dependents).forEach(say);
     return newRollout({
       node: self,
       status,

@@ -51,6 +51,27 @@ function fencingFaults(node: string, pacemaker: PacemakerFacts, examined: readon
     const step = usesWatchdog ? 'Start sbd there: it starts with Corosync.' : 'Add a fence device for every node.';
     faults.push(found('error', `Pacemaker cannot fence ${listed(bare)}.`, text, step, bare));
   }
+  // On other people's clusters Pacemaker may know a node by another name than corosync.conf.
+  const unknown = examined
+    .filter(({ hasAgent, name, pacemaker: own }) => hasAgent && own === null && !bare.includes(name))
+    .filter(({ unchecked }) => unchecked.length === 0)
+    .map(({ name }) => name);
+  const strangers = examined.flatMap(({ hasAgent, name, pacemaker: own }) =>
+    hasAgent && own !== null && !pacemaker.nodes.some((one) => one.toLowerCase() === name.toLowerCase()) ? name : [],
+  );
+  if (unknown.length > 0) {
+    const step =
+      'Set up the fencing again, in the app or with "pvecm ha add --fence": that starts Pacemaker on every node.';
+    const message = `Pacemaker does not run on ${listed(unknown)}, so HA starts no guest there.`;
+    faults.push(
+      found('warning', message, `Pacemaker answers on ${node}, and not on ${listed(unknown)}.`, step, unknown),
+    );
+  }
+  if (strangers.length > 0) {
+    const step = 'If a node was renamed, "pvecm ha pause" and "pvecm ha resume" give Pacemaker the new name.';
+    const text = `crm_mon has the nodes ${listed(pacemaker.nodes)}.`;
+    faults.push(found('error', `Pacemaker does not know ${listed(strangers)} by that name.`, text, step, strangers));
+  }
   if (unfenced.length > 0) {
     const step = 'Repair the fence device and test it. "stonith_admin --cleanup --history=*" then clears the history.';
     const text = 'The fencing history of crm_mon ends with a failure.';

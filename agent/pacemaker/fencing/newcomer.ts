@@ -18,8 +18,7 @@ export interface WatchdogCluster {
   readonly waitS: number;
 }
 
-const AFTER_THE_JOIN =
-  'Run "systemctl disable --now pacemaker" there. After the join, "pvecm ha add --fence watchdog" gives it sbd, and then Pacemaker.';
+const AFTER_THE_JOIN = 'Run "systemctl disable --now pacemaker" there. The join gives it sbd, and then Pacemaker.';
 
 /**
  * Pacemaker ends on a node without sbd, or with a longer timeout than it waits for (pcmk__valid_sbd_timeout in

@@ -66,6 +66,8 @@ export const texts = {
   disarmHaDuringTrialNodes: 'Disarm HA during the trial. The nodes arm it again by themselves.',
   somebodyElseHasChangedFile:
     'Somebody else has changed the file since you opened it. This plan contains both changes.',
+  notConcerned: 'Not concerned',
+  whatDependsOnIt: 'What depends on it',
   whatChanges: 'What changes',
   whatHappensOnEachNode: 'What happens on each node',
   it: (drift: Shown) => `It ${drift}.`,

@@ -1,0 +1,247 @@
+/** Says what a change of the cluster means to HA, to its fence devices and to sbd. changes/ha/follow-members.ts carries it out. Pure. */
+import { deviceOf, model, parse } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
+import { fencingKind, guestOf, isDevice, isTrue, nameOfResource } from '../../pacemaker/configuration.ts';
+import { devicesOf, newDeviceFor, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
+import { restartRisk } from '../../pacemaker/fencing/quorum-risk.ts';
+import { judgeSelfFencing, whyNotBeside } from '../../pacemaker/fencing/self-fencing.ts';
+import { quoteAll } from '../../shell-word.ts';
+import type { ChangeKind, ShapeChange } from './change.ts';
+import { follows, refuses, unconcernedBy, warns } from './dependent.ts';
+import type { Answering, Dependent, Facts, HaFacts, Said } from './dependent.ts';
+
+interface Ha extends HaFacts {
+  /** The names of the guests and services that Pacemaker manages. */
+  readonly managed: readonly string[];
+  readonly isPaused: boolean;
+}
+
+const underHa =
+  <Kind extends ChangeKind>(
+    answer: (change: ShapeChange<Kind>, ha: Ha, facts: Facts) => Said[] | Promise<Said[]>,
+  ): Answering<Kind> =>
+  async (change, facts) => {
+    const ha = await facts.ha();
+    if (ha === null) return [];
+    const { primitives, properties } = ha.configuration;
+    const managed = primitives.filter((one) => !isDevice(one)).map(nameOfResource);
+    return answer(change, { ...ha, managed, isPaused: isTrue(properties.get('maintenance-mode'), false) }, facts);
+  };
+
+const isActing = ({ isPaused, managed }: Ha): boolean => managed.length > 0 && !isPaused;
+const some = (names: readonly string[]): string =>
+  names.length > 4 ? `${names.length} guests and services` : names.join(', ');
+
+/** Pacemaker would stop all resources, or fence the node. `what`: the event that takes Corosync away. */
+function needsPause(what: string, ha: Ha): Said[] {
+  if (ha.managed.length === 0) return [];
+  return ha.isPaused
+    ? warns('HA is in maintenance mode. Type "pvecm ha resume" when this change is done.')
+    : refuses(
+        `${what}, and Pacemaker manages ${some(ha.managed)} on it. Type "pvecm ha pause" first, and "pvecm ha resume" when it is done.`,
+      );
+}
+
+const silent = ({ self }: Facts): Said[] =>
+  refuses(
+    `HA is set up, and Pacemaker does not answer on ${self}. Start it there, or make this change on a node where "pvecm ha status" works.`,
+  );
+
+const endsHa = ({ managed }: Ha): Said[] =>
+  managed.length > 0
+    ? refuses(`Pacemaker manages ${some(managed)} and needs Corosync: "pvecm ha remove" takes it out.`)
+    : warns('Pacemaker manages nothing. It stops on every node, and forgets its fencing.');
+
+/** With these votes the loss of one node ends the quorum, and HA recovers nothing. */
+function tooFewVotes(ha: Ha, what: string, wayOut: string): Said[] {
+  if (ha.managed.length === 0) return [];
+  const harm = `${what}, HA cannot recover ${some(ha.managed)} when a node fails.`;
+  return ha.isPaused ? warns(harm) : refuses(`${harm} ${wayOut} To do it all the same, type "pvecm ha pause" first.`);
+}
+
+async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: Facts): Promise<Said[]> {
+  const { configuration, seen } = ha;
+  if (seen === null) return silent(facts);
+  const names = nodes.map(({ name }) => name);
+  const unclean = seen.nodes.find(({ name, state }) => names.includes(name) && state === 'unclean');
+  if (unclean !== undefined && isActing(ha))
+    return refuses(
+      `Pacemaker has not fenced ${unclean.name} yet. Wait for that. If its device cannot do it, switch ${unclean.name} off and type "stonith_admin --confirm ${unclean.name}".`,
+    );
+  const bound = seen.resources.find(({ onlyOn }) => onlyOn?.every((node) => names.includes(node)) === true);
+  if (bound !== undefined)
+    return refuses(
+      `Pacemaker runs ${bound.name} there, which has its disks on no other node: "pvecm ha remove ${bound.name}" first.`,
+    );
+  const there = (await facts.guests()).filter(({ node }) => names.includes(node));
+  const handedOver = (id: string, node: string): boolean =>
+    !ha.isPaused &&
+    nodes.some(({ name, state }) => name === node && state === 'member') &&
+    seen.resources.some((one) => one.id === id && one.isManaged && one.state === 'running');
+  const staying = configuration.primitives
+    .filter((one) => there.some(({ node, vmid }) => guestOf(one)?.vmid === vmid && !handedOver(one.id, node)))
+    .map(nameOfResource);
+  if (staying.length > 0)
+    return refuses(
+      `HA has not moved ${listed(staying)} away from ${listed(names)}, and would lose the configuration. Have HA start it on another node, or type "pvecm ha remove ${quoteAll(staying)}".`,
+    );
+  const moves = follows(`Pacemaker moves its guests and services to other nodes, and forgets ${listed(names)}.`);
+  const voters = model(parse(after)).nodelist.filter(({ votes }) => votes > 0).length;
+  if (voters >= 3 || (voters === 2 && deviceOf(after) !== null)) return moves;
+  // A node that is away has no vote to lose, so its removal makes nothing worse.
+  const isWorse = nodes.some(({ state }) => state === 'member');
+  const wayOut = 'Add another node first, or a witness: pvecm qdevice setup ADDRESS --force.';
+  return [...moves, ...tooFewVotes({ ...ha, isPaused: ha.isPaused || !isWorse }, `Without ${listed(names)}`, wayOut)];
+}
+
+function renaming({ from, to }: ShapeChange<'rename-node'>, { seen }: Ha, facts: Facts): Said[] {
+  if (seen === null) return silent(facts);
+  const busy = seen.resources.find(({ state }) => /^(starting|stopping|moving)$/.test(state));
+  if (busy !== undefined) return refuses(`Pacemaker is starting, stopping or moving ${busy.name}. Wait for that.`);
+  if (!seen.nodes.some(({ name, state }) => name !== from && /^(online|standby|maintenance)$/.test(state)))
+    return refuses(`Pacemaker learns the new name from another node, and runs on none. Start one first.`);
+  return follows(
+    `HA is in maintenance mode while Pacemaker restarts on ${from}. Its guests keep running, and its rules name ${to} afterwards.`,
+  );
+}
+
+/** Pacemaker knows a node by its name, and takes one with another name for a stranger. */
+function conf({ after, before, restarts }: ShapeChange<'conf'>, ha: Ha): Said[] {
+  if (restarts) return needsPause('Corosync restarts', ha);
+  const next = model(parse(after)).nodelist;
+  const renamed = model(parse(before)).nodelist.find(
+    ({ name, nodeId }) => name !== null && next.some((one) => one.nodeId === nodeId && one.name !== name),
+  );
+  return renamed !== undefined && isActing(ha)
+    ? refuses(`Pacemaker would lose ${renamed.name}. Use "pvecm rename-node", on a node where Pacemaker runs.`)
+    : [];
+}
+
+export const HA: Dependent = {
+  id: 'ha',
+  title: 'HA',
+  to: {
+    ...unconcernedBy('addresses', 'key', 'upgrade'),
+    // "conf" answers for the restart.
+    ...unconcernedBy('rename-cluster'),
+    conf: underHa(conf),
+    join: underHa(({ names }, { seen }, facts) =>
+      seen === null ? silent(facts) : follows(`Pacemaker starts on ${listed(names)} as soon as it can be fenced.`),
+    ),
+    remove: underHa(removal),
+    dissolve: underHa((_change, ha) => endsHa(ha)),
+    engine: underHa(({ to }, ha) => (to === 'corosync' ? [] : endsHa(ha))),
+    'rename-node': underHa(renaming),
+    'edit-nodes': underHa(({ added, removed }, ha) => {
+      const names = [...added, ...removed];
+      if (names.length === 0) return [];
+      const harm = `Pacemaker does not follow an edit that adds or removes ${listed(names)}.`;
+      return isActing(ha)
+        ? refuses(`${harm} Use "pvecm add" and "pvecm delnode", or type "pvecm ha pause" first.`)
+        : warns(`${harm} See "pvecm ha status" afterwards.`);
+    }),
+    // Pacemaker ends with a Corosync that has failed, and this restart is the repair.
+    restart: underHa((_change, ha) => (ha.seen === null ? [] : needsPause('Corosync restarts', ha))),
+    witness: underHa(({ host }, ha, { status }) =>
+      host !== null || status.members.filter(({ votes }) => votes > 0).length >= 3
+        ? []
+        : tooFewVotes(ha, 'Without the witness', 'Add a third node first.'),
+    ),
+    bridge: underHa(({ cards }, ha) => needsPause(`The network of ${listed(Object.keys(cards))} is interrupted`, ha)),
+  },
+};
+
+async function deviceOfNewNode(name: string, ha: Ha, facts: Facts): Promise<Said[]> {
+  if (devicesOf(ha.configuration, name).length > 0) return follows(`A present device fences ${name}.`);
+  const device = newDeviceFor(ha.configuration, name);
+  const tried = device === null ? null : await facts.tryDevice(device);
+  if (device !== null && tried?.ok === true)
+    return follows(`${name} gets a device ${device.agent}, as the others have.`);
+  const agent = device?.agent ?? ha.configuration.primitives.find(isDevice)?.agent.replace('stonith:', '');
+  const lack = `${name} needs a fence device of its own${tried?.ok === false ? `: ${tried.error}` : ''}.`;
+  const give = `"pvecm ha add --fence ${agent} ${name}:OPTION=VALUE"`;
+  return isActing(ha)
+    ? refuses(
+        `${lack} HA recovers nothing while it cannot fence a node. Type "pvecm ha pause", join ${name}, give it its device with ${give}, and type "pvecm ha resume".`,
+      )
+    : warns(`${lack} After the join, ${give} gives it one, and starts Pacemaker there.`);
+}
+
+const withDevices = <Kind extends ChangeKind>(answer: Parameters<typeof underHa<Kind>>[0]): Answering<Kind> =>
+  underHa((change, ha, facts) => (fencingKind(ha.configuration) === 'devices' ? answer(change, ha, facts) : []));
+
+export const FENCE_DEVICES: Dependent = {
+  id: 'fence-devices',
+  title: 'Fence devices',
+  to: {
+    // A device has an address of its own, which is none of the ring.
+    ...unconcernedBy('addresses', 'bridge', 'conf', 'dissolve', 'engine', 'key', 'rename-cluster'),
+    ...unconcernedBy('restart', 'upgrade', 'witness'),
+    // HA answers for these edits.
+    ...unconcernedBy('edit-nodes'),
+    join: withDevices<'join'>(async ({ names }, ha, facts) =>
+      (await Promise.all(names.map((name) => deviceOfNewNode(name, ha, facts)))).flat(),
+    ),
+    remove: withDevices<'remove'>(({ nodes }, { configuration }) =>
+      nodes.flatMap(({ name }) =>
+        ownDeviceOf(configuration, name) ? follows(`The device of ${name} is removed.`) : [],
+      ),
+    ),
+    'rename-node': withDevices<'rename-node'>(async ({ from, to }, { configuration }, facts) => {
+      const device = ownDeviceOf(configuration, from);
+      const foreign = devicesOf(configuration, from).find(({ id }) => id !== device?.id);
+      if (foreign !== undefined)
+        return refuses(
+          `The device ${foreign.id} was not made by Ringmaster, and would not know ${to}. Replace it with "pvecm ha add --fence" first.`,
+        );
+      if (device === null) return [];
+      const tried = await facts.tryDevice(device);
+      return tried.ok
+        ? follows(`The device of ${from} switches the same machine under the name ${to}.`)
+        : refuses(`The device of ${from} must work before it is renamed, and ${tried.error}. Repair it first.`);
+    }),
+  },
+};
+
+/** `harm`: a sentence that says how a node would lose its quorum. */
+async function besideSbd({ sbd }: Facts, harm: string): Promise<Said[]> {
+  const refusal = whyNotBeside(await sbd(), harm);
+  return refusal === null ? [] : refuses(refusal);
+}
+
+export const SBD: Dependent = {
+  id: 'sbd',
+  title: 'sbd',
+  to: {
+    // "conf" answers for these, by their effect on the votes and the timeouts.
+    ...unconcernedBy('addresses', 'edit-nodes', 'remove', 'rename-cluster', 'witness'),
+    // An upgrade leaves Corosync running.
+    ...unconcernedBy('upgrade'),
+    conf: async (step, { sbd, self, status }) => {
+      const nodes = [{ node: self, sbd: await sbd() }];
+      const { refusal, warnings } = judgeSelfFencing(status, step, { keeper: 'agent', nodes });
+      return refusal === null ? warnings.flatMap(warns) : refuses(refusal);
+    },
+    join: underHa(({ names }, { configuration }) =>
+      fencingKind(configuration) === 'watchdog'
+        ? follows(`${listed(names)} gets sbd with the timeout of the others, and needs /dev/watchdog for it.`)
+        : [],
+    ),
+    'rename-node': underHa(({ from }, _ha, facts) =>
+      besideSbd(facts, `Pacemaker must restart on ${from}, and sbd watches it.`),
+    ),
+    dissolve: (_change, facts) => besideSbd(facts, 'The nodes that stop last would lose the quorum.'),
+    engine: ({ to }, facts) => (to === 'corosync' ? [] : besideSbd(facts, 'Corosync would stop on all nodes.')),
+    // Corosync knows one key only, and that stage has no rollback.
+    key: (_change, facts) =>
+      facts.status.engine === 'corosync'
+        ? besideSbd(facts, 'A new key may cost the quorum: a node that misses the reload understands no other.')
+        : [],
+    restart: (_change, facts) => {
+      const risk = restartRisk(facts.status, facts.conf, facts.status.localNode);
+      return risk === null ? [] : besideSbd(facts, `Without this node the others have no quorum: ${risk}.`);
+    },
+    bridge: ({ cards }, facts) =>
+      besideSbd(facts, `${listed(Object.keys(cards))} has no quorum while its network is interrupted.`),
+  },
+};

@@ -1,0 +1,428 @@
+/**
+ * Lists all that depends on the shape of the cluster, with its answer to each kind of change: it follows, warns, refuses, or is not
+ * concerned. Every plan asks this list through ask.ts. Pure.
+ */
+import { deviceOf, restingHost } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
+import { counted } from '../../counted.ts';
+import type { EngineStatus } from '../../engine/engine.ts';
+import { readJobs } from '../../guests/conf/backup-jobs.ts';
+import { linesOf } from '../../guests/conf/lines.ts';
+import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
+import { quote } from '../../shell-word.ts';
+import { NAMES } from '../move-engine/express.ts';
+import type { AddressChange, ChangeKind, DependentAnswer, ShapeChange } from './change.ts';
+import { follows, refuses, unconcernedBy, warns } from './dependent.ts';
+import type { Answering, Dependent, Facts, Said } from './dependent.ts';
+import { FENCE_DEVICES, HA, SBD } from './ha-and-fencing.ts';
+
+const guestsOn = async (facts: Facts, name: string): Promise<number[]> =>
+  (await facts.guests()).filter(({ node }) => node === name).map(({ vmid }) => vmid);
+
+const keepRunning = async (_change: unknown, facts: Facts): Promise<Said[]> =>
+  (await facts.guests()).length === 0 ? [] : follows('They keep running. None can be changed while /etc/pve waits.');
+
+async function guestsOfRenamed({ from, to }: ShapeChange<'rename-node'>, facts: Facts): Promise<Said[]> {
+  // The process of such an operation has the old name, and a migration may have the node as its target.
+  const locked = (await facts.guests()).find(({ conf, node }) => {
+    const lock = conf.options.get('lock');
+    return lock === 'migrate' || (node === from && /^(backup|clone|create|disk|rollback|snapshot)/.test(lock ?? ''));
+  });
+  if (locked !== undefined) {
+    const unlock = `${locked.kind === 'vm' ? 'qm' : 'pct'} unlock ${locked.vmid}`;
+    return refuses(
+      `Guest ${locked.vmid} is locked (${locked.conf.options.get('lock')}). Wait for the end of that operation. If none runs, type "${unlock}".`,
+    );
+  }
+  const { length } = await guestsOn(facts, from);
+  if (length === 0) return [];
+  const [waiting] = (await facts.published(from)).starting ?? [];
+  return waiting === undefined
+    ? follows(`${counted(length, 'guest moves', 'guests move')} to /etc/pve/nodes/${to} without a stop.`)
+    : refuses(`${from} has booted, and is still starting guest ${waiting}. Wait for that.`);
+}
+
+async function guestsOfRemoved({ name, state }: ShapeChange<'remove'>['nodes'][number], facts: Facts): Promise<Said[]> {
+  const numbers = await guestsOn(facts, name);
+  if (numbers.length === 0) return [];
+  const has = `${name} has the ${numbers.length === 1 ? 'guest' : 'guests'} ${numbers.join(', ')}.`;
+  return warns(
+    state === 'member'
+      ? `${has} Migrate them to another node first, unless they are to leave with it.`
+      : `${has} "pvecm restore-files ${quote(name)}" brings ${numbers.length === 1 ? 'its' : 'their'} configuration back from the archive.`,
+  );
+}
+
+const GUESTS: Dependent = {
+  id: 'guests',
+  title: 'Guests',
+  to: {
+    // A migration looks up the addresses of its target each time.
+    ...unconcernedBy('addresses', 'bridge', 'join', 'key', 'witness'),
+    // They keep running, and the tree may not answer while the engine is broken.
+    ...unconcernedBy('restart'),
+    conf: (step, facts) => (step.restarts ? keepRunning(step, facts) : []),
+    engine: keepRunning,
+    upgrade: keepRunning,
+    'rename-node': guestsOfRenamed,
+    'rename-cluster': async (_change, { guests }) =>
+      (await guests()).some(({ kind }) => kind === 'vm') ? follows('Machines keep their UUIDs and MAC addresses.') : [],
+    remove: async ({ nodes }, facts) => (await Promise.all(nodes.map((one) => guestsOfRemoved(one, facts)))).flat(),
+    dissolve: async (_change, { guests }) =>
+      (await guests()).length === 0 ? [] : follows('Each node keeps its own guests, and they keep running.'),
+    'edit-nodes': async ({ removed, renamed }, facts) => {
+      const said: Said[] = [];
+      for (const { from, to } of renamed)
+        if ((await guestsOn(facts, from)).length > 0)
+          said.push(...refuses(`The guests of ${from} do not follow an edit. Use "pvecm rename-node ${from} ${to}".`));
+      for (const name of removed)
+        if ((await guestsOn(facts, name)).length > 0)
+          said.push(...warns(`The guests of ${name} stay in /etc/pve/nodes/${name}, and no node starts them.`));
+      return said;
+    },
+  },
+};
+
+/** Also one that rests, while the votes are odd. */
+const witnessOf = ({ conf }: Facts): string | null => deviceOf(conf)?.host ?? restingHost(conf);
+
+const withWitness =
+  <Kind extends ChangeKind>(
+    answer: (change: ShapeChange<Kind>, host: string, facts: Facts) => Said[],
+  ): Answering<Kind> =>
+  (change, facts) => {
+    const host = witnessOf(facts);
+    return host === null ? [] : answer(change, host, facts);
+  };
+
+const WITNESS: Dependent = {
+  id: 'witness',
+  title: 'Witness',
+  to: {
+    // It knows the nodes by their ids, and has a key of its own. The nodes call it by their routes, not on a link.
+    ...unconcernedBy('addresses', 'bridge', 'conf', 'key', 'rename-node', 'restart', 'upgrade', 'witness'),
+    join: withWitness(({ names }, host) =>
+      follows(`${listed(names)} gets the credentials for ${host}. A witness rests while the votes are odd.`),
+    ),
+    remove: withWitness(({ after }, host) =>
+      follows(deviceOf(after) === null ? `${host} rests, because the votes are odd.` : `${host} votes for the rest.`),
+    ),
+    'edit-nodes': withWitness(({ added, removed }, host) =>
+      added.length === removed.length ? [] : warns(`An edit does not fit the votes of ${host} to the number of nodes.`),
+    ),
+    dissolve: withWitness((_change, host) => warns(`${host} keeps its service, which no cluster asks afterwards.`)),
+    // corosync-qnetd compares the name with the client's certificate, and the bundled witness finds its key by it.
+    'rename-cluster': withWitness((_change, host) =>
+      refuses(
+        `The witness ${host} knows the cluster by its name. Remove it ("pvecm qdevice remove"), rename the cluster, and set it up again.`,
+      ),
+    ),
+    engine: withWitness((_change, host, { status }) =>
+      refuses(
+        `The witness ${host} can vote for ${NAMES[status.engine]} only. Remove it ("pvecm qdevice remove"), move the cluster, and set it up again.`,
+      ),
+    ),
+  },
+};
+
+/** The addresses that no link has afterwards. */
+const givenUp = (changes: readonly AddressChange[]): string[] =>
+  changes.flatMap(({ from }) => (from === null || changes.some(({ to }) => to === from) ? [] : from));
+
+/** Finds the lines of firewall files that have one of these words outside a comment. */
+async function linesWith(facts: Facts, ofGuests: boolean, has: (line: string) => boolean): Promise<string[]> {
+  const paths = (await facts.firewallFiles()).filter((path) => /\/\d+\.fw$/.test(path) === ofGuests);
+  const found = await Promise.all(
+    paths.map(async (path) =>
+      linesOf(await facts.text(path)).flatMap((line, index) =>
+        has(line.replace(/#.*/, '')) ? `${path} line ${index + 1}` : [],
+      ),
+    ),
+  );
+  return found.flat();
+}
+
+async function oldAddressesIn(facts: Facts, ofGuests: boolean, changes: readonly AddressChange[]): Promise<Said[]> {
+  const old = givenUp(changes);
+  const isOld = (word: string): boolean => old.includes(word.replace(/\/(32|128)$/, ''));
+  const lines = old.length === 0 ? [] : await linesWith(facts, ofGuests, (line) => line.split(/[\s,!]+/).some(isOld));
+  return lines.length === 0 ? [] : warns(`These lines name an old address, and stay as they are: ${lines.join(', ')}.`);
+}
+
+const firewallIsOn = async ({ nodes }: Facts): Promise<string[]> =>
+  (await nodes()).flatMap(({ firewall, name }) => (firewall?.isOn === true ? name : []));
+
+const ifFirewall = async (facts: Facts, sentence: string): Promise<Said[]> =>
+  (await firewallIsOn(facts)).length === 0 ? [] : follows(sentence);
+
+const allNames = ({ members }: EngineStatus): string[] => members.flatMap(({ name }) => name ?? []);
+
+async function leavingFirewall(facts: Facts, names: readonly string[]): Promise<Said[]> {
+  const on = await firewallIsOn(facts);
+  const losing = names.filter((name) => on.includes(name));
+  if (losing.length === 0) return [];
+  const [loses, its] = losing.length === 1 ? ['loses its', 'its'] : ['lose their', 'their'];
+  return warns(
+    `${listed(losing)} ${loses} firewall with the cluster: all of ${its} ports are open afterwards. Set up another firewall there first.`,
+  );
+}
+
+const NODE_FIREWALL: Dependent = {
+  id: 'firewall',
+  title: 'Firewall of the nodes',
+  to: {
+    // Its given rules let the ports of every corosync.conf through, also of one on trial, and those of both engines.
+    ...unconcernedBy('conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade'),
+    join: ({ names }, facts) => ifFirewall(facts, `It lets ${listed(names)} through, and is switched on there too.`),
+    remove: ({ nodes }, facts) =>
+      leavingFirewall(
+        facts,
+        nodes.map(({ name }) => name),
+      ),
+    dissolve: (_change, facts) => leavingFirewall(facts, allNames(facts.status)),
+    witness: ({ host }, facts) => (host === null ? [] : ifFirewall(facts, `It lets the nodes reach ${host}.`)),
+    'rename-node': async ({ from }, { text }) =>
+      (await text(`nodes/${from}/host.fw`)) === '' ? [] : follows(`The host.fw of ${from} moves with its folder.`),
+    'edit-nodes': async ({ renamed }, { text }) => {
+      const texts = await Promise.all(renamed.map(({ from }) => text(`nodes/${from}/host.fw`)));
+      return renamed.flatMap(({ from }, index) => (texts[index] ? warns(`host.fw stays in nodes/${from}.`) : []));
+    },
+    addresses: async ({ changes }, facts) => [
+      ...(await ifFirewall(facts, 'Its given rules and the alias local_network follow the links.')),
+      ...(await oldAddressesIn(facts, false, changes)),
+    ],
+    bridge: async ({ bridge, cards }, facts) => {
+      const names = Object.values(cards);
+      const lines = await linesWith(facts, false, (line) =>
+        names.includes(/\s--?i(?:face)?\s+(\S+)/.exec(line)?.[1] ?? ''),
+      );
+      return lines.length === 0
+        ? []
+        : warns(`Packets arrive on ${bridge} afterwards, and these rules name the card: ${lines.join(', ')}.`);
+    },
+  },
+};
+
+const GUEST_FIREWALL: Dependent = {
+  id: 'guest-firewall',
+  title: 'Firewall of the guests',
+  to: {
+    // Its files belong to the numbers of guests, and each node loads them for those that it runs.
+    ...unconcernedBy('bridge', 'conf', 'edit-nodes', 'engine', 'join', 'key', 'rename-cluster', 'rename-node'),
+    ...unconcernedBy('restart', 'upgrade', 'witness'),
+    addresses: ({ changes }, facts) => oldAddressesIn(facts, true, changes),
+    remove: ({ nodes }, facts) =>
+      leavingGuestFirewalls(
+        facts,
+        nodes.flatMap(({ name, state }) => (state === 'member' ? name : [])),
+      ),
+    dissolve: (_change, facts) => leavingGuestFirewalls(facts, allNames(facts.status)),
+  },
+};
+
+async function leavingGuestFirewalls({ published }: Facts, names: readonly string[]): Promise<Said[]> {
+  const reports = await Promise.all(names.map((name) => published(name)));
+  const numbers = reports.flatMap(({ firewalls = {} }) => Object.keys(firewalls).filter((id) => firewalls[id]?.isOn));
+  return numbers.length === 0
+    ? []
+    : warns(
+        `Guest ${listed(numbers)} has a firewall that rests on the cluster's cluster.fw. Check it on its host afterwards.`,
+      );
+}
+
+const storagesOf = async ({ text }: Facts): Promise<Storage[]> => readStorages(await text('storage.cfg'));
+const idsOf = (all: readonly { readonly id: string }[]): string => listed(all.map(({ id }) => id));
+
+/** The storages whose NFS server has one of these names or addresses. */
+const servedBy = async (facts: Facts, places: readonly string[]): Promise<Storage[]> =>
+  (await storagesOf(facts)).filter(({ nfs }) => nfs !== null && places.includes(nfs.server));
+
+const limitedTo = async (facts: Facts, name: string): Promise<Storage[]> =>
+  (await storagesOf(facts)).filter(({ nodes }) => nodes.includes(name));
+
+async function storagesOfRemoved(name: string, facts: Facts): Promise<Said[]> {
+  const addresses = facts.status.members.find((one) => one.name === name)?.addresses.map(({ address }) => address);
+  const [served, limited] = [await servedBy(facts, [name, ...(addresses ?? [])]), await limitedTo(facts, name)];
+  return [
+    ...(served.length === 0 ? [] : warns(`${name} is the NFS server of ${idsOf(served)}. Keep it running.`)),
+    // A server that is installed anew usually returns under its name.
+    ...(limited.length === 0
+      ? []
+      : follows(`${idsOf(limited)} keeps ${name} in its list, for a new node of that name.`)),
+  ];
+}
+
+const STORAGES: Dependent = {
+  id: 'storages',
+  title: 'Storages',
+  to: {
+    ...unconcernedBy('bridge', 'conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade', 'witness'),
+    join: async ({ names }, facts) => {
+      const folders = (await storagesOf(facts)).filter(
+        ({ isShared, nodes, type }) =>
+          type === 'dir' && isShared && (nodes.length === 0 || names.some((name) => nodes.includes(name))),
+      );
+      return folders.flatMap(({ id, path }) =>
+        warns(`${id} counts as shared. Mount it at ${path} on ${listed(names)} too, before guests move there.`),
+      );
+    },
+    remove: async ({ nodes }, facts) =>
+      (await Promise.all(nodes.map(({ name }) => storagesOfRemoved(name, facts)))).flat(),
+    dissolve: async (_change, facts) => {
+      const shared = (await storagesOf(facts)).filter(({ isShared }) => isShared);
+      return shared.length === 0 ? [] : warns(`Only one of the hosts may go on using ${idsOf(shared)}.`);
+    },
+    'rename-node': async ({ from, to }, facts) => {
+      const [served, limited] = [await servedBy(facts, [from]), await limitedTo(facts, from)];
+      return [
+        ...(limited.length === 0 ? [] : follows(`The list of nodes of ${idsOf(limited)} names ${to} afterwards.`)),
+        ...(served.length === 0
+          ? []
+          : warns(`The NFS server of ${idsOf(served)} stays ${from}: keep that name in DNS.`)),
+      ];
+    },
+    'edit-nodes': async ({ renamed }, facts) => {
+      const limited = (await Promise.all(renamed.map(({ from }) => limitedTo(facts, from)))).flat();
+      return limited.length === 0 ? [] : warns(`The list of nodes of ${idsOf(limited)} keeps the old name.`);
+    },
+    addresses: async ({ changes }, facts) => {
+      const served = await servedBy(facts, givenUp(changes));
+      return served.flatMap(({ id, nfs }) =>
+        warns(`${id} stays mounted from ${nfs?.server}: keep that address on its card.`),
+      );
+    },
+  },
+};
+
+async function jobsOn({ text }: Facts, names: readonly string[], said: (ids: string) => Said[]): Promise<Said[]> {
+  const jobs = readJobs(await text('jobs.cfg')).filter(({ node }) => node !== null && names.includes(node));
+  return jobs.length === 0 ? [] : said(idsOf(jobs));
+}
+
+const neverRuns = (ids: string): Said[] =>
+  warns(
+    `${ids} is bound to a node that the cluster does not have afterwards, and backs up nothing. Change "node" in jobs.cfg.`,
+  );
+
+const BACKUP_JOBS: Dependent = {
+  id: 'backup-jobs',
+  title: 'Backup jobs',
+  to: {
+    // Each node runs the jobs for the guests that it has.
+    ...unconcernedBy('addresses', 'bridge', 'conf', 'dissolve', 'engine', 'join', 'key', 'rename-cluster'),
+    ...unconcernedBy('restart', 'upgrade', 'witness'),
+    'rename-node': ({ from, to }, facts) => jobsOn(facts, [from], (ids) => follows(`${ids} runs on ${to} afterwards.`)),
+    remove: ({ nodes }, facts) =>
+      jobsOn(
+        facts,
+        nodes.map(({ name }) => name),
+        neverRuns,
+      ),
+    'edit-nodes': ({ removed, renamed }, facts) =>
+      jobsOn(facts, [...removed, ...renamed.map(({ from }) => from)], neverRuns),
+  },
+};
+
+const serving = async ({ nodes }: Facts) => (await nodes()).filter(({ metrics }) => metrics !== undefined);
+
+const METRICS: Dependent = {
+  id: 'metrics',
+  title: 'Metrics',
+  to: {
+    // Each scrape reads the names and the engine anew.
+    ...unconcernedBy('bridge', 'conf', 'dissolve', 'edit-nodes', 'engine', 'key', 'restart', 'upgrade', 'witness'),
+    join: async ({ names }, facts) =>
+      (await serving(facts)).length === 0
+        ? []
+        : warns(`Other nodes serve metrics. "pvecm metrics enable" switches them on for ${listed(names)} too.`),
+    remove: async ({ nodes }, facts) =>
+      (await serving(facts))
+        .filter(({ name }) => nodes.some((one) => one.name === name))
+        .flatMap(({ name }) => warns(`Take ${name} out of the targets of Prometheus.`)),
+    'rename-node': async ({ to }, facts) =>
+      (await serving(facts)).length === 0 ? [] : follows(`Their labels name ${to} from the next scrape on.`),
+    'rename-cluster': async ({ to }, facts) =>
+      (await serving(facts)).length === 0 ? [] : follows(`Their labels name ${to} from the next scrape on.`),
+    addresses: async ({ changes }, facts) =>
+      (await serving(facts))
+        .filter(({ metrics = '' }) => givenUp(changes).includes(metrics))
+        .flatMap(({ metrics, name }) =>
+          warns(
+            `${name} goes on serving them at ${metrics}. Before that address goes, run "pvecm metrics enable --address" there.`,
+          ),
+        ),
+  },
+};
+
+const SSH_TRUST: Dependent = {
+  id: 'ssh',
+  title: 'SSH between the nodes',
+  to: {
+    ...unconcernedBy('bridge', 'conf', 'engine', 'key', 'rename-cluster', 'restart', 'upgrade', 'witness'),
+    join: ({ names }) => follows(`The keys of ${listed(names)} are added to /etc/pve/priv.`),
+    remove: ({ nodes }) =>
+      follows(`The keys of ${listed(nodes.map(({ name }) => name))} are removed from /etc/pve/priv.`),
+    dissolve: () => warns('The hosts can still log in to each other, by the keys in /etc/pve/priv/authorized_keys.'),
+    'rename-node': ({ to }) => follows(`The known host keys name ${to} afterwards.`),
+    addresses: () => follows('The known host keys name the new addresses, and every connection looks them up anew.'),
+    'edit-nodes': ({ added, removed }) => [
+      ...(added.length === 0 ? [] : warns(`Run "pvecm updatecerts" on ${listed(added)} when it is in the ring.`)),
+      ...(removed.length === 0
+        ? []
+        : warns(`The keys of ${listed(removed)} stay in /etc/pve/priv. "pvecm delnode" removes them.`)),
+    ],
+  },
+};
+
+const SERVICES: Dependent = {
+  id: 'services',
+  title: "Ringmaster's services",
+  to: {
+    // They read the members, their addresses and the key at each use. The plan itself says what restarts.
+    ...unconcernedBy('addresses', 'bridge', 'conf', 'dissolve', 'engine', 'join', 'key', 'remove', 'rename-cluster'),
+    ...unconcernedBy('restart', 'witness'),
+    'rename-node': ({ from }) =>
+      follows(`pmxcfs restarts on ${from}, so /etc/pve is away there for about a second. The others keep running.`),
+    'edit-nodes': ({ renamed }) =>
+      renamed.flatMap(({ from, to }) =>
+        warns(`An edit does not change the host name of ${from}, which must be ${to} too.`),
+      ),
+    upgrade: () => follows('They restart on one node after the other. Corosync and Pacemaker keep running.'),
+  },
+};
+
+const DEPENDENTS: readonly Dependent[] = [
+  GUESTS,
+  HA,
+  FENCE_DEVICES,
+  SBD,
+  WITNESS,
+  NODE_FIREWALL,
+  GUEST_FIREWALL,
+  STORAGES,
+  BACKUP_JOBS,
+  METRICS,
+  SSH_TRUST,
+  SERVICES,
+];
+
+const answerOf = <Kind extends ChangeKind>({ to }: Dependent, change: ShapeChange<Kind>, facts: Facts) =>
+  (to[change.kind] as Answering<Kind>)(change, facts);
+
+/** At least one answer of each dependent, in the order of the list. `changes`: all that one plan changes. */
+export async function answersTo(changes: readonly ShapeChange[], facts: Facts): Promise<DependentAnswer[]> {
+  const answers = await Promise.all(
+    DEPENDENTS.map(async (dependent): Promise<DependentAnswer[]> => {
+      const { id, title } = dependent;
+      const said = (await Promise.all(changes.map(async (change) => answerOf(dependent, change, facts)))).flat();
+      if (said.length === 0) return [{ id, title, verdict: 'unconcerned', detail: '' }];
+      return [...Map.groupBy(said, ({ verdict }) => verdict)].map(([verdict, all]) => ({
+        id,
+        title,
+        verdict,
+        detail: [...new Set(all.map(({ sentence }) => sentence))].join(' '),
+      }));
+    }),
+  );
+  return answers.flat();
+}

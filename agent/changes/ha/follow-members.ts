@@ -1,0 +1,262 @@
+/**
+ * Has Pacemaker follow the members of the cluster: a node that joins, gets another name, or leaves. Otherwise it would take that
+ * node for failed, or could not fence it. changes/dependents/ha-and-fencing.ts says beforehand whether that is possible.
+ */
+import { listed } from '../../conf/named-node.ts';
+import { authorOf, type Node } from '../../node/node.ts';
+import { Peers } from '../../node/peers/peers.ts';
+import { engineStatus } from '../../node/wait-for.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
+import { until } from '../../os/wait.ts';
+import { fencingKind } from '../../pacemaker/configuration.ts';
+import { askDevice } from '../../pacemaker/fencing/ask-device.ts';
+import { layered } from '../../pacemaker/fencing/device-options.ts';
+import { devicesOf, newDeviceFor, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
+import type { HaNode } from '../../pacemaker/ha-state.ts';
+import { handOver } from '../../pacemaker/hand-over.ts';
+import {
+  forgetNode,
+  lookAtPacemaker,
+  presentConfiguration,
+  renameInRules,
+  setProperty,
+  setStandby,
+} from '../../pacemaker/pacemaker.ts';
+import type { Seen } from '../../pacemaker/pacemaker.ts';
+import { fullSentence, type Say } from '../../procedure.ts';
+import { findRollout, formerNames } from '../../rollout/store.ts';
+import { haFacts } from '../dependents/ask.ts';
+import { planWatchdogs } from './plan-watchdogs.ts';
+import { reachOther, withNodes, type ReachedNode } from './reach-nodes.ts';
+import { storeDevices, useDevices } from './set-up-fencing.ts';
+import { prepareWatchdogs, useWatchdogs } from './set-up-watchdogs.ts';
+
+/** Pacemaker waits up to 20 s for a controller after its start (dc-deadtime), and then elects one. Milliseconds. */
+const BACK_MS = 90_000;
+/** A new node is reached by SSH when this one has copied its keys from the tree. */
+const KEYS_MS = 20_000;
+const POLL_MS = 500;
+
+const runs = (node: HaNode | undefined): boolean => /^(online|standby|maintenance)$/.test(node?.state ?? '');
+const runsOn = ({ nodes }: Pick<Seen, 'nodes'>, name: string): boolean => runs(nodes.find((one) => one.name === name));
+
+/** Null without HA. Rejects where HA is set up and Pacemaker does not answer. */
+async function lookOn(engine: EngineKind): Promise<Seen | null> {
+  const ha = await haFacts({ engine });
+  if (ha === null) return null;
+  return ha.seen === null ? lookAtPacemaker() : { ...ha.seen, configuration: ha.configuration };
+}
+
+const look = ({ engine }: Pick<Node, 'engine'>): Promise<Seen | null> => lookOn(engine.choice());
+
+function nodeIn(reached: readonly ReachedNode[], name: string): ReachedNode {
+  const found = reached.find((one) => one.name === name);
+  if (found === undefined) throw new Error(`there is no node ${name}`);
+  return found;
+}
+
+/** The calls of a node whose own Pacemaker does not run yet, or has to stop. */
+interface FollowingCalls {
+  /** False when HA is not set up on the called node. */
+  admit(name: string): Promise<boolean>;
+  followNames(): Promise<void>;
+}
+
+export const followingCalls = (self: Node, say: Say): FollowingCalls => ({
+  admit: (name) => admitToHa(self, name, say),
+  followNames: () => followNames(self, say),
+});
+
+async function onOther<T>(self: Node, name: string, say: Say, call: (calls: FollowingCalls) => Promise<T>): Promise<T> {
+  const { close, part } = reachOther<FollowingCalls>(self, name, say);
+  return call(part).finally(close);
+}
+
+/** Runs on a node without Pacemaker, and has the first member with HA admit it. */
+export async function enterHa(self: Node, say: Say): Promise<void> {
+  const others = (await engineStatus(self))?.members.filter(({ local, state }) => !local && state === 'member') ?? [];
+  const failures: unknown[] = [];
+  for (const name of others.flatMap((one) => one.name ?? [])) {
+    await untilReached(self, name);
+    try {
+      if (await onOther(self, name, say, (calls) => calls.admit(self.hostname))) return;
+    } catch (error) {
+      failures.push(error);
+    }
+  }
+  throw failures[0] ?? new Error('Pacemaker runs on no other node');
+}
+
+/** The next call tells the reason when it stays unreachable. */
+const untilReached = (self: Node, name: string): Promise<boolean> =>
+  until(() => new Peers(self).run(name, ':').then(Boolean, () => false), KEYS_MS, POLL_MS);
+
+/** Gives a member its fencing, and only then Pacemaker. */
+async function admitToHa(self: Node, name: string, say: Say): Promise<boolean> {
+  const seen = await look(self);
+  if (seen === null) return false;
+  const { configuration } = seen;
+  const kind = fencingKind(configuration);
+  if (kind === 'devices' && devicesOf(configuration, name).length === 0) {
+    const device = newDeviceFor(configuration, name);
+    if (device === null || (await askDevice(device.agent, name, device.options)).power !== 'on')
+      throw new Error(`${name} has no fence device`);
+    await useDevices([device]);
+  }
+  await engineStatus(self);
+  await untilReached(self, name);
+  await withNodes(self, say, async (reached) => {
+    const { part } = nodeIn(reached, name);
+    const nodes = await Promise.all([self.hostname, name].map((one) => nodeIn(reached, one).part.facts([])));
+    const watchdogs = planWatchdogs({ conf: self.files.readConf() ?? '', configuration, nodes }, null);
+    if (watchdogs?.check.state === 'fail') throw new Error(watchdogs.check.detail);
+    if (watchdogs?.work) await prepareWatchdogs(reached, watchdogs.work);
+    await part.installPacemaker();
+    // It may have to fence the others.
+    for (const agent of new Set(seen.fencing.devices.map((one) => one.agent))) await part.installFenceAgent(agent);
+    await part.startPacemaker();
+    if (watchdogs?.work) await useWatchdogs(reached, watchdogs.work, authorOf(self), say);
+  });
+  say(`Pacemaker runs on ${name}${kind === 'none' ? '' : ', and can fence it'}`);
+  return true;
+}
+
+/** Tells whether a rollout may still take effect, although the command that watched it has failed. */
+const mayGoOn = ({ tree }: Node, id: string): Promise<boolean> =>
+  findRollout(tree, id).then(
+    (rollout) => rollout !== null && rollout.undo === null && (rollout.outcome?.kind ?? 'confirmed') === 'confirmed',
+    () => true,
+  );
+
+/** Runs `rename`, the rollout with this id, in maintenance mode. `step` runs the work that gives Pacemaker the new name afterwards. */
+export async function renameUnderHa(
+  self: Node,
+  id: string,
+  rename: () => Promise<void>,
+  step: (work: (say: Say) => Promise<void>) => Promise<void>,
+): Promise<void> {
+  const seen = await look(self);
+  if (seen === null) return rename();
+  const resume = async (): Promise<void> => (seen.isPaused ? undefined : setProperty('maintenance-mode', null));
+  await setProperty('maintenance-mode', 'true');
+  try {
+    await rename();
+  } catch (error) {
+    // A renaming that could not be cancelled goes on, and Pacemaker must not act on half of it.
+    if (await mayGoOn(self, id)) throw stillPaused(error);
+    await resume();
+    throw error;
+  }
+  await step(async (say) => {
+    await followNames(self, say).catch((error: unknown) => Promise.reject(stillPaused(error)));
+    await resume();
+  });
+}
+
+const stillPaused = (error: unknown): Error =>
+  new Error(`${fullSentence(error)} HA stays in maintenance mode: "pvecm ha resume" completes the renaming.`, {
+    cause: error,
+  });
+
+/** Gives Pacemaker the present name of each node that was renamed. Does nothing outside maintenance mode. May be repeated. */
+export async function followNames(self: Node, say: Say): Promise<void> {
+  const members = (await engineStatus(self))?.members ?? [];
+  for (const { local, name, nodeId, state } of members) {
+    const former = (await formerNames(self.tree, nodeId)).filter((one) => !members.some((other) => other.name === one));
+    const seen = former.length === 0 || state !== 'member' ? null : await look(self);
+    if (seen?.isPaused !== true || name === null) continue;
+    const isKnown = (one: string): boolean =>
+      seen.nodes.some((node) => node.name === one) || ownDeviceOf(seen.configuration, one) !== null;
+    const stale = former.filter(isKnown);
+    if (stale.length === 0 && runsOn(seen, name)) continue;
+    if (local) {
+      // Pacemaker stops on this node, so another one has to change its configuration.
+      const other = members.find((one) => !one.local && runsOn(seen, one.name ?? ''))?.name ?? null;
+      if (other === null) throw new Error(`Pacemaker runs on no other node than ${name}`);
+      await untilReached(self, other);
+      return onOther(self, other, say, (calls) => calls.followNames());
+    }
+    await untilReached(self, name);
+    await withNodes(self, say, async (reached) => {
+      const { part } = nodeIn(reached, name);
+      await part.stopPacemaker();
+      for (const from of stale) await renameNode(seen, from, name);
+      await part.startPacemaker();
+    });
+    if (seen.nodes.some((one) => stale.includes(one.name) && one.state === 'standby'))
+      await setStandby(name, true, 'for good');
+    say(`Pacemaker knows ${name}`);
+  }
+}
+
+async function renameNode({ configuration }: Seen, from: string, to: string): Promise<void> {
+  const device = ownDeviceOf(configuration, from);
+  if (device !== null) {
+    // A device that switches machines by their names still knows this one by the old name.
+    const { plug, power, trouble } = await askDevice(device.agent, from, device.options);
+    if (power === null) throw new Error(`the device that fences ${from} does not answer: ${trouble}`);
+    const options = layered(device.options, plug === null ? {} : { plug });
+    await storeDevices([{ node: to, agent: device.agent, options }]);
+  }
+  await renameInRules(from, to);
+  await forgetNode(from, await presentConfiguration());
+}
+
+/** Waits until Pacemaker has seen all nodes of the ring again: it fences one that it has not seen as soon as it acts. */
+export async function untilPacemakerIsWhole({ engine }: Pick<Node, 'engine'>): Promise<void> {
+  const lacking = async (wanted: RegExp): Promise<string[]> => {
+    const inRing = (engine.status()?.members ?? []).filter(({ state }) => state === 'member');
+    const { nodes } = await lookAtPacemaker();
+    return nodes.flatMap(({ name, state }) =>
+      wanted.test(state) && inRing.some((one) => one.name === name) ? name : [],
+    );
+  };
+  await until(async () => (await lacking(/unclean/).catch(() => null))?.length === 0, BACK_MS, POLL_MS);
+  const unclean = await lacking(/unclean/);
+  if (unclean.length > 0)
+    throw new Error(
+      `Pacemaker does not run on ${listed(unclean)}, and the others would fence that node. Start it there with "ringmaster-agent service start pacemaker", or switch the node off.`,
+    );
+}
+
+/**
+ * Moves the resources away from nodes that are about to leave, and stops Pacemaker there: the others would take them for failed.
+ * Resolves to a function that starts it there again, for a change that is rolled back.
+ */
+export async function leaveHa(self: Node, names: readonly string[], say: Say): Promise<() => Promise<void>> {
+  const seen = await look(self);
+  const leaving = seen === null ? [] : names.filter((name) => runsOn(seen, name));
+  const onEach = async (call: 'startPacemaker' | 'leavePacemaker' | 'stopPacemaker'): Promise<void> => {
+    if (leaving.length > 0)
+      await withNodes(self, say, (reached) => Promise.all(leaving.map((name) => nodeIn(reached, name).part[call]())));
+  };
+  for (const name of leaving) {
+    const { left } = await handOver(self.clock, name, 'until it restarts', say);
+    if (left.length > 0) throw new Error(`${name} still runs ${listed(left)}: see pvecm ha status`);
+  }
+  // When all nodes stop, one must keep the configuration for a rollback.
+  await onEach(seen?.nodes.every(({ name }) => names.includes(name)) === true ? 'stopPacemaker' : 'leavePacemaker');
+  for (const name of leaving) say(`Pacemaker has ended on ${name}`);
+  return () => onEach('startPacemaker');
+}
+
+/** Starts Pacemaker again where `leaveHa` has stopped it, unless the change still goes on. Rejects with the error of the change. */
+export async function afterRollback(
+  self: Node,
+  id: string,
+  start: () => Promise<void>,
+  error: unknown,
+): Promise<never> {
+  if (await mayGoOn(self, id)) throw error;
+  await start().catch((failure: unknown) => {
+    throw new Error(`${fullSentence(error)} Pacemaker did not start again: ${fullSentence(failure)}`, { cause: error });
+  });
+  throw error;
+}
+
+/** Removes a node that has left from Pacemaker, with its fence device and its rules. False without HA. */
+export async function forgetInHa(engine: EngineKind, name: string): Promise<boolean> {
+  const seen = await lookOn(engine);
+  if (seen !== null) await forgetNode(name, seen.configuration);
+  return seen !== null;
+}
