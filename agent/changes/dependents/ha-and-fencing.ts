@@ -101,7 +101,7 @@ function renaming({ from, to }: ShapeChange<'rename-node'>, { seen }: Ha, facts:
   if (!seen.nodes.some(({ name, state }) => name !== from && /^(online|standby|maintenance)$/.test(state)))
     return refuses(`Pacemaker learns the new name from another node, and runs on none. Start one first.`);
   return follows(
-    `HA is in maintenance mode while Pacemaker restarts on ${from}. Its guests keep running, and its rules name ${to} afterwards.`,
+    `HA is in maintenance mode while Corosync and Pacemaker restart on ${from}. Its guests keep running, and its rules name ${to} afterwards.`,
   );
 }
 
@@ -228,7 +228,7 @@ export const SBD: Dependent = {
         : [],
     ),
     'rename-node': underHa(({ from }, _ha, facts) =>
-      besideSbd(facts, `Pacemaker must restart on ${from}, and sbd watches it.`),
+      besideSbd(facts, `Corosync and Pacemaker must restart on ${from}.`),
     ),
     dissolve: (_change, facts) => besideSbd(facts, 'The nodes that stop last would lose the quorum.'),
     engine: ({ to }, facts) => (to === 'corosync' ? [] : besideSbd(facts, 'Corosync would stop on all nodes.')),

@@ -181,6 +181,8 @@ export async function followNames(self: Node, say: Say): Promise<void> {
       const { part } = nodeIn(reached, name);
       await part.stopPacemaker();
       for (const from of stale) await renameNode(seen, from, name);
+      // The others count a node that they have forgotten as a member only after the next change of the ring (seen with 2.1.5).
+      await part.restartEngine(authorOf(self));
       await part.startPacemaker();
     });
     if (seen.nodes.some((one) => stale.includes(one.name) && one.state === 'standby'))
