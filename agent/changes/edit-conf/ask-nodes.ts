@@ -32,6 +32,8 @@ const answer = z.object({
     addresses: z.array(z.object({ address: z.string(), prefix: z.number() })),
     resolved: z.optional(z.array(z.object({ name: z.string(), addresses: z.array(z.string()) }))),
     ports: z.optional(z.array(z.object({ address: z.string(), port: z.number(), program: z.nullable(z.string()) }))),
+    onlyInDns: z.optional(z.array(z.string())),
+    transient: z.optional(z.array(z.object({ address: z.string(), isLeased: z.boolean() }))),
     roundTrips: z.optional(z.array(z.object({ link: z.number(), peer: z.number(), latencyUs: z.number() }))),
   }),
 });

@@ -83,7 +83,9 @@ export function checkMachineAddresses(list: Nodelist, report: Report): void {
       if (entry === undefined || specialOf(address) !== null || /^(fe80:|169\.254\.)/i.test(address)) continue;
       const given = { one, link, entry, isNew: plainAddress(addressOn(before, link) ?? '') !== plainAddress(address) };
       if (familyOf(address) === null && checkResolved(list, given, report)) continue;
-      if (!checkOwned(list, given, report) && given.isNew) checkSubnet(list, given, report);
+      if (checkOwned(list, given, report) || !given.isNew) continue;
+      checkSubnet(list, given, report);
+      checkNextBoot(list, given, report);
     }
     checkHostName(one, report);
   }
@@ -169,6 +171,30 @@ function checkSubnet(list: Nodelist, given: Given, report: Report): void {
     message: `${entry.name} ${entry.value} is outside ${subnet}, the subnet of link ${link}.`,
     why: `The other nodes reach ${whoIs(one)} there only through a router.`,
     fix: fixTo(given, right !== undefined && isIn(right.address, subnet) ? right : undefined),
+  });
+}
+
+/** A trial proves that an address works now. The engine needs it at every boot too. */
+function checkNextBoot({ machines }: Nodelist, { one: { machine }, entry }: Given, report: Report): void {
+  const at = valueRange(entry);
+  const asking = machines.filter(({ onlyInDns }) => onlyInDns?.includes(entry.value)).map(({ name }) => name);
+  if (asking.length > 0)
+    report.warn({
+      rule: 'name-only-in-dns',
+      at,
+      message: `${entry.name} ${entry.value} is not in /etc/hosts on ${listed(asking)}, so the ring needs DNS at every boot.`,
+      why: 'A name server that is a guest of this cluster starts only after the ring. Write the plain address.',
+    });
+  const own = ownOf(machine, resolvedOn(machine, entry.value));
+  const transient = machine?.transient?.find(({ address }) => address === own?.address);
+  if (machine === null || transient === undefined) return;
+  report.warn({
+    rule: 'address-transient',
+    at,
+    message: transient.isLeased
+      ? `${entry.name} ${entry.value} is a DHCP lease of ${machine.name}, and may be another one after a boot.`
+      : `${entry.name} ${entry.value} is in no network file of ${machine.name}, and may be gone after a boot.`,
+    why: 'The engine does not start without its address. Write it into the network files of that node first.',
   });
 }
 

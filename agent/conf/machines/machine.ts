@@ -35,6 +35,10 @@ export interface Machine {
   /** The addresses that names have on this machine; none for a name that it cannot resolve. */
   readonly resolved?: readonly { readonly name: string; readonly addresses: readonly string[] }[] | undefined;
   readonly ports?: readonly TakenPort[] | undefined;
+  /** Those of the names that /etc/hosts lacks. */
+  readonly onlyInDns?: readonly string[] | undefined;
+  /** The IPv4 addresses that the next boot may not bring back: leased ones, and those that no file of the network has. */
+  readonly transient?: readonly { readonly address: string; readonly isLeased: boolean }[] | undefined;
   readonly roundTrips?: readonly RoundTrip[] | undefined;
 }
 
