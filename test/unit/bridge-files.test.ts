@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, test } from 'node:test';
+import { ruleOnlyForCard } from '../../agent/changes/bridge/card-rules.ts';
 import { lostSettings, readCards, type Card } from '../../agent/changes/bridge/card.ts';
 import { filesByHand } from '../../agent/changes/bridge/files/by-hand.ts';
 import { bridgeByIfupdown, INTERFACES, sourcesOf } from '../../agent/changes/bridge/files/ifupdown.ts';
@@ -259,3 +260,12 @@ test(
     }
   },
 );
+
+test('each firewall rule for the card needs its like for the bridge', () => {
+  const found = (...lines: string[]): string | null => ruleOnlyForCard(lines.join('\n'), 'eth0', 'vmbr0');
+  const rule = (name: string, port: number): string => `iifname "${name}" tcp dport ${port} accept`;
+  assert.equal(found(rule('eth0', 22), rule('vmbr0', 80)), rule('eth0', 22));
+  assert.equal(found(`${rule('eth0', 22)} comment "line 4"`, `${rule('vmbr0', 22)} comment "line 5"`), null);
+  assert.equal(found('iifname { "eth0", "vmbr0" } accept', rule('eth01', 22), rule('eth0.5', 22), '# eth0'), null);
+  assert.equal(found('-A INPUT -i eth+ -j DROP'), '-A INPUT -i eth+ -j DROP');
+});

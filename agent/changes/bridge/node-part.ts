@@ -1,5 +1,4 @@
 /** What each node does for a bridge. The node that leads calls it directly or through SSH. */
-import { connect } from 'node:net';
 import { installByApt } from '../../node/packages/apt-get.ts';
 import type { Node } from '../../node/node.ts';
 import type { NodeLayout } from '../../os/layout.ts';
@@ -9,6 +8,7 @@ import { until } from '../../os/wait.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
 import { messageOf } from '../../result.ts';
+import { knock } from '../../os/knock.ts';
 import type { NodeBridgePlan } from './bridge-requests.ts';
 import { lostSettings, type Card } from './card.ts';
 import { filesByHand } from './files/by-hand.ts';
@@ -57,16 +57,8 @@ const ANSWER_S = 2;
 const TIDY_MS = 20_000;
 
 /** A refused connection counts as an answer. The firewall of the cluster lets nodes reach each other's SSH. */
-const answersOnSshPort = (host: string): Promise<boolean> =>
-  new Promise((resolve) => {
-    const socket = connect({ host, port: 22, timeout: ANSWER_S * 1000 });
-    const end = (answered: boolean): void => {
-      socket.destroy();
-      resolve(answered);
-    };
-    socket.on('connect', () => end(true)).on('timeout', () => end(false));
-    socket.on('error', (error: NodeJS.ErrnoException) => end(error.code === 'ECONNREFUSED'));
-  });
+const answersOnSshPort = async (host: string): Promise<boolean> =>
+  (await knock(host, 22, ANSWER_S * 1000)) !== 'silent';
 
 const answersPing = (address: string, device: string): Promise<boolean> =>
   runProgram('ping', ['-c', '1', '-W', `${ANSWER_S}`, '-I', device, address]).then(

@@ -2,8 +2,9 @@
 import { existsSync, globSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { readFileOrNull } from '../../os/durable-file.ts';
-import { runProgram } from '../../os/run-program.ts';
+import { ProgramError, runProgram, tryProgram, type Ran } from '../../os/run-program.ts';
 import { err } from '../../result.ts';
+import { ruleOnlyForCard } from './card-rules.ts';
 import { isFree, readCards, type Card } from './card.ts';
 import type { NetworkProgram } from './files/by-hand.ts';
 import { bridgeByIfupdown, configures, INTERFACES, sourcesOf } from './files/ifupdown.ts';
@@ -11,11 +12,15 @@ import type { NetworkFile, Rewritten } from './files/network-file.ts';
 import { bridgeByNetworkd, iaidIn } from './files/networkd.ts';
 
 const read = (path: string): string => readFileOrNull(path)?.toString() ?? '';
-const succeeds = (program: string, ...args: string[]): Promise<boolean> =>
-  runProgram(program, args).then(
-    () => true,
-    () => false,
-  );
+
+/** Null where the program is not installed. Rejects when it does not answer: that is no "no". */
+const answerOf = (program: string, ...args: string[]): Promise<Ran | null> =>
+  tryProgram(program, args).catch((error: unknown) => {
+    if (error instanceof ProgramError && error.kind === 'missing') return null;
+    throw error;
+  });
+const succeeds = async (program: string, ...args: string[]): Promise<boolean> =>
+  (await answerOf(program, ...args))?.code === 0;
 
 export async function ownCards(): Promise<Card[]> {
   const routes = (family: string): Promise<string> => runProgram('ip', ['-j', family, 'route', 'show', 'table', 'all']);
@@ -91,15 +96,49 @@ async function byProgram(card: Card, bridge: string): Promise<CardPlan> {
 async function whyInUse({ name }: Card, bridge: string): Promise<string | null> {
   const upper = readdirSync(`/sys/class/net/${name}`).find((entry) => entry.startsWith('upper_'));
   if (upper !== undefined) return `the interface ${upper.slice('upper_'.length)} lies on ${name}`;
-  const rules = await runProgram('nft', ['list', 'ruleset']).catch(() => '');
-  return rules.includes(`"${name}"`) && !rules.includes(`"${bridge}"`)
-    ? `a firewall rule names ${name} and none names ${bridge}, so it would no longer apply`
-    : null;
+  for (const [where, rules] of await firewallTexts()) {
+    const rule = ruleOnlyForCard(rules, name, bridge);
+    if (rule !== null)
+      return `a firewall rule names ${name} and has no like for ${bridge}, so it would no longer apply: "${rule}" in ${where}`;
+  }
+  const setting = new RegExp(`^\\s*-?net[./]ipv[46][./](?:conf|neigh)[./]${name.replaceAll(/\W/g, '.')}[./]`, 'm');
+  const texts = globSync(['/etc/sysctl.conf', '/etc/sysctl.d/*.conf']).map((path) => ({ path, text: read(path) }));
+  const tuned = texts.find(({ text }) => setting.test(text));
+  return tuned === undefined || texts.some(({ text }) => text.includes(bridge))
+    ? null
+    : `${tuned.path} has a setting for ${name} and none for ${bridge}, so it would no longer apply`;
 }
+
+/** The rules in the kernel, and the files that a boot loads. A trial meets only the former. */
+async function firewallTexts(): Promise<(readonly [where: string, rules: string])[]> {
+  const listings = [
+    ['nft', 'list', 'ruleset'],
+    ...(existsSync('/proc/net/ip_tables_names') ? [['iptables-legacy-save']] : []),
+  ];
+  const loaded = await Promise.all(
+    listings.map(
+      async ([program = '', ...args]) => ['the kernel', (await answerOf(program, ...args))?.stdout ?? ''] as const,
+    ),
+  );
+  const loadsNft = await succeeds('systemctl', 'is-enabled', '--quiet', 'nftables.service');
+  const paths = globSync([
+    ...(loadsNft ? ['/etc/nftables.conf', '/etc/nftables.d/*'] : []),
+    '/etc/iptables/rules.v[46]',
+    '/etc/ufw/user{,6}.rules',
+  ]);
+  return [...loaded, ...paths.filter((path) => statSync(path).isFile()).map((path) => [path, read(path)] as const)];
+}
+
+/** Where it is not enabled, netplan's generator links it into /run at each boot. */
+const startsNetworkd = async (): Promise<boolean> =>
+  (await answerOf('systemctl', 'is-enabled', 'systemd-networkd.service'))?.stdout.trim() === 'enabled' ||
+  existsSync('/run/systemd/generator/multi-user.target.wants/systemd-networkd.service');
 
 export async function planCard(card: Card, bridge: string): Promise<CardPlan> {
   const plan = await byProgram(card, bridge);
   if (!plan.rewritten.ok) return plan;
+  if (plan.program === 'systemd-networkd' && !(await startsNetworkd()))
+    return { ...plan, rewritten: err('systemd-networkd.service would not start the bridge at boot') };
   const taken = plan.rewritten.value.files.find(
     ({ path }) => plan.program === 'systemd-networkd' && basename(path).includes(bridge) && existsSync(path),
   );
