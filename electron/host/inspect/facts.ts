@@ -43,6 +43,8 @@ export interface AdoptedFacts extends Standing {
   readonly major: Major | null;
   readonly manager: AdoptedManager;
   readonly running: { readonly corosync: boolean; readonly pacemaker: boolean; readonly pmxcfs: boolean };
+  /** The host has not told in time which programs run, so a `false` above means nothing. */
+  readonly isRunningUnknown?: true;
   readonly treeMounted: boolean;
   /** Programs wait for /etc/pve, and it does not answer them. */
   readonly treeHangs: boolean;
@@ -120,6 +122,7 @@ export function readFacts(answers: Answers, standing: Standing): AdoptedFacts | 
       pacemaker: running.has('pacemakerd'),
       pmxcfs: running.has('pmxcfs'),
     },
+    ...(textOf(answers, 'running') === null && { isRunningUnknown: true }),
     treeMounted,
     treeHangs: textOf(answers, 'tree-hangs')?.trim() === 'yes',
     conf,

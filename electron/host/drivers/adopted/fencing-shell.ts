@@ -5,8 +5,16 @@
  * Pacemaker manages no resource in maintenance mode, and fences no node then (schedule_fencing_and_shutdowns in
  * lib/pacemaker/pcmk_scheduler.c). That does not disarm sbd: self-fencing.ts refuses the trials in which sbd may reset a node.
  */
-export const FENCING_SHELL = `
-maintenance() { limited 10 crm_attribute --type crm_config --name maintenance-mode --query --quiet 2>/dev/null; }
+
+/**
+ * Prints what a tool of Pacemaker answers, which is nothing for a value that is not set. Fails when it gives no answer: the tools end
+ * with 102 without a connection (crm_exit_t in include/crm/common/results.h), and timeout(1) with 124 or 137.
+ */
+export const ASK_PACEMAKER_SHELL = `
+ask_pacemaker() { limited 8 "$@" 2>/dev/null; case $? in 102 | 124 | 137) return 1 ;; esac; }`;
+
+export const FENCING_SHELL = `${ASK_PACEMAKER_SHELL}
+maintenance() { ask_pacemaker crm_attribute --type crm_config --name maintenance-mode --query --quiet; }
 disarm_ha() {
   case $ha in
     proxmox)
@@ -28,7 +36,8 @@ arm_ha() {
       case $said in *'fencing disarm'*) limited 20 ha-manager crm-command arm-ha >/dev/null 2>&1 ;; esac ;;
     pacemaker)
       limited 10 crm_attribute --type crm_config --name cluster-infrastructure --query --quiet >/dev/null 2>&1 || return 1
-      [ "$(maintenance)" != "$ha_before" ] || return 0
+      said=$(maintenance) || return 1
+      [ "$said" != "$ha_before" ] || return 0
       if [ -n "$ha_before" ]; then limited 20 crm_attribute --type crm_config --name maintenance-mode --update "$ha_before" >/dev/null 2>&1
       else limited 20 crm_attribute --type crm_config --name maintenance-mode --delete >/dev/null 2>&1; fi ;;
   esac

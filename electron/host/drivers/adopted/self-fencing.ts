@@ -10,6 +10,7 @@ import {
   type Verdict,
 } from '../../../../agent/pacemaker/fencing/self-fencing.ts';
 import type { ApplyPlan, Check } from '../../api.ts';
+import { ASK_PACEMAKER_SHELL } from './fencing-shell.ts';
 import { askFencing } from './fencing.ts';
 import type { Survey } from './survey.ts';
 import { patienceS } from './trial/patience.ts';
@@ -66,8 +67,11 @@ async function whyUnfit(
 ): Promise<string | null> {
   const member = startsPacemaker ? nodes.find(({ facts }) => facts.running.pacemaker) : undefined;
   const wait = await member?.host.shell(
-    `for name in fencing stonith; do
-  limited 10 crm_attribute --type crm_config --name $name-watchdog-timeout --query --quiet 2>/dev/null && break
+    `${ASK_PACEMAKER_SHELL}
+for name in fencing stonith; do
+  value=$(ask_pacemaker crm_attribute --type crm_config --name $name-watchdog-timeout --query --quiet) ||
+    { echo 'Pacemaker does not answer'; exit 1; }
+  [ -z "$value" ] || { echo "$value"; break; }
 done; exit 0`,
     ASK_MS,
   );

@@ -75,6 +75,8 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
   if (lacking !== undefined) {
     return words.lacksTools(lacking.name, lacking.facts.toolsMissing.join(', '));
   }
+  const slow = nodes.find(({ facts }) => facts.isRunningUnknown === true);
+  if (slow !== undefined) return words.doesNotAnswer(slow.name);
   if (status.state.kind === 'down') return words.corosyncSilentBecause(status.state.reason);
   const withoutTree = nodes.find(({ facts }) => lacksTree(facts));
   if (withoutTree !== undefined) return `${words.treeNotMounted(withoutTree.name)} ${words.startPveCluster}`;

@@ -1,13 +1,17 @@
 /** Asks whether Pacemaker would fence a node that loses its quorum, or stop its resources. */
 import { words } from '../../../../words/index.ts';
+import { ASK_PACEMAKER_SHELL } from '../fencing-shell.ts';
 import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
 import type { SurveyedNode } from '../survey.ts';
 
 export async function askPacemakerFencing(node: SurveyedNode): Promise<Fencing | null> {
   const said = await node.host.shell(
-    `limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || { echo 'Pacemaker does not answer'; exit 1; }
-property() { echo "$1=$(limited 8 crm_attribute --type crm_config --name "$1" --query --quiet 2>/dev/null)"; }
-echo "resources=$(limited 8 crm_resource --list-raw 2>/dev/null | grep -c .)"
+    `${ASK_PACEMAKER_SHELL}
+silent() { echo 'Pacemaker does not answer'; exit 1; }
+limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || silent
+property() { value=$(ask_pacemaker crm_attribute --type crm_config --name "$1" --query --quiet) || silent; echo "$1=$value"; }
+resources=$(ask_pacemaker crm_resource --list-raw) || silent
+echo "resources=$(printf %s "$resources" | grep -c .)"
 property maintenance-mode
 property stonith-enabled
 property fencing-enabled`,

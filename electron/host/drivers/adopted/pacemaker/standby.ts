@@ -3,6 +3,7 @@ import { quote } from '../../../../../agent/shell-word.ts';
 import { words } from '../../../../words/index.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { StandbyNode } from '../../driver.ts';
+import { ASK_PACEMAKER_SHELL } from '../fencing-shell.ts';
 import { ABSENT, ALONE, NOT_OURS, requestOnAnyNode, SILENT, type Look } from '../standby.ts';
 import type { Survey } from '../survey.ts';
 import { pacemakerHa } from './ha.ts';
@@ -36,25 +37,28 @@ export async function requestPacemakerStandby(
  * The attribute "standby" moves resources away: crm_attribute(8). A second one, which means nothing to Pacemaker, says that
  * "standby" is ours: an administrator's own stays when ours ends.
  */
-const pacemakerShell = ({ name, nodeId }: StandbyNode): string => `
+const pacemakerShell = ({ name, nodeId }: StandbyNode): string => `${ASK_PACEMAKER_SHELL}
+silent() { echo ${SILENT}; exit 0; }
 pidof pacemakerd >/dev/null || { echo ${ABSENT}; exit 0; }
-limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || { echo ${SILENT}; exit 0; }
+limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || silent
 # Without a name in corosync.conf Pacemaker uses the host's.
-node=$(limited 8 crm_node --name-for-id ${nodeId} 2>/dev/null) || node=${quote(name)}
+node=$(ask_pacemaker crm_node --name-for-id ${nodeId}) || silent
+[ -n "$node" ] || node=${quote(name)}
 echo "$node"
 attribute() { on=$1 name=$2; shift 2; limited 10 crm_attribute --node "$on" --name "$name" "$@"; }
 is_on() {
-  case $(attribute "$1" "$2" --query --quiet 2>/dev/null) in [Oo][Nn] | [Tt][Rr][Uu][Ee] | [Yy]* | 1) ;; *) return 1 ;; esac
+  value=$(ask_pacemaker crm_attribute --node "$1" --name "$2" --query --quiet) || silent
+  case $value in [Oo][Nn] | [Tt][Rr][Uu][Ee] | [Yy]* | 1) ;; *) return 1 ;; esac
 }`;
 
 const PACEMAKER_BEGINS = `
 ! is_on "$node" standby || exit 0
 other=
-for one in $(limited 8 crm_node --partition); do [ "$one" = "$node" ] || is_on "$one" standby || other=$one; done
-# --list-raw fails where there are no resources.
-if [ -z "$other" ] && limited 8 crm_resource --list-raw >/dev/null 2>&1; then
-  echo ${ALONE}
-  exit 0
+partition=$(ask_pacemaker crm_node --partition) || silent
+for one in $partition; do [ "$one" = "$node" ] || is_on "$one" standby || other=$one; done
+if [ -z "$other" ]; then
+  resources=$(ask_pacemaker crm_resource --list-raw) || silent
+  [ -z "$resources" ] || { echo ${ALONE}; exit 0; }
 fi
 attribute "$node" ringmaster-standby --update on 2>&1 && attribute "$node" standby --update on 2>&1`;
 

@@ -127,7 +127,8 @@ put_back_plain() {
 put_back_proxmox() {
   gave_up=$(( $(now) + linger ))
   while [ "$(now)" -lt "$gave_up" ]; do
-    seen=$(limited 5 cat "$conf" 2>/dev/null | sha256sum | cut -c 1-64)
+    # Empty when /etc/pve does not answer, which must not look like somebody else's file.
+    seen=$(limited 5 sha256sum "$conf" 2>/dev/null | cut -c 1-64)
     if [ "$seen" = "$(digest "$dir/back.conf")" ]; then return 0; fi
     if [ "$seen" = "$after" ]; then
       limited 10 sh -c 'cat "$1" > "$2.new" && mv -f "$2.new" "$2"' sh "$dir/back.conf" "$conf" 2>/dev/null && continue
