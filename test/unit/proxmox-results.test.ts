@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { spread } from '../../agent/may-stop/spread.ts';
 import { askMembers, type Member } from '../../electron/host/inspect/ask-members.ts';
-import { readResources, type ProxmoxRequest } from '../../electron/host/drivers/adopted/proxmox/guests.ts';
+import { readResources, reasonIn, type ProxmoxRequest } from '../../electron/host/drivers/adopted/proxmox/guests.ts';
 import { proxmoxBegins, proxmoxEnds } from '../../electron/host/drivers/adopted/proxmox/standby-progress.ts';
 import { queued, SEEN, untilSeen, type Clock, type Progress } from '../../electron/host/drivers/adopted/until-seen.ts';
 import { progressOf, taskError, whyRefused } from '../../electron/host/drivers/adopted/proxmox/guest-progress.ts';
@@ -193,4 +193,21 @@ test('the next member is asked when one fails, has nothing to tell, or talks non
   assert.equal(await askMembers([fails, empty, member('c', 0, '{'), member('d', 0, '7')], '', read), 7);
   assert.equal(await askMembers([empty], '', read), null);
   await assert.rejects(askMembers([fails, empty], '', read), /a: refused\./);
+});
+
+test('a failed migration gives the reason that stands above its last line', () => {
+  // The forms of the lines are those of PVE/AbstractMigrate.pm in pve-guest-common.
+  const printed = (last: string, ...lines: string[]): string =>
+    `${lines.map((line) => `2026-01-05 10:00:00 ${line}\n`).join('')}${last}\n`;
+  const aborted = ['ERROR: no space', 'aborting phase 1', 'ERROR: migration aborted (duration 00:00:01): no space'];
+  assert.equal(reasonIn(printed('migration aborted', ...aborted)), 'migration aborted: no space');
+  const problems = [
+    'ERROR: online migrate failure - no CPU',
+    'ERROR: migration finished with problems (duration 00:00:04)',
+  ];
+  assert.equal(
+    reasonIn(printed('migration problems', ...problems)),
+    'migration problems: online migrate failure - no CPU',
+  );
+  assert.equal(reasonIn('VM is locked (backup)\n'), 'VM is locked (backup)');
 });

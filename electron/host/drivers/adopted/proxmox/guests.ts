@@ -110,7 +110,7 @@ export function proxmoxCommand(
 
 const MAX_LINES = 40;
 
-/** Runs a command of Proxmox VE to its end, and passes on what it prints. Rejects with its last line. */
+/** Runs a command of Proxmox VE to its end, and passes on what it prints. Rejects with the reason that it gives. */
 export async function runOnProxmox(
   ssh: SshConnection,
   command: string,
@@ -125,7 +125,7 @@ export async function runOnProxmox(
     onOutput(linesOf(text));
   });
   const code = await running.closed;
-  if (code !== 0) throw new Error(lastLine(text));
+  if (code !== 0) throw new Error(reasonIn(text));
 }
 
 const linesOf = (text: string): string[] =>
@@ -134,4 +134,16 @@ const linesOf = (text: string): string[] =>
     .filter((line) => line.trim() !== '')
     .slice(-MAX_LINES);
 
-const lastLine = (text: string): string => linesOf(text).at(-1) ?? words.failedSilently;
+/** A failed migration ends with "migration aborted" or "migration problems". Its reasons are lines above (PVE/AbstractMigrate.pm). */
+export function reasonIn(printed: string): string {
+  const last = linesOf(printed).at(-1) ?? words.failedSilently;
+  if (!/\bmigration (aborted|problems)$/.test(last.trim())) return last;
+  const logged = [...printed.matchAll(/^[\d-]+ [\d:]+ (?:ERROR: (.+)|(can't migrate .+))$/gm)].map(
+    ([, error, obstacle]) =>
+      (error ?? obstacle ?? '')
+        .replace(/^migration (aborted|finished with problems) \(duration [\d:]+\):? ?/, '')
+        .trim(),
+  );
+  const reasons = [...new Set(logged.filter((reason) => reason !== ''))].slice(0, 4);
+  return reasons.length === 0 ? last : `${last.trim()}: ${reasons.join('; ')}`;
+}
