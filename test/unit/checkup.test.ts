@@ -130,6 +130,22 @@ test('storage and migration share the card of the ring through a VLAN on its bri
   assert.deepEqual(ids(checked(proxmox({ datacenter: 'migration: network=10.60.0.0/24\n' }))), ['info one-link']);
 });
 
+test('the note on a shared card goes when the free link has the higher priority', () => {
+  const members = listed().map((one) => ({
+    ...one,
+    addresses: [...one.addresses, { link: 1, address: `10.60.0.${one.nodeId}` }],
+  }));
+  const plain = newConf({ clusterName: 'payroll', transport: 'knet', nodes: members, secauth: 'on' });
+  const hasNote = (conf: string): boolean =>
+    ids(checked(proxmox({ datacenter: 'migration: network=10.50.0.0/24\n' }, { conf }), members)).includes(
+      'info migration',
+    );
+  assert.deepEqual([plain, plain.replace('linknumber: 1', 'linknumber: 1\n    knet_link_priority: 9')].map(hasNote), [
+    true,
+    false,
+  ]);
+});
+
 test('on our nodes a migration setting that would refuse, or has no effect, is named', () => {
   const found = (datacenter: string): string[] =>
     checked(() => ({ tree: [CONF, '0', '', '', datacenter].join('\f') }), listed(), {}, true)

@@ -1,6 +1,7 @@
 /** Rules for the networks under the links: their number, their MTU, their losses, and what else uses their cards. */
 import { familyOf, networkOf, plainAddress } from '../../conf/address.ts';
 import { isInNetwork } from '../../conf/datacenter.ts';
+import { bundledLinks, cmapOf, model, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { flappingLinks } from '../cluster/flaps.ts';
 import { manyRetransmits } from '../cluster/retransmits.ts';
@@ -111,19 +112,29 @@ interface Use {
   readonly what: string;
 }
 
-/** The links whose card has one of these uses. `everywhere`: some node has no link without one. */
+/** In passive mode knet sends over the link with the highest priority, and of equal ones over the first (corosync.conf(5)). */
+function preferredLink({ conf }: Examination): number | null {
+  const document = parse(conf ?? '');
+  if ((cmapOf(document).get('totem.link_mode') ?? 'passive') !== 'passive') return null;
+  return bundledLinks(model(document), 'knet').toSorted((a, b) => b.priority - a.priority)[0]?.link ?? null;
+}
+
+/** The links whose card has one of these uses, on nodes that do not prefer a free one. `everywhere`: some node has no free link. */
 function sharing(facts: CheckupFacts, usesOf: (node: Examination) => readonly Use[]) {
   const links = linksOf(facts);
-  const cases = facts.examined.flatMap((node) =>
-    links.flatMap((link) => {
+  const cases = facts.examined.flatMap((node) => {
+    const shared = links.flatMap((link) => {
       const own = interfaceOf(facts, node, link);
       const uses = usesOf(node).filter(({ through }) => commonCard(own, through) !== undefined);
       if (uses.length === 0) return [];
       const what = listed([...new Set(uses.map((one) => one.what))].slice(0, 3));
       const text = `${commonCard(own, uses[0]?.through)} carries link ${link}, and also ${what}.`;
       return { link, evidence: { node: node.name, text } satisfies Evidence };
-    }),
-  );
+    });
+    const preferred = preferredLink(node);
+    const isSpared = preferred !== null && links.includes(preferred) && !shared.some(({ link }) => link === preferred);
+    return isSpared ? [] : shared;
+  });
   const byNode = Map.groupBy(cases, ({ evidence }) => evidence.node);
   return {
     nodes: [...byNode.keys()],
