@@ -104,7 +104,7 @@ export async function readNodeFiles(source: LogSource, mark: string): Promise<No
     if (text.includes(`${mark} unreadable`)) return void missing.push(`${node} could not read /${path}.`);
     if (new TextEncoder().encode(text).length >= MAX_FILE_BYTES)
       missing.push(`/${path} of ${node} is cut after its first MiB.`);
-    files.set(path, /^etc\/pve\/(?:qemu-server|lxc)\//.test(path) ? withoutFreeText(text) : text);
+    files.set(path, withoutNotes(path, text));
   };
   const first = {
     ...Object.fromEntries(Object.entries(FILES).map(([name, paths]) => [name, printing(below('', paths), mark)])),
@@ -125,6 +125,15 @@ ${printing(below('/etc/pve/', TREE_FILES), mark)}`,
     );
   }
   return { node, files, missing };
+}
+
+/** The datacenter keeps its notes in comments, and HA, jobs and storages in options. The lines stay, because messages cite their numbers. */
+export function withoutNotes(path: string, text: string): string {
+  if (/^etc\/pve\/(?:qemu-server|lxc)\//.test(path)) return withoutFreeText(text);
+  if (!/^etc\/pve\/.*\.(?:cfg|fw)$/.test(path)) return text;
+  return text
+    .replace(/^([ \t]*(?:comment|description|notes-template|consent-text):?)[ \t].*/gm, `$1 ${REMOVED}`)
+    .replace(path.endsWith('.fw') ? /#.+/g : /^[ \t]*#.+/gm, `# ${REMOVED}`);
 }
 
 /** People keep passwords in the notes of a guest, in its arguments and in its environment, under any name. */

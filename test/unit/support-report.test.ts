@@ -9,6 +9,7 @@ import { after, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { collectReport } from '../../agent/support-report/collect.ts';
 import { explainSaved, type FoundFile } from '../../agent/support-report/explain-saved.ts';
+import { withoutNotes } from '../../agent/support-report/node-files.ts';
 import { SecretFilter } from '../../agent/support-report/secrets.ts';
 import { PLANTED_FILES, PLANTED_MESSAGES, SECRET_MARK } from './planted-secrets.ts';
 
@@ -141,4 +142,19 @@ test('what is no log, or leaves the choice open, is refused with a sentence', as
   assert.match(String(await summaries([saved('a.tar', 'x'.repeat(2000))])), /^a\.tar cannot be read: /);
   assert.match(String(await summaries([saved('a.tgz', ''), saved('b.tgz', '')])), /several archives/);
   assert.match(String(await summaries([saved('x/a/n.log', ''), saved('x/b/n.log', '')])), /Choose one: x\/a\/, x\/b\//);
+});
+
+test('the notes of the datacenter, of HA, of jobs and of the firewall are left out', () => {
+  for (const [path, text] of Object.entries({
+    'datacenter.cfg': '#the door opens with hunter2\nkeyboard: de\n',
+    'ha/resources.cfg': 'vm: 100\n\tcomment hunter2\n\tkeyboard de\n',
+    'jobs.cfg': 'vzdump: a\n\tcomment hunter2\n\tnotes-template hunter2\n\tkeyboard de\n',
+    'firewall/cluster.fw': 'IN ACCEPT -source keyboard # hunter2\n',
+  })) {
+    const kept = withoutNotes(`etc/pve/${path}`, text);
+    assert.deepEqual(
+      [/hunter2/.test(kept), /keyboard/.test(kept), kept.split('\n').length],
+      [false, true, text.split('\n').length],
+    );
+  }
 });
