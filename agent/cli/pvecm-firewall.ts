@@ -13,6 +13,8 @@ import { firewallState } from '../changes/firewall/read-state.ts';
 import type { FirewallState, FirewallText, GuestFirewall, NodeFirewall } from '../changes/firewall/state.ts';
 import type { Diagnostic } from '../conf/index.ts';
 import { diagnoseFirewall, guestFile, guestOfFile, kindOfFile } from '../firewall/conf/index.ts';
+import { shadowedGiven } from '../firewall/rules/shadowed-given.ts';
+import { usualSurroundings } from '../firewall/rules/surroundings.ts';
 import { finding } from '../firewall/conf/finding.ts';
 import { rulesInForce, type RuleInForce } from '../firewall/rules/in-force.ts';
 import { firewallFiles } from '../guests/firewall/firewall-texts.ts';
@@ -167,7 +169,10 @@ async function problemsOf(node: Node, texts: readonly Text[]): Promise<Problem[]
   const sshPorts = await sshdPorts();
   return texts.flatMap(({ path, text }) => {
     const file = kindOfFile(path);
-    return diagnoseFirewall(text, { file, cluster, sshPorts }).map((one) => ({ path, ...one }));
+    const texts = { cluster, host: file === 'host.fw' ? text : '' };
+    const shadowing =
+      file === 'guest.fw' ? [] : shadowedGiven({ texts, file, around: usualSurroundings({ sshPorts }) });
+    return [...diagnoseFirewall(text, { file, cluster, sshPorts }), ...shadowing].map((one) => ({ path, ...one }));
   });
 }
 

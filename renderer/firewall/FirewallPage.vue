@@ -37,10 +37,10 @@ import ApplyFirewall from './ApplyFirewall.vue';
 import AskLine from './AskLine.vue';
 import { firstFile } from './edit-text.ts';
 import FirewallWarnings from './FirewallWarnings.vue';
-import { givenRules, tellingNode } from './given-rules.ts';
+import { givenRules, givenWarnings, tellingNode } from './given-rules.ts';
 import NodeStates from './NodeStates.vue';
 import { useFirewallFiles } from './open-files.ts';
-import { CLUSTER_FILE, fileOfNode, ownerOfFile } from './paths.ts';
+import { CLUSTER_FILE, fileOfNode, nodeOfFile, ownerOfFile } from './paths.ts';
 import RulesPane from './RulesPane.vue';
 
 /** The firewall of one cluster: the question, the file of all nodes and those of single ones. */
@@ -201,13 +201,28 @@ useRegularLook(async () => {
 const sshPorts = computed(() =>
   [...new Set(state.value?.nodes.flatMap(({ surroundings }) => surroundings?.sshPorts ?? []))].join(),
 );
-const problemsOf = (of: string, written: string): Diagnostic[] =>
-  diagnoseFirewall(written, {
+// On Proxmox VE the file of any node may let the others in, or shut them out.
+watch(names, (all) => onProxmox && all.forEach((name) => files.open(fileOfNode(name))), { immediate: true });
+/** Keeps its identity while the nodes say the same, for the same reason. */
+const network = computed<Pick<FirewallState, 'flows' | 'nodes'>>((before) => {
+  const now = { flows: state.value?.flows ?? [], nodes: state.value?.nodes ?? [] };
+  return before !== undefined && JSON.stringify(before) === JSON.stringify(now) ? before : now;
+});
+function problemsOf(of: string, written: string): Diagnostic[] {
+  const found = diagnoseFirewall(written, {
     file: kindOf(of),
     cluster: clusterText.value,
     onProxmox,
     ...(sshPorts.value !== '' && { sshPorts: sshPorts.value.split(',').map(Number) }),
   });
+  if (kindOf(of) === 'guest.fw') return found;
+  const textOf = (one: string): string => (one === of ? written : files.open(one).text.value);
+  const textsOf = (name: string | null) => ({
+    cluster: textOf(CLUSTER_FILE),
+    host: name === null ? '' : textOf(fileOfNode(name)),
+  });
+  return [...found, ...givenWarnings(nodeOfFile(of), textsOf, cluster, network.value)].sort((a, b) => a.line - b.line);
+}
 const given = computed(() => {
   if (guest.value !== null) return null;
   const shown = { cluster: clusterText.value, host: node.value === null ? '' : text.value };

@@ -12,11 +12,8 @@ const emit = defineEmits<{ fix: [path: string, problem: Diagnostic] }>();
 
 /** More would push the difference out of the dialog. */
 const MAX_SHOWN = 3;
-const shown = computed(() =>
-  warnings
-    .toSorted((a, b) => Number(b.problem.rule === 'ssh-open') - Number(a.problem.rule === 'ssh-open'))
-    .slice(0, MAX_SHOWN),
-);
+const rankOf = ({ rule }: Diagnostic): number => ['shadows-given', 'ssh-open', 'cuts-nodes'].indexOf(rule);
+const shown = computed(() => warnings.toSorted((a, b) => rankOf(b.problem) - rankOf(a.problem)).slice(0, MAX_SHOWN));
 </script>
 
 <template>

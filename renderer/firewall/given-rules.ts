@@ -1,9 +1,11 @@
 /** The rules that a node gets although no file has them, for the texts that the page shows. Pure. */
+import type { Diagnostic } from '../../agent/conf/index.ts';
 import { rulesInForce, type RuleInForce } from '../../agent/firewall/rules/in-force.ts';
 import { draftPlan, type FirewallTexts } from '../../agent/firewall/rules/plan.ts';
 import { asOnProxmox } from '../../agent/firewall/rules/proxmox-given.ts';
-import type { Surroundings } from '../../agent/firewall/rules/surroundings.ts';
-import type { ClusterView, NodeFirewall } from '../../electron/host/api.ts';
+import { blockedByFiles, shadowedGiven } from '../../agent/firewall/rules/shadowed-given.ts';
+import { usualSurroundings, type Surroundings } from '../../agent/firewall/rules/surroundings.ts';
+import type { ClusterView, FirewallState, NodeFirewall } from '../../electron/host/api.ts';
 
 export interface GivenRules {
   /** The node whose addresses and ports they have; null when no node has published its own. */
@@ -17,22 +19,32 @@ export interface GivenRules {
 export const tellingNode = (nodes: readonly NodeFirewall[], shown: string | null): NodeFirewall | null =>
   nodes.find(({ node, surroundings }) => surroundings !== undefined && (shown === null || node === shown)) ?? null;
 
-export function givenRules(
-  texts: FirewallTexts,
-  { capabilities, members }: ClusterView,
-  telling: NodeFirewall | null,
-): GivenRules {
-  const usual: Surroundings = {
-    nodes: members.flatMap(({ addresses }) => addresses.map(({ address }) => address)),
-    witnesses: [],
-    isWitness: false,
-    clusterPorts: [{ first: 5403, last: 5412 }],
-    sshPorts: [22],
-    loggedIn: [],
-    localNetwork: [],
-  };
-  const plan = draftPlan(texts, telling?.surroundings ?? usual);
-  const all = rulesInForce(capabilities.firewall === 'pve-firewall' ? asOnProxmox(plan, texts) : plan);
+const surroundingsOf = ({ members }: ClusterView, telling: NodeFirewall | null): Surroundings =>
+  telling?.surroundings ??
+  usualSurroundings({ nodes: members.flatMap(({ addresses }) => addresses.map(({ address }) => address)) });
+
+export function givenRules(texts: FirewallTexts, cluster: ClusterView, telling: NodeFirewall | null): GivenRules {
+  const plan = draftPlan(texts, surroundingsOf(cluster, telling));
+  const all = rulesInForce(cluster.capabilities.firewall === 'pve-firewall' ? asOnProxmox(plan, texts) : plan);
   const of = (wanted: RuleInForce['kind']): RuleInForce[] => all.filter(({ kind }) => kind === wanted);
   return { node: telling?.node ?? null, first: of('first'), last: of('last') };
+}
+
+/** The warnings about given rules for the file of one node, or with null for cluster.fw. `textsOf` gives the files of a node. */
+export function givenWarnings(
+  node: string | null,
+  textsOf: (node: string | null) => FirewallTexts,
+  cluster: ClusterView,
+  { flows = [], nodes }: Pick<FirewallState, 'flows' | 'nodes'>,
+): Diagnostic[] {
+  const blocked = blockedByFiles(flows, (name) => {
+    const around = (tellingNode(nodes, name) ?? tellingNode(nodes, null))?.surroundings;
+    return around === undefined ? null : { texts: textsOf(name), around };
+  });
+  return shadowedGiven({
+    texts: textsOf(node),
+    file: node === null ? 'cluster.fw' : 'host.fw',
+    around: surroundingsOf(cluster, tellingNode(nodes, node)),
+    proxmox: cluster.capabilities.firewall === 'pve-firewall' ? { node, blocked } : undefined,
+  });
 }

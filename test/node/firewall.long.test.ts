@@ -75,6 +75,19 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     );
   });
 
+  test('rules under which no new SSH connection begins between two nodes are rolled back', () => {
+    // No given rule knows this address, from which pve3 now reaches pve1.
+    const other = `${state.network}.213`;
+    lab.run('pve3', `ip address add ${other}/24 dev eth0 && ip route add ${addressOf('pve1')} dev eth0 src ${other}`);
+    lab.run('pve1', `printf '[OPTIONS]\\nenable: 1\\n[RULES]\\nIN SSH(DROP)\\n' > /root/shut.fw`);
+    const { code, err, out } = lab.on('pve1', 'pvecm firewall apply /root/shut.fw');
+    lab.run('pve3', `ip route delete ${addressOf('pve1')} && ip address delete ${other}/24 dev eth0`);
+    assert.notEqual(code, 0, out);
+    assert.match(out + err, /no new flow begins for SSH \(tcp port \d+\) from pve3 to pve1/);
+    assert.match(out + err, /pve2: new flows begin for link 0 of the ring and SSH/);
+    assert.doesNotMatch(lab.run('pve1', RULES), /cluster\.fw line/);
+  });
+
   test('the answer of "reaches" is what the kernel does', async () => {
     const near = (last: number): string => `${state.network}.${last}`;
     const more = [near(201), near(202), near(203), near(204)];

@@ -9,7 +9,7 @@ import { startTimeIn, whyNoNewWayIn } from '../../agent/changes/firewall/new-way
 import { NodeRules } from '../../agent/changes/firewall/node-rules.ts';
 import { sshSessions } from '../../agent/changes/firewall/ssh-sessions.ts';
 import type { Outcome, Rollout } from '../../agent/rollout/record.ts';
-import { ok } from '../../agent/result.ts';
+import { err, ok } from '../../agent/result.ts';
 import { toBase64 } from '../../agent/node/tree/tree-files.ts';
 
 const FILE = 'firewall/cluster.fw';
@@ -86,6 +86,8 @@ class TestNode {
       ring: () => this.ring,
       nameOf: (node) => `pve${node}`,
       hasProgram: async () => this.isInstalled,
+      beginProof: async () => async () =>
+        this.kernel.includes('7777') ? err('no new flow begins') : ok('new flows begin'),
       confsChanging: () => undefined,
       requestRollback: async (id) => void this.undone.push(id),
     });
@@ -156,6 +158,21 @@ async function onTrial(): Promise<TestNode> {
 const ended = (kind: Outcome['kind']): Partial<Rollout> => ({ outcome: { kind, reason: '', by: 'root', atMs: 0 } });
 
 describe('a firewall on trial', () => {
+  test('fails when no new flow begins, and so does a file that somebody has written', async () => {
+    const node = new TestNode();
+    node.record({ change: { kind: 'firewall', files: [{ path: FILE, before: null, after: rules(7777) }] } });
+    await node.carryOut(0);
+    await assert.rejects(node.carryOut(1), /no new flow begins/);
+
+    const other = new TestNode();
+    other.tree.set(FILE, rules(7777));
+    await other.pass(20);
+    assert.deepEqual(
+      [other.kernel, other.atBoot, other.stored.refused?.refusal.reason],
+      ['', null, 'no new flow begins'],
+    );
+  });
+
   test('stays when it is confirmed, also for the next start', async () => {
     const node = await onTrial();
     node.tree.set(FILE, rules(443));

@@ -21,6 +21,7 @@ export const isOfFirewall = (one: Rollout | null): one is FirewallRollout => one
 /** A node may have to install nftables first. */
 const CHECK_MS = 180_000;
 const LOAD_MS = 15_000;
+const PROVE_MS = 35_000;
 
 const STEPS: readonly PlannedStep[] = [
   { id: 'begin', title: 'Check that nobody else is changing the cluster', command: 'pvecm firewall status' },
@@ -29,7 +30,11 @@ const STEPS: readonly PlannedStep[] = [
     title: 'Ask every node whether it could have these rules, and install nftables where it is missing',
     command: 'nft -c -f -',
   },
-  { id: 'load', title: 'Load the rules on every node, on trial', command: 'nft -f -' },
+  {
+    id: 'load',
+    title: 'Load the rules on every node, on trial, and begin new flows between all nodes',
+    command: 'nft -f -',
+  },
 ];
 
 /** Resolves when every node has the rules. Rejects with what went wrong; the nodes then have their old rules. */
@@ -58,6 +63,8 @@ export async function startFirewall(node: Node, request: FirewallRequest, watche
       stages: [
         { name: 'check', withinMs: CHECK_MS },
         { name: 'load', withinMs: LOAD_MS },
+        // Every node has the rules now, and tries new flows. The stage keeps its name, because older agents refuse any other.
+        { name: 'load', withinMs: PROVE_MS },
         { name: 'confirm', withinMs: request.confirmWithinMs },
       ] satisfies Stage[],
     });

@@ -96,7 +96,9 @@ export class SurroundingsFinder {
   async #sshPorts(): Promise<readonly number[]> {
     const now = this.#ports.monotonic();
     if (this.#ssh !== null && now - this.#ssh.atMs < KNOWN_MS) return this.#ssh.ports;
-    const all = new Set([...(await configuredPorts()), ...(await this.#ports.sessionPorts())]);
+    // Keep the known ports when sshd does not answer.
+    const configured = (await configuredPorts()) ?? this.#ssh?.ports ?? [];
+    const all = new Set([...configured, ...(await this.#ports.sessionPorts())]);
     this.#ssh = { ports: all.size === 0 ? [22] : [...all].sort((a, b) => a - b), atMs: now };
     return this.#ssh.ports;
   }
@@ -104,16 +106,16 @@ export class SurroundingsFinder {
 
 /** The ports of this machine's sshd; 22 when it does not say. */
 export async function sshdPorts(): Promise<number[]> {
-  const ports = await configuredPorts();
+  const ports = (await configuredPorts()) ?? [];
   return ports.length > 0 ? ports : [22];
 }
 
-/** `sshd -T` prints the settings with which sshd would start (sshd(8)). */
-async function configuredPorts(): Promise<number[]> {
+/** `sshd -T` prints the settings with which sshd would start (sshd(8)). Null when it does not. */
+async function configuredPorts(): Promise<number[] | null> {
   try {
     const stdout = await runProgram('sshd', ['-T'], { timeoutMs: 10_000 });
     return [...stdout.matchAll(/^port (\d+)$/gm)].map(([, port]) => Number(port));
   } catch {
-    return [];
+    return null;
   }
 }

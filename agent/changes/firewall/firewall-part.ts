@@ -2,7 +2,7 @@
  * A node's part in a change of the firewall: it checks the files, loads their rules on trial, and rolls back by its own clock unless the
  * change is confirmed. Between changes it follows the files that somebody writes into /etc/pve.
  */
-import { CLUSTER_FILE, hostFile } from '../../firewall/conf/paths.ts';
+import { CLUSTER_FILE, guestOfFile, hostFile } from '../../firewall/conf/paths.ts';
 import type { FirewallTexts } from '../../firewall/rules/plan.ts';
 import type { NetworkAddress } from '../../os/network-addresses.ts';
 import { messageOf } from '../../result.ts';
@@ -12,6 +12,7 @@ import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
 import { isOpen, type NodeFacts, type Rollout, type Stage } from '../../rollout/record.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
+import type { FlowProof } from './new-flows.ts';
 import { isSame, refusedWords, type NodeRules } from './node-rules.ts';
 
 export interface FirewallPartPorts {
@@ -26,6 +27,8 @@ export interface FirewallPartPorts {
   nameOf(node: number): string;
   /** Starts to install nftables unless it is there. Returns false until it is installed. Rejects with a sentence. */
   hasProgram(): Promise<boolean>;
+  /** Tries the flows that this node needs, under the rules that it has now. */
+  beginProof(): Promise<FlowProof>;
   /** Passes on every corosync.conf of an open change, because nodes may soon have other addresses. */
   confsChanging(texts: readonly string[]): void;
   /** Milliseconds of a clock that never goes back. */
@@ -51,6 +54,8 @@ export class FirewallPart implements Part {
   #isTicking = false;
   #triesAgainAt = 0;
   #said = '';
+  /** Of the rules on trial. A process that has started during the trial has none. */
+  #proof: FlowProof | null = null;
   /** The last view of the follower while no change is open. */
   #resting: Pick<Look, 'rollout' | 'treeWritable'> | null = null;
 
@@ -107,8 +112,13 @@ export class FirewallPart implements Part {
       const reason = `the ring lost ${lost.map(nameOf).join(', ')} with it`;
       await rules.rollBack();
       rules.refuse(trial.texts, { path: null, line: null, reason }, true);
-    } else if (rules.isOverdue && !isBlind) await rules.keep();
-    else await rules.renew();
+    } else if (rules.isOverdue && !isBlind) {
+      const proven = await this.#proof?.();
+      this.#proof = null;
+      if (proven?.ok !== false) return rules.keep();
+      await rules.rollBack();
+      rules.refuse(trial.texts, { path: null, line: null, reason: proven.error }, true);
+    } else await rules.renew();
   }
 
   recordChanged(rollout: Rollout): void {
@@ -148,9 +158,10 @@ export class FirewallPart implements Part {
     const texts = await this.#textsWith(rollout.change as FirewallChange);
     if ((await rules.switchesOn(texts)) && !(await hasProgram())) return null;
     const refused = await rules.whyNot(texts);
-    return refused === null
-      ? { state: 'done', detail: 'it can have these rules' }
-      : { state: 'failed', detail: refusedWords(refused) };
+    if (refused !== null) return { state: 'failed', detail: refusedWords(refused) };
+    const ofNodes = (rollout.change as FirewallChange).files.some(({ path }) => guestOfFile(path) === null);
+    this.#proof = ofNodes ? await this.#ports.beginProof() : null;
+    return { state: 'done', detail: 'it can have these rules' };
   }
 
   async #load(rollout: Rollout, forMs: number): Promise<Said | null> {
@@ -171,7 +182,12 @@ export class FirewallPart implements Part {
       log('notice', `the firewall of ${rollout.author} is on trial on this node`);
       return null;
     }
-    return forMs < FIRST_POLL_MS ? null : { state: 'done', detail: 'it has the new rules' };
+    const loaded = 'it has the new rules';
+    if (rollout.stages[rollout.stage + 1]?.name === 'load') return { state: 'done', detail: loaded };
+    if (forMs < FIRST_POLL_MS) return null;
+    if (this.#proof === null) return { state: 'done', detail: `${loaded}; it has tried no flows` };
+    const proven = await this.#proof();
+    return proven.ok ? { state: 'done', detail: proven.value } : { state: 'failed', detail: proven.error };
   }
 
   rollBack(why: string): Promise<string> {
@@ -235,6 +251,7 @@ export class FirewallPart implements Part {
     if (wrong !== null) rules.refuse(texts, wrong);
     else if (isOn) {
       rules.forgetRefusal();
+      this.#proof = await this.#ports.beginProof();
       await rules.try(texts, { id: null, from: null, ring: [...ring()] }, WATCH_MS);
       log('notice', 'this node has the firewall of /etc/pve');
     } else {

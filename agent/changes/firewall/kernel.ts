@@ -2,7 +2,7 @@
 import * as z from 'zod/mini';
 import { loggedInSetName, nftText, TABLE } from '../../firewall/rules/nft-text.ts';
 import type { Login } from '../../firewall/rules/surroundings.ts';
-import { tryProgram } from '../../os/run-program.ts';
+import { ProgramError, tryProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 
 export interface Kernel {
@@ -10,6 +10,7 @@ export interface Kernel {
   check(text: string): Promise<string | null>;
   /** Loads all of the rules, or none. Rejects with a sentence. */
   load(text: string): Promise<void>;
+  /** Rejects when nft(8) does not answer, and so does `loggedIn`. */
   isLoaded(): Promise<boolean>;
   /** The addresses whose SSH is let through because an administrator was there. */
   loggedIn(): Promise<Login[]>;
@@ -80,6 +81,7 @@ async function nft(args: readonly string[], input = ''): Promise<Ended> {
     const first = stderr.split('\n').find((line) => line !== '') ?? `it ended with ${code ?? 'a signal'}`;
     return { code, printed: stdout, said: `nft: ${first.replace(/^\S*:\d+:\d+-\d+: /, '')}` };
   } catch (error) {
+    if (!(error instanceof ProgramError && error.kind === 'missing')) throw error;
     return { code: null, printed: '', said: messageOf(error) };
   }
 }

@@ -98,7 +98,7 @@ export class NodeRules {
    */
   async start(): Promise<void> {
     const { kernel, log } = this.#ports;
-    if (this.#former === null || (await kernel.isLoaded())) return;
+    if (this.#former === null || (await kernel.isLoaded().catch(() => false))) return;
     await kernel.load(this.#former);
     log('info', 'this node has the firewall from before its start');
   }
@@ -177,7 +177,7 @@ export class NodeRules {
   /** Loads the rules from before the trial, as they were: this needs no name server, no tree and no other process than nft. */
   async rollBack(): Promise<void> {
     const { kernel } = this.#ports;
-    const logins = this.#former === null ? '' : loginsText(await kernel.loggedIn());
+    const logins = this.#former === null ? '' : loginsText(await kernel.loggedIn().catch(() => this.#stored.loggedIn));
     await kernel.load(`${this.#former ?? nftText('off')}${logins}`);
     // Compile the rules again, because addresses may have changed during the trial.
     this.#loaded = null;

@@ -1,6 +1,7 @@
 /** The firewall of the node that this process runs on. */
 import { existsSync } from 'node:fs';
 import { DATACENTER_FILE, isInNetwork, readMigration } from '../../conf/datacenter.ts';
+import { withPrefixes } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { witnessedClusters } from '../../engine/witness/server.ts';
 import { bootId } from '../../os/boot-id.ts';
@@ -23,6 +24,7 @@ import { SurroundingsFinder } from './find-surroundings.ts';
 import { FirewallPart, type FirewallPartPorts } from './firewall-part.ts';
 import { storedFirewall, forgetRules, rulesDisk } from './stored-rules.ts';
 import { nftKernel, noKernel } from './kernel.ts';
+import { beginProof } from './new-flows.ts';
 import { NodeRules } from './node-rules.ts';
 import { startTimeIn } from './new-way-in.ts';
 import { sshSessions } from './ssh-sessions.ts';
@@ -101,6 +103,20 @@ export function openFirewall(layout: NodeLayout, { idle, log, self, status, tree
     ring: () => status().members.flatMap(({ nodeId, state }) => (state === 'member' ? [nodeId] : [])),
     nameOf: (node) => status().members.find(({ nodeId }) => nodeId === node)?.name ?? `node ${node}`,
     monotonic: () => performance.now(),
+    beginProof: async () => {
+      const [{ members }, facts] = [status(), await allFacts(tree)];
+      const addressesOf = (node: number): string[] =>
+        withPrefixes(facts.get(node)?.interfaces ?? []).map(({ address }) => address);
+      const named = members.map((one) => ({ ...one, name: one.name ?? `node ${one.nodeId}` }));
+      return beginProof({
+        conf: localConf(layout).read() ?? '',
+        datacenter: (await readOrNull(tree, DATACENTER_FILE)) ?? '',
+        addresses: new Map(named.map(({ name, nodeId }) => [name, addressesOf(nodeId)])),
+        self: named.find(({ local }) => local)?.name ?? self.name,
+        ring: named.flatMap(({ name, state }) => (state === 'member' ? [name] : [])),
+        sshPorts: rules.around.sshPorts,
+      });
+    },
     hasProgram: nftInstaller(layout, log),
     confsChanging: (texts) => (changing = texts),
     requestRollback: (id, reason) => requestRollback({ tree }, id, { by: self.name, reason }),

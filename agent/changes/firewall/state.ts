@@ -1,5 +1,6 @@
 /** The firewall of all nodes as the app and `pvecm firewall status` show it. Types only. */
 import type { Action } from '../../firewall/conf/index.ts';
+import type { Flow } from '../../firewall/rules/flows.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 import type { FirewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 
@@ -71,6 +72,8 @@ export interface GuestFirewall {
 }
 
 export interface FirewallState {
+  /** On Proxmox VE: the flows that the nodes need, which a rule may block there. */
+  readonly flows?: readonly Flow[];
   readonly nodes: readonly NodeFirewall[];
   /** Missing where the agent is older, and on Proxmox VE. */
   readonly guests?: readonly GuestFirewall[];

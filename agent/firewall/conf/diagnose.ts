@@ -38,7 +38,7 @@ export function diagnoseFirewall(text: string, subject: FirewallSubject): Diagno
   return [
     ...own.unreadable.map(({ at, message }) => finding('error', 'unreadable', at, message, NOTHING_CHANGES)),
     ...misplaced(own, file),
-    ...options(own, file),
+    ...options(own, file, onProxmox),
     ...aliases(own),
     ...sets(own, names),
     ...replaced(own.sets, 'set'),
@@ -72,7 +72,7 @@ function misplaced({ sections }: FirewallFile, file: Match['file']): Diagnostic[
         );
 }
 
-function options({ options: written }: FirewallFile, file: Match['file']): Diagnostic[] {
+function options({ options: written }: FirewallFile, file: Match['file'], onProxmox: boolean): Diagnostic[] {
   const facts = OPTIONS_OF[file];
   const seen = new Set<string>();
   return written.flatMap(({ key, value }) => {
@@ -91,7 +91,7 @@ function options({ options: written }: FirewallFile, file: Match['file']): Diagn
     if (wrong !== null) return finding('error', 'wrong-value', value.text === '' ? key : value, wrong, NOTHING_CHANGES);
     if (isRepeated)
       return finding('warning', 'option-twice', key, `${key.text} stands here twice.`, 'The last one counts.');
-    if (fact.isIgnored !== true) return [];
+    if (fact.isIgnored !== true || onProxmox) return [];
     return finding(
       'info',
       'not-used-here',

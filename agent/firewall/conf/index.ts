@@ -7,11 +7,12 @@ export { readInterfaceName, type InterfaceName } from './interface-name.ts';
 export { MACROS, macroTraffic } from './macros.ts';
 export { newMeaning } from './new-meaning.ts';
 export { readLogLevel, readLogLimit, type LogLevel, type LogLimit } from './options.ts';
-export { optionIn, parseFirewall, type FirewallFile, type Rule } from './parse.ts';
+export { isOnIn, optionIn, parseFirewall, type FirewallFile, type Rule } from './parse.ts';
 export { CLUSTER_FILE, guestFile, guestOfFile, hostFile, kindOfFile } from './paths.ts';
 export { ICMP, ICMPV6, protocolName, readPorts, readProtocol, TCP, UDP, type PortRange } from './protocols.ts';
 export {
   aliasOf,
+  isSdnSet,
   membersOf,
   resolveRule,
   setEntries,

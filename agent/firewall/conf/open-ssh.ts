@@ -2,7 +2,7 @@
 import type { TextEdit } from '../../conf/edits.ts';
 import type { Diagnostic } from '../../conf/rules/report.ts';
 import { finding } from './finding.ts';
-import { optionIn, type FirewallFile } from './parse.ts';
+import { isOnIn, optionIn, type FirewallFile } from './parse.ts';
 import { TCP } from './protocols.ts';
 import { membersOf, type Match, type Names } from './resolve.ts';
 import type { RuleLine } from './rule-lines.ts';
@@ -42,8 +42,7 @@ const lets = (who: 'all' | 'some', ports: readonly number[]) => (line: RuleLine)
 
 export function openSsh(subject: SshSubject): Diagnostic[] {
   const { lines, names, own, sshPorts } = subject;
-  const isOn = Number(optionIn(names.cluster, 'enable') ?? 0) > 0 && Number(optionIn(own, 'enable') ?? 1) > 0;
-  const opening = isOn ? openingOf(subject) : null;
+  const opening = isOnIn(names.cluster, own) ? openingOf(subject) : null;
   if (opening === null) return [];
   // People write SSH(ACCEPT) also where sshd has another port.
   const meant = [22, ...sshPorts];

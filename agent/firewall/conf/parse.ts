@@ -230,3 +230,7 @@ function ruleOf(words: readonly Word[], all: Word): Rule | Unreadable {
 /** `|IN` and `| IN` */
 const withoutBar = (word: Word): Word[] =>
   word.text === '|' ? [] : [wordAt(word.line, word.column, word.text.slice(1))];
+
+/** Whether a node with these files has a firewall. */
+export const isOnIn = (cluster: FirewallFile, host: FirewallFile): boolean =>
+  Number(optionIn(cluster, 'enable') ?? 0) > 0 && Number(optionIn(host, 'enable') ?? 1) > 0;

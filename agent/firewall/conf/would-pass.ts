@@ -14,6 +14,8 @@ export interface Packet {
   readonly protocol: number;
   /** Null for protocols without ports. */
   readonly port: number | null;
+  /** The port of the sender; missing when that is not known. */
+  readonly fromPort?: number;
   readonly icmpType: number | null;
   /** 0 when it is missing. */
   readonly icmpCode?: number;
@@ -36,7 +38,8 @@ export function wouldPass(matches: readonly Match[], policy: Action, packet: Pac
   let unless: Match | null = null;
   for (const match of matches) {
     if (!isAbout(match, packet)) continue;
-    if ((match.iface === null || packet.iface !== undefined) && (match.traffic?.fromPorts ?? null) === null)
+    const isPortKnown = (match.traffic?.fromPorts ?? null) === null || packet.fromPort !== undefined;
+    if ((match.iface === null || packet.iface !== undefined) && isPortKnown)
       return { action: match.action, by: match, unless };
     unless ??= match;
   }
@@ -51,6 +54,8 @@ function isAbout({ direction, iface, source, target, traffic }: Match, packet: P
   if (traffic.protocol !== packet.protocol) return false;
   if (traffic.icmpType !== null && traffic.icmpType !== packet.icmpType) return false;
   if (traffic.icmpCode !== undefined && traffic.icmpCode !== (packet.icmpCode ?? 0)) return false;
+  if (traffic.fromPorts !== null && packet.fromPort !== undefined && !hasPort(traffic.fromPorts, packet.fromPort))
+    return false;
   return traffic.toPorts === null || hasPort(traffic.toPorts, packet.port);
 }
 

@@ -82,7 +82,7 @@ function folded(rules: readonly RuleInForce[]): RuleInForce[] {
   return rows;
 }
 
-function packetsOf({ direction, iface, source, target, traffic }: Match): string {
+export function packetsOf({ direction, iface, source, target, traffic }: Match): string {
   const ports = (words: string, ranges: readonly PortRange[] | null = null): string =>
     ranges === null ? '' : ` ${words} ${portElements(ranges)}`;
   const type = (traffic?.icmpType ?? null) === null ? '' : ` type ${traffic?.icmpType}`;

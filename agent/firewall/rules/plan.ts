@@ -1,6 +1,7 @@
 /** Decides what a node does with packets, from cluster.fw, its host.fw and its surroundings. */
 import {
   diagnoseFirewall,
+  isOnIn,
   linesOf,
   membersOf,
   newMeaning,
@@ -63,7 +64,7 @@ export function planFirewall(texts: FirewallTexts, around: Surroundings): Result
     if (wrong !== undefined) return err({ file, line: wrong.line, message: wrong.message });
   }
   const [cluster, host] = [parseFirewall(texts.cluster), parseFirewall(texts.host)];
-  if (Number(optionIn(cluster, 'enable') ?? 0) === 0 || Number(optionIn(host, 'enable') ?? 1) === 0) return ok('off');
+  if (!isOnIn(cluster, host)) return ok('off');
   const names = namesOf(cluster, around);
   const matches: Match[] = [];
   for (const [file, { rules }] of [

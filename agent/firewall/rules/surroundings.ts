@@ -1,4 +1,4 @@
-/** The facts outside of the firewall files on which the rules of a node depend. Types only. */
+/** The facts outside of the firewall files on which the rules of a node depend. */
 import type { PortRange } from '../conf/index.ts';
 
 /** An address from which an administrator has logged in. */
@@ -30,3 +30,15 @@ export interface Surroundings {
   /** The alias `local_network`: the networks of the nodes. */
   readonly localNetwork: readonly string[];
 }
+
+/** For a reader that knows only some of the facts. */
+export const usualSurroundings = (known: Partial<Surroundings>): Surroundings => ({
+  nodes: [],
+  witnesses: [],
+  isWitness: false,
+  clusterPorts: [{ first: 5403, last: 5412 }],
+  sshPorts: [22],
+  loggedIn: [],
+  localNetwork: [],
+  ...known,
+});

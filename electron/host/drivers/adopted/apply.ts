@@ -15,6 +15,7 @@ import { askCorosync, askOtherTrials } from './ask-corosync.ts';
 import type { Fencing } from './fencing-state.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { planAdopted } from './plan.ts';
+import { holdAgainstFirewall } from './proxmox/firewall-flows.ts';
 import { askSbd, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { digestOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from './survey.ts';
 import type { TrialTexts } from './trial/file-state.ts';
@@ -63,10 +64,11 @@ export async function planAdoptedConf(
   const { refusal, warnings } = await judgeFencing(survey, stepOf(survey, plan.value), sbd);
   if (refusal !== null) throw new Error(refusal);
   await askCorosync(survey, plan.value.text);
+  const blocked = survey.manager === 'proxmox' ? await holdAgainstFirewall(fleet, survey, plan.value.text) : [];
   const leftTrials = await askOtherTrials(survey);
   return {
     survey,
-    plan: { ...plan.value, warnings: [...plan.value.warnings, ...warnings, ...leftTrials] },
+    plan: { ...plan.value, warnings: [...plan.value.warnings, ...warnings, ...blocked, ...leftTrials] },
     fencing: withSbd(fencing, sbd),
   };
 }

@@ -7,7 +7,7 @@ import {
   type Mistake,
 } from '../../../../../agent/firewall/rules/plan.ts';
 import { asOnProxmox } from '../../../../../agent/firewall/rules/proxmox-given.ts';
-import type { Surroundings } from '../../../../../agent/firewall/rules/surroundings.ts';
+import { usualSurroundings, type Surroundings } from '../../../../../agent/firewall/rules/surroundings.ts';
 import { ok, type Result } from '../../../../../agent/result.ts';
 import type { NodeFirewall } from '../../../api.ts';
 
@@ -19,14 +19,7 @@ interface Network {
 }
 
 /** The given rules of Proxmox VE depend on the network alone. */
-export const surroundingsOf = (network: Network): Surroundings => ({
-  ...network,
-  isWitness: false,
-  witnesses: [],
-  clusterPorts: [],
-  sshPorts: [22],
-  loggedIn: [],
-});
+export const surroundingsOf = (network: Network): Surroundings => usualSurroundings({ ...network, clusterPorts: [] });
 
 export function proxmoxPlan(texts: FirewallTexts, network: Network): Result<FirewallPlan | 'off', Mistake> {
   const plan = planFirewall(texts, surroundingsOf(network));
@@ -91,12 +84,17 @@ export function localNetworkOf(
   members: string,
   own: readonly { readonly address: string; readonly prefix: number }[],
 ): string[] {
-  const line = members.split('\n').find((one) => one.trimStart().startsWith(`"${node}":`));
-  const ip = /"ip": "([0-9a-f.:]+)"/i.exec(line ?? '')?.[1];
-  if (ip === undefined) return [];
+  const ip = namedAddressOf(node, members);
+  if (ip === null) return [];
   const found = own.find(
     ({ address, prefix }) =>
       address.includes(':') === ip.includes(':') && networkOf(ip, prefix) === networkOf(address, prefix),
   );
   return found === undefined ? [] : [networkOf(ip, found.prefix)];
+}
+
+/** The address of a node's name in /etc/pve/.members. A node that has not been in the ring has none. */
+export function namedAddressOf(node: string, members: string): string | null {
+  const line = members.split('\n').find((one) => one.trimStart().startsWith(`"${node}":`));
+  return /"ip": "([0-9a-f.:]+)"/i.exec(line ?? '')?.[1] ?? null;
 }

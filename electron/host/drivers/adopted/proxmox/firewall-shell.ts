@@ -9,7 +9,11 @@
 const CHAIN = 'RINGMASTER-TRIAL';
 
 export const FIREWALL_SHELL = `
-state_of() { if limited 5 test -e "/etc/pve/$1"; then limited 5 cat "/etc/pve/$1" | sha256sum | cut -c 1-64; else echo none; fi; }
+# Prints the SHA-256 of a file, or "none". Fails when /etc/pve does not answer.
+state_of() {
+  sum=$(limited 5 sh -c 'if [ -e "$1" ]; then sha256sum < "$1"; else ls /etc/pve/.members >/dev/null && echo none; fi' sh "/etc/pve/$1" 2>/dev/null) &&
+    echo "\${sum%% *}"
+}
 
 # The service pve-firewall loads the files every 10 s. Until then its status ends in "(pending changes)" (PVE/Service/pve_firewall.pm).
 rules_are_loaded() { limited 20 pve-firewall status 2>/dev/null | grep -qx 'Status: [a-z]*/running'; }
@@ -41,7 +45,8 @@ restore_files() {
     [ ! -e "$dir/restarted" ] && [ ! -e "$dir/was-alone" ] || only_mtime=$(cat "$dir/mtime.$number" 2>/dev/null)
     case $(export only_mtime; limited 30 sh "$dir/undo.$number" < "$dir/before.$number" 2>/dev/null | tail -n 1) in
       done) ;;
-      changed) [ "$(state_of "$path")" = "$old" ] || others="$others $path" ;;
+      changed) found=$(state_of "$path") || return 1
+        [ "$found" = "$old" ] || others="$others $path" ;;
       *) return 1 ;;
     esac
   done < "$dir/files"
@@ -65,7 +70,7 @@ put_back_firewall() {
   outcome='The old rules are in force again.'
   gave_up=$(( $(now) + 60 ))
   until rules_are_loaded; do
-    [ "$(now)" -lt "$gave_up" ] || { outcome='The old files are back, but pve-firewall does not load them.'; break; }
+    [ "$(now)" -lt "$gave_up" ] || { outcome='The old files are back, but pve-firewall was not seen to load them.'; break; }
     sleep 1
   done
   close_ring

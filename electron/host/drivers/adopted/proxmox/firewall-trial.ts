@@ -5,6 +5,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { model, parse } from '../../../../../agent/conf/index.ts';
+import { guestOfFile } from '../../../../../agent/firewall/conf/index.ts';
 import { fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
 import type { FirewallChange } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -13,8 +14,10 @@ import { whyRollbackTooLate } from '../../../../../agent/pacemaker/fencing/self-
 import { askFencing } from '../fencing.ts';
 import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
-import { hostOption, readLoading } from './firewall-rules.ts';
+import { beginProof, blockedWords, byAge, flowsOf, type ClusterFlows } from './firewall-flows.ts';
+import { hostOption, readLoading, type Loading } from './firewall-rules.ts';
 import { logInAnew, rollBackFirewall } from './firewall-trial-end.ts';
+import { readText } from './host-files.ts';
 import { absentOf, type Survey, type SurveyedNode, surveyCluster, whyNotChanged } from '../survey.ts';
 import { patienceS } from '../trial/patience.ts';
 import { onAll } from '../trial/trial-end.ts';
@@ -25,10 +28,13 @@ import type { Watch } from '../watch.ts';
 
 /** pve-firewall loads the files every 10 s, and needs some seconds more for many guests. Milliseconds. */
 const LOAD_MS = 45_000;
-/** For writing the files, loading them and logging in, in seconds. */
-const EFFECT_S = 120;
-const STATUS_MS = 30_000;
-const STATUS = 'limited 20 pve-firewall status 2>&1; exit 0';
+/** For writing the files, loading them, logging in and trying new flows, in seconds. */
+const EFFECT_S = 180;
+const STATUS_S = 20;
+const STATUS_MS = (STATUS_S + 10) * 1000;
+/** timeout(1) ends with 124, or with 137 when it had to kill the program. */
+const STATUS = `limited ${STATUS_S} pve-firewall status 2>&1
+case $? in 124 | 137) echo 'it did not answer within ${STATUS_S} s' ;; esac`;
 
 /** Null stands for no file. */
 interface Edit {
@@ -56,19 +62,32 @@ export async function tryFirewall(
   const why = whyNotChanged(survey);
   if (why !== null || first === undefined) throw new Error(why ?? words.noQuorumForTree);
   if (nodes.some(({ facts }) => facts.trial?.decided === 'open')) throw new Error(words.anotherTrialIsOpen);
+  const ofNodes = change.files.some(({ path }) => guestOfFile(path) === null);
   const procedure = new Procedure(
     [
       { id: 'check', title: words.checkFirewallService, command: 'pve-firewall status' },
+      ...(ofNodes
+        ? [{ id: 'needs', title: 'Check the files against what the nodes need of each other', command: null }]
+        : []),
       { id: 'arm', title: words.armForFirewall, command: null },
       { id: 'install', title: words.writeFirewallFiles, command: null },
       { id: 'effect', title: words.waitForPveFirewall, command: 'pve-firewall status' },
       { id: 'login', title: words.logInAnew, command: null },
+      ...(ofNodes ? [{ id: 'flows', title: 'Begin new flows between all nodes', command: null }] : []),
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: first.name }) },
   );
   let armed: { readonly meta: TrialMeta; readonly edits: readonly Edit[] } | null = null;
   try {
     const { edits, skipped } = await procedure.step('check', (say) => check(survey, nodes, first, change, say));
+    const prove = !ofNodes
+      ? null
+      : await procedure.step('needs', async (say) => {
+          const read = (path: string): Promise<string> => readText(fleet, first.link.id, path);
+          const needed = await flowsOf(fleet, clusterId, survey.present, read);
+          await refuseBlocked(needed, read, edits, say);
+          return beginProof(nodes, needed.flows, survey.present);
+        });
     const files = edits.map(({ path, before, after }) => ({ path, before: digestOf(before), after: digestOf(after) }));
     const meta = metaOf(survey, nodes, files, { author: watch.author, confirmWithinMs: change.confirmWithinMs });
     await procedure.step('arm', () => arm(survey, nodes, meta, edits));
@@ -84,6 +103,7 @@ export async function tryFirewall(
       }),
     );
     await procedure.step('login', () => logInAnew(nodes));
+    if (prove !== null) await procedure.step('flows', async (say) => (await prove()).forEach((line) => say(line)));
     await onAll(nodes, ({ host }) => host.extend(meta.id, change.confirmWithinMs / 1000, 'confirm'));
     return meta;
   } catch (error) {
@@ -154,13 +174,13 @@ async function check(
     const texts = [await contentsOf(first, path), edits.find((edit) => edit.path === path)?.after];
     if (texts.some((text) => hostOption(text?.toString() ?? '', 'nftables') === true))
       throw new Error(words.usesNftables(name));
-    const loading = readLoading(await host.shell(STATUS, STATUS_MS));
+    const loading = await askLoading({ host, name });
     // Rules that nobody loads now would come into force later, without a trial.
-    if (loading.state === 'stopped' || loading.state === 'unknown') throw new Error(words.pveFirewallIsStopped(name));
+    if (loading.state === 'stopped') throw new Error(words.pveFirewallIsStopped(name));
     for (const { what } of loading.skipped) skipped.add(what);
   });
   // Proxmox VE lets the ring in only after the rules of the files, so any of them may cut it. A guest's file cannot.
-  const ofNodes = edits.some(({ path }) => !/^firewall\/\d+\.fw$/.test(path));
+  const ofNodes = edits.some(({ path }) => guestOfFile(path) === null);
   if (ofNodes && (await askFencing({ manager: 'proxmox', nodes })) !== null) {
     const reset = whyRollbackTooLate([present], patienceS(present, present));
     if (reset !== null) throw new Error(reset);
@@ -168,6 +188,37 @@ async function check(
   }
   if (untried.length > 0) say(words.getRulesUntried(untried));
   return { edits, skipped };
+}
+
+/** Rejects when pve-firewall gives no status. */
+async function askLoading({ host, name }: Pick<SurveyedNode, 'host' | 'name'>): Promise<Loading> {
+  const said = await host.shell(STATUS, STATUS_MS);
+  const loading = readLoading(said);
+  if (loading.state !== 'unknown') return loading;
+  const last = said.split('\n').at(-1)?.replace(/\.$/, '') || 'it printed nothing';
+  throw new Error(
+    `It is not known whether pve-firewall runs on ${name}: ${last}. Try again, or run "pve-firewall status" there.`,
+  );
+}
+
+/** A flow that the old files block too stops no other change, unless the ring needs it. */
+async function refuseBlocked(
+  { blockedBy }: ClusterFlows,
+  read: (path: string) => Promise<string>,
+  edits: readonly Edit[],
+  say: Say,
+): Promise<void> {
+  const edited = async (path: string): Promise<string> => {
+    const edit = edits.find((one) => one.path === path);
+    return edit === undefined ? read(path) : (edit.after?.toString() ?? '');
+  };
+  const { added, old } = byAge(await blockedBy(edited), await blockedBy(read));
+  const refused = [...old.filter(({ flow }) => flow.protocol !== 'tcp'), ...added];
+  if (refused.length > 0)
+    throw new Error(
+      `These files block ${blockedWords(refused)}. Open connections would go on only until the next boot. Nothing was changed. Allow this traffic in a line above; the editor offers to write it.`,
+    );
+  if (old.length > 0) say(`The files block ${blockedWords(old)}, as the old ones do.`);
 }
 
 function metaOf(
@@ -241,7 +292,7 @@ async function notLoaded(
   await host.seeFirewallFiles(id).catch((error: unknown) => {
     throw error instanceof TrialOver ? new RolledBack(error.message) : error;
   });
-  const { state, skipped } = readLoading(await host.shell(STATUS, STATUS_MS));
+  const { state, skipped } = await askLoading({ host, name });
   const line = skipped.find(({ path, what }) => !skippedBefore.has(what) && files.some((one) => one.path === path));
   if (line !== undefined) throw new RolledBack(words.pveFirewallSkips(line.path, line.line, line.reason));
   return state === 'loaded' ? null : words.rulesAreNotLoaded(name);

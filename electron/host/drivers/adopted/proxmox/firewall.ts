@@ -1,5 +1,6 @@
 /** Reads the firewall of a cluster of Proxmox VE. Its own service pve-firewall carries out the files. */
 import { networkOf } from '../../../../../agent/conf/index.ts';
+import type { Flow } from '../../../../../agent/firewall/rules/flows.ts';
 import { reached } from '../../../../../agent/firewall/rules/reaches.ts';
 import { words } from '../../../../words/index.ts';
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../../api.ts';
@@ -7,7 +8,8 @@ import type { Fleet } from '../../../fleet/fleet.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { digestOf } from '../survey.ts';
 import { localNetworkOf, proxmoxPlan, readStatus, surroundingsOf } from './firewall-rules.ts';
-import { proxmoxFiles } from './host-files.ts';
+import { flowsOf } from './firewall-flows.ts';
+import { readText } from './host-files.ts';
 
 /** The time limit is long, because pve-firewall compiles all rules for its answer. */
 const STATUS = 'LC_ALL=C timeout 20 pve-firewall status';
@@ -16,6 +18,9 @@ const CLUSTER_FILE = 'firewall/cluster.fw';
 
 const addressesOf = (fleet: Fleet, hostId: string | null) =>
   fleet.hosts().find(({ id }) => id === hostId)?.report?.addresses ?? [];
+
+/** The editor judges the flows at every keystroke, and their number grows with the square of the nodes. */
+const MAX_SHOWN_NODES = 5;
 
 export async function firewallState(fleet: Fleet, clusterId: string): Promise<FirewallState> {
   const { members, reportedBy } = fleet.cluster(clusterId);
@@ -36,7 +41,14 @@ export async function firewallState(fleet: Fleet, clusterId: string): Promise<Fi
       };
     }),
   );
-  return { nodes, change: null, lastChange: null };
+  const first = new Set<string | null>([null, ...members.slice(0, MAX_SHOWN_NODES).map(({ name }) => name)]);
+  const isShown = ({ from, to }: Flow): boolean => first.has(from.node) || first.has(to.node);
+  const read = (path: string): Promise<string> => readText(fleet, reportedBy ?? '', path);
+  // Without them the editor warns of less. The trial asks again, and does not begin without an answer.
+  const needed = await read('corosync.conf')
+    .then((conf) => flowsOf(fleet, clusterId, conf, read))
+    .catch(() => null);
+  return { nodes, change: null, lastChange: null, ...(needed !== null && { flows: needed.flows.filter(isShown) }) };
 }
 
 export async function reaches(
@@ -59,15 +71,16 @@ export async function reaches(
     network: networkOf(address, prefix),
   }));
   const addresses = member.addresses.map(({ address }) => address);
+  const localNetwork = localNetworkOf(
+    node,
+    await readText(fleet, reportedBy, '.members'),
+    [member.hostId, reportedBy].flatMap((hostId) => addressesOf(fleet, hostId)),
+  );
   const plan = proxmoxPlan(
     { cluster: await textOf(CLUSTER_FILE), host: await textOf(host) },
     {
       nodes: members.flatMap((one) => one.addresses.map(({ address }) => address)),
-      localNetwork: localNetworkOf(
-        node,
-        await readText(fleet, reportedBy, '.members'),
-        [member.hostId, reportedBy].flatMap((hostId) => addressesOf(fleet, hostId)),
-      ),
+      localNetwork,
     },
   );
   if (!plan.ok) throw new Error(words.firewallLineHasError(plan.error.file, plan.error.line, plan.error.message));
@@ -80,9 +93,12 @@ export async function reaches(
   });
   if (!found.ok) throw new Error(found.error);
   const { action, by, sentence } = found.value;
+  const isUnsure = action !== 'ACCEPT' && by === null && localNetwork.length === 0;
   return {
     action,
-    sentence,
+    sentence: isUnsure
+      ? `${sentence} But ${node} has not told its local network, which Proxmox VE may let in.`
+      : sentence,
     by: by === null ? null : { path: by.file === 'host.fw' ? host : CLUSTER_FILE, line: by.line },
   };
 }
@@ -94,14 +110,4 @@ export async function hasFilesOf(fleet: Fleet, clusterId: string, { firewall = [
   for (const { path, after } of firewall)
     if (digestOf(await readText(fleet, reportedBy, path)) !== (after ?? digestOf(''))) return false;
   return true;
-}
-
-/** '' where there is no such file. */
-async function readText(fleet: Fleet, hostId: string, path: string): Promise<string> {
-  try {
-    return Buffer.from(await proxmoxFiles(fleet, hostId).read(path), 'base64').toString();
-  } catch (error) {
-    if (error instanceof Error && error.message.startsWith('ENOENT')) return '';
-    throw error;
-  }
 }

@@ -36,3 +36,21 @@ function nodeOfGuest(fleet: Fleet, hostId: string, path: string): proxmox.Proxmo
 
 const proxmoxNode = ({ entry, filesOverSsh, ssh }: RemoteHost): proxmox.ProxmoxNode | null =>
   filesOverSsh && ssh !== null ? { name: entry.name, ssh } : null;
+
+const unlessMissing = <T>(reading: Promise<T>, otherwise: T): Promise<T> =>
+  reading.catch((error: unknown) => {
+    if (error instanceof Error && error.message.startsWith('ENOENT')) return otherwise;
+    throw error;
+  });
+
+/** '' where there is no such file. */
+export const readText = async (fleet: Fleet, hostId: string, path: string): Promise<string> =>
+  Buffer.from(await unlessMissing(proxmoxFiles(fleet, hostId).read(path), ''), 'base64').toString();
+
+/** None where there is no such folder. */
+export async function namesIn(fleet: Fleet, hostId: string, path: string): Promise<string[]> {
+  const host = fleet.host(hostId);
+  const node = proxmoxNode(host);
+  if (node === null) throw new Error(words.notConnected(host.entry.name));
+  return (await unlessMissing(proxmox.listFiles(node, path), [])).map(({ name }) => name);
+}

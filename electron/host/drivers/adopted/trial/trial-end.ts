@@ -77,7 +77,7 @@ export async function takeBack(
 export async function onAll<T>(nodes: readonly T[], work: (node: T) => Promise<unknown>): Promise<void> {
   const results = await Promise.allSettled(nodes.map(work));
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
-  if (failed.length > 0) throw new Error(failed.join('; '));
+  if (failed.length > 0) throw new Error(failed.join('; ').replaceAll('.; ', '. '));
 }
 
 async function retried<T>(times: number, work: () => Promise<T>): Promise<T> {

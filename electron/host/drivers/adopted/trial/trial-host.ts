@@ -180,7 +180,8 @@ durable ${LOCAL_CONF}.new && mv -f ${LOCAL_CONF}.new ${LOCAL_CONF}`;
   async seeFirewallFiles(id: string): Promise<void> {
     const script = `${FIREWALL_SHELL}${NOT_ROLLED_BACK}
 while read -r _ _ new path; do
-  [ "$(state_of "$path")" = "$new" ] || { echo "$path is not the file on trial"; exit 75; }
+  found=$(state_of "$path") || { echo '/etc/pve does not answer'; exit 74; }
+  [ "$found" = "$new" ] || { echo "$path is not the file on trial"; exit 75; }
 done < ${dir}/files
 [ ! -e ${dir}/mtime.0 ] || exit 0
 # FUSE may answer with the attributes of the old file for a second (attr_timeout in mount.fuse(8)).

@@ -1,0 +1,183 @@
+/**
+ * Lists the flows that a cluster needs, and judges which of them a firewall blocks. A firewall sees only the first packet of a flow,
+ * so the flows that run today prove nothing about those after the next boot.
+ */
+import { familyOf } from '../../conf/address.ts';
+import { isInNetwork, readMigration, type MigrationSetting } from '../../conf/datacenter.ts';
+import { bundledLinks, cmapOf, model, namesToResolve, parse } from '../../conf/index.ts';
+import { listed } from '../../conf/named-node.ts';
+
+export interface FlowEnd {
+  /** Null for the witness. */
+  readonly node: string | null;
+  readonly address: string;
+}
+
+export interface Flow {
+  /** In the words of a sentence: `link 1 of the ring`, `SSH`. */
+  readonly purpose: string;
+  readonly from: FlowEnd & { readonly node: string };
+  readonly to: FlowEnd;
+  readonly protocol: 'sctp' | 'tcp' | 'udp';
+  readonly port: number;
+  /** The last port, when the flow may take any of a range. */
+  readonly lastPort?: number;
+  /** Both ends send from this port to this port, as knet does. Each then takes the other's packets for answers. */
+  readonly isMutual?: true;
+}
+
+export interface FlowFacts {
+  /** The texts of corosync.conf and datacenter.cfg. */
+  readonly conf: string;
+  readonly datacenter: string;
+  /** The addresses of the names in corosync.conf. */
+  readonly resolved: readonly { readonly name: string; readonly addresses: readonly string[] }[];
+  /** All addresses of each node; missing where they are not known. */
+  readonly addresses: ReadonlyMap<string, readonly string[]>;
+}
+
+type NodeEnd = Flow['from'];
+
+const between = (ends: readonly NodeEnd[], about: Omit<Flow, 'from' | 'to'>): Flow[] =>
+  ends.flatMap((from) => ends.filter(({ node }) => node !== from.node).map((to) => ({ ...about, from, to })));
+
+const addressOf = ({ resolved }: FlowFacts, word: string): string[] =>
+  familyOf(word) === null ? (resolved.find(({ name }) => name === word)?.addresses.slice(0, 1) ?? []) : [word];
+
+function linksOf(facts: FlowFacts): { link: number; ends: NodeEnd[]; flows: Flow[] }[] {
+  const document = parse(facts.conf);
+  const [conf, keys] = [model(document), cmapOf(document)];
+  const isKnet = (conf.totem.transport ?? 'knet') === 'knet';
+  return bundledLinks(conf, isKnet ? 'knet' : 'udpu').map(({ link, port }) => {
+    const ends = conf.nodelist.flatMap(({ addresses, name, nodeId }) =>
+      addresses
+        .flatMap((one) => (one.link === link ? addressOf(facts, one.address) : []))
+        .map((address) => ({ node: name ?? `node ${nodeId}`, address })),
+    );
+    const protocol = keys.get(`totem.interface.${link}.knet_transport`) === 'sctp' ? 'sctp' : 'udp';
+    const mutual = isKnet && protocol === 'udp' && { isMutual: true as const };
+    return { link, ends, flows: between(ends, { purpose: `link ${link} of the ring`, protocol, port, ...mutual }) };
+  });
+}
+
+function ringAndWitness(facts: FlowFacts): Flow[] {
+  const links = linksOf(facts);
+  const { device } = model(parse(facts.conf)).quorum;
+  const toWitness =
+    device === null
+      ? []
+      : addressOf(facts, device.host).flatMap((address) =>
+          (links[0]?.ends ?? []).map((from): Flow => ({
+            purpose: 'the witness',
+            from,
+            to: { node: null, address },
+            protocol: 'tcp',
+            port: device.port,
+          })),
+        );
+  return [...links.flatMap(({ flows }) => flows), ...toWitness];
+}
+
+/** No guest migrates by a line with a mistake, so it needs no flow. */
+function migrationOf({ datacenter }: FlowFacts): MigrationSetting {
+  const setting = readMigration(datacenter);
+  return setting.ok ? setting.value : { network: null, isInsecure: false };
+}
+
+/** Each node's address in the network of `migration:`; null when datacenter.cfg names none. */
+function migrationEnds(facts: FlowFacts): NodeEnd[] | null {
+  const { network } = migrationOf(facts);
+  if (network === null) return null;
+  return [...facts.addresses].flatMap(([node, all]) => {
+    const address = all.find((one) => isInNetwork(one, network));
+    return address === undefined ? [] : [{ node, address }];
+  });
+}
+
+/** Our nodes reach each other by SSH on every link, and migrate through SSH. */
+export const ownFlows = (facts: FlowFacts, sshPorts: readonly number[]): Flow[] => [
+  ...ringAndWitness(facts),
+  ...sshPorts.flatMap((port) => [
+    ...linksOf(facts).flatMap(({ ends }) => between(ends, { purpose: 'SSH', protocol: 'tcp', port })),
+    ...between(migrationEnds(facts) ?? [], { purpose: 'migration', protocol: 'tcp', port }),
+  ]),
+];
+
+/**
+ * `named`: the address of each node's name, which Proxmox VE uses for SSH and for its API (get_ssh_info in PVE/SSHInfo.pm). An
+ * insecure migration takes a port of its own (next_migrate_port in PVE/Tools.pm).
+ */
+export function proxmoxFlows(facts: FlowFacts, named: readonly NodeEnd[]): Flow[] {
+  const migrating = migrationEnds(facts);
+  const { isInsecure } = migrationOf(facts);
+  const migration = { purpose: 'migration', protocol: 'tcp' } as const;
+  return [
+    ...ringAndWitness(facts),
+    ...between(named, { purpose: migrating === null ? 'SSH with migration' : 'SSH', protocol: 'tcp', port: 22 }),
+    ...between(migrating ?? [], { ...migration, port: 22 }),
+    ...(isInsecure ? between(migrating ?? named, { ...migration, port: 60_000, lastPort: 60_050 }) : []),
+    ...between(named, { purpose: 'the API of Proxmox VE', protocol: 'tcp', port: 8006 }),
+  ];
+}
+
+/** What becomes of the first packet of a flow. Null stands for not known. */
+export interface Passage {
+  readonly leaves: boolean | null;
+  readonly arrives: boolean | null;
+}
+
+export const keyOf = ({ from, port, protocol, to }: Flow): string =>
+  `${protocol} ${from.address} ${to.address} ${port}`;
+
+/** The flows that are known not to begin. */
+export function blockedFlows(flows: readonly Flow[], passageOf: (flow: Flow) => Passage): Flow[] {
+  const isBlocked = ({ arrives, leaves }: Passage): boolean => leaves === false || arrives === false;
+  return flows.filter((flow) => {
+    const forth = passageOf(flow);
+    if (!isBlocked(forth)) return false;
+    if (flow.isMutual !== true || flow.to.node === null) return true;
+    // One direction is enough, and so is leave to send for both. Link 1 of Proxmox VE lives by the latter: no given rule has its port.
+    const back = passageOf({ ...flow, from: { ...flow.to, node: flow.to.node }, to: flow.from });
+    return isBlocked(back) && (forth.leaves === false || back.leaves === false);
+  });
+}
+
+const MAX_NAMED = 4;
+
+/** `SSH (tcp port 22) from pve1 to pve2 and pve3` */
+export function flowWords(flows: readonly Flow[]): string {
+  const names = (all: readonly string[]): string => {
+    const each = [...new Set(all)].sort();
+    return listed(
+      each.length > MAX_NAMED + 1 ? [...each.slice(0, MAX_NAMED), `${each.length - MAX_NAMED} more`] : each,
+    );
+  };
+  const kinds = Map.groupBy(
+    flows,
+    ({ lastPort, port, protocol, purpose }) =>
+      `${purpose} (${protocol} port ${port}${lastPort === undefined ? '' : ` to ${lastPort}`})`,
+  );
+  const ways = [...kinds].map(([kind, all]) => {
+    const [from, to] = [names(all.map((one) => one.from.node)), names(all.map((one) => one.to.node ?? one.to.address))];
+    return { kind, way: from === to ? `between ${from}` : `from ${from} to ${to}` };
+  });
+  return [...Map.groupBy(ways, ({ way }) => way)]
+    .map(([way, all]) => `${listed(all.map(({ kind }) => kind))} ${way}`)
+    .join('; ');
+}
+
+/** The names of nodes and of the witness, which every node resolves when its engine starts. */
+export function namesOfFlows(conf: string): string[] {
+  const document = parse(conf);
+  const host = model(document).quorum.device?.host;
+  return [...new Set([...namesToResolve(document), ...(host !== undefined && familyOf(host) === null ? [host] : [])])];
+}
+
+/** The names that had an address before, and have none now. */
+export const lostNames = (before: FlowFacts['resolved'], now: FlowFacts['resolved']): string[] =>
+  before
+    .filter(
+      ({ addresses, name }) =>
+        addresses.length > 0 && !now.some((one) => one.name === name && one.addresses.length > 0),
+    )
+    .map(({ name }) => name);

@@ -1,0 +1,201 @@
+/** Finds the lines that take the effect from a given rule, and the flows between nodes of Proxmox VE that the files block. */
+import type { TextEdit } from '../../conf/edits.ts';
+import { listed } from '../../conf/named-node.ts';
+import type { Diagnostic } from '../../conf/rules/report.ts';
+import { familyOf } from '../../conf/address.ts';
+import { finding } from '../conf/finding.ts';
+import {
+  isOnIn,
+  isSdnSet,
+  linesOf,
+  parseFirewall,
+  readProtocol,
+  shadowsOf,
+  wouldPass,
+  type Direction,
+  type FirewallFile,
+  type Match,
+} from '../conf/index.ts';
+import { blockedFlows, flowWords, type Flow } from './flows.ts';
+import { packetsOf } from './in-force.ts';
+import { draftPlan, namesOf, type FirewallPlan, type FirewallTexts } from './plan.ts';
+import { asOnProxmox } from './proxmox-given.ts';
+import type { Surroundings } from './surroundings.ts';
+
+/** The files of a node of Proxmox VE, and its surroundings; null where one of them is not known. */
+export type FilesOf = (node: string) => { readonly texts: FirewallTexts; readonly around: Surroundings } | null;
+
+interface Refusal {
+  readonly node: string;
+  readonly direction: Direction;
+  /** Null for the policy. */
+  readonly by: Match | null;
+}
+
+export interface BlockedFlow {
+  readonly flow: Flow;
+  readonly refusals: readonly Refusal[];
+}
+
+/** Null where the files do not tell what the node does. */
+function planOf(node: ReturnType<FilesOf>): FirewallPlan | 'off' | null {
+  if (node === null) return null;
+  const { around, texts } = node;
+  const [cluster, host] = [parseFirewall(texts.cluster), parseFirewall(texts.host)];
+  if (!isOnIn(cluster, host)) return 'off';
+  const rules = [...host.rules, ...cluster.rules, ...cluster.groups.flatMap((group) => group.rules)];
+  const usesSdn = rules.some(({ isOn, options }) => isOn && [...options.values()].some(({ text }) => isSdnSet(text)));
+  return usesSdn ? null : asOnProxmox(draftPlan(texts, around), texts);
+}
+
+/** The flows that the files block for certain. A rule for one interface leaves the answer open, because a card has several names. */
+export function blockedByFiles(flows: readonly Flow[], filesOf: FilesOf): BlockedFlow[] {
+  const plans = new Map([...new Set(flows.map(({ from }) => from.node))].map((node) => [node, planOf(filesOf(node))]));
+  const ask = (flow: Flow, direction: 'in' | 'out'): Refusal | 'passes' | 'unknown' => {
+    const { node } = direction === 'in' ? flow.to : flow.from;
+    const plan = node === null ? 'off' : (plans.get(node) ?? null);
+    if (node === null || plan === 'off') return 'passes';
+    if (plan === null) return 'unknown';
+    const { action, by, unless } = wouldPass(plan.matches, plan.policy[direction], {
+      direction,
+      source: flow.from.address,
+      target: flow.to.address,
+      protocol: readProtocol(flow.protocol) ?? 0,
+      port: flow.port,
+      icmpType: null,
+      ...(flow.isMutual === true && { fromPort: flow.port }),
+    });
+    if (unless !== null) return 'unknown';
+    return action === 'ACCEPT' ? 'passes' : { node, direction, by };
+  };
+  const passes = (answer: ReturnType<typeof ask>): boolean | null =>
+    answer === 'unknown' ? null : answer === 'passes';
+  return blockedFlows(flows, (flow) => ({ leaves: passes(ask(flow, 'out')), arrives: passes(ask(flow, 'in')) })).map(
+    (flow) => ({ flow, refusals: [ask(flow, 'out'), ask(flow, 'in')].filter((one) => typeof one !== 'string') }),
+  );
+}
+
+/** `line 5 of cluster.fw and policy_out` */
+export function blockersOf(blocked: readonly BlockedFlow[]): string {
+  const places = blocked.flatMap(({ refusals }) =>
+    refusals.map(({ by, direction, node }) => {
+      if (by === null) return `policy_${direction}`;
+      if (by.why !== undefined) return 'the set "blacklist"';
+      return `line ${by.line} of ${by.file}${by.file === 'host.fw' ? ` of ${node}` : ''}`;
+    }),
+  );
+  return listed([...new Set(places)]);
+}
+
+export interface EditedFile {
+  readonly texts: FirewallTexts;
+  /** The file whose lines get the warnings. */
+  readonly file: 'cluster.fw' | 'host.fw';
+  readonly around: Surroundings;
+  /** Missing on our own nodes, where no line comes before the rules for the cluster. `node`: the owner of a host.fw. */
+  readonly proxmox?: { readonly node: string | null; readonly blocked: readonly BlockedFlow[] } | undefined;
+}
+
+export function shadowedGiven(edited: EditedFile): Diagnostic[] {
+  const [cluster, host] = [parseFirewall(edited.texts.cluster), parseFirewall(edited.texts.host)];
+  if (!isOnIn(cluster, host)) return [];
+  const own = edited.file === 'host.fw' ? host : cluster;
+  const lines = linesOf(namesOf(cluster, edited.around), edited.file, own.rules);
+  // A match of a group has the place of its rule in the group. People look for the GROUP line.
+  const ruleOf = ({ file, line }: Match) =>
+    lines.find(({ matches }) => matches.some((one) => one.file === file && one.line === line))?.rule;
+  const cutting = cuts(edited, own, ruleOf);
+  return [...cutting, ...shadows(edited, ruleOf).filter(({ line }) => !cutting.some((one) => one.line === line))];
+}
+
+type RuleOf = (match: Match) => FirewallFile['rules'][number] | undefined;
+
+function shadows({ around, proxmox, texts }: EditedFile, ruleOf: RuleOf): Diagnostic[] {
+  const draft = draftPlan(texts, around);
+  const { givenLast, matches } = proxmox === undefined ? draft : asOnProxmox(draft, texts);
+  const written = matches.filter(({ why }) => why === undefined);
+  const given = matches.slice(-givenLast).flatMap((match): Match[] => {
+    const { source, target, traffic } = match;
+    const ports = traffic?.toPorts ?? null;
+    if (traffic === null || ports === null || [source, target].some((side) => side?.within.length === 0)) return [];
+    const each = ports.map((one) => ({ ...match, traffic: { ...traffic, toPorts: [one] } }));
+    // Who allows SSH for some and refuses it below means to replace the rule that allows it for all.
+    const isReplaced = (one: Match): boolean =>
+      written.some(
+        (rule) => rule.action === 'ACCEPT' && shadowsOf([{ ...rule, source: null, iface: null }, one])[1] !== null,
+      );
+    return source === null && target === null ? each.filter((one) => !isReplaced(one)) : each;
+  });
+  const found = shadowsOf([...written, ...given]).slice(written.length);
+  const hidden = given.flatMap((match, index) => {
+    const shadow = found[index] ?? null;
+    const rule = shadow === null || shadow.action === 'ACCEPT' ? undefined : ruleOf(shadow);
+    return rule === undefined ? [] : [{ rule, match }];
+  });
+  return [...Map.groupBy(hidden, ({ rule }) => rule)].map(([rule, all]) => {
+    const packets = all.map(({ match }) => packetsOf(match)).join('; ');
+    const message = `This rule shadows ${all.length === 1 ? 'a given rule' : 'given rules'}${proxmox === undefined ? '' : ' of Proxmox VE'}.`;
+    return finding(
+      'warning',
+      'shadows-given',
+      rule,
+      message,
+      `It decides first, so only the rules above it can let this through: ${packets}.`,
+    );
+  });
+}
+
+function cuts({ file, proxmox }: EditedFile, own: FirewallFile, ruleOf: RuleOf): Diagnostic[] {
+  const placeOf = ({ by, direction, node }: Refusal) => {
+    if (file === 'host.fw')
+      return by !== null && by.why === undefined && node === proxmox?.node ? ruleOf(by) : undefined;
+    if (by?.why !== undefined) return own.sets.findLast(({ name }) => name.text.toLowerCase() === 'blacklist')?.name;
+    if (by !== null) return ruleOf(by);
+    const option = (name: string) => own.options.findLast(({ key }) => key.text === name)?.key;
+    return option(`policy_${direction}`) ?? option('enable');
+  };
+  const placed = (proxmox?.blocked ?? []).flatMap(({ flow, refusals }) =>
+    refusals.flatMap((refusal) => {
+      const at = placeOf(refusal);
+      return at === undefined ? [] : [{ at, flow, ...refusal }];
+    }),
+  );
+  return [...Map.groupBy(placed, ({ at }) => at)].map(([at, all]) => {
+    const by = all[0]?.by ?? null;
+    const [subject, order] =
+      by === null
+        ? ['The policy', 'No rule lets it through.']
+        : by.why === undefined
+          ? ['This rule', 'It comes before the given rules of Proxmox VE.']
+          : ['This set', 'It comes before all rules.'];
+    const why = `It blocks ${flowWords(all.map(({ flow }) => flow))}. ${order} Open connections go on, so this may show only after a boot.`;
+    const edit = by?.why === undefined ? inserting(own, by === null ? null : at.line, allowing(all)) : null;
+    return {
+      ...finding('warning', 'cuts-nodes', at, `${subject} cuts the nodes off.`, why),
+      fix: edit === null ? null : { title: 'Let the nodes through', edits: [edit] },
+    };
+  });
+}
+
+/** One line for each direction, port and family: Proxmox VE skips a line that mixes families. */
+function allowing(blocked: readonly { readonly flow: Flow; readonly direction: Direction }[]): string[] {
+  const peerOf = ({ direction, flow }: (typeof blocked)[number]): string =>
+    (direction === 'in' ? flow.from : flow.to).address;
+  const kinds = Map.groupBy(blocked, (one) =>
+    [one.direction, one.flow.purpose, one.flow.port, familyOf(peerOf(one))].join(),
+  );
+  return [...kinds.values()].flatMap((all) =>
+    all.slice(0, 1).map(({ direction, flow: { lastPort, port, protocol, purpose } }) => {
+      const peers = `-${direction === 'in' ? 'source' : 'dest'} ${[...new Set(all.map(peerOf))].sort().join()}`;
+      return `${direction.toUpperCase()} ACCEPT ${peers} -p ${protocol} -dport ${port}${lastPort === undefined ? '' : `:${lastPort}`} # ${purpose}`;
+    }),
+  );
+}
+
+/** Puts the lines before the line `before`, or else at the head of the rules. */
+function inserting({ rules, sections }: FirewallFile, before: number | null, lines: readonly string[]): TextEdit {
+  const known = before ?? rules[0]?.line;
+  const line = known ?? sections[0]?.header.line ?? 1;
+  const text = [...(known === undefined ? ['[RULES]', ...lines, ''] : lines), ''].join('\n');
+  return { line, column: 1, endLine: line, endColumn: 1, text };
+}

@@ -1,0 +1,186 @@
+/** Holds the firewall of Proxmox VE against the flows that its nodes need: by the files, and by new flows between the nodes. */
+import { DATACENTER_FILE } from '../../../../../agent/conf/datacenter.ts';
+import { machineScript, readMachine } from '../../../../../agent/conf/index.ts';
+import { listed } from '../../../../../agent/conf/named-node.ts';
+import { CLUSTER_FILE, hostFile } from '../../../../../agent/firewall/conf/index.ts';
+import {
+  blockedFlows,
+  flowWords,
+  keyOf,
+  lostNames,
+  namesOfFlows,
+  proxmoxFlows,
+  type Flow,
+  type FlowFacts,
+} from '../../../../../agent/firewall/rules/flows.ts';
+import { blockedByFiles, blockersOf, type BlockedFlow } from '../../../../../agent/firewall/rules/shadowed-given.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import { machinesOf } from '../../../fleet/machines.ts';
+import type { Survey, SurveyedNode } from '../survey.ts';
+import { localNetworkOf, namedAddressOf, surroundingsOf } from './firewall-rules.ts';
+import { canProbe, passageIn, probeInput, probeScript } from './flow-probe.ts';
+import { readText } from './host-files.ts';
+
+/** Reads a file of /etc/pve; '' where there is none. */
+export type ReadText = (path: string) => Promise<string>;
+
+export interface ClusterFlows {
+  readonly flows: readonly Flow[];
+  /** The flows that these files block for certain. */
+  blockedBy(read: ReadText): Promise<BlockedFlow[]>;
+}
+
+export async function flowsOf(fleet: Fleet, clusterId: string, conf: string, read: ReadText): Promise<ClusterFlows> {
+  const { members } = fleet.cluster(clusterId);
+  const names = namesOfFlows(conf);
+  const [listing, datacenter, machines] = await Promise.all([
+    read('.members'),
+    read(DATACENTER_FILE),
+    names.length === 0 ? [] : machinesOf(fleet, clusterId, names),
+  ]);
+  const own = new Map(
+    members.map(({ hostId, name }) => [name, hostId === null ? [] : (fleet.host(hostId).report?.addresses ?? [])]),
+  );
+  const facts: FlowFacts = {
+    conf,
+    datacenter,
+    resolved: machines.flatMap(({ resolved = [] }) => resolved).filter(({ addresses }) => addresses.length > 0),
+    addresses: new Map([...own].map(([name, all]) => [name, all.map(({ address }) => address)])),
+  };
+  const named = members.flatMap(({ name }) => {
+    const address = namedAddressOf(name, listing);
+    return address === null ? [] : [{ node: name, address }];
+  });
+  const flows = proxmoxFlows(facts, named);
+  const nodes = [...new Set(flows.flatMap(({ from, protocol }) => (protocol === 'tcp' ? [] : [from.address])))];
+  const blockedBy = async (textOf: ReadText): Promise<BlockedFlow[]> => {
+    const cluster = await textOf(CLUSTER_FILE);
+    const hosts = new Map(
+      await Promise.all(members.map(async ({ name }) => [name, await textOf(hostFile(name))] as const)),
+    );
+    return blockedByFiles(flows, (node) => {
+      const localNetwork = localNetworkOf(node, listing, [...(own.get(node) ?? []), ...[...own.values()].flat()]);
+      // A node that is off has no address in .members. It has no flows that the local network decides either.
+      const isUnknown = localNetwork.length === 0 && namedAddressOf(node, listing) !== null;
+      const texts = { cluster, host: hosts.get(node) ?? '' };
+      return isUnknown ? null : { texts, around: surroundingsOf({ nodes, localNetwork }) };
+    });
+  };
+  return { flows, blockedBy };
+}
+
+export const blockedWords = (blocked: readonly BlockedFlow[]): string =>
+  `${flowWords(blocked.map(({ flow }) => flow))}, by ${blockersOf(blocked)}`;
+
+/** Splits what is blocked now into that which the change brings, and that which was blocked before it. */
+export function byAge(
+  now: readonly BlockedFlow[],
+  before: readonly BlockedFlow[],
+): { readonly added: BlockedFlow[]; readonly old: BlockedFlow[] } {
+  const known = new Set(before.map(({ flow }) => keyOf(flow)));
+  return {
+    added: now.filter(({ flow }) => !known.has(keyOf(flow))),
+    old: now.filter(({ flow }) => known.has(keyOf(flow))),
+  };
+}
+
+/** A busy node may begin its part late, so each further try is longer. */
+const PROBE_S = [1, 3, 6];
+const RESOLVE_MS = 20_000;
+
+async function probe(nodes: readonly SurveyedNode[], flows: readonly Flow[], seconds: number): Promise<string[]> {
+  const printed = await Promise.all(
+    nodes.map(({ host, name }) => host.shell(probeScript(seconds), (seconds + 20) * 1000, probeInput(flows, name))),
+  );
+  return printed.flatMap((text) => text.split('\n'));
+}
+
+const resolve = async ({ host }: SurveyedNode, names: readonly string[]): Promise<FlowFacts['resolved']> =>
+  names.length === 0 ? [] : (readMachine(await host.shell(machineScript(names), RESOLVE_MS)).resolved ?? []);
+
+/**
+ * Tries the flows between these nodes under the old rules. Resolves to a function that tries them under the new ones: it rejects
+ * with those that are blocked now, and else resolves to sentences on what it has seen.
+ */
+export async function beginProof(
+  nodes: readonly SurveyedNode[],
+  all: readonly Flow[],
+  conf: string,
+): Promise<() => Promise<string[]>> {
+  const isHere = (node: string | null): boolean => node === null || nodes.some(({ name }) => name === node);
+  const present = all.filter(({ from, to }) => isHere(from.node) && isHere(to.node));
+  const flows = present.filter(canProbe);
+  const before = new Set<string>();
+  /** Tries again while one of `wanted` is blocked. */
+  const tryAll = async (said: Set<string>, wanted: readonly Flow[], tries: readonly number[]): Promise<Flow[]> => {
+    let blocked: Flow[] = [];
+    for (const seconds of tries) {
+      for (const line of await probe(nodes, flows, seconds)) said.add(line);
+      blocked = blockedFlows(wanted, (flow) => passageIn(said, before, flow));
+      if (blocked.length === 0) break;
+    }
+    return blocked;
+  };
+  const names = namesOfFlows(conf);
+  const resolved = await Promise.all(nodes.map((node) => resolve(node, names)));
+  const dead = new Set(await tryAll(before, flows, PROBE_S.slice(0, 2)));
+  return async () => {
+    const said = new Set<string>();
+    const blocked = await tryAll(
+      said,
+      flows.filter((flow) => !dead.has(flow)),
+      PROBE_S,
+    );
+    if (blocked.length > 0)
+      throw new Error(
+        `With the new rules no new flow begins for ${flowWords(blocked)}. Open ones go on only until the next boot.`,
+      );
+    await Promise.all(
+      nodes.map(async (node, index) => {
+        const once = async (): Promise<string[]> => lostNames(resolved[index] ?? [], await resolve(node, names));
+        const lost = (await once()).length === 0 ? [] : await once();
+        if (lost.length > 0)
+          throw new Error(
+            `With the new rules ${node.name} gets no address for ${listed(lost)}, which Corosync needs at its next start. Let DNS out, or use /etc/hosts.`,
+          );
+      }),
+    );
+    const still = blockedFlows([...dead], (flow) => passageIn(said, before, flow));
+    const untried = present.filter(
+      (flow) => !canProbe(flow) || Object.values(passageIn(said, before, flow)).every((one) => one === null),
+    );
+    const tried = flows.filter((flow) => !still.includes(flow) && !untried.includes(flow));
+    const passed = tried.filter((flow) => passageIn(said, before, flow).arrives === true);
+    const mutual = tried.filter((flow) => !passed.includes(flow));
+    return [
+      ...(passed.length === 0 ? [] : [`New flows begin for ${flowWords(passed)}.`]),
+      ...(mutual.length === 0
+        ? []
+        : [`No new flow arrives for ${flowWords(mutual)}. knet does without, because it sends from both ends.`]),
+      ...(still.length === 0 ? [] : [`No answer came, with the old rules as with the new, for ${flowWords(still)}.`]),
+      ...(untried.length === 0 ? [] : [`Only the files were checked for ${flowWords(untried)}.`]),
+    ];
+  };
+}
+
+/**
+ * Holds a new corosync.conf against the firewall. Its trial cannot: pve-firewall follows the file some seconds later, a link that
+ * does not come up costs no quorum, and known flows outlast a restart of Corosync. Rejects when the file needs a flow that is blocked,
+ * and resolves to a warning about those that are blocked already.
+ */
+export async function holdAgainstFirewall(
+  fleet: Fleet,
+  { nodes, present, view }: Survey,
+  text: string,
+): Promise<string[]> {
+  const read = (path: string): Promise<string> => readText(fleet, nodes[0]?.link.id ?? '', path);
+  if ((await read(CLUSTER_FILE)) === '') return [];
+  const blockedWith = async (conf: string): Promise<BlockedFlow[]> =>
+    (await (await flowsOf(fleet, view.id, conf, read)).blockedBy(read)).filter(
+      ({ flow }) => flow.protocol !== 'tcp' || flow.to.node === null,
+    );
+  const { added, old } = byAge(await blockedWith(text), await blockedWith(present));
+  if (added.length > 0)
+    throw new Error(`The firewall would block ${blockedWords(added)}. Allow it on the page Firewall first.`);
+  return old.length === 0 ? [] : [`The firewall blocks ${blockedWords(old)}. It goes on only until a node boots.`];
+}
