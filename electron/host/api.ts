@@ -46,6 +46,7 @@ import type { ClusterView } from './api/clusters.ts';
 import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from './api/firewall.ts';
 import type { ClusterCheckup } from './api/checkup.ts';
 import type { BridgeCalls } from './api/bridge.ts';
+import type { LeftoverCalls } from './api/leftovers.ts';
 import type { HaCalls } from './api/ha.ts';
 import type { OtherNodesCalls } from './api/other-nodes.ts';
 import type { IncidentCalls } from './api/incidents.ts';
@@ -70,6 +71,7 @@ export type * from './api/firewall.ts';
 export type * from './api/guests.ts';
 export type * from './api/bridge.ts';
 export type * from './api/ha.ts';
+export type * from './api/leftovers.ts';
 export type * from './api/incidents.ts';
 export type * from './api/may-stop.ts';
 export type * from './api/other-nodes.ts';
@@ -312,7 +314,8 @@ export interface ConsoleOutput {
 }
 
 /** A failed call rejects with an Error whose message can be shown to the user. */
-export interface BackendApi extends BridgeCalls, StorageCalls, GuestPageCalls, OtherNodesCalls, HaCalls, IncidentCalls {
+export interface BackendApi
+  extends LeftoverCalls, BridgeCalls, StorageCalls, GuestPageCalls, OtherNodesCalls, HaCalls, IncidentCalls {
   /** Returns the present state, and subscribes to `snapshot` and `event`. A page calls it again when it is hidden or shown. */
   watch(visibility?: 'visible' | 'hidden'): Promise<Snapshot>;
   eventLog(): Promise<HostEvent[]>;

@@ -55,6 +55,7 @@ export const adopted = {
   wouldStrand: (names: readonly string[], commands: string) =>
     `${listed(names)} ${isOrAre(names)} not in the ring either, and could not return after this removal: Corosync ends where its corosync.conf is older than that of the others. Start what is to stay first. If none of them ever comes back, run this on a node: ${commands}`,
   bringBack: (name: string) => `Bring ${name} back into the cluster`,
+  nothingToCleanUp: (cluster: string) => `The app cleans up only after nodes of Proxmox VE, and ${cluster} has none.`,
   isNotStranded: 'This node is not stranded with an old corosync.conf now. Nothing was changed.',
   compareTrees: (name: string) => `Check that ${name} would not overwrite /etc/pve`,
   giveConf: (name: string, from: string) => `Copy corosync.conf from ${from} to ${name}`,
@@ -253,8 +254,6 @@ export const adopted = {
     const [of, them] = guests.length === 1 ? ['guest', 'it'] : ['guests', 'them'];
     return `The configuration of ${of} ${listed(guests)} stays in /etc/pve/nodes/${name}. To run ${them} on another node, if the disks are there: "${move}". To delete what is left of ${name}, with the configuration of guests that were not migrated: "${remove}".`;
   },
-  lookForGuests: (name: string) => `Look for guests of ${name} in /etc/pve`,
-  noGuestsLeft: 'none',
   wasOffAlready: (name: string) => `${name} was off already`,
   proxmoxRemoves: (name: string) => `Remove ${name} with pvecm`,
   checkNotListed: (name: string) => `Check that the cluster no longer lists ${name}`,

@@ -6,6 +6,7 @@ import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import { adoptedWords } from '../words/cluster-words.ts';
 import { texts } from '../words/texts/topology.ts';
+import Leftovers from './Leftovers.vue';
 
 /** The side panel of a cluster without our agent: its software, and what can be changed from here. */
 const { cluster, adopted } = defineProps<{ cluster: ClusterView; adopted: AdoptedCluster }>();
@@ -22,6 +23,7 @@ const quiet = computed(() => cluster.reportedBy === null);
       </p>
     </header>
     <Banner v-if="quiet" tone="quiet">{{ texts.noNodeIsReachableShowing }}</Banner>
+    <Leftovers v-else-if="cluster.capabilities.removal === 'must-be-off'" :key="cluster.id" :cluster="cluster" />
     <p v-if="cluster.findings.length === 0 && !quiet" class="fine" data-testid="adopted-fine">
       {{ texts.filesAndVersionsMatch }}
     </p>

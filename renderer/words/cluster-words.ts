@@ -100,6 +100,8 @@ export const isOutdated = ({ clusterId, leftCluster }: HostView): boolean => clu
 /** For a host that was removed from its cluster while it was off; null for others. */
 export function removedWords(host: HostView): string | null {
   const left = host.report?.leftCluster ?? null;
+  if (isOutdated(host) && host.adopted !== null)
+    return 'No longer a node of its cluster. It never learns that, and keeps the old corosync.conf.';
   if (left?.state !== 'removed')
     return isOutdated(host) ? 'No longer a node of its cluster. It learns that within half a minute.' : null;
   return `Removed from ${left.clusterName} by ${left.by} on ${shortDate(left.atMs)}. It neither votes nor writes.`;

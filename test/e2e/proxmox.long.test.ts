@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { finding } from '../../agent/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../electron/host/api.ts';
+import { leftoversOf } from '../../electron/host/drivers/adopted/proxmox/leftovers.ts';
+import { FORMER_NODE } from '../unit/former-node.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot, withCapabilities } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';
@@ -52,12 +54,30 @@ let served: Awaited<ReturnType<typeof serveInvented>>;
 let view: OpenPage;
 /** The node that the page has asked to bring back. */
 const asked = Promise.withResolvers<number>();
+const cleaned = Promise.withResolvers<string[]>();
+let hasFormerNode = false;
 before(async () => {
   served = await serveInvented(withStrandedNode());
   served.api.bringBack = async (_, nodeId) => {
     asked.resolve(nodeId);
     return { operation: 'bring-back' };
   };
+  served.api.leftovers = async () => (hasFormerNode ? [{ name: 'pve4', leftovers: leftoversOf(FORMER_NODE) }] : []);
+  served.api.cleanUp = async (_, node, ids) => {
+    cleaned.resolve([node, ...ids]);
+    return { operation: 'clean-up' };
+  };
+  const { firewall } = served.api;
+  const [one, two] = [
+    { node: 'pve1', address: '10.10.10.1' },
+    { node: 'pve2', address: '10.10.10.2' },
+  ];
+  const ssh = { purpose: 'SSH', protocol: 'tcp', port: 22 } as const;
+  const flows = [
+    { ...ssh, from: one, to: two },
+    { ...ssh, from: two, to: one },
+  ];
+  served.api.firewall = async (id) => ({ ...(await firewall(id)), flows });
   const first = served.api.checkUp;
   served.api.checkUp = async (id) => {
     const checkup = await first(id);
@@ -129,4 +149,29 @@ test('the page Firewall writes no file itself, but starts a trial', async () => 
   await page.getByTestId('trial-keep').click();
   await page.getByTestId('unsaved-edit').waitFor({ state: 'detached' });
   assert.deepEqual(complaints, []);
+});
+
+test('a rule that cuts the nodes off has a warning', async () => {
+  const { page } = view;
+  served.files.write(FILE, '[OPTIONS]\nenable: 1\n[RULES]\nIN SSH(ACCEPT) -source 192.0.2.7\nIN DROP\n');
+  await page.getByText('This rule cuts the nodes off.').first().waitFor();
+  await view.screenshot('proxmox-firewall-warning');
+});
+
+test('what a former node has left is listed, and only the ticked things are cleaned up', async () => {
+  const { page } = view;
+  hasFormerNode = true;
+  await page.evaluate("location.hash = '#/topology'");
+  await page.getByTestId('leftovers').waitFor();
+  await view.screenshot('proxmox-leftovers');
+  await page.getByTestId('leftovers').getByRole('button').click();
+  const dialog = page.getByTestId('leftovers-dialog');
+  await dialog.getByText('The backup job "nightly" runs only on pve4').waitFor();
+  await view.screenshot('proxmox-leftovers-dialog');
+  await page.emulateMedia({ colorScheme: 'light' });
+  for (const name of [/HA /, /storage/, /replication/, /host key/])
+    for (const box of await dialog.getByRole('checkbox', { name }).all()) await box.uncheck();
+  await view.screenshot('proxmox-leftovers-light');
+  await page.getByTestId('clean-up').click();
+  assert.deepEqual(await cleaned.promise, ['pve4', 'corosync', 'priv/authorized_keys', 'folder']);
 });

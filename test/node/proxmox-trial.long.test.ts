@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { model, parse, setConfigVersion } from '../../agent/conf/index.ts';
+import { model, parse, removeNode, setConfigVersion, setValue } from '../../agent/conf/index.ts';
 import type { OperationView } from '../../electron/host/api.ts';
 import { AppOnCluster, LOCAL_CONF } from './app-on-cluster.ts';
 import { CorosyncHosts } from './corosync-hosts.ts';
@@ -21,13 +21,13 @@ const rules = (...lines: readonly string[]): string => `[OPTIONS]\nenable: 1\n[R
 const CONFIRMED = rules('IN DROP -p tcp -dport 3128');
 
 /** Writes what pmxcfs tells of the quorum in .members (cfs_create_memberlist_msg in src/pmxcfs/status.c). */
-const MEMBERS = `for _ in $(seq 400); do
+const MEMBERS = `for _ in $(seq 600); do
   corosync-quorumtool -s 2>/dev/null | grep -q '^Quorate: *Yes' && quorate=1 || quorate=0
-  echo "\\"cluster\\": { \\"quorate\\": $quorate }," > /etc/pve/.new && mv /etc/pve/.new /etc/pve/.members
+  { echo "\\"cluster\\": { \\"quorate\\": $quorate },"; cat /etc/pve/.nodelist; } > /etc/pve/.new && mv /etc/pve/.new /etc/pve/.members
   sleep 1
 done`;
 
-describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
+describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
   let hosts: CorosyncHosts;
   let on: AppOnCluster;
   let pmxcfs: NodeJS.Timeout;
@@ -88,10 +88,18 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
 
   before(async () => {
     hosts = await CorosyncHosts.make(NAMES);
-    const conf = hosts.conf('virt', NAMES, 2000);
+    const logging = setValue(hosts.conf('virt', NAMES, 2000), 'logging', 'to_logfile', 'yes');
+    const conf = setValue(logging, 'logging', 'logfile', '/var/log/corosync/corosync.log');
     await hosts.startCorosync(NAMES, conf);
     for (const name of NAMES) {
       write(name, 'corosync.conf', conf);
+      write(
+        name,
+        '.nodelist',
+        NAMES.map((one, at) => `  "${one}": { "id": ${at + 1}, "online": 1, "ip": "${hosts.address(one)}"},\n`).join(
+          '',
+        ),
+      );
       const programs = {
         pveversion: '#!/bin/sh\necho pve-manager/8.2.4/faa83925c9641325\n',
         'pve-firewall': PVE_FIREWALL,
@@ -111,7 +119,9 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
   });
 
   test('rules that lock this computer out are rolled back at once, and a file that was not there is removed', async () => {
-    const { state, error } = await apply(rules('IN DROP -p tcp'));
+    const { state, error } = await apply(
+      rules(`IN ACCEPT -source ${NAMES.map((name) => hosts.address(name)).join()}`, 'IN DROP -p tcp'),
+    );
     assert.equal(state, 'failed');
     assert.match(
       error ?? '',
@@ -121,8 +131,34 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     assert.doesNotMatch((await kernel()).join(''), /DROP|RINGMASTER/);
   });
 
+  test('files that block the nodes are refused before they are written', async () => {
+    const { error } = await apply(rules('IN SSH(ACCEPT)', 'IN DROP', 'OUT DROP'));
+    assert.match(
+      error ?? '',
+      /^These files block link 0 of the ring \(udp port 5405\), SSH with migration .* between pve1, pve2 and pve3, by line 6 of cluster\.fw/,
+    );
+    assert.ok(everywhere(null));
+  });
+
+  test('rules under which only the running flows go on are rolled back, and Corosync notices nothing', async () => {
+    const logs = (): Promise<string[]> =>
+      Promise.all(NAMES.map((name) => hosts.run(name, 'grep -c . /var/log/corosync/corosync.log')));
+    const before = await logs();
+    // The files alone do not tell what a rule for an interface does.
+    const { error } = await apply(
+      rules('OUT DROP -p udp -i eth0', `IN DROP -source ${hosts.address('pve3')} -p tcp -i eth0`),
+    );
+    assert.match(
+      error ?? '',
+      /no new flow begins for link 0 of the ring \(udp port 5405\) between pve1, pve2 and pve3; SSH with migration \(tcp port 22\) .*from pve3 to pve1 and pve2\. .*old rules are in force again/,
+    );
+    assert.deepEqual(await logs(), before);
+    assert.ok(everywhere(null));
+  });
+
   test('rules are in force when the question comes, and are kept only over a new login', async () => {
     const operation = await onTrial(CONFIRMED);
+    assert.match(JSON.stringify(on.endedOperation(operation)), /New flows begin for link 0 of the ring .*SSH/);
     for (const loaded of await kernel()) assert.match(loaded, /3128 -j DROP/);
     assert.deepEqual([on.cluster.firewallChange?.phase, on.cluster.apply], ['confirm', null]);
     await assert.rejects(on.app.api.confirmConf(on.cluster.id), /No file is on trial/);
@@ -141,6 +177,17 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     assert.ok(everywhere(CONFIRMED));
   });
 
+  test('a corosync.conf whose ring the firewall would block is refused', async () => {
+    write('pve1', FILE, rules('OUT DROP -p udp -dport 5407'));
+    await until('the file', 5_000, () => everywhere(read('pve1', FILE)));
+    await assert.rejects(
+      on.plan((text) => setValue(text, 'totem.interface', 'mcastport', '5407')),
+      /The firewall would block link 0 of the ring \(udp port 5407\) between pve1, pve2 and pve3, by line 4/,
+    );
+    write('pve1', FILE, CONFIRMED);
+    await until('the old file', 5_000, () => everywhere(CONFIRMED));
+  });
+
   test('"enable: 0" in host.fw shows that node as off', async () => {
     write('pve1', HOST_FILE, '[OPTIONS]\nenable: 0\n');
     await until('the file on pve2', 5_000, () => read('pve2', HOST_FILE) !== null);
@@ -155,7 +202,9 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
     assert.match((await apply('[OPTIONS]\nnftables: 1\n', 60_000, HOST_FILE)).error ?? '', /"nftables" of pve2/);
     await hosts.run('pve3', 'rm /run/serves');
     assert.match((await apply(rules())).error ?? '', /pve-firewall does not run on pve3/);
-    await hosts.run('pve3', 'touch /run/serves');
+    await hosts.run('pve3', 'touch /run/serves /run/slow');
+    assert.match((await apply(rules())).error ?? '', /not known whether pve-firewall runs on pve3: it did not answer/);
+    await hosts.run('pve3', 'rm /run/slow');
     assert.ok(everywhere(CONFIRMED));
   });
 
@@ -165,17 +214,17 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
   });
 
   test('without the app the nodes roll back by their own clocks', async () => {
-    await onTrial(rules('IN DROP -p tcp -dport 8006'), 5_000);
+    await onTrial(rules('IN DROP -p tcp -dport 8007'), 5_000);
     on.app.close();
     await until('the old file', 30_000, () => everywhere(CONFIRMED));
     on.reopen();
     await until('the cluster', 30_000, () => on.ringOf(3) && on.knowsAllFiles());
     await isOver();
-    assert.doesNotMatch((await kernel()).join(''), /8006/);
+    assert.doesNotMatch((await kernel()).join(''), /8007/);
   });
 
   test('a rollback leaves a file alone that somebody else has written since', async () => {
-    await onTrial(rules('IN DROP -p tcp -dport 8006'));
+    await onTrial(rules('IN DROP -p tcp -dport 8007'));
     const theirs = `${CONFIRMED}# theirs\n`;
     write('pve2', FILE, theirs);
     await until('their file', 5_000, () => everywhere(theirs));
@@ -186,7 +235,8 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 400_000 }, () => {
 
   test('rules that cost the quorum roll back although /etc/pve is read-only, before HA would reset a node', async () => {
     const old = read('pve1', FILE);
-    const applied = apply(rules('IN DROP -p udp', 'OUT DROP -p udp'), 300_000);
+    for (const name of NAMES) await hosts.run(name, 'touch /run/forgets');
+    const applied = apply(rules('IN DROP -p udp -i eth0'), 300_000);
     await until('the loss of quorum', 40_000, () => !NAMES.some(hasQuorum));
     await until('quorum again', 40_000, () => NAMES.every(hasQuorum)).catch(async (error: unknown) => {
       const state = 'hostname; cat /var/lib/ringmaster-trial/outcome; iptables -S; corosync-cfgtool -n; :';
@@ -263,5 +313,62 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     assert.equal(on.onDisk('pve3'), next);
     assert.equal(readFileSync(hosts.path('pve3', `${LOCAL_CONF}.version-${version}`), 'utf8'), old);
     await until('a whole ring', 20_000, () => on.ringOf(3) && !findings().some(({ id }) => id === 'stranded'));
+  });
+
+  test('what a removed node has left is named, and cleaned up as far as it was chosen', async () => {
+    const script = (name: string, program: string, text: string): void =>
+      writeFileSync(hosts.path(name, `usr/local/bin/${program}`), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+    await hosts.run('pve3', 'service corosync stop');
+    await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
+    const smaller = removeNode(on.onDisk('pve1'), 3);
+    assert.ok(smaller.ok);
+    const next = setConfigVersion(smaller.value, 99);
+    const [theirs, ours] = ['pve3', 'laptop'].map((name) => `ssh-rsa AAAA${name.repeat(9)} root@${name}\n`);
+    const stay = ['pve1', 'pve2'];
+    for (const name of stay) {
+      writeFileSync(hosts.path(name, LOCAL_CONF), next);
+      write(name, 'priv/authorized_keys', `${theirs}${ours}`);
+      write(name, 'storage.cfg', 'dir: fast\n\tnodes pve1,pve3\n');
+      write(name, 'nodes/pve3/pve-ssl.pem', 'certificate');
+      write(name, 'nodes/pve3/lxc/100.conf', 'hostname: mail\n');
+      script(
+        name,
+        'pvesm',
+        '[ "$1 $2 $3" = "set fast --nodes" ] && sed -i "s/nodes .*/nodes $4/" /etc/pve/storage.cfg',
+      );
+    }
+    write('pve1', 'corosync.conf', next);
+    await hosts.run('pve1', 'corosync-cfgtool -R');
+    script(
+      'pve3',
+      'systemctl',
+      `case $1 in mask) service corosync stop; echo masked > /root/unit ;; is-enabled) cat /root/unit ;; esac`,
+    );
+    await hosts.run('pve3', 'echo enabled > /root/unit; service corosync start');
+    await until('a removed host', 30_000, () => on.app.snapshot().hosts.some(({ leftCluster }) => leftCluster));
+
+    const offered = async (): Promise<string[]> =>
+      (await on.app.api.leftovers(on.cluster.id)).flatMap(({ leftovers, name }) =>
+        leftovers.map(({ cleaning, id }) => `${name} ${id}${cleaning === null ? ' by hand' : ''}`),
+      );
+    const cleanUp = async (name: string, ...ids: string[]): Promise<string | null> =>
+      (await on.ended((await on.app.api.cleanUp(on.cluster.id, name, ids)).operation)).error;
+    const all = ['corosync', 'priv/authorized_keys', 'storage.cfg fast'];
+    assert.deepEqual(
+      await offered(),
+      [...all, 'folder by hand'].map((id) => `pve3 ${id}`),
+    );
+    assert.match((await cleanUp('pve2', 'folder')) ?? '', /pve2 is no former node/);
+    assert.match((await cleanUp('pve3', ...all, 'folder')) ?? '', /^Nothing was changed\..*lxc\/100\.conf/);
+    assert.equal(await cleanUp('pve3', ...all), null);
+    assert.equal((await hosts.on('pve3', 'pidof corosync')).stdout, '');
+    // This test does not copy these files between the nodes.
+    const asked = stay.find((name) => read(name, 'priv/authorized_keys') === ours) ?? assert.fail('the key is there');
+    assert.equal(read(asked, 'storage.cfg'), 'dir: fast\n\tnodes pve1\n');
+    assert.equal(read(asked, 'nodes/pve3/lxc/100.conf'), 'hostname: mail\n');
+    write(asked, 'nodes/pve3/lxc/100.conf', null);
+    assert.equal(await cleanUp('pve3', 'folder'), null);
+    assert.match(await hosts.run(asked, 'tar -tzf /var/lib/pve-cluster/backup/node-pve3-*'), /pve-ssl\.pem/);
+    assert.deepEqual(await offered(), []);
   });
 });

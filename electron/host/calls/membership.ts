@@ -60,6 +60,12 @@ export const membershipCalls = {
     permission: 'changes',
     run: starts(byDriver((driver) => driver.removeNodes)),
   },
+  leftovers: { input: z.tuple([id]), permission: 'always', run: byDriver((driver) => driver.leftovers) },
+  cleanUp: {
+    input: z.tuple([id, z.string().min(1).max(255), z.array(z.string().max(1000)).min(1).max(1000)]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.cleanUp)),
+  },
   standAlone: {
     input: z.tuple([id]),
     permission: 'changes',

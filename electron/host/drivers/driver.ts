@@ -69,6 +69,8 @@ export interface ClusterDriver {
   readonly moveEngine: Starts<'moveEngine'>;
   readonly restartEngine: Starts<'restartEngine'>;
   readonly bringBack: Starts<'bringBack'>;
+  readonly leftovers: Answers<'leftovers'>;
+  readonly cleanUp: Starts<'cleanUp'>;
   readonly expectVotes: Method<[hostId: string, votes: number], Promise<void>>;
 
   readonly preflightJoin: Answers<'preflightJoin'>;

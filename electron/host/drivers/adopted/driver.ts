@@ -60,6 +60,8 @@ export const adoptedDriver: Omit<ClusterDriver, Own> = {
   moveEngine: refused(words.engineIsNotOurs),
   restartEngine: refused(words.engineIsNotOurs),
   bringBack: refused(() => words.isNotStranded),
+  leftovers: () => Promise.resolve([]),
+  cleanUp: refused(words.nothingToCleanUp),
   dissolve: refused(words.engineIsNotOurs),
   upgradeAgents: refused(words.engineIsNotOurs),
   planWitness: refused(words.engineIsNotOurs),

@@ -65,6 +65,8 @@ export const agentDriver: ClusterDriver = {
   restartEngine,
   // Our nodes fetch a file that they have missed by themselves.
   bringBack: refused(() => words.isNotStranded),
+  leftovers: () => Promise.resolve([]),
+  cleanUp: refused(words.nothingToCleanUp),
   expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
 
   preflightJoin,

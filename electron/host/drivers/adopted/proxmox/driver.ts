@@ -11,6 +11,7 @@ import { standbyThrough } from '../standby.ts';
 import { prepareProxmoxJoin } from './add-node.ts';
 import { bringBack } from './bring-back.ts';
 import { changeGuests } from './change-guest.ts';
+import { cleanUp, removedNodes } from './clean-up.ts';
 import { applyProxmoxFirewall } from './firewall-operation.ts';
 import { confirmFirewallTrial, undoFirewall } from './firewall-trial-end.ts';
 import { firewallState, reaches } from './firewall.ts';
@@ -41,7 +42,11 @@ export const proxmoxDriver: ClusterDriver = {
   expectVotes: expectVotesThrough('pvecm expected'),
   ...joinThrough(prepareProxmoxJoin),
   planRemoval,
-  removeNodes: removalThrough((_fleet, survey, { name, nodeId }, watch) => removeProxmox(survey, nodeId, name, watch)),
+  removeNodes: removalThrough((fleet, survey, { name, nodeId }, watch) =>
+    removeProxmox(fleet, survey, nodeId, name, watch),
+  ),
+  leftovers: ({ fleet }, clusterId) => removedNodes(fleet, clusterId),
+  cleanUp,
   askBeforeStop: async ({ fleet }, clusterId, { name }) => sanitized(await askProxmox(fleet, clusterId, name)),
 
   firewall: ({ fleet }, clusterId) => firewallState(fleet, clusterId),

@@ -8,10 +8,13 @@ import { Procedure } from '../../../../../agent/procedure.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { words } from '../../../../words/index.ts';
 import type { RemovalPlan } from '../../../api.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
 import type { DriverContext } from '../../driver.ts';
 import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
 import { until, firstMissing } from '../wait.ts';
 import type { Watch } from '../watch.ts';
+import { leftoverWords } from './clean-up.ts';
+import { moveCommand } from './leftovers.ts';
 import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 
@@ -44,7 +47,8 @@ export function whyNotRemoved(
 }
 
 async function guestsOf({ host }: SurveyedNode, name: string): Promise<Guest[]> {
-  const script = `cd /etc/pve/nodes/${quote(name)} 2>/dev/null || exit 0
+  const script = `limited 5 ls /etc/pve/corosync.conf >/dev/null || { echo '/etc/pve does not answer'; exit 1; }
+cd /etc/pve/nodes/${quote(name)} 2>/dev/null || exit 0
 for one in qemu-server/*.conf lxc/*.conf; do [ ! -e "$one" ] || echo "$one"; done`;
   return readGuests(await host.shell(script, 10_000));
 }
@@ -59,13 +63,16 @@ export const readGuests = (output: string): Guest[] =>
 export function guestsLeft(guests: readonly Guest[], name: string, to: string): string | null {
   if (guests.length === 0) return null;
   const folder = quote(`/etc/pve/nodes/${name}`);
-  const kinds = [...new Set(guests.map(({ kind }) => kind))];
-  const moves = kinds.map((kind) => `mv ${folder}/${kind}/*.conf ${quote(`/etc/pve/nodes/${to}/${kind}/`)}`);
+  const move = moveCommand(
+    guests.map(({ kind }) => kind),
+    name,
+    to,
+  );
   const ids = guests
     .map(({ id }) => id)
     .sort((a, b) => a - b)
     .map(String);
-  return words.guestsStayBehind(name, ids, moves.join(' && '), `rm -r ${folder}`);
+  return words.guestsStayBehind(name, ids, move, `rm -r ${folder}`);
 }
 
 /** Says what the removal would do. Rejects with why it cannot be done. Changes nothing. */
@@ -104,7 +111,13 @@ export function whyStillThere(
   return Number(cmap.get('totem.config_version')) === versionOf(treeConf) ? null : words.notLoadedOn(asked);
 }
 
-export async function removeProxmox(survey: Survey, nodeId: number, name: string, watch: Watch): Promise<void> {
+export async function removeProxmox(
+  fleet: Fleet,
+  survey: Survey,
+  nodeId: number,
+  name: string,
+  watch: Watch,
+): Promise<void> {
   const why = whyNotRemoved(survey, nodeId, name);
   if (why !== null) throw new Error(why);
   const [first] = survey.nodes;
@@ -114,7 +127,7 @@ export async function removeProxmox(survey: Survey, nodeId: number, name: string
     [
       { id: 'pvecm', title: words.proxmoxRemoves(name), command },
       { id: 'verify', title: words.checkNotListed(name), command: 'pvecm nodes' },
-      { id: 'guests', title: words.lookForGuests(name), command: `ls ${quote(`/etc/pve/nodes/${name}`)}/*/*.conf` },
+      { id: 'left', title: `Look for what is left of ${name}`, command: null },
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: first.name }) },
   );
@@ -128,8 +141,8 @@ export async function removeProxmox(survey: Survey, nodeId: number, name: string
     await procedure.step('verify', () =>
       until(GONE_MS, () => firstMissing(ring, (node, facts) => whyStillThere(node.name, facts, name))),
     );
-    await procedure.step('guests', async (say) => {
-      say(guestsLeft(await guestsOf(first, name), name, first.name) ?? words.noGuestsLeft);
+    await procedure.step('left', async (say) => {
+      for (const sentence of await leftoverWords(fleet, survey.view.id, name)) say(sentence);
     });
   } catch (error) {
     procedure.end();

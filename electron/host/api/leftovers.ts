@@ -1,0 +1,24 @@
+/** What stays behind when a node is removed from a cluster of Proxmox VE. */
+
+export interface Leftover {
+  /** The same as long as the thing is there. */
+  readonly id: string;
+  /** Sentences: what is left, and why that matters. */
+  readonly text: string;
+  /** What the app would do about it; null when a person must decide. */
+  readonly cleaning: string | null;
+  /** The command that the app would run, or that a person could. */
+  readonly command: string | null;
+}
+
+export interface RemovedNode {
+  readonly name: string;
+  readonly leftovers: readonly Leftover[];
+}
+
+export interface LeftoverCalls {
+  /** The former nodes of which something is left, whoever has removed them. Changes nothing. */
+  leftovers(clusterId: string): Promise<RemovedNode[]>;
+  /** Cleans up the chosen leftovers of a former node. Never deletes a guest's file or disk. */
+  cleanUp(clusterId: string, node: string, ids: readonly string[]): Promise<{ operation: string }>;
+}
