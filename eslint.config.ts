@@ -48,7 +48,29 @@ const RUN_WITHOUT_LIMIT = [
 /** The code that carries out what people ask of guests. */
 const GUEST_OPERATIONS = ['agent/changes/guests/**', 'agent/cli/{guest-*,qm*,pct,vzdump}.ts'];
 
+/** Each of their calls of node:fs is for a file of the node itself: in /run, /proc, /sys, /etc, /usr or the agent's home. */
+const NODE_FILES_ONLY = [
+  'agent/guests/{frozen-guests,needs,network,programs,volumes}.ts',
+  'agent/guests/{cloud-init/write-drive,disks/write-image,ha/resource-agent,firewall/guest-kernel,firewall/held-files}.ts',
+  'agent/guests/container/{cgroups,container-files,container-mounts,container-runner,copy-file,lxcfs,subordinate-ids}.ts',
+  'agent/guests/migration/{live-copy,migration-journal}.ts',
+  'agent/guests/vm/{apparmor,change-disc,libvirt-daemon,start-hook,vm-runner}.ts',
+];
+
 const LOCAL_RULES = {
+  'no-blocking-storage': forbidden(
+    "ImportDeclaration[source.value=/^node:fs/] > :not(ImportSpecifier[imported.name='constants'], Literal), " +
+      'ImportSpecifier[imported.name=/^(readSavedText|syncDirectory|syncLater)$/]',
+    'A call of node:fs on a dead mount blocks the service for good: use agent/guests/storages/storage-files.ts.',
+  ),
+  'no-root-in-process': forbidden(
+    'ImportDeclaration[source.value=/(set-up-root|root-files)\\.ts$/]',
+    "These call node:fs in a container's root, which may be on a dead mount: use prepareRoot().",
+  ),
+  'no-own-deletion': forbidden(
+    "ImportDeclaration[source.value=/storage-files\\.ts$/] > ImportSpecifier[imported.name='removeFile']",
+    'Only agent/guests/deletion/delete.ts deletes volumes and backups.',
+  ),
   'no-forged-gate': forbidden(
     "TSAsExpression[typeAnnotation.typeName.name=/^Held(Guest|Number)?$/], ImportSpecifier[imported.name='PASSED']",
     'Only agent/guests/gate/gate.ts makes this value: call throughGate().',
@@ -187,6 +209,7 @@ const config: Linter.Config[] = [
     // It removes the folder of its own socket.
     ignores: ['agent/guests/disks/write-image.ts'],
     rules: {
+      'local/no-own-deletion': 'error',
       'no-restricted-imports': [
         'error',
         ...['node:fs', 'node:fs/promises'].map((name) => ({
@@ -240,6 +263,16 @@ const config: Linter.Config[] = [
     // These record tasks that belong to no guest: a backup job that cannot begin, and the operations on storages.
     ignores: ['agent/changes/guests/{backup-job,scheduled-backups,one-step-task}.ts'],
     rules: { 'local/no-change-past-gate': 'error' },
+  },
+  {
+    files: ['agent/guests/**/*.ts', 'agent/changes/{guests,storage}/**/*.ts'],
+    ignores: [...NODE_FILES_ONLY, 'agent/guests/container/root/**'],
+    rules: { 'local/no-blocking-storage': 'error' },
+  },
+  {
+    files: ['agent/**/*.ts'],
+    ignores: ['agent/cli/container-root.ts', 'agent/guests/container/{set-up-root.ts,root/**}'],
+    rules: { 'local/no-root-in-process': 'error' },
   },
   { files: ['agent/{cli,rpc}/**/*.ts'], rules: { 'local/no-runner-past-gate': 'error' } },
   { files: ['{agent,electron,build}/**/*.ts'], rules: { 'local/no-own-sleep': 'error' } },

@@ -26,6 +26,7 @@ const commands: Readonly<Record<string, () => Promise<Command>>> = {
   pvesm: () => import('./pvesm.ts'),
   pvesh: () => import('./pvesh.ts'),
   'mount-storage': () => import('./mount-storage.ts'),
+  'container-root': () => import('./container-root.ts'),
   prepare: () => import('./prepare.ts'),
   witness: () => import('./witness.ts'),
   guests: () => import('./guests.ts'),

@@ -1,33 +1,37 @@
 /** The disks of templates, on which linked clones rest: read-only files whose names begin with "base", as in Proxmox VE. */
-import { chmodSync, existsSync, renameSync } from 'node:fs';
-import { dirname } from 'node:path';
-import { syncDirectory } from '../os/durable-file.ts';
 import type { TreeAccess } from '../node/node.ts';
-import { listed } from './conf/lines.ts';
 import { isUnusedSlot, namedVolumes, snapshotVolumes, type NamedVolume } from './conf/named-volumes.ts';
 import { findVolume, locateVolume, type Storage } from './conf/storage-conf.ts';
-import { isOwnDisk } from './deletion/may-delete.ts';
-import { guestFiles, storagesOf, type GuestFile } from './guest-files.ts';
+import { isOwnDisk, numbersOf, wayOut } from './deletion/may-delete.ts';
+import { storagesOf, volumeUsers, type GuestFile } from './guest-files.ts';
 import { activate } from './storage.ts';
+import { exists, renameFile, setMode } from './storages/storage-files.ts';
 
 export const isBaseImage = (volume: string): boolean => /\/base-[0-9]+-[^/]*$/.test(volume);
 
 const asBase = (name: string): string => name.replace(/\/vm-(?=[^/]*$)/, '/base-');
 
 /** Rejects while linked clones rest on one of these volumes, on whichever node their files are. `what`: "remove VM 100". */
-export async function refuseUsedBases(tree: TreeAccess, volumes: readonly string[], what: string): Promise<void> {
+export async function refuseUsedBases(
+  { node, tree }: { readonly node: string; readonly tree: TreeAccess },
+  volumes: readonly string[],
+  what: string,
+): Promise<void> {
   const bases = volumes.filter(isBaseImage);
   if (bases.length === 0) return;
   const storages = await storagesOf(tree);
   const paths = new Set(bases.flatMap((volume) => locateVolume(storages, volume)?.path ?? []));
-  const clones = (await guestFiles(tree, null)).filter(({ conf, kind }) =>
-    [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)].some(({ volume }) =>
-      paths.has(locateVolume(storages, volume)?.base ?? ''),
-    ),
+  const clones = (await volumeUsers(tree)).filter(({ conf, isArchived, kind, node: owner }) =>
+    [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)].some(({ volume }) => {
+      const found = locateVolume(storages, volume);
+      // The local storage of a removed node has gone with it, and so has the base there.
+      const isGone = isArchived === true && owner !== node && found?.storage?.isShared !== true;
+      return !isGone && paths.has(found?.base ?? '');
+    }),
   );
   if (clones.length > 0)
     throw new Error(
-      `can't ${what} - its base volume is still in use by linked clones: ${listed(clones.map(({ vmid }) => String(vmid)))}`,
+      `can't ${what} - its base volume is still in use by linked clones: ${numbersOf(clones)}${wayOut(clones)}`,
     );
 }
 
@@ -58,18 +62,16 @@ export async function futureBases(
   return found;
 }
 
-export function turnIntoBase({ basePath, path }: FutureBase): void {
-  renameSync(path, basePath);
-  chmodSync(basePath, 0o440);
-  syncDirectory(dirname(path));
+export async function turnIntoBase({ basePath, path }: FutureBase): Promise<void> {
+  await renameFile(path, basePath);
+  await setMode(basePath, 0o440);
 }
 
 /** Gives back their names to the disks of a machine whose conversion to a template was interrupted. */
 export async function undoBases(guest: GuestFile, storages: readonly Storage[]): Promise<void> {
   for (const { basePath, path } of await futureBases(guest, storages)) {
-    if (existsSync(path) || !existsSync(basePath)) continue;
-    chmodSync(basePath, 0o640);
-    renameSync(basePath, path);
-    syncDirectory(dirname(path));
+    if ((await exists(path)) || !(await exists(basePath))) continue;
+    await setMode(basePath, 0o640);
+    await renameFile(basePath, path);
   }
 }

@@ -2,6 +2,7 @@
 import { err, ok, type Result } from '../result.ts';
 import type { TreeAccess } from '../node/node.ts';
 import { readOrNull } from '../node/tree/tree-files.ts';
+import { ARCHIVE } from '../rollout/news/removed-nodes.ts';
 import { readGuest, type GuestConf } from './conf/guest-conf.ts';
 import { readStorages, type Storage } from './conf/storage-conf.ts';
 import { allGuests, guestsOf, type Guest } from './guests.ts';
@@ -31,10 +32,10 @@ export const guestPath = (node: string, kind: GuestKind, vmid: number): string =
   `nodes/${node}/${FOLDERS[kind]}/${vmid}.conf`;
 
 /** Null when somebody has just removed the file. */
-async function read(tree: TreeAccess, { node, type, vmid }: Guest): Promise<GuestFile | null> {
+async function read(tree: TreeAccess, { node, type, vmid }: Guest, above = 'nodes'): Promise<GuestFile | null> {
   const kind = KINDS[type];
   if (kind === undefined) return null;
-  const path = guestPath(node, kind, vmid);
+  const path = `${above}/${node}/${type}/${vmid}.conf`;
   const text = await readOrNull(tree, path);
   return text === null ? null : { vmid, node, kind, path, text, conf: readGuest(text) };
 }
@@ -43,6 +44,22 @@ async function read(tree: TreeAccess, { node, type, vmid }: Guest): Promise<Gues
 export async function guestFiles(tree: TreeAccess, node: string | null): Promise<GuestFile[]> {
   const guests = await (node === null ? allGuests(tree) : guestsOf(tree, node));
   return (await Promise.all(guests.map((one) => read(tree, one)))).filter((one) => one !== null);
+}
+
+export interface VolumeUser extends GuestFile {
+  /** Its node was removed, and `pvecm restore-files` can bring its file back. */
+  readonly isArchived?: true;
+}
+
+/** The files of all guests that may need a volume: those of the nodes, and those of removed nodes. */
+export async function volumeUsers(tree: TreeAccess): Promise<VolumeUser[]> {
+  const archived = async (): Promise<VolumeUser[]> => {
+    const files = await Promise.all((await allGuests(tree, ARCHIVE)).map((one) => read(tree, one, ARCHIVE)));
+    return files.flatMap((one) => (one === null ? [] : [{ ...one, isArchived: true as const }]));
+  };
+  // A file may move into the archive or out of it meanwhile, so the archive is read before and after.
+  const all = [...(await archived()), ...(await guestFiles(tree, null)), ...(await archived())];
+  return [...new Map(all.map((one) => [one.path, one])).values()];
 }
 
 /** The guest with this number, wherever its file is; null without one. */

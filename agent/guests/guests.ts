@@ -18,19 +18,19 @@ export interface Guest {
   readonly type: (typeof GUEST_FOLDERS)[number];
 }
 
-/** Sorted by number. */
-export async function guestsOf(tree: TreeAccess, node: string): Promise<Guest[]> {
+/** Sorted by number. `above`: the folder that has those of the nodes. */
+export async function guestsOf(tree: TreeAccess, node: string, above = 'nodes'): Promise<Guest[]> {
   const found: Guest[] = [];
   for (const type of GUEST_FOLDERS) {
-    for (const name of await namesIn(tree, `nodes/${node}/${type}`)) {
+    for (const name of await namesIn(tree, `${above}/${node}/${type}`)) {
       if (/^[1-9][0-9]*\.conf$/.test(name)) found.push({ vmid: Number.parseInt(name, 10), node, type });
     }
   }
   return found.sort((a, b) => a.vmid - b.vmid);
 }
 
-export async function allGuests(tree: TreeAccess): Promise<Guest[]> {
-  const lists = await Promise.all((await namesIn(tree, 'nodes')).map((node) => guestsOf(tree, node)));
+export async function allGuests(tree: TreeAccess, above = 'nodes'): Promise<Guest[]> {
+  const lists = await Promise.all((await namesIn(tree, above)).map((node) => guestsOf(tree, node, above)));
   return lists.flat().sort((a, b) => a.vmid - b.vmid);
 }
 

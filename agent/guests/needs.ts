@@ -9,8 +9,9 @@ import { locateVolume, type Storage } from './conf/storage-conf.ts';
 import { vmSettings } from './conf/vm-settings.ts';
 import type { GuestKind } from './guest-files.ts';
 import { whyNoBridge } from './network.ts';
-import { canRun, canWriteIso, GUEST_PACKAGES } from './programs.ts';
-import { activate, canMountNfs } from './storage.ts';
+import { canMountNfs, canRun, canWriteIso, GUEST_PACKAGES } from './programs.ts';
+import { activate } from './storage.ts';
+import { exists } from './storages/storage-files.ts';
 import { firmwareFile } from './vm/firmware.ts';
 
 export interface GuestNeeds {
@@ -42,7 +43,7 @@ export async function whyNotHere(guest: GuestNeeds, storages: readonly Storage[]
     const found = locateVolume(storages, volume);
     if (found?.storage?.isShared !== true) continue;
     const why = await activate(found.storage).then(() => null, messageOf);
-    if (why !== null || !existsSync(found.path)) return why ?? `${slot}: ${found.path} does not exist`;
+    if (why !== null || !(await exists(found.path))) return why ?? `${slot}: ${found.path} does not exist`;
   }
   return whyNoBridge(settings.value.networks);
 }

@@ -19,3 +19,5 @@ export const canWriteIso = (): boolean => existsSync('/usr/bin/genisoimage');
 
 export const whyNoPrograms = (kind: GuestKind, node: string): string =>
   `${kind === 'vm' ? 'libvirt and QEMU are' : 'lxc is'} not installed on ${node}: "apt-get install ${GUEST_PACKAGES[kind].join(' ')}"`;
+
+export const canMountNfs = (): boolean => ['/sbin/mount.nfs', '/usr/sbin/mount.nfs'].some((file) => existsSync(file));

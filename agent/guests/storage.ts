@@ -1,10 +1,11 @@
 /** Makes the storage of the cluster usable on this node. */
-import { existsSync, mkdirSync, realpathSync } from 'node:fs';
 import { runProgram } from '../os/run-program.ts';
 import { messageOf } from '../result.ts';
 import { findVolume, type Storage } from './conf/storage-conf.ts';
 import { isMounted, isWithin, mounts } from './mounts.ts';
+import { canMountNfs } from './programs.ts';
 import { spaceOf } from './storages/limited-script.ts';
+import { ensureFolder, exists, realPath } from './storages/storage-files.ts';
 
 /** Give up after this time, so that a dead server does not delay a guest for minutes. */
 const MOUNT_MS = 30_000;
@@ -13,8 +14,6 @@ const ALIVE_MS = 15_000;
 
 /** The mounts that are under way, by path. A page asks again long before a dead server has made one fail. */
 const mounting = new Map<string, Promise<void>>();
-
-export const canMountNfs = (): boolean => ['/sbin/mount.nfs', '/usr/sbin/mount.nfs'].some((file) => existsSync(file));
 
 /**
  * Mounts an NFS storage unless it is mounted. Rejects with a sentence when files would land on another disk than the storage's, and
@@ -30,11 +29,12 @@ export async function activate(storage: Storage, aliveMs = ALIVE_MS): Promise<vo
       mountNfs(storage, path).finally(() => mounting.delete(path)),
     );
   await mounting.get(path);
-  if (mountPoint !== null && !hasMount(mountPoint))
+  if (mountPoint !== null && !(await hasMount(mountPoint)))
     throw new Error(
       `the storage ${id} is not available: nothing is mounted at ${mountPoint}, which storage.cfg expects (is_mountpoint)`,
     );
-  if (!makesFolder && !existsSync(path)) throw new Error(`the storage ${id} is not available: ${path} does not exist`);
+  if (!makesFolder && !(await exists(path)))
+    throw new Error(`the storage ${id} is not available: ${path} does not exist`);
 }
 
 const mayHang = ({ isShared, mountPoint, path }: Storage): boolean =>
@@ -60,13 +60,13 @@ export async function silentFolders(storages: readonly Storage[]): Promise<strin
 export const nfsSource = (nfs: NonNullable<Storage['nfs']>): string =>
   `${nfs.server.includes(':') ? `[${nfs.server}]` : nfs.server}:${nfs.export}`;
 
-const hasMount = (path: string): boolean => existsSync(path) && isMounted(realpathSync(path));
+const hasMount = async (path: string): Promise<boolean> => isMounted(await realPath(path));
 
 async function mountNfs({ id, nfs }: Storage, path: string): Promise<void> {
   // The list of mounts first, because a look at the folder hangs while its server is down.
-  if (nfs === null || isMounted(path) || hasMount(path)) return;
+  if (nfs === null || isMounted(path) || (await hasMount(path))) return;
   if (!canMountNfs()) throw new Error(`the storage ${id} needs the package nfs-common: "apt-get install nfs-common"`);
-  mkdirSync(path, { recursive: true });
+  await ensureFolder(path);
   const options = nfs.options === null ? [] : ['-o', nfs.options];
   try {
     await runProgram('mount', ['-t', 'nfs', ...options, nfsSource(nfs), path], { timeoutMs: MOUNT_MS });
@@ -86,7 +86,7 @@ export async function pathsOf(
     const found = findVolume(storages, volume, node);
     if (!found.ok) throw new Error(`${slot}: ${found.error}`);
     if (found.value.storage !== null) await activate(found.value.storage);
-    if (!existsSync(found.value.path)) throw new Error(`${slot}: ${found.value.path} does not exist on ${node}`);
+    if (!(await exists(found.value.path))) throw new Error(`${slot}: ${found.value.path} does not exist on ${node}`);
     paths.set(volume, found.value.path);
   }
   return paths;

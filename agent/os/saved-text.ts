@@ -2,8 +2,10 @@
 import { readFileSync } from 'node:fs';
 
 /** Returns the text with LF line ends. Throws for a file that is no text. */
-export function readSavedText(path: string): string {
-  const bytes = readFileSync(path);
+export const readSavedText = (path: string): string => savedText(readFileSync(path), path);
+
+/** `path`: where the bytes come from. */
+export function savedText(bytes: Buffer, path: string): string {
   const mark = bytes.toString('hex', 0, 2);
   const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8';
   try {

@@ -217,8 +217,8 @@ exec bindfs -o "fsname=$1" /var/lib/shared "$2" > /dev/null 2>&1 < /dev/null`;
     lab.writeConf('nodes/pve1/qemu-server/102.conf', 'pve1', ['scsi0: dead:102/vm-102-disk-0.raw']);
     run('qm create 103 --scsi0 local:0.01 && kill -STOP $(cat /var/tmp/pid)');
     try {
-      const [status, create, destroy] = await Promise.all(
-        ['pvesm status', 'qm create 101 --scsi0 dead:1', 'qm destroy 103'].map(
+      const [status, create, destroy, set] = await Promise.all(
+        ['pvesm status', 'qm create 101 --scsi0 dead:1', 'qm destroy 103', 'qm set 102 --scsi1 dead:102/a.raw'].map(
           (line) => lab.begin('pve1', `timeout -s KILL 90 ${line}`).ended,
         ),
       );
@@ -227,7 +227,7 @@ exec bindfs -o "fsname=$1" /var/lib/shared "$2" > /dev/null 2>&1 < /dev/null`;
       assert.match(status.err, /dead does not answer within 5 s\n.*type lvmthin, which is not supported/);
       assert.equal(destroy?.code, 0, 'the disk of another guest is on that server');
       assert.equal(create?.code, 255);
-      assert.match(create.err, /the storage dead does not answer/);
+      for (const failed of [create, set]) assert.match(failed?.err ?? '', /the storage dead does not answer/);
     } finally {
       run('kill -KILL $(cat /var/tmp/pid)');
     }

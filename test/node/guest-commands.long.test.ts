@@ -184,6 +184,28 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
     assert.equal(nodes.run('pve1', 'ls /var/tmp/nas'), '');
   });
 
+  test('the service goes on when a disk that it is to delete lies on a dead mount', async () => {
+    const disk = '/var/tmp/dead/images/140/vm-140-disk-0.raw';
+    nodes.run(
+      'pve1',
+      'mkdir /var/tmp/dead /var/tmp/served; touch /var/tmp/served/up\n' +
+        'setsid bindfs -f /var/tmp/served /var/tmp/dead > /dev/null 2>&1 < /dev/null & echo $! > /var/tmp/pid',
+    );
+    await nodes.shows('pve1', 'ls /var/tmp/dead', 'up\n', 30_000);
+    nodes.writeConf('storage.cfg', 'pve1', ['dir: dead', '\tpath /var/tmp/dead']);
+    nodes.run('pve1', 'kill -STOP $(cat /var/tmp/pid)');
+    try {
+      // A killed import leaves this entry. The service drops it after its attempt to delete the disk.
+      const entry = JSON.stringify({ vmid: 140, path: disk, process: '999999999 1' });
+      const report = '/etc/pve/ringmaster/guests/pve1.json';
+      const noted = `sed 's|}$|,"unfinished":[${entry}]}|' ${report} | tee /root/report; cat /root/report > ${report}`;
+      assert.match(nodes.run('pve1', `${noted}; echo >> /etc/pve/qemu-server/120.conf`), /vm-140/);
+      await nodes.shows('pve1', `grep -c vm-140 ${report}`, '0\n', 40_000);
+    } finally {
+      nodes.run('pve1', 'kill -KILL $(cat /var/tmp/pid); umount -l /var/tmp/dead; rm /etc/pve/storage.cfg');
+    }
+  });
+
   test('a destroyed guest leaves nothing', () => {
     assert.match(nodes.on('pve1', 'pct destroy 201').err, /CT 201 is running - destroy failed/);
     nodes.run('pve1', 'pct stop 201; for vmid in 201 202; do pct destroy $vmid; done; qm destroy 100; qm destroy 120');

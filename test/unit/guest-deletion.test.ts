@@ -13,10 +13,12 @@ const PATH = '/var/lib/vz/images/100/vm-100-disk-0.raw';
 function kept(
   texts: Readonly<Record<number, string>>,
   cause: Cause,
-  { node = 'pve1', path = PATH, storages = '' } = {},
+  { node = 'pve1', path = PATH, storages = '', isArchived = false } = {},
 ): string | null {
   const guests = Object.entries(texts).map(([vmid, text]) => ({
     text,
+    path: `priv/ringmaster/removed/${node}/qemu-server/${vmid}.conf`,
+    ...(isArchived && { isArchived }),
     vmid: Number(vmid),
     kind: 'vm' as const,
     conf: readGuest(text),
@@ -49,6 +51,14 @@ test('the same name on another node is the same file only on a shared storage', 
   assert.equal(
     kept(texts, 'destroyed', { node: 'pve2', storages: 'dir: local\n\tpath /var/lib/vz\n\tshared 1\n' }),
     'guest 101 uses it',
+  );
+});
+
+test('a guest of a removed node keeps a volume, also against a newer guest with its number', () => {
+  assert.equal(
+    kept({ 100: `scsi0: ${volume(0)}\n` }, 'destroyed', { isArchived: true }),
+    'guest 100 uses it. Guest 100 belongs to the removed node pve1: "pvecm restore-files pve1" brings its file back, ' +
+      'and "rm /etc/pve/priv/ringmaster/removed/pve1/qemu-server/100.conf" discards it',
   );
 });
 
@@ -120,6 +130,7 @@ test('a disk of a snapshot is not rolled back while another guest has it', () =>
   const why = (...texts: string[]): string | null => {
     const guests = texts.map((text, index) => ({
       text,
+      path: '',
       vmid: 100 + index,
       kind: 'vm' as const,
       conf: readGuest(text),

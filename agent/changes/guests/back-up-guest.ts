@@ -1,8 +1,6 @@
 /** Backs a guest of this node up into one file (vzdump), in the form that Proxmox VE writes and reads. */
-import { createWriteStream, existsSync, mkdirSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { Readable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
+import { pipeline, Readable } from 'node:stream';
 import { compressor, type Compression } from '../../guests/backup/compression.ts';
 import { archiveEnding, backupStem, readBackupName } from '../../guests/conf/backup-names.ts';
 import { readRetention, type Retention } from '../../guests/conf/retention.ts';
@@ -16,6 +14,15 @@ import { throughGate } from '../../guests/gate/gate.ts';
 import type { HeldGuest } from '../../guests/gate/held-guest.ts';
 import { storagesOf, type NamedGuest } from '../../guests/guest-files.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import {
+  ensureFolder,
+  exists,
+  factsOf,
+  findFile,
+  renameFile,
+  writeStream,
+  writeText,
+} from '../../guests/storages/storage-files.ts';
 import { Cancelled, Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import { archiveContainer } from './archive-container.ts';
@@ -84,10 +91,10 @@ async function backUp(
   const [partial, own] = [`${stem}.dat`, `${stem}.tmp`];
   const reach = (phase: BackupPhase): Promise<void> => hook(phase, path);
   const archive = async (locked: HeldGuest, say: Say): Promise<void> => {
-    if (existsSync(path)) throw new Error(`${path} exists already`);
+    if (await exists(path)) throw new Error(`${path} exists already`);
     // The lock of the guest keeps other backups from writing temporary files, so these are of a backup that was killed.
-    deleteTemporary(folder, guest);
-    mkdirSync(own, { mode: 0o711 });
+    await deleteTemporary(folder, guest);
+    await ensureFolder(own, 0o711);
     try {
       await reach('backup-start');
       const work: ArchiveWork = {
@@ -103,18 +110,18 @@ async function backUp(
         store: (data) => store(data, partial, request.compress, watcher.signal),
       };
       await (kind === 'vm' ? archiveVm(work) : archiveContainer(work));
-      if (request.isProtected === true) writeFileSync(`${path}.protected`, '');
-      if (request.notes !== null && request.notes !== undefined) writeFileSync(`${path}.notes`, request.notes);
+      if (request.isProtected === true) await writeText(`${path}.protected`, '');
+      if (request.notes !== null && request.notes !== undefined) await writeText(`${path}.notes`, request.notes);
       await flushDisk({ path: partial });
-      renameSync(partial, path);
+      await renameFile(partial, path);
       // Older backups are pruned next, so a power cut must not lose this one.
       await flushDisk({ path });
-      say(`archive '${path}' has ${aboutSize(statSync(path).size)}`);
+      say(`archive '${path}' has ${aboutSize((await factsOf(path)).size)}`);
     } catch (error) {
       await reach('backup-abort').catch(() => undefined);
       throw error;
     } finally {
-      deleteTemporary(folder, guest);
+      await deleteTemporary(folder, guest);
     }
   };
   await procedure.step('archive', (say) =>
@@ -122,7 +129,7 @@ async function backUp(
   );
   // The hook script may have a command for this guest at "backup-end".
   await guest.endTurn();
-  const { size } = statSync(path);
+  const { size } = await factsOf(path);
   const made = readBackupName(basename(path));
   const removed = await procedure.step('prune', (say) =>
     made === null ? [] : pruneBackups(ports, folder, made, retention, say),
@@ -142,15 +149,14 @@ async function placeOf(
     return retention.value;
   };
   if (to.startsWith('/')) {
-    if (statSync(to, { throwIfNoEntry: false })?.isDirectory() !== true)
-      throw new Error(`dumpdir '${to}' does not exist`);
+    if ((await findFile(to))?.kind !== 'folder') throw new Error(`dumpdir '${to}' does not exist`);
     return { folder: to, retention: wanted === null ? null : read(wanted) };
   }
   const storages = await storagesOf(tree);
   const storage = await openStorage(storages, to, node, 'backup');
   for (const sentence of storageNotes([storage])) say(sentence);
   const folder = folderOf(storage, 'backup');
-  mkdirSync(folder, { recursive: true });
+  await ensureFolder(folder);
   const rules = wanted ?? storage.pruneBackups;
   const retention = rules === null ? null : read(rules);
   return { folder, retention: whyUnreadable(null, storages) === null ? retention : null };
@@ -163,10 +169,10 @@ async function store(
   signal: AbortSignal,
 ): Promise<void> {
   const through = compressor(compress);
-  const file = createWriteStream(path, { flags: 'wx', mode: 0o640 });
   const source = Readable.from(archive, { objectMode: false, highWaterMark: 1024 * 1024 });
   try {
-    await (through === null ? pipeline(source, file, { signal }) : pipeline(source, through, file, { signal }));
+    // The writer gets each error from the last stream.
+    await writeStream(path, through === null ? source : pipeline(source, through, () => undefined), signal);
   } catch (error) {
     throw signal.aborted ? new Cancelled() : error;
   }

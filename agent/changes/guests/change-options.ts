@@ -1,15 +1,14 @@
 /** Changes options of a guest of this node. */
 import { randomBytes } from 'node:crypto';
-import { existsSync } from 'node:fs';
 import { isBaseImage, refuseUsedBases, volumesOf } from '../../guests/base-images.ts';
 import { withHashedPassword } from '../../guests/cloud-init/password.ts';
 import { isCloudInitDrive } from '../../guests/conf/cloud-init.ts';
 import { changeGuest, readGuest, type GuestConf } from '../../guests/conf/guest-conf.ts';
 import { takesEffectAtOnce } from '../../guests/conf/pending.ts';
 import { ownersOf } from '../../guests/conf/id-map.ts';
-import { isUnusedSlot, volumesAmong } from '../../guests/conf/named-volumes.ts';
+import { isUnusedSlot, namedVolumes, volumesAmong } from '../../guests/conf/named-volumes.ts';
 import { isOn } from '../../guests/conf/properties.ts';
-import { findVolume, locateVolume, type Storage } from '../../guests/conf/storage-conf.ts';
+import { findVolume, locateVolume, usableStorage, type Storage } from '../../guests/conf/storage-conf.ts';
 import { typedOptions } from '../../guests/conf/typed-options.ts';
 import { withChange, withKeptDisks, withMeantDisks } from '../../guests/conf/unused-disks.ts';
 import { deleteVolumes } from '../../guests/deletion/delete.ts';
@@ -22,6 +21,7 @@ import { runs } from '../../guests/guest-runner.ts';
 import { installGuestPrograms } from '../../guests/install-programs.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { activate } from '../../guests/storage.ts';
+import { existing } from '../../guests/storages/storage-files.ts';
 import { changeDiscs } from '../../guests/vm/change-disc.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
@@ -91,7 +91,7 @@ async function carryOut(
     const missing = change.remove.find((name) => !guest.conf.options.has(name) && name !== 'description');
     if (missing !== undefined) throw new Error(`cannot delete '${missing}' - not set in current configuration!`);
     const storages = await storagesOf(tree);
-    const exists = (volume: string): boolean => existsSync(locateVolume(storages, volume)?.path ?? '');
+    const exists = await existenceOf(guest, read.value, storages);
     const kept = withKeptDisks(guest, read.value, exists);
     const { notes: meant, options } = withMeantDisks(kept.options, guest.conf, exists);
     const both = change.remove.find((name) => options.has(name));
@@ -150,11 +150,32 @@ async function carryOut(
   return waits ? [...notes, `${nameOf(guest)} runs: the change has its effect at the next start`] : notes;
 }
 
+/** Looks for the volumes that these options name, and for those that their slots have now. */
+async function existenceOf(
+  { conf, kind, node }: GuestFile,
+  options: ReadonlyMap<string, string>,
+  storages: readonly Storage[],
+): Promise<(volume: string) => boolean> {
+  const pathOf = (volume: string): string => locateVolume(storages, volume)?.path ?? '';
+  // The former disk matters only when its storage is asked for a new one, so a disk on a dead storage can be replaced.
+  const former = namedVolumes(conf, kind).filter(
+    ({ slot, volume }) => options.get(slot)?.includes(`${volume.split(':')[0]}:`) === true,
+  );
+  const volumes = [...volumesAmong(options, kind), ...former].flatMap(
+    ({ volume }) => locateVolume(storages, volume) ?? [],
+  );
+  // An NFS storage may not be mounted yet. One that cannot be used gets its sentence from the check of the volumes.
+  for (const { storage } of volumes)
+    if (storage !== null && usableStorage(storages, storage.id, node).ok) await activate(storage);
+  const found = await existing(volumes.map(({ path }) => path));
+  return (volume) => found.includes(pathOf(volume));
+}
+
 /** A base image keeps its name in the template's file while clones rest on it, and a guest that is to start has none. */
-async function keepBases({ tree }: GuestPorts, guest: GuestFile, next: GuestConf): Promise<void> {
+async function keepBases(ports: GuestPorts, guest: GuestFile, next: GuestConf): Promise<void> {
   const kept = volumesOf({ ...guest, conf: next });
   const lost = volumesOf(guest).filter((volume) => !kept.includes(volume));
-  await refuseUsedBases(tree, lost, `remove a disk of ${nameOf(guest)}`);
+  await refuseUsedBases(ports, lost, `remove a disk of ${nameOf(guest)}`);
   const base = kept.find(isBaseImage);
   if (base !== undefined && isOn(guest.conf.options.get('template')) && !isOn(next.options.get('template')))
     throw new Error(

@@ -1,10 +1,10 @@
 /** Checks, before anything is changed, that the volumes named in the options exist. */
-import { existsSync } from 'node:fs';
 import { isCloudInitDrive } from '../../guests/conf/cloud-init.ts';
 import { firstPart } from '../../guests/conf/named-volumes.ts';
 import { readProperties } from '../../guests/conf/properties.ts';
 import { findVolume, usableStorage } from '../../guests/conf/storage-conf.ts';
 import { activate } from '../../guests/storage.ts';
+import { exists } from '../../guests/storages/storage-files.ts';
 import { isDiskSlot, wantedDisk, type DiskPlace } from './new-disks.ts';
 
 /** Rejects with a sentence that names the slot. */
@@ -31,6 +31,6 @@ export async function checkVolumes(
     const found = findVolume(storages, volume, node);
     if (!found.ok) throw new Error(`${slot}: ${found.error}`);
     if (found.value.storage !== null) await activate(found.value.storage);
-    if (!existsSync(found.value.path)) throw new Error(`${slot}: ${found.value.path} does not exist on ${node}`);
+    if (!(await exists(found.value.path))) throw new Error(`${slot}: ${found.value.path} does not exist on ${node}`);
   }
 }

@@ -1,5 +1,4 @@
 /** Makes the disks of a clone: whole copies, or qcow2 images that rest on the base images of a template. */
-import { chmodSync, statSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import { isBaseImage } from '../../guests/base-images.ts';
 import { isCloudInitDrive } from '../../guests/conf/cloud-init.ts';
@@ -15,6 +14,7 @@ import type { HeldGuest } from '../../guests/gate/held-guest.ts';
 import { runs } from '../../guests/guest-runner.ts';
 import type { GuestPorts } from '../../guests/start/start-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
+import { factsOf, setMode } from '../../guests/storages/storage-files.ts';
 import { copyRunning } from '../../guests/vm/copy-running.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import type { Say } from '../../procedure.ts';
@@ -89,7 +89,7 @@ async function copyOfRunning(
   if (source.kind === 'container') throw new Error(`CT ${source.vmid} is running: shut it down to clone it`);
   const storage = await openStorage(place.storages, storageOf(cloning, first), place.node, 'images');
   const { path: folder } = await reserveFor(place, storage, 'subvol', 'clone');
-  chmodSync(folder, 0o711);
+  await setMode(folder, 0o711);
   const disks = new Map<string, { path: string; size: number }>();
   for (const { format, path, slot } of wanted) disks.set(slot, { path, size: (await imageInfo(path, format)).size });
   const settings = vmSettings(source.conf);
@@ -124,7 +124,7 @@ async function linkImage(cloning: Cloning, disk: SourceDisk): Promise<MadeDisk> 
 async function copyFileSystem(cloning: Cloning, disk: SourceDisk): Promise<MadeDisk> {
   const { node, signal, storages } = cloning.place;
   const storage = await openStorage(storages, storageOf(cloning, disk), node, 'rootdir');
-  const isFolder = statSync(disk.path).isDirectory();
+  const isFolder = (await factsOf(disk.path)).kind === 'folder';
   const own = await reserveFor(cloning.place, storage, isFolder ? 'subvol' : 'raw');
   const how = isFolder ? ['--archive', '--one-file-system', '--no-target-directory'] : ['--sparse=always'];
   await runCopy('cp', [...how, '--', disk.path, own.path], signal);

@@ -11,7 +11,7 @@ import { usableStorage, type Storage } from '../../guests/conf/storage-conf.ts';
 import { typedOptions } from '../../guests/conf/typed-options.ts';
 import type { ImageFormat } from '../../guests/conf/vm-disks.ts';
 import { withContainerFiles } from '../../guests/container/container-files.ts';
-import { renewIdentity } from '../../guests/container/set-up-root.ts';
+import { prepareRoot } from '../../guests/container/prepare-root.ts';
 import { editGuest, putNewGuest, whileLocked } from '../../guests/gate/edit-guest.ts';
 import { holdGuest, holdNumber, NumberTaken, throughGate } from '../../guests/gate/gate.ts';
 import type { HeldGuest, HeldNumber } from '../../guests/gate/held-guest.ts';
@@ -197,7 +197,11 @@ async function giveIdentity({ node, storages, vmid }: DiskPlace, text: string): 
   const settings = containerSettings(readGuest(text));
   if (!settings.ok) throw new Error(settings.error);
   const [path = ''] = (await pathsOf(storages, node, [settings.value.root])).values();
-  return withContainerFiles(vmid, [{ at: '/', path }], (root) => Promise.resolve(renewIdentity(root, settings.value)));
+  return withContainerFiles(
+    vmid,
+    [{ at: '/', path }],
+    async (root) => (await prepareRoot({ job: 'clone', root, text })).notes,
+  );
 }
 
 /** Destroys the clone when it stays here, because nobody has asked for one on this node. */

@@ -12,6 +12,7 @@ import { allGuests } from '../../guests/guests.ts';
 import { nameOf, startGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
+import { ARCHIVE } from '../../rollout/news/removed-nodes.ts';
 import { checkOptions, nodeFacts } from './check-options.ts';
 import { fillRoot, findTemplate } from './new-container.ts';
 import { makeDisks, makingDisks, type DiskPlace } from './new-disks.ts';
@@ -47,8 +48,9 @@ const HIGHEST = 999_999_999;
 /** Numbers below 100 are Proxmox VE's own. */
 export const isGuestNumber = (vmid: number): boolean => Number.isInteger(vmid) && vmid >= LOWEST && vmid <= HIGHEST;
 
+/** Leaves out the numbers of removed nodes' guests, whose disks may still be on a shared storage. */
 export async function nextNumber(tree: TreeAccess): Promise<number> {
-  const taken = new Set((await allGuests(tree)).map(({ vmid }) => vmid));
+  const taken = new Set([...(await allGuests(tree)), ...(await allGuests(tree, ARCHIVE))].map(({ vmid }) => vmid));
   for (let vmid = LOWEST; ; vmid++) if (!taken.has(vmid)) return vmid;
 }
 
@@ -105,7 +107,12 @@ async function create(
     const options = optionsOf(guest, typed);
     const notes = checkOptions(kind, newGuest(options), Object.keys(typed), nodeFacts());
     await checkVolumes({ kind, node, storages }, options);
-    return { notes, options, storages, template: kind === 'vm' ? null : findTemplate(storages, node, ostemplate) };
+    return {
+      notes,
+      options,
+      storages,
+      template: kind === 'vm' ? null : await findTemplate(storages, node, ostemplate),
+    };
   });
   const conf = readGuest(newGuest(options));
   await procedure.step('install', (say) => prepareNode(self, ports, { kind, conf }, say, watcher.signal));

@@ -70,7 +70,7 @@ async function destroy(
     if (refusal !== null) throw new Error(refusal);
     const disks = await disksToDelete(guest, storages, unreferenced);
     await refuseUsedBases(
-      tree,
+      ports,
       disks.paths.filter((path) => isOwnDisk(path, vmid)),
       `remove ${nameOf(guest)}`,
     );
@@ -117,7 +117,7 @@ async function disksToDelete(
     const storage = usableStorage(storages, id, node);
     if (!storage.ok) continue;
     if (silent.includes(storage.value.path)) left.push(`the storage ${id} does not answer, and was not searched`);
-    else paths.push(...disksOf(storage.value, vmid));
+    else paths.push(...(await disksOf(storage.value, vmid)));
   }
   return { paths, left: [...new Set(left)] };
 }

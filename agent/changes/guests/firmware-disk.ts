@@ -2,7 +2,6 @@
  * Makes an existing volume fit to be `efidisk0`. Scripts for Proxmox VE name an empty qcow2 image there. libvirt opens the variables
  * of UEFI as a raw image before version 9.2, and an empty one lacks the keys of Secure Boot.
  */
-import { closeSync, openSync, readFileSync } from 'node:fs';
 import { diskValue } from '../../guests/conf/new-disk.ts';
 import { isOn, readProperties } from '../../guests/conf/properties.ts';
 import { writeSize } from '../../guests/conf/sizes.ts';
@@ -10,6 +9,7 @@ import { findVolume, type Storage } from '../../guests/conf/storage-conf.ts';
 import { formatOf } from '../../guests/conf/vm-disks.ts';
 import { flushDisk, imageInfo, importImage, makeFirmwareDisk, type MadeDisk } from '../../guests/disks/make-disk.ts';
 import { findGuest } from '../../guests/guest-files.ts';
+import { createNew, firstBytes } from '../../guests/storages/storage-files.ts';
 import { noteUnfinished } from '../../guests/unfinished-disks.ts';
 import { SMALL_VARIABLES, variablesFile } from '../../guests/vm/firmware.ts';
 import type { TreeAccess } from '../../node/node.ts';
@@ -58,7 +58,7 @@ export async function fitFirmwareDisk(
   if (!isOwn) return null;
   const { size } = await imageInfo(path, formatOf(volume, parts.get('format')));
   if (size > MAX_BYTES) throw new Error(`efidisk0: ${volume} is larger than 4M, which the firmware cannot use`);
-  if (!isCopied && !isEmpty(path)) return null;
+  if (!isCopied && !(await isEmpty(path))) return null;
 
   const own = { volume: volume.replace(QCOW2, '.raw'), path: path.replace(QCOW2, '.raw') };
   const present = (await findGuest(tree, vmid))?.conf.options ?? new Map<string, string>();
@@ -71,8 +71,8 @@ export async function fitFirmwareDisk(
     if (![...present.values(), ...options.values()].some((one) => one !== value && one.split(',')[0] === volume))
       written.set(`unused${index}`, volume);
   }
-  if (isEmpty(own.path))
-    makeFirmwareDisk(own, variablesFile(parts.get('efitype') === '2m', isOn(parts.get('pre-enrolled-keys'))));
+  if (await isEmpty(own.path))
+    await makeFirmwareDisk(own, variablesFile(parts.get('efitype') === '2m', isOn(parts.get('pre-enrolled-keys'))));
   await flushDisk(own);
   const { size: bytes } = await imageInfo(own.path, 'raw');
   for (const name of ['file', 'format', 'size']) parts.delete(name);
@@ -80,15 +80,12 @@ export async function fitFirmwareDisk(
   return written.set('efidisk0', diskValue({ parts }, 'file', own.volume, writeSize(bytes)));
 }
 
-const isEmpty = (path: string): boolean => readFileSync(path).every((byte) => byte === 0);
+const isEmpty = async (path: string): Promise<boolean> =>
+  (await firstBytes(path, MAX_BYTES)).every((byte) => byte === 0);
 
 async function copyAsRaw(place: DiskPlace, source: string, own: MadeDisk): Promise<void> {
-  try {
-    closeSync(openSync(own.path, 'wx', 0o640));
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
-    throw new Error(`efidisk0: the raw copy ${own.volume} exists already: name that one`, { cause: error });
-  }
+  if (!(await createNew(own.path, 'file', 0o640)))
+    throw new Error(`efidisk0: the raw copy ${own.volume} exists already: name that one`);
   place.made.push(own);
   await noteUnfinished(place, place.vmid, own.path);
   await importImage(own, source, 0, place.signal);

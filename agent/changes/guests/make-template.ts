@@ -1,5 +1,4 @@
 /** Converts a guest of this node to a template. The disks of a virtual machine become base images for linked clones. */
-import { existsSync } from 'node:fs';
 import { futureBases, turnIntoBase } from '../../guests/base-images.ts';
 import { changeGuest, withRenamedVolumes } from '../../guests/conf/guest-conf.ts';
 import { isOn } from '../../guests/conf/properties.ts';
@@ -13,6 +12,7 @@ import { runs } from '../../guests/guest-runner.ts';
 import { haGuest } from '../../guests/ha/ha-guests.ts';
 import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import { nameOf, toolOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { exists } from '../../guests/storages/storage-files.ts';
 import type { Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 
@@ -43,8 +43,8 @@ export async function asTemplate(ports: GuestPorts, guest: HeldGuest): Promise<H
   for (const { basePath, path, slot } of bases) {
     const shared = whyNotAlone(view, path, vmid);
     if (shared !== null) throw new Error(`${slot}: ${shared}`);
-    if (!existsSync(path)) throw new Error(`${slot}: ${path} does not exist on ${ports.node}`);
-    if (existsSync(basePath)) throw new Error(`${slot}: ${basePath} exists already`);
+    if (!(await exists(path))) throw new Error(`${slot}: ${path} does not exist on ${ports.node}`);
+    if (await exists(basePath)) throw new Error(`${slot}: ${basePath} exists already`);
   }
   const renamed = Object.fromEntries(bases.map(({ becomes, volume }) => [volume, becomes]));
   return whileLocked(ports, guest, {
@@ -52,7 +52,7 @@ export async function asTemplate(ports: GuestPorts, guest: HeldGuest): Promise<H
     begun: text,
     work: async () => {
       if (await runs(ports, guest)) throw new Error(`you can't convert ${name} to a template while it is running`);
-      for (const base of new Map(bases.map((one) => [one.path, one])).values()) turnIntoBase(base);
+      for (const base of new Map(bases.map((one) => [one.path, one])).values()) await turnIntoBase(base);
     },
     end: (locked) => changeGuest(withRenamedVolumes(locked, renamed), new Map([['template', '1']])),
   });

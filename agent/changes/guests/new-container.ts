@@ -1,21 +1,26 @@
 /** Fills the file systems of a new container from a template, or from a backup. */
-import { existsSync, readdirSync } from 'node:fs';
 import { containerSettings } from '../../guests/conf/container-settings.ts';
 import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { findVolume, type Storage } from '../../guests/conf/storage-conf.ts';
 import { withContainerFiles } from '../../guests/container/container-files.ts';
 import { unpackRoot } from '../../guests/container/root-archive.ts';
 import { decompressed } from '../../guests/backup/compression.ts';
-import { addLoginKeys, setRootPassword, setUpRoot } from '../../guests/container/set-up-root.ts';
-import { pathsOf } from '../../guests/storage.ts';
+import { prepareRoot } from '../../guests/container/prepare-root.ts';
+import { activate, pathsOf } from '../../guests/storage.ts';
+import { exists, namesInFolder } from '../../guests/storages/storage-files.ts';
 import type { DiskPlace } from './new-disks.ts';
 
-/** `name`: local:vztmpl/FILE, or a path. Returns the path. */
-export function findTemplate(storages: readonly Storage[], node: string, name: string | undefined): string {
+/** `name`: local:vztmpl/FILE, or a path. Resolves to the path. */
+export async function findTemplate(
+  storages: readonly Storage[],
+  node: string,
+  name: string | undefined,
+): Promise<string> {
   if (name === undefined) throw new Error('a container needs a template, as in "pct create 101 local:vztmpl/FILE"');
   const found = findVolume(storages, name, node);
   if (!found.ok) throw new Error(`ostemplate: ${found.error}`);
-  if (!existsSync(found.value.path)) throw new Error(`ostemplate: ${found.value.path} does not exist on ${node}`);
+  if (found.value.storage !== null) await activate(found.value.storage);
+  if (!(await exists(found.value.path))) throw new Error(`ostemplate: ${found.value.path} does not exist on ${node}`);
   return found.value.path;
 }
 
@@ -43,12 +48,9 @@ export async function fillRoot(
   const paths = await pathsOf(storages, node, points);
   const volumes = points.map(({ at, volume }) => ({ at, path: paths.get(volume) ?? volume }));
   return withContainerFiles(vmid, volumes, async (folder) => {
-    if (!isMade(root) && readdirSync(folder).some((name) => name !== 'lost+found'))
+    if (!isMade(root) && (await namesInFolder(folder)).some((name) => name !== 'lost+found'))
       throw new Error(`rootfs: ${root.volume} has files, which would be overwritten: ask for a new one, as in local:8`);
-    await unpackRoot(decompressed(archive), folder, idMap, signal);
-    const notes = setUpRoot(folder, settings.value, isNew);
-    if (keys !== null) addLoginKeys(folder, keys);
-    if (password !== null) setRootPassword(folder, password);
-    return notes;
+    await unpackRoot(await decompressed(archive), folder, idMap, signal);
+    return (await prepareRoot({ job: isNew ? 'new' : 'own', root: folder, text, keys, password })).notes;
   });
 }

@@ -1,5 +1,4 @@
 /** Makes the disks that options ask for, and deletes them again when the rest fails. */
-import { existsSync, mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DRIVE_BYTES } from '../../guests/cloud-init/write-drive.ts';
 import { isCloudInitDrive, wantedDriveStorage } from '../../guests/conf/cloud-init.ts';
@@ -23,6 +22,7 @@ import {
   type MadeDisk,
 } from '../../guests/disks/make-disk.ts';
 import type { GuestKind } from '../../guests/guest-files.ts';
+import { ensureFolder, exists, factsOf, writeText } from '../../guests/storages/storage-files.ts';
 import { forgetUnfinished, noteUnfinished } from '../../guests/unfinished-disks.ts';
 import { SMALL_VARIABLES, variablesFile } from '../../guests/vm/firmware.ts';
 import type { Say } from '../../procedure.ts';
@@ -100,7 +100,7 @@ export async function reserveFor(
   format: DiskFormat,
   word?: string,
 ): Promise<MadeDisk> {
-  const own = reserveDisk(storage, place.vmid, format, word);
+  const own = await reserveDisk(storage, place.vmid, format, word);
   place.made.push(own);
   await noteUnfinished(place, place.vmid, own.path);
   return own;
@@ -114,11 +114,11 @@ export async function makeCloudInitDrive(place: DiskPlace, id: string, format: I
     volume: `${id}:${name}`,
     path: join(folderOf(await openStorage(storages, id, node, 'images'), 'images'), name),
   };
-  if (!existsSync(own.path)) {
+  if (!(await exists(own.path))) {
     made.push(own);
     await noteUnfinished(place, vmid, own.path);
-    mkdirSync(dirname(own.path), { recursive: true });
-    writeFileSync(own.path, '', { mode: 0o640 });
+    await ensureFolder(dirname(own.path));
+    await writeText(own.path, '', 0o640);
     await makeImage(own, DRIVE_BYTES);
   }
   return `${own.volume},media=cdrom`;
@@ -133,7 +133,7 @@ export async function makeDisk(place: DiskPlace, disk: NewDisk, say: Say): Promi
   if (disk.importFrom !== null)
     await importImage(own, sourceOf(place, disk.importFrom), disk.slot === 'efidisk0' ? 0 : disk.size, signal);
   else if (disk.slot === 'efidisk0')
-    makeFirmwareDisk(own, variablesFile(parts.get('efitype') === '2m', isOn(parts.get('pre-enrolled-keys'))));
+    await makeFirmwareDisk(own, variablesFile(parts.get('efitype') === '2m', isOn(parts.get('pre-enrolled-keys'))));
   else if (kind === 'vm') await makeImage(own, disk.size);
   else await makeFileSystem({ path: own.path, bytes: disk.size, idMap: place.idMap, isShared: storage.isShared });
   if (disk.importFrom !== null) await flushDisk(own);
@@ -165,7 +165,7 @@ async function withSize({ kind, node, storages }: DiskPlace, slot: string, value
   const { path } = found.value;
   const format = formatOf(volume, parts.get('format'));
   // A guest that gets a qcow2 image as a raw one overwrites its header.
-  if (format === 'raw' && !parts.has('format') && !path.endsWith('.raw') && statSync(path).isFile()) {
+  if (format === 'raw' && !parts.has('format') && !path.endsWith('.raw') && (await factsOf(path)).kind === 'file') {
     const { format: seen } = await imageInfo(path, null);
     if (seen !== 'raw')
       throw new Error(`${slot}: ${path} looks like a ${seen} image: say format=${seen}, or format=raw`);

@@ -1,5 +1,4 @@
 /** Enlarges a disk of a guest of this node. */
-import { statSync } from 'node:fs';
 import { isBaseImage } from '../../guests/base-images.ts';
 import { changeGuest } from '../../guests/conf/guest-conf.ts';
 import { firstPart } from '../../guests/conf/named-volumes.ts';
@@ -16,6 +15,7 @@ import { storagesOf, type NamedGuest } from '../../guests/guest-files.ts';
 import { runs } from '../../guests/guest-runner.ts';
 import { nameOf, toolOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { pathsOf } from '../../guests/storage.ts';
+import { factsOf } from '../../guests/storages/storage-files.ts';
 import { domainName } from '../../guests/vm/domain-xml.ts';
 import { virsh } from '../../guests/vm/virsh.ts';
 import type { Watcher } from '../../procedure.ts';
@@ -58,8 +58,8 @@ async function resize(ports: GuestPorts, guest: HeldGuest, { size, slot }: Resiz
   if (isBaseImage(volume))
     throw new Error(`can't resize ${slot}: a base image is read-only. Enlarge the disks of its clones`);
   const path = (await pathsOf(await storagesOf(tree), node, [{ slot, volume }])).get(volume) ?? volume;
-  const facts = statSync(path);
-  if (facts.isDirectory()) throw new Error(`${slot} is a folder: it has no size, and takes what ${path} has`);
+  const facts = await factsOf(path);
+  if (facts.kind === 'folder') throw new Error(`${slot} is a folder: it has no size, and takes what ${path} has`);
   const format = formatOf(volume, parts.get('format'));
   const present = kind === 'vm' ? (await imageInfo(path, format)).size : facts.size;
   const bytes = size.startsWith('+') ? present + wanted : wanted;

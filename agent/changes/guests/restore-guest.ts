@@ -1,5 +1,4 @@
 /** Restores a backup as a guest of this node (qmrestore, pct restore). */
-import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import { refuseUsedBases, volumesOf } from '../../guests/base-images.ts';
 import { readBackupName } from '../../guests/conf/backup-names.ts';
@@ -17,6 +16,7 @@ import { storagesOf, type GuestFile, type GuestKind } from '../../guests/guest-f
 import { runs } from '../../guests/guest-runner.ts';
 import { nameOf, startGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { activate } from '../../guests/storage.ts';
+import { exists } from '../../guests/storages/storage-files.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
@@ -132,7 +132,7 @@ function twinNotes({ sources, text }: Unpacked, vmid: number): string[] {
 async function refuseReplacing(ports: GuestPorts, former: GuestFile, storages: readonly Storage[]): Promise<void> {
   const name = nameOf(former);
   if (await runs(ports, former)) throw new Error(`unable to restore ${name} - it is running`);
-  await refuseUsedBases(ports.tree, volumesOf(former), `restore ${name}`);
+  await refuseUsedBases(ports, volumesOf(former), `restore ${name}`);
   const unreadable = whyUnreadable(former, storages);
   if (unreadable !== null) throw new Error(unreadable);
 }
@@ -141,6 +141,6 @@ async function archivePath(storages: readonly Storage[], node: string, archive: 
   const found = findVolume(storages, archive, node);
   if (!found.ok) throw new Error(`archive: ${found.error}`);
   if (found.value.storage !== null) await activate(found.value.storage);
-  if (!existsSync(found.value.path)) throw new Error(`archive: ${found.value.path} does not exist on ${node}`);
+  if (!(await exists(found.value.path))) throw new Error(`archive: ${found.value.path} does not exist on ${node}`);
   return found.value.path;
 }

@@ -75,8 +75,8 @@ async function wholeSnapshot(ports: GuestPorts, guest: GuestFile, name: string):
   const paths = await snapshotPaths(ports, found.value);
   const view = await deletionView(ports);
   for (const path of paths) {
-    const shared = whyNotAlone(view, path, guest.vmid);
-    if (shared !== null) throw new Error(`${shared}, and would lose its data: nothing was rolled back`);
+    const shared = whyNotAlone(view, path, guest.vmid, ', and would lose its data: nothing was rolled back');
+    if (shared !== null) throw new Error(shared);
     if (!(await hasSnapshot(path, name))) throw new Error(`${path} has no snapshot '${name}': nothing was rolled back`);
   }
   return found.value;

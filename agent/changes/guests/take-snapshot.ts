@@ -1,5 +1,4 @@
 /** Takes a snapshot of a virtual machine of this node: of its options, of its qcow2 disks, and on request of its memory. */
-import { existsSync, mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { isOn } from '../../guests/conf/properties.ts';
 import { snapshotDisks, whyNotName, withPrepared, withTaken } from '../../guests/conf/snapshots.ts';
@@ -16,6 +15,7 @@ import { hasSnapshot, openImages, takeDiskSnapshots, type OpenImages } from '../
 import { snapshotPaths } from '../../guests/snapshots/finish-snapshots.ts';
 import { runningMachine, saveMemory } from '../../guests/snapshots/memory-file.ts';
 import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { ensureFolder, exists } from '../../guests/storages/storage-files.ts';
 import { atOneMoment } from '../../guests/vm/copy-running.ts';
 import type { Say, Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
@@ -132,7 +132,7 @@ async function memoryFile(
   const id = stateStorage ?? (used.find(({ isShared }) => isShared) ?? used[0])?.id ?? 'local';
   const file = `${vmid}/vm-${vmid}-state-${name}.raw`;
   const path = join(folderOf(await openStorage(storages, id, node, 'images'), 'images'), file);
-  if (existsSync(path)) throw new Error(`${path} exists already: choose another name`);
-  mkdirSync(dirname(path), { recursive: true });
+  if (await exists(path)) throw new Error(`${path} exists already: choose another name`);
+  await ensureFolder(dirname(path));
   return { volume: `${id}:${file}`, path };
 }

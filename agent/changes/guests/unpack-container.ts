@@ -17,7 +17,7 @@ import { makeDisks, type DiskPlace } from './new-disks.ts';
 import type { RestoreRequest, Unpacked, Unpacking } from './unpacking.ts';
 
 export async function unpackContainer({ former, request, path, place, say }: Unpacking): Promise<Unpacked> {
-  const conf = await readFromArchive(decompressed(path), './etc/vzdump/pct.conf');
+  const conf = await readFromArchive(await decompressed(path), './etc/vzdump/pct.conf');
   if (conf === null) throw new Error('the archive has no etc/vzdump/pct.conf: a template is for "pct create"');
   const { text } = readArchivedConf(conf);
   const { password = null, 'ssh-public-keys': keys = null, ...plain } = request.options ?? {};
@@ -49,7 +49,7 @@ export async function unpackContainer({ former, request, path, place, say }: Unp
   return {
     text: whole,
     sources: new Map(archived.filter(isFilled).map(({ slot, volume }) => [slot, volume])),
-    firewall: (await readFromArchive(decompressed(path), './etc/vzdump/pct.fw')) ?? '',
+    firewall: (await readFromArchive(await decompressed(path), './etc/vzdump/pct.fw')) ?? '',
     notes: [
       ...mounts
         .filter(({ slot }) => lost.some((one) => one.slot === slot))

@@ -22,7 +22,7 @@ import { makeCloudInitDrive, makeDisks, reserveFor } from './new-disks.ts';
 import type { Unpacked, Unpacking } from './unpacking.ts';
 
 export async function unpackVm({ former: replaced, request, path, place, ports, say }: Unpacking): Promise<Unpacked> {
-  const source = decompressed(path);
+  const source = await decompressed(path);
   try {
     const archive = await openVma(source as AsyncIterable<Buffer>);
     const conf = archive.files.get('qemu-server.conf');

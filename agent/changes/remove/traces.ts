@@ -18,7 +18,13 @@ import { beginRollout } from '../../rollout/store.ts';
 import { makeFolder, moveFolder, namesIn, removeAll } from '../../node/tree/tree-files.ts';
 import { forgetNodeKeys } from '../../node/ssh/node-keys.ts';
 import { quote } from '../../shell-word.ts';
-import { forgetRemoved, removedNodes, writeRemoved, type RemovedNode } from '../../rollout/news/removed-nodes.ts';
+import {
+  ARCHIVE,
+  forgetRemoved,
+  removedNodes,
+  writeRemoved,
+  type RemovedNode,
+} from '../../rollout/news/removed-nodes.ts';
 
 /** The node with the lowest id cleans up. Each next node takes over after this time. Milliseconds. */
 const SUCCESSION_MS = 5_000;
@@ -104,8 +110,6 @@ export class Traces {
     await beginRollout(tree, rollout);
   }
 }
-
-export const ARCHIVE = 'priv/ringmaster/removed';
 
 /** Removes the traces, and returns a sentence for each. */
 async function removeTracesOf(tree: TreeAccess, { nodeId, name, addresses }: RemovedNode): Promise<string[]> {

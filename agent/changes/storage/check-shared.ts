@@ -1,11 +1,12 @@
 /** Has every node that is to have a storage mount it, and proves that it is shared. */
-import { readdir } from 'node:fs/promises';
 import { withNewSection } from '../../guests/conf/edit-sections.ts';
 import type { FolderStorage, Storage } from '../../guests/conf/storage-conf.ts';
 import { mounts } from '../../guests/mounts.ts';
-import { activate, canMountNfs, nfsSource } from '../../guests/storage.ts';
+import { canMountNfs } from '../../guests/programs.ts';
+import { activate, nfsSource } from '../../guests/storage.ts';
 import { proveShared, reasonOf, type ProofPorts } from '../../guests/storages/prove-shared.ts';
 import type { SharedProof } from '../../guests/storages/schemas.ts';
+import { namesInFolder } from '../../guests/storages/storage-files.ts';
 import type { Node } from '../../node/node.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
 import { OlderAgent, Peers } from '../../node/peers/peers.ts';
@@ -29,7 +30,7 @@ export async function prepareStorage({ packages }: Node, storage: Storage, say: 
     const plain = (source: string): string => source.replace(/\/+$/, '');
     if (mounted !== undefined && plain(mounted) !== plain(nfsSource(nfs)))
       throw new Error(`${mounted} is mounted at ${path}: unmount it first`);
-    if (mounted === undefined && (await readdir(path).catch(() => [])).length > 0)
+    if (mounted === undefined && (await namesInFolder(path)).length > 0)
       throw new Error(`${path} has files, which the mount would hide`);
     if (!canMountNfs() && packages.hasProgram('apt-get'))
       await installByApt(packages, { names: ['nfs-common'], what: 'the client for NFS' }, say, null);

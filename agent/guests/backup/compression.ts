@@ -1,10 +1,10 @@
 /**
  * Compresses and unpacks archives: with Node where it knows the format, and with the programs of the system where it does not.
  */
-import { createReadStream, openSync, readSync, closeSync } from 'node:fs';
-import type { Duplex, Readable } from 'node:stream';
+import { pipeline, type Duplex, type Readable } from 'node:stream';
 import { constants, createGunzip, createGzip, createZstdCompress, createZstdDecompress } from 'node:zlib';
 import { DISK_JOB_MS, startProgram } from '../../os/run-program.ts';
+import { firstBytes, readStream } from '../storages/storage-files.ts';
 
 export const COMPRESSIONS = ['none', 'gzip', 'zstd'] as const;
 export type Compression = (typeof COMPRESSIONS)[number];
@@ -25,18 +25,14 @@ const PROGRAMS: readonly (readonly [magic: string, program: string])[] = [
 ];
 
 /** The contents of an archive. Errors of the file end the stream. */
-export function decompressed(path: string): Readable {
-  const magic = firstBytes(path);
-  const file = (): Readable => createReadStream(path, { highWaterMark: 1024 * 1024 });
-  const through = (unpack: Duplex): Readable => {
-    const source = file();
-    source.once('error', (error) => unpack.destroy(error));
-    return source.pipe(unpack);
-  };
+export async function decompressed(path: string): Promise<Readable> {
+  const magic = (await firstBytes(path, 6)).toString('hex');
+  // The reader gets each error from the last stream.
+  const through = (unpack: Duplex): Readable => pipeline(readStream(path), unpack, () => undefined);
   if (magic.startsWith('1f8b')) return through(createGunzip());
   if (magic.startsWith('28b52ffd')) return through(createZstdDecompress());
   const program = PROGRAMS.find(([start]) => magic.startsWith(start))?.[1];
-  return program === undefined ? file() : unpackedBy(program, path);
+  return program === undefined ? readStream(path) : unpackedBy(program, path);
 }
 
 function unpackedBy(program: string, path: string): Readable {
@@ -49,14 +45,4 @@ function unpackedBy(program: string, path: string): Readable {
     if (code !== 0 && code !== null) output.destroy(new Error(`${program} could not unpack ${path}`));
   });
   return output;
-}
-
-function firstBytes(path: string): string {
-  const file = openSync(path, 'r');
-  try {
-    const bytes = Buffer.alloc(6);
-    return bytes.subarray(0, readSync(file, bytes, 0, 6, 0)).toString('hex');
-  } finally {
-    closeSync(file);
-  }
 }

@@ -1,9 +1,9 @@
 /** Writes the cloud-init drive of a virtual machine: an ISO 9660 image with the label "cidata", in which NoCloud looks. */
-import { mkdirSync, renameSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
-import { readSavedText } from '../../os/saved-text.ts';
+import { savedText } from '../../os/saved-text.ts';
 import { SEED_PARTS, type CloudInit, type SeedPart } from '../conf/cloud-init.ts';
 import { findVolume, type Storage } from '../conf/storage-conf.ts';
 import { wordsOf } from '../conf/tables/checks.ts';
@@ -13,6 +13,7 @@ import { nodeServers } from '../container/root/names.ts';
 import { isOwnDisk } from '../deletion/may-delete.ts';
 import { withProcessLock } from '../process-lock.ts';
 import { activate, pathsOf } from '../storage.ts';
+import { ensureFolder, factsOf, firstBytes, removeFile, renameFile, writeText } from '../storages/storage-files.ts';
 import type { Identity } from '../vm/domain-xml.ts';
 import { seedOf, type Resolver, type Seed } from './nocloud.ts';
 
@@ -45,10 +46,10 @@ export async function readSnippets(
   const texts: Partial<Record<SeedPart, string>> = {};
   for (const { part, volume } of snippets) {
     const path = (await pathsOf(storages, node, [{ slot: 'cicustom', volume }])).get(volume) ?? volume;
-    const facts = statSync(path);
-    if (!facts.isFile() || facts.size > MAX_SNIPPET_BYTES)
+    const facts = await factsOf(path);
+    if (facts.kind !== 'file' || facts.size > MAX_SNIPPET_BYTES)
       throw new Error(`cicustom: ${path} is not a file of at most 1 MiB`);
-    texts[part] = readSavedText(path);
+    texts[part] = savedText(await firstBytes(path, MAX_SNIPPET_BYTES), path);
   }
   return texts;
 }
@@ -78,14 +79,14 @@ export async function writeDrive(settings: VmSettings, drive: VmDisk, place: See
       for (const part of SEED_PARTS) writeFileSync(join(files, FILES[part]), seed[part], { mode: 0o600 });
       await runProgram('genisoimage', ['-quiet', '-iso-level', '3', '-J', '-R', '-V', 'cidata', '-o', image, files]);
       truncateSync(image, DRIVE_BYTES);
-      mkdirSync(dirname(path), { recursive: true });
+      await ensureFolder(dirname(path));
       // qemu-img would make the file readable for everybody.
-      writeFileSync(draft, '', { mode: 0o640 });
+      await writeText(draft, '', 0o640);
       await runProgram('qemu-img', ['convert', '-t', 'writeback', '-f', 'raw', '-O', drive.format, image, draft]);
-      renameSync(draft, path);
+      await renameFile(draft, path);
     } finally {
       rmSync(folder, { recursive: true, force: true });
-      rmSync(draft, { force: true });
+      await removeFile(draft);
     }
   });
 }

@@ -27,7 +27,7 @@ export const withContainerFiles = <T>(
     await unmountAll(folder);
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     try {
-      for (const { at, path } of volumes) await mountVolume(path, at === '/' ? folder : mountPointIn(folder, at));
+      for (const { at, path } of volumes) await mountVolume(path, at === '/' ? folder : await mountPointIn(folder, at));
       return await work(folder);
     } finally {
       await unmountAll(folder);

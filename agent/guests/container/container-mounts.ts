@@ -1,10 +1,11 @@
 /** Mounts the images of a container on this node, and takes them away until the kernel has closed them. */
-import { lchownSync, lstatSync, mkdirSync, realpathSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { until } from '../../os/wait.ts';
 import { backingFile, isWithin, mounts } from '../mounts.ts';
+import { createNew, factsOf, findFile, realPath, setOwner } from '../storages/storage-files.ts';
 
 /** Unmounting writes all that is left in memory, and a file system on shared storage is mounted only after its guard (mmp). */
 const MOUNT_MS = 180_000;
@@ -12,8 +13,8 @@ const CLOSE_MS = 10_000;
 
 /** `path`: a folder, an image of a file system, or a device with one. */
 export async function mountVolume(path: string, at: string, options: readonly string[] = []): Promise<void> {
-  const facts = statSync(path);
-  const all = [...(facts.isDirectory() ? ['bind'] : facts.isFile() ? ['loop'] : []), ...options];
+  const { kind } = await factsOf(path);
+  const all = [...(kind === 'folder' ? ['bind'] : kind === 'file' ? ['loop'] : []), ...options];
   await runProgram('mount', [...(all.length === 0 ? [] : ['-o', all.join()]), path, at], { timeoutMs: MOUNT_MS });
 }
 
@@ -21,17 +22,17 @@ export async function mountVolume(path: string, at: string, options: readonly st
  * Makes the folder for a mount point in a container's root. A link in the container could lead to a folder of the node, so it is
  * refused. New folders belong to the container's root, who may be an unprivileged user here.
  */
-export function mountPointIn(root: string, at: string): string {
-  const { gid, uid } = statSync(root);
-  let place = realpathSync(root);
+export async function mountPointIn(root: string, at: string): Promise<string> {
+  const { gid, uid } = await factsOf(root);
+  let place = await realPath(root);
   for (const name of at.split('/').filter((one) => one !== '')) {
     place = join(place, name);
-    const facts = lstatSync(place, { throwIfNoEntry: false });
-    if (facts?.isSymbolicLink() === true)
-      throw new Error(`${at} is a link in the container, and cannot be a mount point`);
-    if (facts !== undefined) continue;
-    mkdirSync(place);
-    lchownSync(place, uid, gid);
+    const facts = await findFile(place, { followsLink: false });
+    if (facts?.kind === 'link') throw new Error(`${at} is a link in the container, and cannot be a mount point`);
+    if (facts !== null) continue;
+    if (!(await createNew(place, 'folder', 0o755)))
+      throw new Error(`${at} was changed in the container at this moment`);
+    await setOwner(place, uid, gid, { followsLink: false });
   }
   return place;
 }

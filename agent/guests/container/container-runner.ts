@@ -1,5 +1,5 @@
 /** Runs containers with lxc's own tools, in a folder of our own. Containers of other people are never touched. */
-import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
@@ -12,6 +12,7 @@ import { bridgesFor, keepsVlansApart } from '../network.ts';
 import { tryLock, withProcessLock } from '../process-lock.ts';
 import { canRun, whyNoPrograms } from '../programs.ts';
 import { pathsOf } from '../storage.ts';
+import { factsOf } from '../storages/storage-files.ts';
 import type { GuestHost } from '../vm/vm-runner.ts';
 import { leastUsed, nodeCgroups, processorsOf, type Cgroups } from './cgroups.ts';
 import { containerConf, vethName } from './container-conf.ts';
@@ -19,7 +20,7 @@ import { releaseContainerFiles } from './container-files.ts';
 import { isHeld, mountPointIn, mountVolume, unmountAll } from './container-mounts.ts';
 import { causeInLog } from './lxc-log.ts';
 import { ensureLxcfs } from './lxcfs.ts';
-import { setsUpNetwork, setUpRoot } from './set-up-root.ts';
+import { prepareRoot } from './prepare-root.ts';
 import { allowIds } from './subordinate-ids.ts';
 
 /** A container that does not come up within this time has failed. */
@@ -109,7 +110,7 @@ export function containerRunner(host: GuestHost): GuestRunner {
     const bridges = await bridgesFor(networks);
     const folderOf = async ({ options, slot, volume }: MountPoint): Promise<string> => {
       const [source, at] = [paths.get(volume) ?? volume, join(folder(vmid), slot === 'rootfs' ? 'root' : slot)];
-      if (statSync(source).isDirectory()) return source;
+      if ((await factsOf(source)).kind === 'folder') return source;
       mkdirSync(at, { recursive: true });
       await mountVolume(source, at, options);
       return at;
@@ -118,10 +119,10 @@ export function containerRunner(host: GuestHost): GuestRunner {
     const mounts = new Map<string, string>();
     for (const point of settings.mounts) {
       // lxc could not make the folder in a root that is read-only.
-      if (settings.root.isReadOnly) mountPointIn(root, point.at);
+      if (settings.root.isReadOnly) await mountPointIn(root, point.at);
       mounts.set(point.slot, await folderOf(point));
     }
-    const notes = setUpRoot(root, settings, false);
+    const { notes, setsAddresses } = await prepareRoot({ job: 'own', root, text });
     allowIds(settings.idMap);
     const tagged = new Set(
       networks.filter(({ bridge }) => bridge !== null && keepsVlansApart(bridge)).map(({ slot }) => slot),
@@ -136,7 +137,7 @@ export function containerRunner(host: GuestHost): GuestRunner {
       tagged,
       cgroups,
       processors: cgroups.controllers.includes('cpuset') ? await processorsFor(settings.cores) : [],
-      setsAddresses: setsUpNetwork(root, settings),
+      setsAddresses,
     };
     const [file, log] = [join(folder(vmid), 'config'), join(folder(vmid), 'log')];
     writeFileSync(file, containerConf(settings, place));

@@ -4,18 +4,10 @@
  * tools, and Node has no chroot(2).
  */
 import { randomBytes } from 'node:crypto';
-import {
-  chmodSync,
-  existsSync,
-  readlinkSync,
-  realpathSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DISK_JOB_MS, runProgram, stderrOf } from '../../os/run-program.ts';
+import { createNew, exists, findFile, realPath, removeFile, renameFile, setMode } from '../storages/storage-files.ts';
 
 export interface FileCopy {
   /** The path on the node. */
@@ -117,7 +109,7 @@ function refuseWrong({ group, outside, perms, user }: FileCopy): void {
 /** `pid`: the container's first process. */
 export async function pushFile(pid: number, copy: FileCopy, signal: AbortSignal): Promise<void> {
   refuseWrong(copy);
-  if (statSync(copy.outside, { throwIfNoEntry: false })?.isFile() !== true)
+  if ((await findFile(copy.outside))?.kind !== 'file')
     throw new Error(`${copy.outside} is not a regular file on this node`);
   await inContainer(pid, PUSH, copy.outside, { ...copy, perms: copy.perms?.replace('o', '') }, signal);
 }
@@ -125,24 +117,24 @@ export async function pushFile(pid: number, copy: FileCopy, signal: AbortSignal)
 export async function pullFile(pid: number, copy: FileCopy, signal: AbortSignal): Promise<void> {
   refuseWrong(copy);
   const { group, outside, perms, user } = copy;
-  const path = existsSync(outside) ? realpathSync(outside) : outside;
-  const former = statSync(path, { throwIfNoEntry: false });
-  if (former?.isFile() === false) throw new Error(`${outside} is not a regular file on this node`);
-  if (!existsSync(dirname(path))) throw new Error(`${dirname(path)} does not exist on this node`);
+  const path = (await exists(outside)) ? await realPath(outside) : outside;
+  const former = await findFile(path);
+  if (former !== null && former.kind !== 'file') throw new Error(`${outside} is not a regular file on this node`);
+  if (!(await exists(dirname(path)))) throw new Error(`${dirname(path)} does not exist on this node`);
   const draft = join(dirname(path), draftName());
   try {
-    writeFileSync(draft, '', { flag: 'wx', mode: 0o600 });
+    if (!(await createNew(draft, 'file', 0o600))) throw new Error(`${draft} exists already`);
     await inContainer(pid, PULL, draft, copy, signal);
     // chown refuses a number with a colon and no group behind it.
     const owner = `${user ?? former?.uid ?? ''}:${group ?? former?.gid ?? ''}`.replace(/:$/, '');
     await runProgram('chown', ['--', owner, draft]);
-    chmodSync(
+    await setMode(
       draft,
       perms === undefined ? (former?.mode ?? 0o644) & 0o777 : Number.parseInt(perms.replace('o', ''), 8),
     );
     await runProgram('sync', ['--', draft], { timeoutMs: DISK_JOB_MS });
-    renameSync(draft, path);
+    await renameFile(draft, path);
   } finally {
-    rmSync(draft, { force: true });
+    await removeFile(draft);
   }
 }

@@ -1,10 +1,10 @@
 /** Packs and unpacks the files of a container with tar, in the form that Proxmox VE writes and reads. */
-import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { DISK_JOB_MS, failureOf, outputOf, startProgram, type Started } from '../../os/run-program.ts';
 import type { IdMap } from '../conf/id-map.ts';
+import { factsOf } from '../storages/storage-files.ts';
 import { allowIds } from './subordinate-ids.ts';
 
 /** Options that keep owners as numbers, and all attributes of the files. */
@@ -30,8 +30,8 @@ const FILES_CHANGED = 1;
  * `cwd`: the folder in which tar starts, because the root of an unprivileged container may not enter the folders above it.
  */
 function start(line: readonly [string, ...string[]], cwd: string, signal: AbortSignal, mostCode = 0): Running {
-  const [program, ...args] = line;
-  const started = startProgram(program, args, { cwd, signal, timeoutMs: DISK_JOB_MS });
+  // Node waits for the chdir(2) of its own option cwd, also on a dead mount.
+  const started = startProgram('env', [`--chdir=${cwd}`, ...line], { signal, timeoutMs: DISK_JOB_MS });
   const ended = started.ended.then((end) => {
     if (end.code === null || end.code > mostCode) throw failureOf('tar', { ...end, stderr: lastLine(end.stderr) });
   });
@@ -101,7 +101,8 @@ export async function* packRoot(request: PackRequest, signal: AbortSignal): Asyn
   for (const [name, text] of request.about) yield* tarEntry(name, Buffer.from(text));
   const { excluded, included, idMap, root } = request;
   // tar visits folders on the file system of the root by itself, so only the others are named.
-  const others = included.filter((at) => statSync(join(root, at)).dev !== statSync(root).dev);
+  const [own, ...devices] = await Promise.all(['/', ...included].map((at) => factsOf(join(root, at))));
+  const others = included.filter((_, index) => devices[index]?.device !== own?.device);
   const line = [
     ...[
       'tar',

@@ -1,7 +1,7 @@
 /** Makes and enlarges the file systems of containers: a folder, or an image with ext4. */
-import { chownSync, truncateSync } from 'node:fs';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { rootIn, type IdMap } from '../conf/id-map.ts';
+import { setOwner, setSize } from '../storages/storage-files.ts';
 
 export interface NewFileSystem {
   /** An empty folder, or an empty file that gets `bytes`. */
@@ -17,8 +17,8 @@ export interface NewFileSystem {
 
 export async function makeFileSystem({ bytes, idMap, isShared, path }: NewFileSystem): Promise<void> {
   const [owner, group] = [rootIn(idMap, 'u'), rootIn(idMap, 'g')];
-  if (path.endsWith('.subvol')) return chownSync(path, owner, group);
-  truncateSync(path, bytes);
+  if (path.endsWith('.subvol')) return setOwner(path, owner, group);
+  await setSize(path, bytes);
   const guard = isShared ? ['-O', 'mmp'] : [];
   await runProgram('mkfs.ext4', ['-q', '-F', ...guard, '-E', `root_owner=${owner}:${group}`, path], {
     timeoutMs: DISK_JOB_MS,
@@ -27,7 +27,7 @@ export async function makeFileSystem({ bytes, idMap, isShared, path }: NewFileSy
 
 /** Enlarges an image that nothing uses. */
 export async function enlargeFileSystem(path: string, bytes: number): Promise<void> {
-  truncateSync(path, bytes);
+  await setSize(path, bytes);
   // resize2fs refuses a file system that was not checked. Code 1: something was repaired.
   await runProgram('sh', ['-c', 'e2fsck -f -p "$1" || [ $? -eq 1 ]', 'e2fsck', path], { timeoutMs: DISK_JOB_MS });
   await runProgram('resize2fs', [path], { timeoutMs: DISK_JOB_MS });

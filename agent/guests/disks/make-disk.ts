@@ -1,5 +1,4 @@
 /** Makes and enlarges the disks of guests in folder storages, with the names that Proxmox VE gives them. */
-import { closeSync, copyFileSync, existsSync, mkdirSync, openSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { folderOf, usableStorage, wrongContent, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
@@ -7,6 +6,7 @@ import type { DiskFormat } from '../conf/new-disk.ts';
 import { activate } from '../storage.ts';
 import { formatOf, type ImageFormat } from '../conf/vm-disks.ts';
 import { isOwnDisk } from '../deletion/may-delete.ts';
+import { copyInto, createNew, ensureFolder, exists, namesInFolder } from '../storages/storage-files.ts';
 import { runCopy } from './copy-program.ts';
 import { packerOf } from './packed-files.ts';
 
@@ -32,23 +32,23 @@ export async function openStorage(
 }
 
 /** An empty file, or an empty folder for `subvol`, with a name that no other disk has. `word`: its part after the number. */
-export function reserveDisk(storage: FolderStorage, vmid: number, format: DiskFormat, word = 'disk'): MadeDisk {
+export async function reserveDisk(
+  storage: FolderStorage,
+  vmid: number,
+  format: DiskFormat,
+  word = 'disk',
+): Promise<MadeDisk> {
   const folder = join(folderOf(storage, 'images'), String(vmid));
-  mkdirSync(folder, { recursive: true });
+  await ensureFolder(folder);
+  const names = await namesInFolder(folder);
   for (let index = 0; ; index++) {
     const taken = new RegExp(`^(?:vm|subvol|base|basevol)-${vmid}-${word}-${index}\\.`);
-    if (readdirSync(folder).some((name) => taken.test(name))) continue;
+    if (names.some((name) => taken.test(name))) continue;
     const name = `${format === 'subvol' ? 'subvol' : 'vm'}-${vmid}-${word}-${index}.${format}`;
     const path = join(folder, name);
-    try {
-      if (format === 'subvol') mkdirSync(path);
-      else closeSync(openSync(path, 'wx', 0o640));
-    } catch (error) {
-      // Another command has just taken this name.
-      if ((error as NodeJS.ErrnoException).code === 'EEXIST') continue;
-      throw error;
-    }
-    return { volume: `${storage.id}:${vmid}/${name}`, path };
+    const isMade = await (format === 'subvol' ? createNew(path, 'folder', 0o755) : createNew(path, 'file', 0o640));
+    // Otherwise another command has just taken this name.
+    if (isMade) return { volume: `${storage.id}:${vmid}/${name}`, path };
   }
 }
 
@@ -84,9 +84,9 @@ export async function importImage(
 }
 
 /** `variables`: the file of ovmf with its first contents. */
-export const makeFirmwareDisk = ({ path }: MadeDisk, variables: string): void => {
-  if (!existsSync(variables)) throw new Error(`UEFI needs ${variables}: "apt-get install ovmf"`);
-  copyFileSync(variables, path);
+export const makeFirmwareDisk = async ({ path }: MadeDisk, variables: string): Promise<void> => {
+  if (!(await exists(variables))) throw new Error(`UEFI needs ${variables}: "apt-get install ovmf"`);
+  await copyInto(variables, path);
 };
 
 export const enlargeImage = (path: string, format: ImageFormat, bytes: number): Promise<string> =>
@@ -135,9 +135,9 @@ export const flattenImage = (path: string, signal: AbortSignal): Promise<void> =
   runCopy('qemu-img', ['rebase', '-f', 'qcow2', '-t', 'writeback', '-b', '', path], signal);
 
 /** The paths of the disks in images/VMID of a storage that carry the guest's number. */
-export function disksOf(storage: FolderStorage, vmid: number): string[] {
+export async function disksOf(storage: FolderStorage, vmid: number): Promise<string[]> {
   const folder = join(folderOf(storage, 'images'), String(vmid));
-  const paths = (existsSync(folder) ? readdirSync(folder) : []).map((name) => join(folder, name));
+  const paths = (await namesInFolder(folder)).map((name) => join(folder, name));
   return paths.filter((path) => isOwnDisk(path, vmid));
 }
 

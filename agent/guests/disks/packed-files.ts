@@ -1,5 +1,5 @@
 /** Recognises compressed files and archives. QEMU takes them for raw images, and the disk would not boot. */
-import { open } from 'node:fs/promises';
+import { firstBytes } from '../storages/storage-files.ts';
 
 /** The first bytes of each format, from its specification. An OVA file is a tar archive. */
 const SIGNATURES: readonly { readonly name: string; readonly at: number; readonly hex: string }[] = [
@@ -13,7 +13,6 @@ const SIGNATURES: readonly { readonly name: string; readonly at: number; readonl
 
 /** The name of the program that has packed the file, or null. */
 export async function packerOf(path: string): Promise<string | null> {
-  const file = await open(path);
-  const { buffer } = await file.read(Buffer.alloc(512)).finally(() => file.close());
+  const buffer = await firstBytes(path, 512);
   return SIGNATURES.find(({ at, hex }) => buffer.toString('hex', at, at + hex.length / 2) === hex)?.name ?? null;
 }

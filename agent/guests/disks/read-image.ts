@@ -1,7 +1,7 @@
 /** Reads a disk as its guest sees it, and skips the parts that have no data. */
-import { open } from 'node:fs/promises';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import type { ImageFormat } from '../conf/vm-disks.ts';
+import { printedBy } from '../storages/storage-files.ts';
 
 interface Extent {
   readonly start: number;
@@ -27,6 +27,22 @@ export async function mapOf(path: string, format: ImageFormat): Promise<readonly
 
 const AT_ONCE = 16;
 
+/** Prints the ranges of a file whose offsets and lengths come on standard input, with zeros behind the end of the file. */
+const RANGES = String.raw`
+open(my $file, '<:raw', $ARGV[0]) or die "$ARGV[0]: $!\n";
+binmode STDOUT;
+while (<STDIN>) {
+  my ($at, $left) = split;
+  sysseek($file, $at, 0) or die "$ARGV[0]: $!\n";
+  while ($left > 0) {
+    my $wanted = $left < 1 << 20 ? $left : 1 << 20;
+    my $count = sysread($file, my $data, $wanted) // die "$ARGV[0]: $!\n";
+    $data = "\0" x $wanted if $count == 0;
+    $left -= length $data;
+    for (my $done = 0; $done < length $data;) { $done += syswrite(STDOUT, $data, length $data, $done) // exit 1 }
+  }
+}`;
+
 /**
  * Yields the disk in pieces of `length` bytes, in their order; the last piece may be shorter. Null stands for a piece with
  * zeros only.
@@ -37,8 +53,21 @@ export async function* piecesOf(
   size: number,
   length: number,
 ): AsyncGenerator<Buffer | null> {
-  const file = await open(path, 'r');
   const used = extents.filter(({ zero }) => !zero);
+  const ranges = used.map(({ length: count, offset = 0 }) => `${offset} ${count}\n`).join('');
+  const chunks = printedBy('perl', ['-e', RANGES, '--', path], ranges);
+  let rest: Buffer = Buffer.alloc(0);
+  const fill = async (into: Buffer): Promise<void> => {
+    for (let done = 0; done < into.length;) {
+      if (rest.length === 0) {
+        const next = await chunks.next();
+        if (next.done === true) throw new Error(`${path} was not read to its end`);
+        rest = next.value;
+      }
+      const count = rest.copy(into, done);
+      [done, rest] = [done + count, rest.subarray(count)];
+    }
+  };
   let first = 0;
   try {
     for (let at = 0; at < size; at += length * AT_ONCE) {
@@ -50,23 +79,14 @@ export async function* piecesOf(
         if (extent === undefined || extent.start >= end) break;
         whole ??= Buffer.alloc(end - at);
         const [from, to] = [Math.max(at, extent.start), Math.min(end, endOf(extent))];
-        await readWhole(file, whole.subarray(from - at, to - at), (extent.offset ?? 0) + from - extent.start);
+        await fill(whole.subarray(from - at, to - at));
       }
       for (let from = at; from < end; from += length)
         yield whole?.subarray(from - at, Math.min(from + length, end) - at) ?? null;
     }
   } finally {
-    await file.close();
+    await chunks.return(undefined);
   }
 }
 
 const endOf = (extent: Extent | undefined): number => (extent === undefined ? 0 : extent.start + extent.length);
-
-/** Reads zeros behind the end of the file. */
-async function readWhole(file: Awaited<ReturnType<typeof open>>, into: Buffer, position: number): Promise<void> {
-  for (let done = 0; done < into.length;) {
-    const { bytesRead } = await file.read(into, done, into.length - done, position + done);
-    if (bytesRead === 0) return;
-    done += bytesRead;
-  }
-}

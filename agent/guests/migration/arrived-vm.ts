@@ -1,11 +1,11 @@
 /** Prepares the node on which a virtual machine has arrived, before the machine goes on. */
-import { chownSync, statSync } from 'node:fs';
 import { withRenamedVolumes } from '../conf/guest-conf.ts';
 import { findVolume } from '../conf/storage-conf.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 import { storagesOf, type GuestFile } from '../guest-files.ts';
 import { putIntoVlan } from '../network.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
+import { factsOf, setOwner } from '../storages/storage-files.ts';
 import { tapName } from '../vm/domain-xml.ts';
 import { noteStartedFile, startedFile } from '../vm/started-file.ts';
 
@@ -24,10 +24,10 @@ export async function connectArrived({ node, runners, tree }: GuestPorts, { conf
   if (shared.length === 0) return;
   const pid = (await runners.vm.list()).find((one) => one.vmid === vmid)?.pid ?? null;
   if (pid === null) return;
-  const { gid, uid } = statSync(`/proc/${pid}`);
+  const { gid, uid } = await factsOf(`/proc/${pid}`);
   // libvirt at the source gives the disk back to root, unless it knows that the file system is shared. So the disk gets its
   // owner again here.
-  for (const path of shared) chownSync(path, uid, gid);
+  for (const path of shared) await setOwner(path, uid, gid);
 }
 
 /** Without this, `qm pending` would take the new names of its volumes for changes that wait. A failure does no other harm. */

@@ -3,7 +3,6 @@
  * The copy arrives in a folder that only this migration uses, and a failed migration removes that folder. Data that a broken connection
  * delivers later then finds no folder.
  */
-import { lstatSync, statSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Peers } from '../../node/peers/peers.ts';
@@ -12,6 +11,7 @@ import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { throwIfCancelled } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
+import { factsOf } from '../storages/storage-files.ts';
 
 export const arrivalFolder = (path: string, id: string): string => join(dirname(path), `.move-${id}`);
 
@@ -61,7 +61,8 @@ export async function sendFile(
 
 /** Bytes that a file takes on the disk, without its holes. */
 export async function allocatedBytes(path: string): Promise<number> {
-  if (!statSync(path).isDirectory()) return statSync(path).blocks * 512;
+  const { allocated, kind } = await factsOf(path);
+  if (kind !== 'folder') return allocated;
   return Number.parseInt(await runProgram('du', ['-s', '--block-size=1', path], { timeoutMs: 600_000 }), 10);
 }
 
@@ -70,8 +71,8 @@ export async function allocatedBytes(path: string): Promise<number> {
  * permissions and sizes of everything in it. Sockets are left out, because they are not copied.
  */
 export async function measured(path: string): Promise<string> {
-  const found = lstatSync(path);
-  if (!found.isDirectory()) return `file of ${found.size} bytes`;
+  const found = await factsOf(path, { followsLink: false });
+  if (found.kind !== 'folder') return `file of ${found.size} bytes`;
   const list = "find . ! -type s \\( -type d -printf '%m %U %G %P\\0' -o -printf '%y %m %U %G %s %l %P\\0' \\)";
   const script = `cd "$1" && ${list} | LC_ALL=C sort -z | sha256sum`;
   const sum = await runProgram('sh', ['-c', script, 'sh', path], { timeoutMs: 600_000 });

@@ -1,17 +1,17 @@
 /** Ends a migration on this node by the rules of migration-steps.ts, after the copy or after any interruption. */
-import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { bootId } from '../../os/boot-id.ts';
 import { messageOf } from '../../result.ts';
 import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import { readGuest } from '../conf/guest-conf.ts';
-import { deleteArrival, deleteVolumes, removeIfEmpty } from '../deletion/delete.ts';
+import { deleteArrival, deleteVolumes } from '../deletion/delete.ts';
 import { holdGuest } from '../gate/gate.ts';
 import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { nameOf, runningElsewhere, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
 import { allPublished, publishGuests, type PublishedGuests } from '../published-guests.ts';
+import { existing, removeIfEmpty } from '../storages/storage-files.ts';
 import type { Receiver } from './arrival.ts';
 import { connectArrived, renameInStartedFile } from './arrived-vm.ts';
 import { arrivalFolder } from './copied-files.ts';
@@ -76,7 +76,7 @@ async function lookAt(ports: GuestPorts, journal: StoredMigration, copy: SeenMig
       machine: isCurrent ? await machineOf(ports, journal) : 'unknown',
       isSameBoot: journal.boot === bootId(ports),
       silentMs: silenceOf(ports, journal),
-      hasDisks: journal.disks.every((path) => existsSync(path)),
+      hasDisks: (await existing(journal.disks)).length === journal.disks.length,
     },
   };
 }
@@ -214,7 +214,7 @@ async function goOn(
       startGuest(ports, held, { skipLock: true }),
     ).catch((error: unknown) => log('error', `${nameOf(guest)} ${words}, and did not start: ${messageOf(error)}`));
   }
-  if (role === 'target') for (const disk of journal.disks) deleteArrival(arrivalFolder(disk, journal.id));
+  if (role === 'target') for (const disk of journal.disks) await deleteArrival(arrivalFolder(disk, journal.id));
   forgetJournal(ports, vmid);
   log('notice', `${nameOf(guest)} ${words}`);
   return true;
@@ -231,8 +231,8 @@ async function clear(ports: GuestPorts, journal: StoredMigration, { machine }: S
     throw new Error(`the disks of guest ${vmid} stay: ${node} cannot see who has it`);
   await deleteVolumes(ports, { vmid, paths: disks, cause: 'migrated' });
   for (const path of disks) {
-    deleteArrival(arrivalFolder(path, id));
-    removeIfEmpty(dirname(path));
+    await deleteArrival(arrivalFolder(path, id));
+    await removeIfEmpty(dirname(path));
   }
   if (role === 'source') await publishGuests(tree, node, withGuest(vmid, null));
   forgetJournal(ports, vmid);

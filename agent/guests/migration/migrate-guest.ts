@@ -2,7 +2,6 @@
  * Migrates a guest of this node to another one. This process leads the copy; the rules of migration-steps.ts decide how the migration ends.
  */
 import { randomUUID } from 'node:crypto';
-import { existsSync, statSync } from 'node:fs';
 import { bootId } from '../../os/boot-id.ts';
 import { Procedure, throwIfCancelled, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
@@ -22,6 +21,7 @@ import { whyNotShared } from '../storages/prove-shared.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { attachedDisks } from '../vm/virsh.ts';
 import { publishedBy } from '../published-guests.ts';
+import { existing, exists, factsOf } from '../storages/storage-files.ts';
 import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
 import type { Arrival } from './arrival.ts';
 import { allocatedBytes, measured, sendFile } from './copied-files.ts';
@@ -166,10 +166,11 @@ async function check(
   const planned = byFile.ok ? asItRuns(byFile.value, attached) : byFile;
   if (!planned.ok) throw new Error(planned.error);
   // A cloud-init drive that no start has generated yet has nothing to copy.
-  const copied = planned.value.copied.filter(({ from }) => !isCloudInitDrive(from) || existsSync(from));
+  const drives = await existing(planned.value.copied.map(({ from }) => from).filter(isCloudInitDrive));
+  const copied = planned.value.copied.filter(({ from }) => !isCloudInitDrive(from) || drives.includes(from));
   const needed = [...planned.value.needed, ...neededSnippets(guest.conf, storages, request.target)];
   await refuseUsedBases(
-    tree,
+    ports,
     copied.map(({ volume }) => volume),
     `migrate ${nameOf(guest)}`,
   );
@@ -207,7 +208,7 @@ async function diskOf(
   { kind }: GuestFile,
   { base, format, from, isAttached, slot, to }: MigratingVolume,
 ): Promise<Arrival['disks'][number]> {
-  const bytes = (await allocatedBytes(from)) + (base !== null && existsSync(base) ? await allocatedBytes(base) : 0);
+  const bytes = (await allocatedBytes(from)) + (base !== null && (await exists(base)) ? await allocatedBytes(base) : 0);
   const disk = { slot, path: to, bytes, image: null };
   if (kind !== 'vm') return disk;
   const { backing, size, snapshots } = await imageInfo(from, format);
@@ -263,13 +264,13 @@ async function copy({ arrival, guest, plan, ports, target }: Migration, say: Say
   for (const { base, from, to } of files) {
     if (base !== null) await flattenImage(from, signal);
     const measure = await measured(from);
-    const beganMs = statSync(from).mtimeMs;
+    const { written } = await factsOf(from);
     const onBytes = (count: number): void => {
       const line = progress.line((sent += count), total, clock.monotonic());
       if (line !== null) say(line);
     };
     await sendFile(ports.peers, target, { from, to, id }, onBytes, signal);
-    if (statSync(from).mtimeMs !== beganMs) throw new Error(`${from} was changed while it was copied`);
+    if ((await factsOf(from)).written !== written) throw new Error(`${from} was changed while it was copied`);
     await target.calls.place(vmid, id, to, measure);
   }
   if (isLive) {

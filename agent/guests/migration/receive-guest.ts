@@ -1,21 +1,30 @@
 /**
  * Carries out the target's part of a migration: it makes room for the guest's disks, and confirms when everything has arrived.
  */
-import { existsSync, mkdirSync, renameSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { bootId } from '../../os/boot-id.ts';
-import { syncDirectory, syncLater } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 import { deleteVolumes } from '../deletion/delete.ts';
+import { flushDisk } from '../disks/make-disk.ts';
 import { protect, type FirewallHost } from '../firewall/guest-firewalls.ts';
 import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
 import { bridgesFor, type GuestLink } from '../network.ts';
 import { activate } from '../storage.ts';
 import { nameOf, type GuestPorts } from '../start/start-guest.ts';
+import {
+  ensureFolder,
+  existing,
+  exists,
+  factsOf,
+  freeBytes,
+  removeFile,
+  renameFile,
+  writeText,
+} from '../storages/storage-files.ts';
 import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
 import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
 import { parseArrival, type Arrival, type Receiver } from './arrival.ts';
@@ -107,10 +116,11 @@ async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['
   } catch (error) {
     return `${node}: ${messageOf(error)}`;
   }
-  const absent = needed.find(({ path }) => !existsSync(path));
+  const present = await existing([...needed, ...disks].map(({ path }) => path));
+  const absent = needed.find(({ path }) => !present.includes(path));
   if (absent !== undefined)
     return `${absent.slot}: ${absent.path} does not exist on ${node}: copy it there, or take it out`;
-  const taken = disks.find(({ path }) => existsSync(path) && !isCloudInitDrive(path));
+  const taken = disks.find(({ path }) => present.includes(path) && !isCloudInitDrive(path));
   if (taken !== undefined)
     return (
       `${taken.slot}: ${taken.path} exists on ${node} already. If both nodes see the same files there, set "shared 1" for ` +
@@ -129,13 +139,12 @@ const linksOf = ({ conf, kind }: GuestFile): readonly GuestLink[] => {
 };
 
 /** Adds up the disks of different storages, which may lie in one file system. */
-function whyNoRoom(node: string, disks: Arrival['disks']): string | null {
-  const wanted = new Map<number, { bytes: number; free: number; folder: string }>();
+async function whyNoRoom(node: string, disks: Arrival['disks']): Promise<string | null> {
+  const wanted = new Map<string, { bytes: number; free: number; folder: string }>();
   for (const { bytes, path } of disks) {
-    const folder = existingFolder(path);
-    const { bavail, bsize } = statfsSync(folder);
-    const { dev } = statSync(folder);
-    wanted.set(dev, { bytes: (wanted.get(dev)?.bytes ?? 0) + bytes, free: bavail * bsize, folder });
+    const folder = await existingFolder(path);
+    const { device } = await factsOf(folder);
+    wanted.set(device, { bytes: (wanted.get(device)?.bytes ?? 0) + bytes, free: await freeBytes(folder), folder });
   }
   const short = [...wanted.values()].find(({ bytes, free }) => bytes + RESERVE > free);
   if (short === undefined) return null;
@@ -146,8 +155,8 @@ function whyNoRoom(node: string, disks: Arrival['disks']): string | null {
   );
 }
 
-const existingFolder = (path: string): string =>
-  existsSync(dirname(path)) ? dirname(path) : existingFolder(dirname(path));
+const existingFolder = async (path: string): Promise<string> =>
+  (await exists(dirname(path))) ? dirname(path) : existingFolder(dirname(path));
 
 async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
   const { clock, node, run, tree } = ports;
@@ -180,21 +189,21 @@ async function prepare(ports: GuestPorts, arrival: Arrival): Promise<void> {
     }),
   );
   for (const { image, path } of disks) {
-    mkdirSync(dirname(path), { recursive: true });
-    if (image === null) mkdirSync(arrivalFolder(path, id), { recursive: true, mode: 0o700 });
+    await ensureFolder(dirname(path));
+    if (image === null) await ensureFolder(arrivalFolder(path, id), 0o700);
     else {
       // qemu-img would make the file readable for everybody.
-      writeFileSync(path, '', { mode: 0o640 });
+      await writeText(path, '', 0o640);
       await runProgram('qemu-img', ['create', '-q', '-f', image.format, path, String(image.size)]);
     }
   }
-  if (isLive) for (const socket of migrationSockets(socketFolder(run), vmid)) rmSync(socket, { force: true });
+  if (isLive) for (const socket of migrationSockets(socketFolder(run), vmid)) await removeFile(socket);
 }
 
 /** Checks again whether there is room and nothing in the way, because that may have changed since `check`. */
 const whyNoPlace = async ({ node, runners }: GuestPorts, { disks, kind, vmid }: Arrival): Promise<string | null> => {
-  const taken = disks.find(({ path }) => existsSync(path));
-  if (taken !== undefined) return `${taken.path} exists on ${node} already`;
+  const [taken] = await existing(disks.map(({ path }) => path));
+  if (taken !== undefined) return `${taken} exists on ${node} already`;
   const other = (await runners[kind].list()).find((one) => one.vmid === vmid);
   if (other === undefined) return null;
   if (other.state !== 'off') return `${node} runs a guest ${vmid} already`;
@@ -205,28 +214,24 @@ const whyNoPlace = async ({ node, runners }: GuestPorts, { disks, kind, vmid }: 
 
 async function place({ disks, id }: StoredMigration, path: string, measure: string): Promise<void> {
   if (!disks.includes(path)) throw new Error(`${path} is no disk of this migration`);
-  if (existsSync(path)) return;
+  if (await exists(path)) return;
   const arrived = join(arrivalFolder(path, id), path.slice(dirname(path).length + 1));
   const found = await measured(arrived);
   if (found !== measure) throw new Error(`${path} did not arrive whole: ${found} instead of ${measure}`);
   // Sync the whole file system with one call, because a folder may have many files (sync(1), --file-system).
   await runProgram('sync', ['--file-system', arrived], { timeoutMs: 600_000 });
-  renameSync(arrived, path);
-  syncDirectory(dirname(path));
+  await renameFile(arrived, path);
 }
 
 async function settle(ports: GuestPorts, vmid: number, id: string): Promise<'whole' | 'missing'> {
   const journal = readJournal(ports, vmid);
   if (journal?.id !== id) return 'missing';
   if (journal.isWhole) return 'whole';
-  if (!journal.disks.every((path) => existsSync(path))) return 'missing';
+  if ((await existing(journal.disks)).length < journal.disks.length) return 'missing';
   const machine = await machineOf(ports, journal);
   if (machine === 'unknown') throw new Error(`the guests of ${ports.node} cannot be seen now`);
   if (journal.isLive && (machine !== 'paused' || !(await hasArrivedWhole(vmid)))) return 'missing';
-  for (const path of journal.disks) {
-    await syncLater(path);
-    syncDirectory(dirname(path));
-  }
+  for (const path of journal.disks) await flushDisk({ path });
   writeJournal(ports, { ...journal, isWhole: true });
   return 'whole';
 }

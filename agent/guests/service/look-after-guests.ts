@@ -35,6 +35,7 @@ export interface ServicePorts extends GuestPorts {
  * Look at the guests this often even without a change, because a guest that ends by itself tells nobody. Milliseconds.
  */
 const POLL_MS = 10_000;
+const REPAIR_MS = 10_000;
 
 const KINDS: readonly GuestKind[] = ['vm', 'container'];
 
@@ -48,6 +49,7 @@ export class GuestCare {
   #hasChanged = true;
   /** The name under which this node has last reported its guests. */
   #reportedAs: string;
+  #repair: Promise<void> | null = null;
 
   constructor(ports: ServicePorts) {
     this.#ports = ports;
@@ -124,7 +126,9 @@ export class GuestCare {
         nowMs: clock.now(),
       }),
     );
-    await endInterrupted(this.#ports);
+    // A repair may wait for a storage that has died under it, and the other guests must not wait too.
+    this.#repair ??= endInterrupted(this.#ports).finally(() => (this.#repair = null));
+    await Promise.race([this.#repair, clock.sleep(REPAIR_MS)]);
   }
 
   async #local(): Promise<(LocalGuest & { readonly kind: GuestKind })[]> {

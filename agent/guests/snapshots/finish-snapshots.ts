@@ -1,5 +1,4 @@
 /** The last steps of a rollback and of the deletion of a snapshot. The node's service repeats them after an interruption. */
-import { existsSync } from 'node:fs';
 import { findSnapshot, snapshotDisks, snapshotsIn, withoutSnapshot, type Snapshot } from '../conf/snapshots.ts';
 import { findVolume, locateVolume } from '../conf/storage-conf.ts';
 import { storagesOf, type GuestFile } from '../guest-files.ts';
@@ -7,6 +6,7 @@ import { runs } from '../guest-runner.ts';
 import { ABANDONED } from '../old-locks.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { activate, pathsOf } from '../storage.ts';
+import { exists } from '../storages/storage-files.ts';
 import { noteUnfinished } from '../unfinished-disks.ts';
 import { applyDiskSnapshots, deleteDiskSnapshots, openImages } from './disk-snapshots.ts';
 
@@ -25,7 +25,7 @@ export async function deleteFromDisks(ports: Ports, guest: GuestFile, { conf, na
     const found = findVolume(storages, volume, ports.node);
     if (!found.ok) throw new Error(`${slot}: ${found.error}`);
     if (found.value.storage !== null) await activate(found.value.storage);
-    if (format === 'qcow2' && existsSync(found.value.path)) paths.push(found.value.path);
+    if (format === 'qcow2' && (await exists(found.value.path))) paths.push(found.value.path);
   }
   const open = (await runs(ports, guest)) ? await openImages(guest.vmid) : new Map<string, string>();
   await deleteDiskSnapshots({ vmid: guest.vmid, name, paths, open });

@@ -1,6 +1,6 @@
 /** Saves the memory of a paused machine in a file from which `virsh restore` continues it. */
-import { open } from 'node:fs/promises';
 import { flushDisk } from '../disks/make-disk.ts';
+import { firstBytes } from '../storages/storage-files.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { attachedDisks, longVirsh, virsh } from '../vm/virsh.ts';
 
@@ -17,9 +17,7 @@ export async function saveMemory(vmid: number, path: string): Promise<void> {
 
 /** Proxmox VE saves memory in a format of its own QEMU. */
 export async function canRestore(path: string): Promise<boolean> {
-  const file = await open(path, 'r');
-  const { buffer } = await file.read(Buffer.alloc(MAGIC.length), 0, MAGIC.length, 0).finally(() => file.close());
-  return buffer.toString('latin1') === MAGIC;
+  return (await firstBytes(path, MAGIC.length)).toString('latin1') === MAGIC;
 }
 
 /** The type of a running machine with its version: pc-i440fx-7.2. */

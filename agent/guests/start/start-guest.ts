@@ -52,7 +52,7 @@ export async function startGuest(
   if (present !== undefined && present.state !== 'off') throw new Error(`${nameOf(guest)} already running`);
   const refusal = await whyNotStart(ports, guest, options);
   if (refusal !== null) throw new Error(refusal);
-  await refuseUsedBases(tree, volumesOf(guest), `start ${nameOf(guest)}`);
+  await refuseUsedBases(ports, volumesOf(guest), `start ${nameOf(guest)}`);
   const file = { path: guest.path, contents: toBase64(guest.text) };
   const entered = await publishGuests(tree, node, withGuest(guest.vmid, { state: 'running', sinceMs: clock.now() }), [
     file,

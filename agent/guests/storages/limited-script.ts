@@ -12,19 +12,29 @@ export const limited = (script: string, args: readonly string[], ms: number): st
   ...['sh', '-c', script, 'sh', ...args],
 ];
 
-/** Resolves to what the script prints. Rejects with a sentence. */
-export async function onStorage(id: string, script: string, args: readonly string[], ms: number): Promise<string> {
+export const onStorage = (id: string, script: string, args: readonly string[], ms: number): Promise<string> =>
+  runLimited(`the storage ${id}`, script, args, ms);
+
+/** Resolves to what the script prints. Rejects with a sentence about `what`. */
+export async function runLimited(
+  what: string,
+  script: string,
+  args: readonly string[],
+  ms: number,
+  input = '',
+): Promise<string> {
   const [program = '', ...rest] = limited(script, args, ms);
-  const ran = await tryProgram(program, rest, { timeoutMs: ms + 1_000 }).catch((error: unknown) => {
+  const ran = await tryProgram(program, rest, { input, timeoutMs: ms + 1_000 }).catch((error: unknown) => {
     if (error instanceof ProgramError && error.kind === 'timeout') return null;
     throw error;
   });
-  if (ran === null || ran.code === null) throw new Error(silent(id, ms));
-  if (ran.code !== 0) throw failureOf(`the storage ${id} cannot be used`, ran);
+  if (ran === null || ran.code === null) throw new Error(noAnswer(what, ms));
+  if (ran.code !== 0) throw failureOf(`${what} cannot be used`, ran);
   return ran.stdout;
 }
 
-export const silent = (id: string, ms: number): string => `the storage ${id} does not answer within ${ms / 1000} s`;
+const noAnswer = (what: string, ms: number): string => `${what} does not answer within ${ms / 1000} s`;
+export const silent = (id: string, ms: number): string => noAnswer(`the storage ${id}`, ms);
 
 export interface Space {
   readonly total: number;
@@ -41,7 +51,12 @@ done
 echo "$said"`;
 
 /** In bytes. NFS answers this from no cache, so it also shows whether the server is alive. */
-export async function spaceOf(id: string, path: string, ms = ANSWERS_WITHIN_MS): Promise<Space> {
-  const [size = 0, blocks = 0, unused = 0, free = 0] = (await onStorage(id, SPACE, [path], ms)).split(' ').map(Number);
+export const spaceOf = (id: string, path: string, ms = ANSWERS_WITHIN_MS): Promise<Space> =>
+  spaceAt(path, ms, `the storage ${id}`);
+
+export async function spaceAt(path: string, ms: number, what = path): Promise<Space> {
+  const [size = 0, blocks = 0, unused = 0, free = 0] = (await runLimited(what, SPACE, [path], ms))
+    .split(' ')
+    .map(Number);
   return { total: blocks * size, used: (blocks - unused) * size, free: free * size };
 }

@@ -1,10 +1,10 @@
 /** Copies the disks of a running virtual machine as they are at one moment (virsh backup-begin in push mode). */
-import { closeSync, openSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cancelled, type Say } from '../../procedure.ts';
 import { thawingAfter } from '../frozen-guests.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
+import { createNew, freeBytes, setSize, writeText } from '../storages/storage-files.ts';
 import { domainName } from './domain-xml.ts';
 import { agentAnswers, freezeFileSystems } from './guest-agent.ts';
 import { attachedDisks, virsh } from './virsh.ts';
@@ -47,16 +47,15 @@ export async function copyRunning(
   if (missing !== undefined) throw new Error(`the running guest does not have ${missing[0]} yet: restart it first`);
   for (const [slot, { size }] of disks) {
     const copy = copies.get(slot) ?? '';
-    closeSync(openSync(copy, 'wx', 0o600));
-    truncateSync(copy, size);
+    if (!(await createNew(copy, 'file', 0o600))) throw new Error(`${copy} exists already`);
+    await setSize(copy, size);
   }
   const xml = join(folder, 'backup.xml');
-  writeFileSync(xml, `<domainbackup mode='push'><disks>${parts.join('')}</disks></domainbackup>\n`);
+  await writeText(xml, `<domainbackup mode='push'><disks>${parts.join('')}</disks></domainbackup>\n`);
   await atOneMoment(ports, request, say, () => virsh('backup-begin', name, xml, '--reuse-external'));
-  await untilCopied(name, request.signal).catch((error: unknown) => {
+  await untilCopied(name, request.signal).catch(async (error: unknown) => {
     // Look for a full disk, because libvirt says only that the copy has failed.
-    const { bavail, bsize } = statfsSync(folder);
-    throw bavail * bsize < FULL
+    throw (await freeBytes(folder).catch(() => Infinity)) < FULL
       ? new Error(`there is no space left for the copy of the disks in ${folder}`, { cause: error })
       : error;
   });

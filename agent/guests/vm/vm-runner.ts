@@ -19,6 +19,7 @@ import { withoutEffect, type GuestRunner, type GuestUsage, type LocalGuest } fro
 import { canRun, whyNoPrograms } from '../programs.ts';
 import { bridgesFor, putIntoVlan } from '../network.ts';
 import { pathsOf } from '../storage.ts';
+import { exists, factsOf } from '../storages/storage-files.ts';
 import { domainName, domainXml, tapName, vmidOf } from './domain-xml.ts';
 import { firmwareFile, SMALL_VARIABLES } from './firmware.ts';
 import { hasDomains } from './libvirt-daemon.ts';
@@ -128,7 +129,7 @@ async function addCloudInit(
     notes.push(`the cloud-init drive was not generated anew: ${messageOf(error)}`);
   }
   const path = await drivePath(drive, place).catch(() => null);
-  if (path !== null && existsSync(path)) paths.set(drive.volume ?? '', path);
+  if (path !== null && (await exists(path))) paths.set(drive.volume ?? '', path);
   return notes;
 }
 
@@ -147,7 +148,7 @@ async function onThisNode(
   if (!(wantsKvm && hasKvm()) && (cpu.model !== null || Object.keys(cpu.flags).length > 0))
     notes.push('cpu has no effect on an emulated guest');
   // The firmware must fit the variables that the disk has, whatever the file says.
-  const hasSmallFirmware = efiDisk !== null && statSync(paths.get(efiDisk) ?? efiDisk).size === SMALL_VARIABLES;
+  const hasSmallFirmware = efiDisk !== null && (await factsOf(paths.get(efiDisk) ?? efiDisk)).size === SMALL_VARIABLES;
   const settings = { ...wanted, hasSmallFirmware, pinnedMachine: lacksMachine ? null : pinnedMachine };
   if (isUefi && !existsSync(firmwareFile(settings)))
     throw new Error(`bios: UEFI needs ${firmwareFile(settings)}, which ${node} lacks: "apt-get install ovmf"`);

@@ -24,6 +24,8 @@ const record = z.object({
 export type RemovedNode = z.infer<typeof record>;
 
 export const REMOVED = `${FOLDER}/removed`;
+/** Has the former folder of each removed node, under its name. */
+export const ARCHIVE = 'priv/ringmaster/removed';
 const fileOf = (nodeId: number): string => `${REMOVED}/${nodeId}.json`;
 
 export async function writeRemoved(tree: TreeAccess, node: RemovedNode): Promise<void> {
