@@ -83,7 +83,7 @@ async function destroy(
   const removed = await procedure.step('disks', (say) => {
     for (const sentence of left) say(sentence);
     if (guest.conf.snapshots.length > 0) say(`its snapshots are deleted with it: ${guest.conf.snapshots.join(', ')}`);
-    return deleteVolumes(ports, { vmid, paths, cause: 'destroyed' }, say);
+    return deleteVolumes(ports, { vmid, paths, cause: 'destroyed' }, say, () => readAgain(tree, guest));
   });
   await procedure.step('file', async () => {
     await removeGuestFile(tree, guest);

@@ -43,11 +43,15 @@ export async function deletionView(
   return { node, storages, guests, isSilent, realPath: (path) => real.get(path) ?? path };
 }
 
-/** Deletes those of the volumes that nothing needs, and says of each what became of it. Resolves to the deleted paths. */
+/**
+ * Deletes those of the volumes that nothing needs, and says of each what became of it. Resolves to the deleted paths. `recheck` is
+ * called right before each deletion, and rejects to prevent it.
+ */
 export async function deleteVolumes(
   ports: DeletionPorts,
   { cause, paths, vmid }: { readonly vmid: number; readonly paths: readonly string[]; readonly cause: Cause },
   say: Say = () => undefined,
+  recheck: () => Promise<unknown> = () => Promise.resolve(),
 ): Promise<string[]> {
   if (paths.length === 0) return [];
   const view = await deletionView(ports, paths);
@@ -62,6 +66,7 @@ export async function deleteVolumes(
       ? 'its storage does not answer'
       : (whyKeep(view, { cause, path, vmid }) ?? whyInUse(path));
     if (why === null) {
+      await recheck();
       await removeWhole(path);
       await removeIfEmpty(dirname(path));
       deleted.push(path);

@@ -44,7 +44,10 @@ export const setLock = (tree: TreeAccess, guest: HeldGuest, word: string | null,
     return withLockLine(begun ?? text, word);
   });
 
-export const removeGuestFile = (tree: TreeAccess, { path }: HeldGuest): Promise<void> => tree.remove(path);
+export async function removeGuestFile(tree: TreeAccess, guest: HeldGuest): Promise<void> {
+  const { path, text } = await readAgain(tree, guest);
+  await tree.remove(path, { contents: toBase64(text) });
+}
 
 export interface LockedWork {
   readonly lock: 'backup' | 'clone' | 'template' | 'snapshot' | 'snapshot-delete' | 'rollback';

@@ -116,9 +116,10 @@ export function holdNumber<T>(
 }
 
 async function checked(ports: GuestPorts, guest: GuestFile, held: Held): Promise<HeldGuest> {
-  const isOff = guest.conf.options.has('lock') && !(await runs(ports, guest));
-  const refusal = whyRefused(held.intent, { ...guest, isOff });
-  if (refusal !== null) throw new Error(refusal);
+  const refusal = (isOff: boolean): string | null => whyRefused(held.intent, { ...guest, isOff });
+  const why = refusal(false);
+  // libvirt may hang, so it is asked only when its answer decides.
+  if (why !== null && (refusal(true) !== null || (await runs(ports, guest)))) throw new Error(why);
   return { ...guest, ...held };
 }
 

@@ -34,6 +34,8 @@ export const RULES: Readonly<Record<Operation, Rule>> = {
   arrive: { task: 'end-guest-move', ...ALWAYS },
   backup: { task: 'back-up-guest' },
   start: { task: 'start-guest' },
+  // A start by Pacemaker or at a boot. These two may copy an image for an hour, and do not touch the disks in use.
+  recover: { task: 'start-guest', overtakes: ['set', 'import'] },
   shutdown: { task: 'shut-down-guest', worksWithoutQuorum: true, passes: (_, { isOff }) => isOff },
   stop: {
     task: 'stop-guest',

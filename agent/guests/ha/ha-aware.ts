@@ -74,6 +74,8 @@ export async function stopHaAware(ports: GuestPorts, guest: HeldGuest, options: 
   if (id === undefined) return stopGuest(ports, guest, options);
   await setMeta(id, 'target-role', 'Stopped');
   if (options.atOnce === true) await stopGuest(ports, guest, options);
+  // Pacemaker first finishes a start or a migration that it has begun, and those need the turn.
+  await guest.endTurn();
   const { clock } = ports;
   const dueMs = clock.monotonic() + (options.withinS ?? DOWN_S) * 1000;
   for (; (await lookAt(id)).state !== 'stopped'; await clock.sleep(POLL_MS, options.signal)) {

@@ -38,7 +38,7 @@ export async function startHaGuest(ports: HaPorts, named: Named): Promise<void> 
       const guest = await findGuest(tree, named.vmid);
       if (guest === null) throw new CannotRunHere(`${nameOf(named)} does not exist: no node has its file`);
       const own = await takeOver(ports, guest, () => ports.look());
-      return await holdGuest(ports, own, { operation: 'start', waitMs: AGAIN_MS }, UNWATCHED, async (held) => {
+      return await holdGuest(ports, own, { operation: 'recover', waitMs: AGAIN_MS }, UNWATCHED, async (held) => {
         await startGuest(ports, held, { isUnattended: true });
       });
     } catch (error) {

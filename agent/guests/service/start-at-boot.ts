@@ -126,7 +126,7 @@ export class BootStarter {
       const start = async (held: HeldGuest): Promise<unknown> =>
         (await runs(this.#ports, held)) || startGuest(this.#ports, held, { isUnattended: true });
       if (!(await runs(this.#ports, guest)))
-        await holdGuest(this.#ports, guest, { operation: 'start', waitMs: TURN_MS }, UNWATCHED, start);
+        await holdGuest(this.#ports, guest, { operation: 'recover', waitMs: TURN_MS }, UNWATCHED, start);
       this.#done(vmid);
       return true;
     } catch (error) {
