@@ -174,7 +174,14 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
     for (const part of [/^cipassword: \$6\$/m, /^scsi1: /m, /size=4M/]) assert.match(first, part);
     await atOnce(...sets.map((line) => ['pve1', line] as const));
     assert.equal(state(), first);
-    nodes.run('pve1', 'qm destroy 131 && qm destroy 130');
+  });
+
+  test('a clone in the archive of removed nodes keeps its base, until its file is discarded', () => {
+    const archive = '/etc/pve/priv/ringmaster/removed/pve1/qemu-server';
+    nodes.run('pve1', `mkdir -p ${archive} && cp /etc/pve/qemu-server/131.conf ${archive}/139.conf`);
+    const { err } = nodes.on('pve1', 'qm destroy 130');
+    assert.match(err, /linked clones: .*139.*"pvecm restore-files pve1"/);
+    nodes.run('pve1', `${/"(rm [^"]+)"/.exec(err)?.[1]} && qm destroy 131 && qm destroy 130`);
   });
 
   test('a storage that is not mounted takes no disk and no backup', () => {

@@ -51,8 +51,9 @@ test('a disk is read from the places of its extents, with zeros behind the end o
     { start: 4_500_000, length: 100, offset: 7, zero: false },
     { start: 4_500_100, length: 100, offset: 2_999_950, zero: false },
   ].map((one) => ({ ...one, data: !one.zero, depth: 0 }));
-  const pieces = await Array.fromAsync(piecesOf(path, extents, 4_500_200, 65_536));
+  const pieces: Buffer[] = [];
+  for await (const piece of piecesOf(path, extents, 4_500_200, 65_536)) pieces.push(piece ?? Buffer.alloc(65_536));
   const wanted = [data.subarray(1_000_000), Buffer.alloc(2_500_000), data.subarray(7, 107), data.subarray(-50)];
-  const read = Buffer.concat(pieces.map((piece) => piece ?? Buffer.alloc(65_536)));
+  const read = Buffer.concat(pieces);
   assert.ok(read.equals(Buffer.concat([...wanted, Buffer.alloc(50)])));
 });
