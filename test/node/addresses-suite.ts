@@ -61,6 +61,28 @@ export function addressSuite(engine: EngineKind, skip: string | false): void {
       }
     });
 
+    test('a link, a file and storages that three nodes ask for at once all arrive, each once in the log', async () => {
+      NODES.forEach((node, index) => void lab.run(node, `ip address add 10.98.0.${index + 1}/24 dev eth0`));
+      const link = `pvecm link add 1 ${NODES.map((node, index) => `${node}=10.98.0.${index + 1}`).join(' ')}`;
+      await until('the new addresses', 10_000, () => lab.on('pve1', `${link} --dry-run`).code === 0);
+      lab.run('pve2', "sed 's/debug: off/debug: off\\n  timestamp: on/' /etc/pve/corosync.conf > /root/new.conf");
+      const apply = 'pvecm conf apply /root/new.conf --yes';
+      const store = (id: string): string => `pvesm add dir ${id} --path /var/tmp/${id}`;
+      await lab.atOnce({
+        pve1: `${store('one')} && ${link}`,
+        pve2: `${store('two')} && ${apply}`,
+        pve3: `${store('three')} && pvecm rekey`,
+      });
+      const all = lab.run('pve2', 'cat /etc/pve/corosync.conf');
+      assert.match(all, /timestamp: on.*ring1_addr: 10\.98\.0\.3/s);
+      assert.equal(lab.run('pve3', 'grep -c ^dir /etc/pve/storage.cfg'), '3\n');
+      for (const again of [link, apply]) assert.equal(lab.on('pve2', again).code, 1, again);
+      assert.equal(lab.run('pve2', 'cat /etc/pve/corosync.conf'), all);
+      for (const title of ['Add a link', 'Apply corosync.conf', 'Replace the cluster key'])
+        await lab.shows('pve1', `pvecm log | grep -c '${title}'`, '1\n', 15_000);
+      lab.run('pve1', 'pvecm link remove 1');
+    });
+
     test('stay as they are on every node when one does not answer at its new address', async () => {
       // The address is its own, and its answers leave through an interface that leads nowhere.
       for (const node of ['pve1', 'pve2']) lab.run(node, `ip address add 10.97.0.${node.at(-1)}/24 dev eth0`);

@@ -184,6 +184,23 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
     nodes.run('pve1', `${/"(rm [^"]+)"/.exec(err)?.[1]} && qm destroy 131 && qm destroy 130`);
   });
 
+  test('a script for Proxmox VE finds a number, allocates a disk, and frees it only when no guest has it', () => {
+    const volume = 'local:300/vm-300-disk-0.qcow2';
+    nodes.run('pve1', 'echo "next-id: lower=300" > /etc/pve/datacenter.cfg');
+    const alloc = 'pvesm alloc local $(pvesh get /cluster/nextid) vm-300-disk-0.qcow2 4M';
+    assert.equal(nodes.run('pve1', alloc), `successfully created '${volume}'\n`);
+    assert.match(nodes.on('pve1', alloc).err, /already exists/);
+    nodes.run('pve1', `qm create 300 --memory 16 --scsi0 ${volume} && test -f $(pvesm path ${volume})`);
+    assert.match(
+      nodes.run('pve1', 'pvesh get /cluster/resources --type vm --output-format json'),
+      /"id":"qemu\/300","maxcpu":1,"maxdisk":4194304,"maxmem":16777216,[^}]*"node":"pve1","status":"stopped"/,
+    );
+    assert.match(nodes.on('pve1', `pvesm free ${volume}`).err, /guest 300 uses it/);
+    assert.match(nodes.on('pve1', 'pvesh get /cluster/ha --sid 1').err, /pvesh get \/cluster\/ha is not supported/);
+    const free = `rm /etc/pve/qemu-server/300.conf /etc/pve/datacenter.cfg; pvesm free ${volume} && pvesm free ${volume}`;
+    assert.equal(nodes.run('pve1', free), `Removed volume '${volume}'\n`);
+  });
+
   test('a storage that is not mounted takes no disk and no backup', () => {
     nodes.writeConf('storage.cfg', 'pve1', ['dir: nas', '\tpath /var/tmp/nas', '\tis_mountpoint 1']);
     for (const line of ['qm set 100 --scsi1 nas:1', 'vzdump 100 --storage nas'])

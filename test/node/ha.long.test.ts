@@ -65,22 +65,29 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     assert.deepEqual(state('pve1').resources, []);
   });
 
-  void test('one command brings the rest, and starts the guests', () => {
-    lab.run('pve1', `pvecm ha add ${SHARED} ${FENCE}`);
-    const plan = lab.run('pve1', `pvecm ha add ${LOCAL} --plan`);
+  void test('one command brings the rest, and starts the guests, also on two nodes at once', async () => {
+    const plan = lab.run('pve1', `pvecm ha add ${LOCAL} --plan ${FENCE}`);
     assert.match(plan, /VM 7311: HA runs it on pve2 only/);
-    lab.run('pve3', `pvecm ha add vm:${LOCAL}`);
+    const both = await lab.atOnce({
+      pve1: `pvecm ha add ${SHARED} ${FENCE}`,
+      pve3: `pvecm ha add vm:${LOCAL} ${FENCE}`,
+    });
+    assert.match(both, /Waiting for another change/);
     const { fencing, resources } = state('pve2');
     assert.equal(fencing.kind, 'devices');
     for (const { runsOn, targets } of fencing.devices) assert.ok(runsOn !== null && !targets.includes(runsOn));
-    assert.deepEqual(
-      resources.map((one) => [one.name, one.state, one.onlyOn]),
-      [
-        [`vm:${SHARED}`, 'running', null],
-        [`vm:${LOCAL}`, 'running', ['pve2']],
-      ],
-    );
+    assert.deepEqual(resources.map((one) => [one.name, one.state, one.onlyOn]).sort(), [
+      [`vm:${SHARED}`, 'running', null],
+      [`vm:${LOCAL}`, 'running', ['pve2']],
+    ]);
     assert.match(lab.run('pve1', `pvecm ha add ${SHARED}`), /already/);
+    const stored = (): string => lab.run('pve1', 'cibadmin --query | grep -o \' epoch="[0-9]*"\'');
+    const [again, prefer] = [`pvecm ha add ${SHARED} ${FENCE}`, `pvecm ha prefer ${LOCAL} pve2`];
+    lab.run('pve1', prefer);
+    const before = stored();
+    lab.run('pve1', `${again} && ${prefer}`);
+    assert.equal(stored(), before, 'the same commands again leave the configuration of Pacemaker alone');
+    assert.equal(lab.run('pve1', 'pvecm log prefer').match(/done +Set the HA rule: prefer pve2 for 7311/g)?.length, 2);
   });
 
   void test('a node with sbd refuses a token that outlasts its watchdog, wherever it is applied', () => {

@@ -122,6 +122,17 @@ export class LabNodes {
     return { child, ended };
   }
 
+  /** Runs a script on each of these nodes at the same time. All must succeed. Resolves to all that they print. */
+  async atOnce(scripts: Readonly<Record<string, string>>): Promise<string> {
+    const ended = await Promise.all(Object.entries(scripts).map(([node, script]) => this.begin(node, script).ended));
+    const printed = ended.map(({ err, out }) => out + err).join('\n');
+    assert.ok(
+      ended.every(({ code }) => code === 0),
+      printed,
+    );
+    return printed;
+  }
+
   /** Null while the node's engine does not answer. Asks the socket of pmxcfs, which costs a hundredth of starting `pvecm`. */
   status(node: string): EngineStatus | null {
     const answer = askMembership(this.directory, node);

@@ -29,8 +29,11 @@ export async function setHaRule(node: Node, { author, isWanted, rule }: SetRuleR
     refuseAbsentDisks(configuration, first, rule.node);
   } else if (second === undefined || first.id === second.id) throw new Error('name two different ones');
   const former = rulesLike(configuration, rule, found);
-  for (const id of former) await removeRule(id);
-  if (isWanted) await putIntoConfiguration({ constraints: [written(rule, first, second)] });
+  // Without its rule for a moment, Pacemaker might move the guest.
+  if (!isWanted || !isInForce(configuration, rule, former)) {
+    for (const id of former) await removeRule(id);
+    if (isWanted) await putIntoConfiguration({ constraints: [written(rule, first, second)] });
+  }
   const sentence = sentenceOf(rule, found.map(nameOfResource), isWanted, former.length > 0);
   node.log('notice', `${author}: ${sentence}`);
   return sentence;
@@ -60,6 +63,13 @@ function rulesLike({ rules }: Configuration, rule: HaRuleRequest, found: readonl
     return (kind === 'together' || kind === 'apart') && ids.every((id) => resources.includes(id));
   });
   return concerned.map(({ id }) => id);
+}
+
+function isInForce({ rules }: Configuration, rule: HaRuleRequest, [id, ...more]: readonly string[]): boolean {
+  const present = rules.find((one) => one.id === id);
+  return (
+    more.length === 0 && present?.kind === rule.kind && (rule.kind !== 'prefer' || present.nodes.join() === rule.node)
+  );
 }
 
 function sentenceOf(rule: HaRuleRequest, names: readonly string[], isWanted: boolean, hadOne: boolean): string {
