@@ -68,20 +68,32 @@ export class RolloutOpen extends Error {
   }
 }
 
-const caller = new AsyncLocalStorage<{ isBegun: boolean }>();
+/** The turn of one command (wait-turn.ts). */
+export interface Turn {
+  /** The id of the last rollout when the turn began; null without one. */
+  readonly after: string | null;
+  /** The command has begun a rollout. */
+  isBegun: boolean;
+}
 
-/** Runs `work`, and sets `own.isBegun` when it begins a rollout. */
-export const notingOwnRollouts = <T>(own: { isBegun: boolean }, work: () => Promise<T>): Promise<T> =>
-  caller.run(own, work);
+const turns = new AsyncLocalStorage<Turn>();
+
+export const inTurn = <T>(turn: Turn, work: () => Promise<T>): Promise<T> => turns.run(turn, work);
+
+/** A rollout of another kind than `conf` has no condition of its own, and would miss a node that has joined since its plan. */
+function isOvertaken({ change }: Rollout, last: Rollout): boolean {
+  const turn = turns.getStore();
+  return change.kind !== 'conf' && turn !== undefined && !turn.isBegun && turn.after !== last.id;
+}
 
 /**
- * Begins a rollout. Rejects with RolloutOpen while another one is open, and with ConfChanged when corosync.conf is not as
- * planned.
+ * Begins a rollout. Rejects with RolloutOpen while another one is open or has overtaken the plan, and with ConfChanged when
+ * corosync.conf is not as planned.
  */
 export async function beginRollout(tree: TreeAccess, rollout: Rollout): Promise<void> {
   await writeFirstRecord(tree, rollout);
-  const own = caller.getStore();
-  if (own !== undefined) own.isBegun = true;
+  const turn = turns.getStore();
+  if (turn !== undefined) turn.isBegun = true;
 }
 
 async function writeFirstRecord(tree: TreeAccess, rollout: Rollout): Promise<void> {
@@ -92,7 +104,8 @@ async function writeFirstRecord(tree: TreeAccess, rollout: Rollout): Promise<voi
   for (;;) {
     const read = await readRecord(tree);
     if (read.rollout?.id === rollout.id) return;
-    if (isOpen(read.rollout)) throw new RolloutOpen(read.rollout);
+    if (read.rollout !== null && (read.rollout.outcome === null || isOvertaken(rollout, read.rollout)))
+      throw new RolloutOpen(read.rollout);
     await keepUnread(tree, read);
     if (read.rollout !== null) await fileEnded(tree, read.rollout);
     const isBegun = await changeRecord(tree, read, rollout, conditions).catch((error: unknown) => {

@@ -3,7 +3,7 @@ import type { Node } from '../node/node.ts';
 import { throwIfCancelled, type Say } from '../procedure.ts';
 import { ClusterLock } from './cluster-lock.ts';
 import { isOpen, joiningOf, stageOf, wordsOf, type Rollout } from './record.ts';
-import { lastRollout, notingOwnRollouts } from './store.ts';
+import { inTurn, lastRollout } from './store.ts';
 
 /** The longest wait for one other change. */
 export const TURN_MS = 600_000;
@@ -29,12 +29,12 @@ export interface Waiting {
 export async function asNextRollout<T>(node: Ports, waiting: Waiting, change: () => Promise<T>): Promise<T> {
   for (;;) {
     const before = await untilFree(node, new ClusterLock(node), waiting);
-    const own = { isBegun: false };
+    const turn = { after: before?.id ?? null, isBegun: false };
     try {
-      return await notingOwnRollouts(own, change);
+      return await inTurn(turn, change);
     } catch (error) {
       const last = await lastRollout(node.tree).catch(() => null);
-      if (own.isBegun || waiting.signal.aborted || last === null || last.id === before?.id) throw error;
+      if (turn.isBegun || waiting.signal.aborted || last === null || last.id === turn.after) throw error;
       waiting.say('Another change of the cluster has begun first. This one is planned anew after it.');
     }
   }

@@ -133,6 +133,16 @@ describe('a rollout', () => {
     assert.equal(said[0], 'Waiting for another change, for at most 100 s: bob@pve2 is changing the firewall on pve2.');
   });
 
+  test('is planned anew when another one has begun and ended since its plan', async () => {
+    const { node, put, waiting } = slowNode();
+    let plans = 0;
+    await asNextRollout(node, waiting, async () => {
+      if (++plans === 1) put(ended('a'));
+      await beginRollout(node.tree, open('own'));
+    });
+    assert.equal(plans, 2);
+  });
+
   test('is not repeated after its own rollout, or when nobody else has changed anything', async () => {
     const { node, put, waiting } = slowNode();
     put(ended('a'));

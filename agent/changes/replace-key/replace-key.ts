@@ -79,7 +79,7 @@ export async function replaceKey(self: Node, request: RekeyRequest, watcher: Wat
     say(`the new key is ${fingerprint(digest)}`);
     return { digest, rollout: begun, without: left.map(nameOf) };
   });
-  self.log('notice', `${request.author} has the cluster key replaced: the new one is ${fingerprint(digest)}`);
+  self.log('notice', `${request.author} asks for a new cluster key: ${fingerprint(digest)}`);
   const back = { id: 'back', title: 'Have every node forget the new key', command: 'pvecm rekey --cancel' };
   try {
     await runRollout(self, rollout, { procedure, signal: watcher.signal }, back);
