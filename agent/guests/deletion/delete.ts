@@ -68,7 +68,8 @@ export async function deleteVolumes(
     if (why === null) {
       await recheck();
       await removeWhole(path);
-      await removeIfEmpty(dirname(path));
+      // The folders of images and backups stay, because people copy files there.
+      if (basename(dirname(path)) === String(vmid)) await removeIfEmpty(dirname(path));
       deleted.push(path);
     }
     const sentence = why === null ? `${path} was deleted: ${BECAUSE[cause]}` : `${path} stays: ${why}`;
