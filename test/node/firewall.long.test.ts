@@ -79,8 +79,8 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     // No given rule knows this address, from which pve3 now reaches pve1.
     const other = `${state.network}.213`;
     lab.run('pve3', `ip address add ${other}/24 dev eth0 && ip route add ${addressOf('pve1')} dev eth0 src ${other}`);
-    lab.run('pve1', `printf '[OPTIONS]\\nenable: 1\\n[RULES]\\nIN SSH(DROP)\\n' > /root/shut.fw`);
-    const { code, err, out } = lab.on('pve1', 'pvecm firewall apply /root/shut.fw');
+    lab.run('pve1', `printf '[OPTIONS]\\nenable: 1\\n[RULES]\\nIN SSH(DROP)\\n' > /root/cluster.fw`);
+    const { code, err, out } = lab.on('pve1', 'pvecm firewall apply /root/cluster.fw');
     lab.run('pve3', `ip route delete ${addressOf('pve1')} && ip address delete ${other}/24 dev eth0`);
     assert.notEqual(code, 0, out);
     assert.match(out + err, /no new flow begins for SSH \(tcp port \d+\) from pve3 to pve1/);

@@ -382,7 +382,9 @@ const SERVICES: Dependent = {
     ...unconcernedBy('addresses', 'bridge', 'conf', 'dissolve', 'engine', 'join', 'key', 'remove', 'rename-cluster'),
     ...unconcernedBy('restart', 'witness'),
     'rename-node': ({ from }) =>
-      follows(`pmxcfs restarts on ${from}, so /etc/pve is away there for about a second. The other services keep running.`),
+      follows(
+        `pmxcfs restarts on ${from}, so /etc/pve is away there for about a second. The other services keep running.`,
+      ),
     'edit-nodes': ({ renamed }) =>
       renamed.flatMap(({ from, to }) =>
         warns(`An edit does not change the host name of ${from}, which must be ${to} too.`),
