@@ -225,7 +225,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
       1,
     );
     const resets = lab.resets();
-    lab.run('pve1', `pvecm ha remove ${LOCAL}; pvecm delnode pve3`);
+    lab.run('pve1', `pvecm ha remove ${LOCAL}; pvecm delnode pve3 --yes`);
     assert.deepEqual(
       state('pve1').nodes.map(({ name }) => name),
       ['pve1', 'pve2'],
