@@ -43,6 +43,7 @@ import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
 import { isLiving } from '../os/process-state.ts';
 import { openServices } from '../os/services.ts';
 import { forgetLeftCluster, readLeftCluster } from '../node/left-cluster/left-cluster.ts';
+import { disableSharedStorages } from '../changes/remove/leave-alone.ts';
 import { copyTree, keepOwnFiles, setClusterFilesAside } from '../node/left-cluster/separate.ts';
 import { withdrawNotice } from '../node/left-cluster/take-notice.ts';
 import type { SwitchableEngine } from '../engine/switchable-engine.ts';
@@ -277,6 +278,9 @@ async function standAlone(
   layout: NodeLayout,
   log: ReturnType<typeof eventLog>,
 ): Promise<void> {
+  if (readLeftCluster(layout)?.isAlone === true)
+    for (const id of await disableSharedStorages(ownTree(() => calls)))
+      log('notice', `the storage ${id} is disabled, because the cluster that this host has left may still use it`);
   const others = await keepOwnFiles(
     ownTree(() => calls),
     layout.hostname,

@@ -21,6 +21,7 @@ import {
   formatRefusal,
   formatStatus,
   formatWaiting,
+  formatWaysOut,
   formatHealthProblem,
   formatUnused,
 } from './pvecm-output.ts';
@@ -56,6 +57,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
         formatUnused(unusedDatabase),
         formatRefusal(tree?.confRefused),
         formatRejectedConf(rejected, node.hostname),
+        formatWaysOut(seen.waysOut),
       ];
       answer(options, found, text.join(''));
     });

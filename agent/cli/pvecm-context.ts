@@ -15,6 +15,7 @@ import { unusedDatabase } from '../pmxcfs/store/take-over.ts';
 import type { NodeFinding } from '../health/node/fault.ts';
 import { healthProblemOf, type HealthProblem } from '../health/node/reported.ts';
 import { presentStatus } from '../inspect/present-status.ts';
+import { waysOut } from '../inspect/ways-out.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
 import { notSupervised } from '../rpc/report.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
@@ -51,11 +52,21 @@ export interface NodeState {
   readonly unusedDatabase: string | null;
   /** Why guests of this node have not started, or null. */
   readonly guestsWaiting: string | null;
+  /** Sentences on how a node without quorum gets out of that. */
+  readonly waysOut: readonly string[];
 }
 
 /** The reason why an engine is down. */
-export const downError = ({ status, trouble }: NodeState): Error =>
-  new Error(`this node is not in the ring: ${trouble === null ? reasonIn(status) : healthProblemWords(trouble)}`);
+export const downError = ({ status, trouble, waysOut: ways }: NodeState): Error =>
+  new Error(
+    [
+      `this node is not in the ring: ${trouble === null ? reasonIn(status) : healthProblemWords(trouble)}`,
+      ...ways,
+    ].join('\n'),
+  );
+
+export const withoutQuorumWords = ({ trouble, waysOut: ways }: NodeState): string =>
+  [`this node has no quorum${trouble === null ? '.' : `: ${healthProblemWords(trouble)}`}`, ...ways].join('\n');
 
 const reasonIn = ({ state }: EngineStatus): string => (state.kind === 'down' ? state.reason : state.kind);
 
@@ -67,6 +78,10 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
     const status = await engine.settled(ANSWER_MS);
     const left = readLeftCluster(layout);
     if (left?.state === 'removed') throw new NotInCluster(`${removedWords(left)}. ${WAYS_ON}`);
+    if (left !== null)
+      throw new NotInCluster(
+        `this node is leaving the cluster ${left.clusterName}. If that does not end, "pvecm leave" makes it a host of its own.`,
+      );
     if (status === null) throw new NotInCluster();
     return status;
   };
@@ -86,6 +101,7 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
       trouble,
       unusedDatabase: unusedDatabase(layout),
       guestsWaiting: guestsWaiting(layout, present),
+      waysOut: await waysOut(node, present, findings),
     };
   };
   return {

@@ -8,7 +8,16 @@ import type { OwnAddress } from '../os/network-addresses.ts';
 import { preflightAdd } from '../changes/join/preflight.ts';
 import { witnessHint } from './pvecm-qdevice.ts';
 import { addThisNode, planAddThisNode } from './pvecm-add.ts';
-import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
+import { notListed } from '../inspect/ways-out.ts';
+import {
+  answer,
+  jsonOption,
+  wholeNumberFrom,
+  type JsonOption,
+  type PvecmContext,
+  withoutQuorumWords,
+} from './pvecm-context.ts';
+import { complain } from './terminal.ts';
 import { addLinkOptions, addNetworkOptions, givenLinks, linksInNetworks } from './pvecm-links.ts';
 import type { LinkOptions, NetworkOptions } from './pvecm-links.ts';
 import { formatChecks, formatSteps } from './pvecm-output.ts';
@@ -120,6 +129,8 @@ function addAdd(program: Command, context: PvecmContext): void {
         withGuests: options.withGuests === true,
         mayAsk: options.json !== true,
       };
+      const unlisted = node.leftCluster() === null ? notListed(node) : null;
+      if (unlisted !== null) throw new Error(unlisted.summary);
       if (options.dryRun === true) {
         const plan = await planAddThisNode(node, request);
         if (plan === null) return answer(options, { changed: false }, `${node.hostname} is a member already.\n`);
@@ -132,6 +143,7 @@ function addAdd(program: Command, context: PvecmContext): void {
       }
       const changed = await addThisNode(node, request, context.watcher(options));
       const status = await context.clusterStatus();
+      if (!changed && !status.quorum.quorate) complain(`warning: ${withoutQuorumWords(await context.look())}\n`);
       const is = changed ? 'is' : 'is already';
       answer(
         options,

@@ -78,6 +78,10 @@ export const formatWaiting = (sentence: string | null): string =>
 export const formatHealthProblem = (trouble: HealthProblem | null): string =>
   trouble === null ? '' : `\n${heading('Health of this node')}${healthProblemWords(trouble)}\n`;
 
+/** Added to the status of a node without quorum. */
+export const formatWaysOut = (sentences: readonly string[]): string =>
+  sentences.length === 0 ? '' : `\n${heading('What to do')}${sentences.map((one) => `${visibleLine(one)}\n`).join('')}`;
+
 /** Added to the status when this node has refused the latest change of corosync.conf. */
 export function formatRefusal(refused: FileSystemStatus['confRefused']): string {
   if (refused === undefined) return '';

@@ -8,12 +8,23 @@ import {
   removeNodes,
   standAlone,
 } from '../changes/remove/remove-node.ts';
+import { leaveAlone } from '../changes/remove/leave-alone.ts';
 import { restoreFormerTree } from '../changes/remove/former-tree.ts';
 import { removedNodes } from '../rollout/news/removed-nodes.ts';
 import { archivedNodes, restoreFiles } from '../changes/remove/traces.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';
 import { authorOf } from '../node/node.ts';
-import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
+import type { EngineStatus } from '../engine/engine.ts';
+import { LEAVE_ALONE, notListed } from '../inspect/ways-out.ts';
+import { nodeLayout } from '../os/layout.ts';
+import {
+  answer,
+  downError,
+  jsonOption,
+  withoutQuorumWords,
+  type JsonOption,
+  type PvecmContext,
+} from './pvecm-context.ts';
 import { formatDate } from './pvecm-output.ts';
 import { quote, quoteAll } from '../shell-word.ts';
 import { agreed, complain, print } from './terminal.ts';
@@ -62,12 +73,19 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
   program
     .command('leave')
     .description('make this node a host of its own, with its own files and guests, without reinstalling it')
+    .option('--alone', 'without quorum: leave without telling the cluster, and disable the shared storages here')
     .addOption(yes)
     .addOption(dryRun)
     .addOption(jsonOption)
-    .action(async (options: LeaveOptions) => {
-      if (node.leftCluster() === null) {
-        const { members } = await context.clusterStatus();
+    .action(async (options: LeaveOptions & { readonly alone?: boolean }) => {
+      if (node.leftCluster() !== null) {
+        const sentence = `${node.hostname} becomes a host of its own, with its own files and guests.`;
+        if (options.dryRun === true) return answer(options, { changed: false, sentences: [sentence] }, `${sentence}\n`);
+        await standAlone(node, context.watcher(options));
+      } else if (options.alone === true || notListed(node) !== null) {
+        if (!(await leaveUntold(context, options))) return;
+      } else {
+        const { members } = await clusterToLeave(context);
         const plan = members.length > 1 ? await planRemovalOf(node, [node.hostname]) : null;
         if (options.dryRun === true) return plan === null ? print('This is the last node.\n') : show(options, plan);
         if (plan === null) warn(warningsIn(await planDissolution(node)));
@@ -79,7 +97,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
             { nodes: [node.hostname], author: authorOf(node), isOff: false },
             context.watcher(options),
           );
-      } else if (options.dryRun !== true) await standAlone(node, context.watcher(options));
+      }
       answer(
         options,
         { changed: true },
@@ -135,6 +153,47 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     });
 }
 
+/** Rejects with the ways out when the cluster cannot be told. */
+async function clusterToLeave(context: PvecmContext): Promise<EngineStatus> {
+  const seen = await context.look();
+  if (seen.status.state.kind === 'down')
+    throw downError({ ...seen, waysOut: [...new Set([...seen.waysOut, LEAVE_ALONE])] });
+  const status = await context.clusterStatus();
+  if (!status.quorum.quorate) throw new Error(withoutQuorumWords(seen));
+  return status;
+}
+
+/** Resolves to false when nothing was done. */
+async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promise<boolean> {
+  const { node } = context;
+  const { members } = (await context.look()).status;
+  if (node.engine.status()?.quorum.quorate === true)
+    throw new Error('this node has quorum, so the cluster can be told: run "pvecm leave" without --alone');
+  const isListed = notListed(node) === null;
+  const name = members.find(({ local }) => local)?.name ?? node.hostname;
+  const sentences = [
+    `${node.hostname} becomes a host of its own. The cluster is not told, and nothing changes there.`,
+    `It keeps /etc/pve/nodes/${node.hostname}. The files of other nodes go to a copy in ${node.paths.tree}, and no disk is deleted.`,
+    'Its shared storages are disabled, because the cluster may still use them.',
+  ];
+  const warnings = isListed
+    ? [
+        `If this machine is a copy of ${name}, give it a name of its own first: it would keep the guests of ${name}, and run them a second time.`,
+        `Otherwise run "pvecm delnode ${quote(name)}" in the cluster afterwards.`,
+      ]
+    : [
+        'If this machine is a node that has lost its name and its address, give them back instead: it would not keep the files of its guests.',
+      ];
+  const text = planText({ dependents: [], sentences, warnings });
+  if (options.dryRun === true) {
+    answer(options, { changed: false, sentences, warnings }, text);
+    return false;
+  }
+  if (options.yes !== true && !(await agrees(text, `pvecm leave${isListed ? ' --alone' : ''} --yes`))) return false;
+  await leaveAlone(node, nodeLayout(), context.watcher(options));
+  return true;
+}
+
 function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void {
   program
     .command('restore-tree')
@@ -150,7 +209,11 @@ function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void
 export const SHARED_STORAGE_WARNING =
   'The node keeps its access to shared storage. Two clusters must never use the same storage: their guests get the same numbers. Take that access away first.';
 
-const planText = ({ dependents, sentences, warnings }: RemovalPlan): string =>
+const planText = ({
+  dependents,
+  sentences,
+  warnings,
+}: Pick<RemovalPlan, 'dependents' | 'sentences' | 'warnings'>): string =>
   [...sentences, ...answersAndWarnings(dependents, warnings)].map((line) => `${line}\n`).join('');
 
 function warn(warnings: readonly string[]): void {
@@ -178,8 +241,13 @@ async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command
     warn(warningsIn(plan?.dependents ?? []));
     return true;
   }
-  complain(plan === null ? `warning: ${SHARED_STORAGE_WARNING}\n` : planText(plan));
+  const text = plan === null ? `warning: ${SHARED_STORAGE_WARNING}\n` : planText(plan);
+  return agrees(text, command, plan?.mayGoOnElsewhere === true ? 'Are they switched off for good?' : undefined);
+}
+
+async function agrees(text: string, command: string, question = 'Go on?'): Promise<boolean> {
+  complain(text);
   if (process.stdin.isTTY !== true)
     throw new Error(`standard input is not a terminal: read the warnings above, and then run: ${command}`);
-  return agreed(plan?.mayGoOnElsewhere === true ? 'Are they switched off for good?' : 'Go on?');
+  return agreed(question);
 }

@@ -18,6 +18,7 @@ import { messageOf } from '../result.ts';
 import type { Node } from '../node/node.ts';
 import { endpointFacts, whyAlone } from './alone.ts';
 import { machineFacts } from './machine.ts';
+import { notListed } from './ways-out.ts';
 
 /** pmxcfs renews its sign of life once a second. */
 const LATE_MS = 3_500;
@@ -43,6 +44,8 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
   const [keep, keepLong] = [keeper(CACHE_MS), keeper(MACHINE_CACHE_MS)];
   const find = async ({ status, services, fileSystem }: Look): Promise<NodeFinding | null> => {
     if (status === null) return null;
+    const unlisted = status.state.kind === 'down' ? notListed(node) : null;
+    if (unlisted !== null) return unlisted;
     const isOwn = status.engine === 'totem';
     const engine = services.find(({ name }) => name === 'engine') ?? null;
     const pmxcfs = services.find(({ name }) => name === 'pmxcfs') ?? null;

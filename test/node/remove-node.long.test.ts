@@ -1,5 +1,7 @@
 /** Nodes leave their cluster: running, dead, the last but one, and all of them. On both engines. */
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { RemovedNode } from '../../agent/rollout/news/removed-nodes.ts';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
@@ -80,6 +82,32 @@ function removal(engine: EngineKind): void {
     lab.run('pve3', `pvecm leave && ${ALONE}`);
     lab.run('pve3', 'pvecm restore-tree');
     assert.equal(lab.run('pve3', 'cat /etc/pve/nodes/pve3/qemu-server/103.conf'), 'cores: 2\n', 'as before it joined');
+  });
+
+  test("a copy of a member's disk names its way out, and takes it without a word to the cluster", async () => {
+    lab.run('pve1', 'printf "dir: common\\n\\tpath /srv\\n\\tshared 1\\n" > /etc/pve/storage.cfg');
+    lab.run(
+      'pve1',
+      'mkdir -p /etc/pve/nodes/pve1/qemu-server && echo onboot: 1 > /etc/pve/nodes/pve1/qemu-server/109.conf',
+    );
+    const ring = lab.status('pve1')?.ringId ?? assert.fail('pve1 has no ring');
+    lab.good('kill', 'pve3');
+    // The runtime has 100 MB, and is the same on both.
+    const copy = `tar -c --exclude=runtimes -C pve1 var/lib/ringmaster var/lib/corosync etc/corosync | tar -x -C pve3`;
+    execFileSync('sh', ['-c', `rm -r pve3/var/lib/ringmaster/tree && ${copy}`], { cwd: join(lab.directory, 'nodes') });
+    lab.good('start', 'pve3');
+    for (const command of ['status', `add ${address}`])
+      assert.match(lab.on('pve3', `pvecm ${command}`).err, /copied from the disk of a node, "pvecm leave" makes it/);
+    assert.match(lab.on('pve3', 'pvecm leave').err, /The cluster is not told[^]*then run: pvecm leave --yes/);
+    lab.run('pve3', 'pvecm leave --yes');
+    await lab.shows(
+      'pve3',
+      `${ALONE} && find /etc/pve -name 109.conf && grep -c 'disable 1' /etc/pve/storage.cfg`,
+      '1\n',
+    );
+    assert.deepEqual(lab.status('pve1')?.ringId, ring);
+    lab.run('pve1', '! grep disable /etc/pve/storage.cfg && rm /etc/pve/nodes/pve1/qemu-server/109.conf');
+    assert.match(lab.on('pve1', 'pvecm leave --alone --yes').err, /this node has quorum/);
   });
 
   test('"pvecm dissolve" makes every node a host of its own', async () => {

@@ -67,7 +67,7 @@ async function answers({
   const status = ports.engine.status() ?? assert.fail('the node is in no cluster');
   const tree = { ...((await ports.tree.status()) ?? assert.fail()), mode: 'cluster', synced: true } as const;
 
-  const state = { status, tree, findings: [], trouble: null, unusedDatabase: null, guestsWaiting: null };
+  const state = { status, tree, findings: [], trouble: null, unusedDatabase: null, guestsWaiting: null, waysOut: [] };
   const ofCommand = await readStopFacts(ports, state, status.members[1] ?? assert.fail());
 
   // The clock of a node in memory ends every wait at once, so the tree would seem to hang.

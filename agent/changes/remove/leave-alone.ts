@@ -1,0 +1,55 @@
+/**
+ * Makes a host of its own of a machine that cannot tell its cluster: a node that will not meet the others again, or a copy of a node's
+ * disk. It sends nothing to the cluster, which may have a node of the same name.
+ */
+import { sectionIn, withChangedSection } from '../../guests/conf/edit-sections.ts';
+import { storagesOf } from '../../guests/guest-files.ts';
+import { listedNodes } from '../../engine/settings.ts';
+import { writeLeftCluster } from '../../node/left-cluster/left-cluster.ts';
+import { authorOf, type Node, type TreeAccess } from '../../node/node.ts';
+import type { NodeLayout } from '../../os/layout.ts';
+import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
+import { whyNotBeside } from '../../pacemaker/fencing/self-fencing.ts';
+import { isInstalled, leavePacemaker } from '../../pacemaker/pacemaker.ts';
+import type { Watcher } from '../../procedure.ts';
+import { standAlone } from './remove-node.ts';
+
+export async function leaveAlone(self: Node, layout: NodeLayout, watcher: Watcher): Promise<void> {
+  const { clock, engine, files, services } = self;
+  const refusal = whyNotBeside(await ownSbd(), 'It would reset this node when Corosync stops.');
+  if (refusal !== null) throw new Error(refusal);
+  const usesCorosync = engine.choice() === 'corosync';
+  if (usesCorosync && isInstalled()) await leavePacemaker(services);
+  // The service would start guests as soon as the tree is writable, before the shared storages are disabled. Running ones go on.
+  const hasGuests = (await services.list()).some(({ name, state }) => name === 'guests' && state === 'running');
+  if (hasGuests) await services.stop('guests');
+  try {
+    const { clusterName } = listedNodes(files.readConf() ?? '');
+    const by = authorOf(self);
+    writeLeftCluster(layout, {
+      state: 'separating',
+      clusterName,
+      by,
+      atMs: clock.now(),
+      isDissolution: false,
+      isAlone: true,
+    });
+    if (usesCorosync) await services.stop('engine');
+    await standAlone(self, watcher);
+  } finally {
+    if (hasGuests) await services.start('guests');
+  }
+}
+
+/** The cluster still takes the guests on these storages, and their backups, for its own. Resolves to the storages' names. */
+export async function disableSharedStorages(tree: TreeAccess): Promise<string[]> {
+  const ids = (await storagesOf(tree)).flatMap(({ id, isDisabled, isShared }) => (isShared && !isDisabled ? id : []));
+  if (ids.length === 0) return [];
+  let file: Buffer = Buffer.from(await tree.read('storage.cfg'), 'base64');
+  for (const id of ids) {
+    const section = sectionIn(file, id);
+    if (section !== undefined) file = withChangedSection(file, section, new Map([['disable', '1']]));
+  }
+  await tree.write('storage.cfg', file.toString('base64'));
+  return ids;
+}

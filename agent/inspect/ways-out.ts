@@ -1,0 +1,47 @@
+/** Says how a node gets out of a state that does not end by itself. manual/recovery.md lists the same ways. */
+import { listed, nameOrId } from '../conf/named-node.ts';
+import type { EngineStatus } from '../engine/engine.ts';
+import { listedNodes, localNode } from '../engine/settings.ts';
+import { fault, type NodeFinding } from '../health/node/fault.ts';
+import { modelOf } from '../node/conf-write.ts';
+import { localAddresses } from '../node/network.ts';
+import type { Node } from '../node/node.ts';
+import { isExampleConf } from '../node/packages/install.ts';
+import { quoteAll } from '../shell-word.ts';
+import { endpointFacts } from './alone.ts';
+
+/** The machine has the files of a cluster, and is none of its nodes. So is a server that was copied from a member's disk. */
+export function notListed({ files, hostname, paths }: Pick<Node, 'files' | 'hostname' | 'paths'>): NodeFinding | null {
+  const conf = files.readConf() ?? '';
+  const { nodes } = listedNodes(conf);
+  if (nodes.length === 0 || isExampleConf(modelOf(conf))) return null;
+  if (localNode(nodes, hostname, new Set(localAddresses())) !== null) return null;
+  const cause = `no node of ${paths.conf} is this machine, ${hostname}: neither a name nor an address fits`;
+  const step =
+    'if it is one of the nodes, give it its name or its address back. If it was copied from the disk of a node, ' +
+    '"pvecm leave" makes it a host of its own, which can join with "pvecm add"';
+  return { ...fault('engine', 'not-listed', cause, step), summary: `${cause}. I${step.slice(1)}` };
+}
+
+export const LEAVE_ALONE =
+  'If the cluster goes on without this node, "pvecm leave --alone" makes it a host of its own.';
+
+/** Sentences that follow the findings of a node without quorum. `findings` have the remedies that let it return. */
+export async function waysOut(node: Node, status: EngineStatus, findings: readonly NodeFinding[]): Promise<string[]> {
+  if (status.quorum.quorate || findings.some(({ id }) => id === 'not-listed')) return [];
+  if ((await endpointFacts(node, status)).lostAddresses.length > 0)
+    return [
+      'If this machine was copied from the disk of that node, give it a name of its own ("hostnamectl set-hostname NAME"), and run "pvecm leave".',
+      LEAVE_ALONE,
+    ];
+  if (status.state.kind === 'down') return [];
+  const absent = status.members.filter(({ local, state }) => state === 'absent' && !local).map(nameOrId);
+  // The others answer, so they must not be removed.
+  const isOwnFault = findings.some(({ id, part }) => part === 'ring' && id !== 'no-answer');
+  if (isOwnFault || absent.length === 0) return [LEAVE_ALONE];
+  return [
+    `Start ${listed(absent)}, or repair the network: quorum then returns by itself.`,
+    `If ${absent.length === 1 ? 'that node is' : 'those nodes are'} off for good, run here: pvecm delnode ${quoteAll(absent)}`,
+    LEAVE_ALONE,
+  ];
+}
