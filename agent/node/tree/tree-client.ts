@@ -7,9 +7,9 @@ import type {
   TreeEntry,
 } from '../../pmxcfs/control.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../node.ts';
 import { connectSocket, type SocketClient } from '../../os/socket-client.ts';
+import { errnoOf } from './tree-files.ts';
 
 const RETRY_MS = 250;
 
@@ -49,8 +49,8 @@ export class TreeClient implements TreeAccess {
       }
       return entries;
     } catch (error) {
-      // A pmxcfs that was started before the update.
-      if (messageOf(error).includes('"listPart" not found')) return remote.list(path);
+      // An answer of the tree has an errno. Without one, this may be a pmxcfs from before the update, which lacks the call.
+      if (entries.length === 0 && errnoOf(error) === null) return remote.list(path);
       throw error;
     }
   };
