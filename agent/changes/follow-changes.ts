@@ -55,6 +55,7 @@ import { FOLDER } from '../node/tree/tree-files.ts';
 import { FACTS } from '../rollout/record.ts';
 import { allFacts } from '../rollout/store.ts';
 import { trialDisk, trialOn } from '../rollout/trial-disk.ts';
+import { formerNodesForgetter } from './ha/former-nodes.ts';
 import { FirstVotes } from './join/first-votes.ts';
 import { lookAfterJoin, noteTold } from './join/watch-join.ts';
 import { instantOn } from '../os/boot-id.ts';
@@ -224,13 +225,13 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
     status,
     readConf: files.readConf,
     newKey: newAuthkey,
-    forgetInHa: async (name) => (await import('./ha/follow-members.ts')).forgetInHa(kind(), name),
     log,
     key: () => {
       const base64 = files.readAuthkey();
       return base64 === null ? null : { base64, digest: digestOfKey(base64) };
     },
   });
+  const forgetFormerNodes = formerNodesForgetter({ monotonic, log });
   const votes = new FirstVotes({ self, tree, clock: nodeClock, status });
   const addressText = openAddressText();
   const idle: Idle = new Idle({
@@ -260,7 +261,10 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
         atMs: Date.now(),
         isDissolution: change.kind === 'dissolution',
       }),
-    tidy: async (look) => (await votes.give(look)) || traces.tidy(look),
+    tidy: async (look) => {
+      if (kind() === 'corosync') forgetFormerNodes(look);
+      return (await votes.give(look)) || traces.tidy(look);
+    },
     metrics: () => {
       try {
         return readMetricsPort(layout)?.address;

@@ -2,6 +2,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readFileOrNull } from '../os/durable-file.ts';
+import { CONFIGURATION_FILE } from '../os/pacemaker-note.ts';
 import type { Services } from '../os/services.ts';
 import { messageOf } from '../result.ts';
 import { isDevice, readConfiguration, type Configuration } from './configuration.ts';
@@ -10,8 +11,6 @@ import { runTool, runToolWell } from './run-command.ts';
 import { allIn, escaped, readXml, valueOf } from './xml.ts';
 
 export const PACEMAKERD = '/usr/sbin/pacemakerd';
-/** The copy of the configuration that Pacemaker keeps on the disk of every node. */
-export const CONFIGURATION_FILE = '/var/lib/pacemaker/cib/cib.xml';
 export const isInstalled = (): boolean => existsSync(PACEMAKERD) && existsSync('/usr/sbin/crm_resource');
 /** Pacemaker writes the file at its first start. */
 export const hasConfiguration = (): boolean => existsSync(CONFIGURATION_FILE);

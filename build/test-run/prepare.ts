@@ -53,10 +53,14 @@ const NEEDS_OF_LONG_TESTS: readonly Need[] = [
   { file: `/usr/lib/${TRIPLET}/faketime/libfaketimeMT.so.1`, debianPackage: 'libfaketime' },
 ];
 
+/** Resolves to the packages that are still missing. */
+export const installPackages = (forLongTests: boolean): ReturnType<typeof ensurePackages> =>
+  ensurePackages('the tests', forLongTests ? [...NEEDS, ...NEEDS_OF_LONG_TESTS] : NEEDS);
+
 /** Rejects when the agent or the page cannot be built. */
 export async function prepare(forLongTests: boolean): Promise<void> {
   const [missing] = await Promise.all([
-    ensurePackages('the tests', forLongTests ? [...NEEDS, ...NEEDS_OF_LONG_TESTS] : NEEDS),
+    installPackages(forLongTests),
     buildAgentBundle([process.arch === 'arm64' ? 'arm64' : 'x64']),
     buildPage(project).then(ensureNotices),
     buildDemo(),

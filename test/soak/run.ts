@@ -1,9 +1,9 @@
 /** `npm run soak`: draws changes for a cluster that has everything switched on, with restarts of nodes between them. */
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../agent/result.ts';
-import { prepare } from '../../build/test-run/prepare.ts';
+import { installPackages } from '../../build/test-run/prepare.ts';
 import { seeded } from '../../electron/simulator/chance.ts';
-import { whyNoFencedLab } from '../node/fenced-nodes.ts';
+import { whyNoLab } from '../node/lab-nodes.ts';
 import { CHANGE_NAMES, makeChange, restartNode, type ChangeName } from './changes.ts';
 import { FullCluster } from './full-cluster.ts';
 
@@ -55,8 +55,9 @@ function* pairs(): Generator<Pair> {
   }
 }
 
-await prepare(true);
-if (whyNoFencedLab !== false) refuse(`It cannot run here: ${whyNoFencedLab}.`);
+const missing = await installPackages(true);
+const why = whyNoLab || (missing.length > 0 && `it needs ${missing.join(', ')}`);
+if (why !== false) refuse(`It cannot run here: ${why}.`);
 process.once('SIGINT', () => process.exit(130));
 const begun = Date.now();
 const say = (line: string): void =>

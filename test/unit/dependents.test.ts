@@ -6,6 +6,7 @@ import { answerLines } from '../../agent/changes/dependents/answer-words.ts';
 import { changesOfEdit, type ShapeChange } from '../../agent/changes/dependents/change.ts';
 import type { Facts } from '../../agent/changes/dependents/dependent.ts';
 import { answersTo } from '../../agent/changes/dependents/list.ts';
+import { formerNodesIn } from '../../agent/changes/ha/former-nodes.ts';
 import { checkMembers } from '../../agent/changes/ha/plan.ts';
 import { changeLink, newConf, removeNode, setNodeKey, setValue, withDevice } from '../../agent/conf/index.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
@@ -253,6 +254,13 @@ void describe('a removal', () => {
     );
     assert.doesNotMatch(await ask(cluster, removal(7, 'member', 'pve4', 'pve5')), /firewall/);
     assert.match(await ask(cluster, { kind: 'dissolve' }), /pve1, pve2 and pve3 lose their firewall .* their ports/);
+  });
+
+  void test('is found again in the nodes of Pacemaker, which leaves remote nodes alone', () => {
+    // The first line is from Pacemaker 2.1.5.
+    const cib = `<node id="1" uname="pve1"/><node id="3" uname="pve3"/>
+      <node type="remote" id="7" uname="7"/><node id="far" uname="far"/><node_state id="5" uname="pve5"/>`;
+    assert.deepEqual(formerNodesIn(cib, [1, 2]), ['pve3']);
   });
 
   void test('never takes a guest of HA along', async () => {

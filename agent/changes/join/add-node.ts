@@ -34,7 +34,6 @@ import { writableConf } from '../edit-conf/writable-conf.ts';
 import { watchdogTerms, type WatchdogTerms } from '../../pacemaker/fencing/joining-node.ts';
 import { answerLines } from '../dependents/answer-words.ts';
 import { consentOfDependents, haFacts } from '../dependents/ask.ts';
-import { forgetInHa } from '../ha/follow-members.ts';
 
 /** A member makes this for a new node, which needs it to join. */
 export interface JoinTicket extends WatchdogTerms {
@@ -244,10 +243,6 @@ async function takeBack(node: Node, rollout: Rollout, reason: string, say: Say):
   await regainQuorum(node, joiningOf(rollout), new AbortController().signal, say);
   await requestRollback(node, rollout.id, { by: authorOf(node), reason });
   const words = await untilRolledBack(node, rollout.id);
-  // Pacemaker notes every node that was in the ring for a moment, and would wait for its fencing.
-  for (const { name } of joiningOf(rollout))
-    if (!modelOf((await readTreeConf(node)) ?? '').nodelist.some((one) => one.name === name))
-      await forgetInHa(node.engine.choice(), name).catch((error: unknown) => say(messageOf(error)));
   say(words);
   return words;
 }

@@ -122,8 +122,7 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
       watcher.signal,
     );
     traces.forEach(say);
-    // The node that has removed the traces may have no Pacemaker.
-    for (const name of names) await forgetInHa(self.engine.choice(), name);
+    for (const name of names) if (await forgetInHa(self.engine.choice(), name)) say(`Pacemaker has forgotten ${name}`);
     return traces;
   });
 }

@@ -3,7 +3,6 @@
  * others a new key, so that the removed node cannot return even if it is switched on. Every step may be repeated, and no
  * command has to keep running for it.
  */
-import { messageOf } from '../../result.ts';
 import { counted } from '../../counted.ts';
 import { endStandby } from '../../node/standby.ts';
 import { isEncrypted, readTreeConf } from '../../node/conf-write.ts';
@@ -38,8 +37,6 @@ export interface TracesPorts {
   /** The cluster's key and its digest; null without one. */
   key(): { readonly base64: string; readonly digest: string } | null;
   newKey(): string;
-  /** Resolves to false without HA. A simulated node has none. */
-  forgetInHa?(name: string): Promise<boolean>;
   log(severity: 'info' | 'notice' | 'warning', message: string): void;
 }
 
@@ -82,13 +79,8 @@ export class Traces {
   }
 
   async #removeTraces(node: RemovedNode): Promise<void> {
-    const { forgetInHa, log, tree } = this.#ports;
-    const ofHa = await forgetInHa?.(node.name).then(
-      (hasHa) => (hasHa ? `Pacemaker has forgotten ${node.name}` : []),
-      (error: unknown) =>
-        `Pacemaker still knows ${node.name} (${messageOf(error)}): run "crm_node --force --remove ${node.name}"`,
-    );
-    const traces = [...(await removeTracesOf(tree, node)), ...[ofHa ?? []].flat()];
+    const { log, tree } = this.#ports;
+    const traces = await removeTracesOf(tree, node);
     await writeRemoved(tree, { ...node, traces });
     for (const words of traces) log('notice', words);
   }
