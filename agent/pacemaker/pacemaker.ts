@@ -133,15 +133,20 @@ export async function renameInRules(from: string, to: string): Promise<void> {
   }
 }
 
-/** Removes a node that has left the cluster, the fence device that was for this node alone, and the rules that prefer it. */
-export async function forgetNode(name: string, { primitives, rules }: Configuration): Promise<void> {
-  for (const { id, kind, nodes } of rules)
-    if (kind === 'prefer' && nodes.includes(name)) await removeFromConfiguration('constraints', 'rsc_location', id);
+/** Removes the fence device that was for this node alone. */
+export async function removeDeviceOf(name: string, { primitives }: Configuration): Promise<void> {
   for (const { id, options } of primitives.filter(isDevice))
     if (options.get('pcmk_host_list') === name) {
       await removeFromConfiguration('constraints', 'rsc_location', `${id}-elsewhere`);
       await removeFromConfiguration('resources', 'primitive', id);
     }
+}
+
+/** Removes a node that has left the cluster, its fence device, and the rules that prefer it. */
+export async function forgetNode(name: string, configuration: Configuration): Promise<void> {
+  for (const { id, kind, nodes } of configuration.rules)
+    if (kind === 'prefer' && nodes.includes(name)) await removeFromConfiguration('constraints', 'rsc_location', id);
+  await removeDeviceOf(name, configuration);
   await runToolWell('crm_node', ['--force', '--remove', name]);
 }
 

@@ -65,11 +65,7 @@ async function withNewAddresses({ clock, tree }: Node, first: Known, request: Ad
   return known;
 }
 
-const HA_STEP = {
-  id: 'ha',
-  title: 'Restart Corosync and Pacemaker there under the new name',
-  command: 'pvecm ha resume',
-};
+const HA_STEP = { id: 'ha', title: 'Restart Pacemaker on all nodes, with the new name', command: 'pvecm ha resume' };
 
 async function planNewName({ tree }: Node, known: Known, request: NameRequest): Promise<ReturnType<typeof planNames>> {
   if (request.kind === 'rename-cluster') return planNames({ ...known, filesOf: () => [], mentions: () => [] }, request);

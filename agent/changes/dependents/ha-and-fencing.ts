@@ -1,6 +1,6 @@
 /** Says what a change of the cluster means to HA, to its fence devices and to sbd. changes/ha/follow-members.ts carries it out. Pure. */
 import { deviceOf, model, parse } from '../../conf/index.ts';
-import { listed } from '../../conf/named-node.ts';
+import { listed, nameOrId } from '../../conf/named-node.ts';
 import { fencingKind, guestOf, isDevice, isTrue, nameOfResource } from '../../pacemaker/configuration.ts';
 import { devicesOf, newDeviceFor, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
 import { restartRisk } from '../../pacemaker/fencing/quorum-risk.ts';
@@ -94,14 +94,17 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   return [...moves, ...tooFewVotes({ ...ha, isPaused: ha.isPaused || !isWorse }, `Without ${listed(names)}`, wayOut)];
 }
 
-function renaming({ from, to }: ShapeChange<'rename-node'>, { seen }: Ha, facts: Facts): Said[] {
+function renaming({ to }: ShapeChange<'rename-node'>, { seen }: Ha, facts: Facts): Said[] {
   if (seen === null) return silent(facts);
   const busy = seen.resources.find(({ state }) => /^(starting|stopping|moving)$/.test(state));
   if (busy !== undefined) return refuses(`Pacemaker is starting, stopping or moving ${busy.name}. Wait for that.`);
-  if (!seen.nodes.some(({ name, state }) => name !== from && /^(online|standby|maintenance)$/.test(state)))
-    return refuses(`Pacemaker learns the new name from another node, and runs on none. Start one first.`);
+  const away = facts.status.members.filter(({ state }) => state !== 'member').map(nameOrId);
+  if (away.length > 0)
+    return refuses(
+      `Pacemaker must restart, and would then fence ${listed(away)}. Start that node first, or remove it.`,
+    );
   return follows(
-    `HA is in maintenance mode while Corosync and Pacemaker restart on ${from}. Its guests keep running, and its rules name ${to} afterwards.`,
+    `HA is in maintenance mode while Pacemaker restarts on all nodes. Its guests keep running, and its rules name ${to} afterwards.`,
   );
 }
 
@@ -227,9 +230,7 @@ export const SBD: Dependent = {
         ? follows(`${listed(names)} gets sbd with the timeout of the others, and needs /dev/watchdog for it.`)
         : [],
     ),
-    'rename-node': underHa(({ from }, _ha, facts) =>
-      besideSbd(facts, `Corosync and Pacemaker must restart on ${from}.`),
-    ),
+    'rename-node': underHa((_change, _ha, facts) => besideSbd(facts, 'Pacemaker must restart on all nodes.')),
     dissolve: (_change, facts) => besideSbd(facts, 'The nodes that stop last would lose the quorum.'),
     engine: ({ to }, facts) => (to === 'corosync' ? [] : besideSbd(facts, 'Corosync would stop on all nodes.')),
     // Corosync knows one key only, and that stage has no rollback.

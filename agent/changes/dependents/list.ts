@@ -6,6 +6,7 @@ import { deviceOf, restingHost } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 import { counted } from '../../counted.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
+import { guestOfFile } from '../../firewall/conf/index.ts';
 import { readJobs } from '../../guests/conf/backup-jobs.ts';
 import { linesOf } from '../../guests/conf/lines.ts';
 import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
@@ -129,23 +130,20 @@ const WITNESS: Dependent = {
 const givenUp = (changes: readonly AddressChange[]): string[] =>
   changes.flatMap(({ from }) => (from === null || changes.some(({ to }) => to === from) ? [] : from));
 
-/** Finds the lines of firewall files that have one of these words outside a comment. */
-async function linesWith(facts: Facts, ofGuests: boolean, has: (line: string) => boolean): Promise<string[]> {
-  const paths = (await facts.firewallFiles()).filter((path) => /\/\d+\.fw$/.test(path) === ofGuests);
-  const found = await Promise.all(
-    paths.map(async (path) =>
-      linesOf(await facts.text(path)).flatMap((line, index) =>
-        has(line.replace(/#.*/, '')) ? `${path} line ${index + 1}` : [],
-      ),
-    ),
-  );
-  return found.flat();
-}
-
 async function oldAddressesIn(facts: Facts, ofGuests: boolean, changes: readonly AddressChange[]): Promise<Said[]> {
   const old = givenUp(changes);
   const isOld = (word: string): boolean => old.includes(word.replace(/\/(32|128)$/, ''));
-  const lines = old.length === 0 ? [] : await linesWith(facts, ofGuests, (line) => line.split(/[\s,!]+/).some(isOld));
+  const namesOld = (line: string): boolean =>
+    line
+      .replace(/#.*/, '')
+      .split(/[\s,!]+/)
+      .some(isOld);
+  const lines: string[] = [];
+  for (const path of old.length === 0 ? [] : await facts.firewallFiles())
+    if ((guestOfFile(path) !== null) === ofGuests)
+      lines.push(
+        ...linesOf(await facts.text(path)).flatMap((line, at) => (namesOld(line) ? `${path} line ${at + 1}` : [])),
+      );
   return lines.length === 0 ? [] : warns(`These lines name an old address, and stay as they are: ${lines.join(', ')}.`);
 }
 
@@ -191,15 +189,8 @@ const NODE_FIREWALL: Dependent = {
       ...(await ifFirewall(facts, 'Its given rules and the alias local_network follow the links.')),
       ...(await oldAddressesIn(facts, false, changes)),
     ],
-    bridge: async ({ bridge, cards }, facts) => {
-      const names = Object.values(cards);
-      const lines = await linesWith(facts, false, (line) =>
-        names.includes(/\s--?i(?:face)?\s+(\S+)/.exec(line)?.[1] ?? ''),
-      );
-      return lines.length === 0
-        ? []
-        : warns(`Packets arrive on ${bridge} afterwards, and these rules name the card: ${lines.join(', ')}.`);
-    },
+    // Each node holds all its firewalls against the card, also foreign ones (changes/bridge/card-rules.ts).
+    bridge: ({ bridge }, facts) => ifFirewall(facts, `No rule names the card without a like one for ${bridge}.`),
   },
 };
 

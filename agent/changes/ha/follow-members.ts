@@ -8,20 +8,13 @@ import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus } from '../../node/wait-for.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { until } from '../../os/wait.ts';
-import { fencingKind } from '../../pacemaker/configuration.ts';
+import { fencingKind, isTrue, type Configuration } from '../../pacemaker/configuration.ts';
 import { askDevice } from '../../pacemaker/fencing/ask-device.ts';
 import { layered } from '../../pacemaker/fencing/device-options.ts';
 import { devicesOf, newDeviceFor, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
 import type { HaNode } from '../../pacemaker/ha-state.ts';
 import { handOver } from '../../pacemaker/hand-over.ts';
-import {
-  forgetNode,
-  lookAtPacemaker,
-  presentConfiguration,
-  renameInRules,
-  setProperty,
-  setStandby,
-} from '../../pacemaker/pacemaker.ts';
+import { forgetNode, lookAtPacemaker, removeDeviceOf, renameInRules, setProperty } from '../../pacemaker/pacemaker.ts';
 import type { Seen } from '../../pacemaker/pacemaker.ts';
 import { fullSentence, type Say } from '../../procedure.ts';
 import { findRollout, formerNames } from '../../rollout/store.ts';
@@ -55,22 +48,15 @@ function nodeIn(reached: readonly ReachedNode[], name: string): ReachedNode {
   return found;
 }
 
-/** The calls of a node whose own Pacemaker does not run yet, or has to stop. */
+/** The call of a node whose own Pacemaker does not run yet. */
 interface FollowingCalls {
   /** False when HA is not set up on the called node. */
   admit(name: string): Promise<boolean>;
-  followNames(): Promise<void>;
 }
 
 export const followingCalls = (self: Node, say: Say): FollowingCalls => ({
   admit: (name) => admitToHa(self, name, say),
-  followNames: () => followNames(self, say),
 });
-
-async function onOther<T>(self: Node, name: string, say: Say, call: (calls: FollowingCalls) => Promise<T>): Promise<T> {
-  const { close, part } = reachOther<FollowingCalls>(self, name, say);
-  return call(part).finally(close);
-}
 
 /** Runs on a node without Pacemaker, and has the first member with HA admit it. */
 export async function enterHa(self: Node, say: Say): Promise<void> {
@@ -78,10 +64,13 @@ export async function enterHa(self: Node, say: Say): Promise<void> {
   const failures: unknown[] = [];
   for (const name of others.flatMap((one) => one.name ?? [])) {
     await untilReached(self, name);
+    const { close, part } = reachOther<FollowingCalls>(self, name, say);
     try {
-      if (await onOther(self, name, say, (calls) => calls.admit(self.hostname))) return;
+      if (await part.admit(self.hostname)) return;
     } catch (error) {
       failures.push(error);
+    } finally {
+      close();
     }
   }
   throw failures[0] ?? new Error('Pacemaker runs on no other node');
@@ -158,40 +147,48 @@ const stillPaused = (error: unknown): Error =>
     cause: error,
   });
 
-/** Gives Pacemaker the present name of each node that was renamed. Does nothing outside maintenance mode. May be repeated. */
+/**
+ * Gives Pacemaker the present name of each node that was renamed. Does nothing outside maintenance mode, in which all resources keep
+ * running. May be repeated from any point.
+ */
 export async function followNames(self: Node, say: Say): Promise<void> {
   const members = (await engineStatus(self))?.members ?? [];
-  for (const { local, name, nodeId, state } of members) {
-    const former = (await formerNames(self.tree, nodeId)).filter((one) => !members.some((other) => other.name === one));
-    const seen = former.length === 0 || state !== 'member' ? null : await look(self);
-    if (seen?.isPaused !== true || name === null) continue;
-    const isKnown = (one: string): boolean =>
-      seen.nodes.some((node) => node.name === one) || ownDeviceOf(seen.configuration, one) !== null;
-    const stale = former.filter(isKnown);
-    if (stale.length === 0 && runsOn(seen, name)) continue;
-    if (local) {
-      // Pacemaker stops on this node, so another one has to change its configuration.
-      const other = members.find((one) => !one.local && runsOn(seen, one.name ?? ''))?.name ?? null;
-      if (other === null) throw new Error(`Pacemaker runs on no other node than ${name}`);
-      await untilReached(self, other);
-      return onOther(self, other, say, (calls) => calls.followNames());
-    }
-    await untilReached(self, name);
-    await withNodes(self, say, async (reached) => {
-      const { part } = nodeIn(reached, name);
-      await part.stopPacemaker();
-      for (const from of stale) await renameNode(seen, from, name);
-      // The others count a node that they have forgotten as a member only after the next change of the ring (seen with 2.1.5).
-      await part.restartEngine(authorOf(self));
-      await part.startPacemaker();
-    });
-    if (seen.nodes.some((one) => stale.includes(one.name) && one.state === 'standby'))
-      await setStandby(name, true, 'for good');
-    say(`Pacemaker knows ${name}`);
-  }
+  const renamings: { readonly from: string; readonly to: string }[] = [];
+  for (const { name: to, nodeId } of members)
+    for (const from of await formerNames(self.tree, nodeId))
+      if (to !== null && !members.some(({ name }) => name === from)) renamings.push({ from, to });
+  const ha = renamings.length === 0 ? null : await haFacts({ engine: self.engine.choice() });
+  if (ha === null || !isTrue(ha.configuration.properties.get('maintenance-mode'), false)) return;
+  const isFenced = (name: string): boolean =>
+    fencingKind(ha.configuration) !== 'devices' ||
+    [name, ...renamings.flatMap(({ from, to }) => (to === name ? from : []))].some(
+      (one) => devicesOf(ha.configuration, one).length > 0,
+    );
+  const names = members.flatMap(({ name, state }) =>
+    state === 'member' && name !== null && isFenced(name) ? name : [],
+  );
+  for (const { to } of renamings) if (to !== self.hostname && names.includes(to)) await untilReached(self, to);
+  if (ha.seen === null) await onEach(self, names, 'startPacemaker', say);
+  const seen = await lookAtPacemaker();
+  for (const { from, to } of renamings) await renameNode(seen.configuration, from, to);
+  // Each controller remembers the name of a node until it ends, and "crm_node --remove" does not always reach it (seen with 2.1.5).
+  const isStale = renamings.some(({ from }) => seen.nodes.some(({ name }) => name === from));
+  if (isStale) await onEach(self, names, 'stopPacemaker', say);
+  await onEach(self, isStale ? names : names.filter((name) => !runsOn(seen, name)), 'startPacemaker', say);
+  say(`Pacemaker runs on ${listed(names)}`);
 }
 
-async function renameNode({ configuration }: Seen, from: string, to: string): Promise<void> {
+async function onEach(
+  self: Node,
+  names: readonly string[],
+  call: 'startPacemaker' | 'leavePacemaker' | 'stopPacemaker',
+  say: Say,
+): Promise<void> {
+  if (names.length > 0)
+    await withNodes(self, say, (reached) => Promise.all(names.map((name) => nodeIn(reached, name).part[call]())));
+}
+
+async function renameNode(configuration: Configuration, from: string, to: string): Promise<void> {
   const device = ownDeviceOf(configuration, from);
   if (device !== null) {
     // A device that switches machines by their names still knows this one by the old name.
@@ -201,7 +198,7 @@ async function renameNode({ configuration }: Seen, from: string, to: string): Pr
     await storeDevices([{ node: to, agent: device.agent, options }]);
   }
   await renameInRules(from, to);
-  await forgetNode(from, await presentConfiguration());
+  await removeDeviceOf(from, configuration);
 }
 
 /** Waits until Pacemaker has seen all nodes of the ring again: it fences one that it has not seen as soon as it acts. */
@@ -228,18 +225,19 @@ export async function untilPacemakerIsWhole({ engine }: Pick<Node, 'engine'>): P
 export async function leaveHa(self: Node, names: readonly string[], say: Say): Promise<() => Promise<void>> {
   const seen = await look(self);
   const leaving = seen === null ? [] : names.filter((name) => runsOn(seen, name));
-  const onEach = async (call: 'startPacemaker' | 'leavePacemaker' | 'stopPacemaker'): Promise<void> => {
-    if (leaving.length > 0)
-      await withNodes(self, say, (reached) => Promise.all(leaving.map((name) => nodeIn(reached, name).part[call]())));
-  };
   for (const name of leaving) {
     const { left } = await handOver(self.clock, name, 'until it restarts', say);
     if (left.length > 0) throw new Error(`${name} still runs ${listed(left)}: see pvecm ha status`);
   }
   // When all nodes stop, one must keep the configuration for a rollback.
-  await onEach(seen?.nodes.every(({ name }) => names.includes(name)) === true ? 'stopPacemaker' : 'leavePacemaker');
+  await onEach(
+    self,
+    leaving,
+    seen?.nodes.every(({ name }) => names.includes(name)) === true ? 'stopPacemaker' : 'leavePacemaker',
+    say,
+  );
   for (const name of leaving) say(`Pacemaker has ended on ${name}`);
-  return () => onEach('startPacemaker');
+  return () => onEach(self, leaving, 'startPacemaker', say);
 }
 
 /** Starts Pacemaker again where `leaveHa` has stopped it, unless the change still goes on. Rejects with the error of the change. */

@@ -17,7 +17,9 @@ const AGAIN_MS = 10_000;
 export const formerNodesIn = (cib: string, ids: readonly number[]): string[] =>
   [...cib.matchAll(/<node\s[^>]*>/g)].flatMap(([element]) => {
     const [id, name] = [/\sid="(\d+)"/.exec(element)?.[1], /\suname="([\w.-]+)"/.exec(element)?.[1]];
-    return id === undefined || name === undefined || ids.includes(Number(id)) || /\stype="remote"/.test(element) ? [] : name;
+    return id === undefined || name === undefined || ids.includes(Number(id)) || /\stype="remote"/.test(element)
+      ? []
+      : name;
   });
 
 interface Ports {
@@ -26,7 +28,10 @@ interface Ports {
 }
 
 /** The function is to be called while no rollout is open. It does not wait for Pacemaker, which may hang. */
-export function formerNodesForgetter({ log, monotonic }: Ports): (look: Pick<Look, 'treeConf' | 'treeWritable'>) => void {
+export function formerNodesForgetter({
+  log,
+  monotonic,
+}: Ports): (look: Pick<Look, 'treeConf' | 'treeWritable'>) => void {
   let nextMs = 0;
   let said = '';
   const forget = async (names: readonly string[]): Promise<void> => {

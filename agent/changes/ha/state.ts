@@ -46,8 +46,8 @@ export async function pauseHa(
   { author, isPaused }: { readonly isPaused: boolean; readonly author: string },
 ): Promise<void> {
   if (!isPaused && isInstalled()) {
-    await untilPacemakerIsWhole(node);
     await followNames(node, () => undefined);
+    await untilPacemakerIsWhole(node);
   }
   await setProperty('maintenance-mode', isPaused ? 'true' : null);
   node.log('notice', `${author} ${isPaused ? 'paused' : 'resumed'} high availability`);
