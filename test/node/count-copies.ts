@@ -1,16 +1,22 @@
 /** `count-copies.ts FOLDER VMID...`: notes the most copies of each guest that ran at a time. It ends with the test that started it. */
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { EQUIPMENT_IN_NODE } from '../../electron/lab/ha/fence-agent.ts';
 
 const [folder = '', ...vmids] = process.argv.slice(2);
 const parent = process.ppid;
 const most = new Map<string, number>();
 
+/** Another lab on this machine may have a guest with the same number. Each node has the folder of its own lab mounted. */
+const isOfThisLab = (pid: string): boolean =>
+  statSync(`/proc/${pid}/root${EQUIPMENT_IN_NODE}`).ino === statSync(folder).ino;
+
 function count(): void {
   const lines = readdirSync('/proc').flatMap((pid) => {
     try {
-      return /^\d+$/.test(pid) ? [readFileSync(`/proc/${pid}/cmdline`, 'latin1')] : [];
+      const line = /^\d+$/.test(pid) ? readFileSync(`/proc/${pid}/cmdline`, 'latin1') : '';
+      return line.includes('guest=vm-') && isOfThisLab(pid) ? [line] : [];
     } catch {
       return [];
     }
