@@ -352,9 +352,9 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   const fallback: NewsPorts['fallback'] = () => {
     const found = lastGood.fallback();
     const self = found && localNode(listedNodes(found.older).nodes, layout.hostname, new Set(localAddresses()));
-    const address = self?.addresses[0]?.address;
-    if (!found || !self || address === undefined) return null;
-    return { news: { kind: 'fruitless', from: layout.hostname, nodeId: self.nodeId, conf: found.conf }, address };
+    if (!found || !self) return null;
+    const addresses = self.addresses.map(({ address }) => address);
+    return { news: { kind: 'fruitless', from: layout.hostname, nodeId: self.nodeId, conf: found.conf }, addresses };
   };
   const news = watchNews({
     hostname: layout.hostname,

@@ -4,7 +4,7 @@ import type { EndpointFacts, PeerAnswer } from '../health/node/facts.ts';
 import { fault, type NodeFinding } from '../health/node/fault.ts';
 import { endpointFault, peerFault } from '../health/node/ring.ts';
 import { ownerOfUdpPort } from '../os/port-owner.ts';
-import { greet, proofOf, proofWithoutKey, type Greeting } from '../rollout/news/exchange.ts';
+import { greet, onAnyLink, proofOf, proofWithoutKey, type Greeting } from '../rollout/news/exchange.ts';
 import type { Node } from '../node/node.ts';
 
 /** A member on the same network answers within some milliseconds. */
@@ -35,8 +35,8 @@ export async function whyAlone(
   if (own !== null) return own;
   const answers = await Promise.all(
     others.slice(0, MAX_ASKED).map(async (other) => {
-      const address = other.addresses[0]?.address;
-      return answerOf(other, address === undefined ? { kind: 'silent' } : await ask(address), status);
+      const addresses = other.addresses.map(({ address }) => address);
+      return answerOf(other, await onAnyLink(addresses, ask), status);
     }),
   );
   return peerFault({ ...endpoint, keyPath: node.paths.authkey, conf: node.files.readConf() ?? '', answers });

@@ -37,19 +37,24 @@ const identityOf = ({ nodeId, name }: Asker, { digest }: Proof): string => `${no
 
 /** Resolves to the answers that came in time. */
 export async function askAll(
-  addresses: readonly string[],
+  nodes: readonly (readonly string[])[],
   asker: Asker,
   proof: Proof,
   withinMs: number,
 ): Promise<News[]> {
-  const answers = await Promise.all(addresses.map((host) => askOne(host, asker, proof, withinMs)));
-  return answers.filter((one) => one !== null);
+  const ask = (host: string): Promise<Greeting> => greet(host, asker, proof, withinMs);
+  const heard = await Promise.all(nodes.map((addresses) => onAnyLink(addresses, ask)));
+  return heard.flatMap((one) => (one.kind === 'news' ? one.news : []));
 }
 
-/** Null when the node does not answer, or with something else. */
-async function askOne(host: string, asker: Asker, proof: Proof, withinMs: number): Promise<News | null> {
-  const heard = await greet(host, asker, proof, withinMs);
-  return heard.kind === 'news' ? heard.news : null;
+/** Asks one node at all its addresses. Resolves with the first news, or else with the answer that tells most. */
+export function onAnyLink(addresses: readonly string[], ask: (host: string) => Promise<Greeting>): Promise<Greeting> {
+  const asked = addresses.map(ask);
+  const news = asked.map(async (one) => ((await one).kind === 'news' ? one : Promise.reject(new Error('no news'))));
+  return Promise.any(news).catch(async () => {
+    const kinds = (await Promise.all(asked)).map(({ kind }) => kind);
+    return { kind: (['other-key', 'closed'] as const).find((kind) => kinds.includes(kind)) ?? 'silent' };
+  });
 }
 
 export type Greeting =
@@ -105,20 +110,21 @@ export interface AnswerPorts {
 
 export class NewsServer {
   readonly #ports: AnswerPorts;
-  #server: Server | null = null;
-  #address: string | null = null;
+  readonly #servers = new Map<string, Server>();
   #said = '';
 
   constructor(ports: AnswerPorts) {
     this.#ports = ports;
   }
 
-  /** Listens on this address, or with null nowhere. */
-  listen(address: string | null): void {
-    if (address === this.#address && (address !== null) === (this.#server !== null)) return;
-    this.#address = address;
-    this.#server?.close();
-    this.#server = address === null ? null : this.#open(address);
+  /** Listens on these addresses, and on no other. */
+  listen(addresses: readonly string[]): void {
+    for (const [address, server] of this.#servers) {
+      if (addresses.includes(address)) continue;
+      server.close();
+      this.#servers.delete(address);
+    }
+    for (const address of addresses) if (!this.#servers.has(address)) this.#servers.set(address, this.#open(address));
   }
 
   #open(address: string): Server {
@@ -148,7 +154,7 @@ export class NewsServer {
       const words = `nodes that were away cannot ask this one for news of the cluster: ${messageOf(error)}`;
       if (words !== this.#said) this.#ports.log('warning', words);
       this.#said = words;
-      this.#server = null;
+      if (this.#servers.get(address) === opened) this.#servers.delete(address);
     });
     return opened.listen(PORT, address);
   }

@@ -50,15 +50,16 @@ export async function askMembers(
 ): Promise<Heard> {
   const { nodes, clusterName } = listedNodes(conf);
   const self = localNode(nodes, hostname, addresses);
-  const others = new Set(
+  const others = new Map(
     [nodes, ...missed.map((text) => listedNodes(text).nodes)]
       .flatMap((list) => list.filter(({ nodeId }) => nodeId !== self?.nodeId))
-      .flatMap((node) => node.addresses.slice(0, 1).map(({ address }) => address)),
+      .map((node) => node.addresses.map(({ address }) => address))
+      .map((links) => [links[0], links] as const),
   );
   if (self === null || others.size === 0) return { answers: [], removal: null };
   const asker = { nodeId: self.nodeId, name: hostname };
   const proof = key === null ? proofWithoutKey(clusterName) : proofOf(key);
-  const answers = await askAll([...others], asker, proof, withinMs);
+  const answers = await askAll([...others.values()], asker, proof, withinMs);
   return { answers, removal: removalIn(answers, conf) };
 }
 
@@ -72,7 +73,7 @@ export interface NewsPorts extends Pick<Idle, 'regularly'> {
   /** True while a file is on trial on this node, or while it leaves: it knows nothing for certain then. */
   isUnsettled(): boolean;
   /** The answer that this node gives when others ask why there is no quorum, and the address at which they ask. Null when it gives none. */
-  fallback(): { readonly news: FallbackNews; readonly address: string } | null;
+  fallback(): { readonly news: FallbackNews; readonly addresses: readonly string[] } | null;
   /** The cluster has a newer corosync.conf, with which this node could meet it again. */
   newerFile(news: MemberNews): void;
   removed(news: RemovalNews): void;
@@ -114,7 +115,7 @@ export function watchNews(ports: NewsPorts): { close(): void } {
   const look = async (): Promise<void> => {
     const { members, quorum } = status();
     const own = ports.own();
-    const address = members.find(({ local }) => local)?.addresses[0]?.address ?? null;
+    const addresses = members.find(({ local }) => local)?.addresses.map(({ address }) => address) ?? [];
     // Somebody may have news to ask for.
     const isAsked =
       own !== null &&
@@ -125,7 +126,7 @@ export function watchNews(ports: NewsPorts): { close(): void } {
       const present = own.key === null ? proofWithoutKey(listedNodes(own.conf).clusterName) : proofOf(own.key);
       proofs = [present, ...(await formerProofs(tree))];
     }
-    server.listen(isAsked ? address : (fallback?.address ?? null));
+    server.listen(isAsked ? addresses : (fallback?.addresses ?? []));
     if (quorum.quorate) aloneSince = null;
     else aloneSince ??= monotonic();
     const isAlone = aloneSince !== null && monotonic() - aloneSince >= ALONE_MS + allowanceOf(status());
@@ -150,7 +151,7 @@ export function watchNews(ports: NewsPorts): { close(): void } {
   return {
     close: () => {
       end();
-      server.listen(null);
+      server.listen([]);
     },
   };
 }
