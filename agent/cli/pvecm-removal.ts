@@ -64,7 +64,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
       if (needsAgreement(plan, isOff)) {
         const word = plan.regainsQuorum === true ? '--off' : '--yes';
         if (!(await isAgreed(plan, options, `pvecm delnode ${quoteAll(nodes)} ${word}`))) return;
-      } else warn(warningsIn(plan.dependents ?? []));
+      } else warnOfLeftovers(plan);
       // The manual of pvecm says: "If the operation succeeds no output is returned".
       const traces = await removeNodes(node, { nodes, author: authorOf(node), isOff }, context.watcher({ json: true }));
       answer(options, { changed: true, node: nodes[0], nodes, traces }, '');
@@ -216,6 +216,10 @@ const planText = ({
 }: Pick<RemovalPlan, 'dependents' | 'sentences' | 'warnings'>): string =>
   [...sentences, ...answersAndWarnings(dependents, warnings)].map((line) => `${line}\n`).join('');
 
+/** --yes and --off are the answer to the warning about guests. */
+const warnOfLeftovers = (plan: RemovalPlan | null): void =>
+  warn(warningsIn(plan?.dependents?.filter(({ id }) => id !== 'guests') ?? []));
+
 function warn(warnings: readonly string[]): void {
   for (const words of warnings) complain(`warning: ${words}\n`);
 }
@@ -238,7 +242,7 @@ function needsAgreement({ guests, mayGoOnElsewhere, nodes = [], regainsQuorum }:
  */
 async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command: string): Promise<boolean> {
   if (options.yes === true) {
-    warn(warningsIn(plan?.dependents ?? []));
+    warnOfLeftovers(plan);
     return true;
   }
   const text = plan === null ? `warning: ${SHARED_STORAGE_WARNING}\n` : planText(plan);
