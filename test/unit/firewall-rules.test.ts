@@ -37,6 +37,12 @@ function ask(plan: FirewallPlan | 'off', source: string, port: string): Reached 
 }
 
 describe('the rules of a node', () => {
+  test('a removed node may ask for news, and reaches no other port of the cluster', () => {
+    const plan = planOf(ON, '', { ...AROUND, removed: ['10.0.0.3'] });
+    const actions = ['5405', '5403'].map((port) => ask(plan, '10.0.0.3', port).action);
+    assert.deepEqual([...actions, ask(plan, '10.0.0.4', '5405').action], ['ACCEPT', 'DROP', 'DROP']);
+  });
+
   test('without rules of its own a node keeps its cluster, its network and its administrator', () => {
     const plan = planOf(ON);
     for (const [source, port, action] of [

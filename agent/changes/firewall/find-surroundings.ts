@@ -16,6 +16,8 @@ export interface FoundPorts {
   resolve(name: string): Promise<readonly string[]>;
   /** The addresses of the nodes in the migration network. */
   migrationAddresses?(): Promise<readonly string[]>;
+  /** The addresses or host names that removed nodes had. */
+  removedAddresses?(): Promise<readonly string[]>;
   ownAddresses(): readonly OwnAddress[];
   isWitness(): boolean;
   /** The ports of sshd that the present SSH sessions use. */
@@ -66,8 +68,11 @@ export class SurroundingsFinder {
     const witnesses = await Promise.all(parts.flatMap((one) => one.witnesses).map((name) => this.#resolve(name)));
     const known = nodes.flat();
     const migration = (await this.#ports.migrationAddresses?.()) ?? [];
+    const former = await Promise.all(((await this.#ports.removedAddresses?.()) ?? []).map((one) => this.#resolve(one)));
+    const removed = [...new Set(former.flat())].filter((address) => !known.includes(address));
     return ok({
       nodes: known.toSorted(),
+      ...(removed.length > 0 && { removed: removed.toSorted() }),
       ...(migration.length > 0 && { migration: migration.toSorted() }),
       witnesses: witnesses.flat().toSorted(),
       clusterPorts: [USUAL, ...parts.flatMap(({ ports, witnessPorts }) => [...ports, ...witnessPorts])],

@@ -11,6 +11,7 @@ import { networkAddresses } from '../../os/network-addresses.ts';
 import type { Idle } from '../../os/idle.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
+import { removedNodes } from '../../rollout/news/removed-nodes.ts';
 import { requestRollback } from '../../rollout/run-rollout.ts';
 import { allFacts } from '../../rollout/store.ts';
 import { TREE_CONF } from '../../node/conf-write.ts';
@@ -49,6 +50,7 @@ export function surroundingsFinder(
     },
     resolve: (name) => network.resolve(name),
     migrationAddresses: () => migrationAddresses(tree).catch(() => []),
+    removedAddresses: async () => (await removedNodes(tree).catch(() => [])).flatMap(({ addresses }) => addresses),
     ownAddresses: () => network.addresses(),
     isWitness: () => witnessedClusters(layout).length > 0 || existsSync(QNETD_KEYS),
     sessionPorts: async () => (await sshSessions()).map(({ port }) => port),

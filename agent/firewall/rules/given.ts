@@ -26,6 +26,9 @@ export const NEIGHBOURS = 'IPv6 neighbours and routers are let through (ndp).';
 const OWN_ADDRESS = "The answers about this node's own address (DHCP) are always let through.";
 export const CLUSTER = 'Cluster traffic is always let through.';
 const VOTES = 'The nodes of a cluster are always let through to their witness.';
+const REMOVED = 'A node that was removed while it was off may ask whether it is a member.';
+/** See rollout/news/exchange.ts. A question needs a key of the cluster, and changes nothing. */
+const NEWS_PORT = 5405;
 /** The port of the witness, for both engines. */
 const WITNESS_PORT = 5403;
 
@@ -118,6 +121,14 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
       traffic: traffic(TCP, { toPorts: around.clusterPorts }),
       target: addresses(around.witnesses),
     }),
+    ...(around.removed === undefined
+      ? []
+      : [
+          given('in', REMOVED, {
+            traffic: traffic(TCP, { toPorts: [port(NEWS_PORT)] }),
+            source: addresses(around.removed),
+          }),
+        ]),
     ...(around.isWitness ? [given('in', VOTES, { traffic: traffic(TCP, { toPorts: [port(WITNESS_PORT)] }) })] : []),
     given('in', LOGGED_IN, {
       traffic: traffic(TCP, { toPorts: ssh }),

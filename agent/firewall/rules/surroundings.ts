@@ -16,6 +16,8 @@ export interface Surroundings {
   readonly nodes: readonly string[];
   /** Addresses of the nodes in the migration network of datacenter.cfg. Missing without one. */
   readonly migration?: readonly string[];
+  /** Addresses of nodes that were removed. Missing without any. */
+  readonly removed?: readonly string[];
   /** Addresses of machines that vote for this cluster and are no members. */
   readonly witnesses: readonly string[];
   /** This machine is the witness of another cluster. */
