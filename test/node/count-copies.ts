@@ -23,7 +23,10 @@ function count(): void {
   });
   for (const vmid of vmids) {
     // Do not count a copy that arrives by a live migration: it waits until the other one has ended.
-    const running = lines.filter((line) => line.includes(`guest=vm-${vmid},`) && !line.includes('-incoming')).length;
+    // Without "-name", the grep with which the resource agent monitors the guest would count too.
+    const running = lines.filter(
+      (line) => line.includes(`\0-name\0guest=vm-${vmid},`) && !line.includes('-incoming'),
+    ).length;
     if (running <= (most.get(vmid) ?? 0)) continue;
     most.set(vmid, running);
     writeFileSync(join(folder, `most-${vmid}`), String(running));
