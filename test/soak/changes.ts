@@ -212,7 +212,7 @@ export const CHANGES = {
   'other-engine': { make: (turn) => withWaysOut(turn, 'pvecm move-engine bundled') },
   apply: { make: (turn) => apply(turn, 'token', ['4000', '3500']) },
   'apply-with-restart': { make: (turn) => apply(turn, 'netmtu', ['1400', '1450']) },
-  // A lab has no systemd for the trial, so the way out is a printed file. test/hosts/ha makes a real bridge under HA.
+  // A lab has no systemd for the trial, so the way out is a printed file.
   bridge: {
     make: async ({ at, cluster }) => {
       const { code, out } = await cluster.attempt(at, 'pvecm bridge vmbr0 --card eth1');

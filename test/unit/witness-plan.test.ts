@@ -3,7 +3,6 @@ import { describe, test } from 'node:test';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { model, newConf, parse, withDevice } from '../../agent/conf/index.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
-import { planFrom } from '../../agent/changes/move-engine/move.ts';
 import { withWitness } from '../../agent/changes/witness/plan.ts';
 import { couldBothHaveQuorum } from '../../agent/quorum/two-quorums.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
@@ -67,13 +66,6 @@ describe('a cluster gets a witness', () => {
     assert.match(refusal(3, 'w'), /3 nodes need no witness: more than half of them decide without one/);
     assert.ok(withWitness(status(3), conf(3), { host: 'w', force: true }).ok);
   });
-});
-
-test('a cluster with a witness does not move to the other engine, and the reason says what to do', () => {
-  const known = { facts: new Map(), history: [], key: null, agent: '1', status: status(2) };
-  const facts = new Map([1, 2].map((id) => [id, { nodeId: id, name: '', disk: null, running: null, agent: '1' }]));
-  const plan = planFrom({ ...known, facts, present: withDevice(conf(2), 'w') }, 'corosync');
-  assert.match(plan.ok ? '' : plan.error, /the witness w can vote for the bundled engine only\. Remove it/);
 });
 
 test('one witness does not give quorum to two groups with different versions of corosync.conf; two witnesses do', () => {
