@@ -84,7 +84,7 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     lab.run('pve3', `ip route delete ${addressOf('pve1')} && ip address delete ${other}/24 dev eth0`);
     assert.notEqual(code, 0, out);
     assert.match(out + err, /no new flow begins for SSH \(tcp port \d+\) from pve3 to pve1/);
-    assert.match(out + err, /pve2: new flows begin for link 0 of the ring and SSH/);
+    assert.match(err, /Every node has its old rules again/);
     assert.doesNotMatch(lab.run('pve1', RULES), /cluster\.fw line/);
   });
 

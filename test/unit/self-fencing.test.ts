@@ -187,7 +187,10 @@ void test('on our own cluster a new node needs sbd only if Pacemaker would start
     whyNoNewcomer({ name: 'n', sbd: own, startsPacemaker }, { keeper: 'agent', conf, waitS: 28 });
   assert.equal(unfit(null, false), null);
   assert.equal(unfit(sbd({ runs: false, timeoutS: 14 }), true), null);
-  assert.match(unfit(sbd({ runs: false, isEnabled: false }), true) ?? '', /disable --now pacemaker.*The join gives it sbd/);
+  assert.match(
+    unfit(sbd({ runs: false, isEnabled: false }), true) ?? '',
+    /disable --now pacemaker.*The join gives it sbd/,
+  );
   assert.match(unfit(sbd({ runs: false }), false, WITNESSED) ?? '', /Set it to 35/);
 });
 
