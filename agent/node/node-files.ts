@@ -53,7 +53,10 @@ export function nodeFiles(layout: NodeLayout): NodeFiles {
     removeTree,
     separateAtStart: () => {
       const left = readLeftCluster(layout);
-      if (left !== null) writeLeftCluster(layout, { ...left, state: 'separating' });
+      if (left === null) return;
+      // The tree of a node that was removed while it was away still gives it the guests that HA has recovered elsewhere since.
+      const isAlone = left.isAlone === true || left.state === 'removed';
+      writeLeftCluster(layout, { ...left, state: 'separating', isAlone });
     },
     forgetFormerCluster: () => {
       setClusterFilesAside(layout);

@@ -49,6 +49,7 @@ function removal(engine: EngineKind): void {
   });
 
   test('nodes that were removed while they were off neither vote nor write when both are switched on', async () => {
+    lab.run('pve3', 'printf "dir: common\\n\\tpath /srv\\n\\tshared 1\\n" > /etc/pve/storage.cfg');
     for (const node of ['pve2', 'pve3']) {
       lab.good('kill', node);
       await until(`${node} to be missed`, 40_000, () => !memberIds('pve1').includes(node === 'pve2' ? 2 : 4));
@@ -79,13 +80,15 @@ function removal(engine: EngineKind): void {
   test('such a node joins again, or becomes a host of its own', () => {
     lab.run('pve2', `pvecm add ${address}`);
     assert.deepEqual(memberIds('pve1'), [1, 5]);
-    lab.run('pve3', `pvecm leave && ${ALONE}`);
+    assert.match(lab.on('pve3', 'pvecm create other').err, /was removed from the cluster lab .* run "pvecm leave"/);
+    // The cluster may run its guests by now, from the same disks.
+    assert.match(lab.run('pve3', `pvecm leave && ${ALONE}`), /the storage common is disabled here/);
+    lab.run('pve3', 'grep "disable 1" /etc/pve/storage.cfg');
     lab.run('pve3', 'pvecm restore-tree');
     assert.equal(lab.run('pve3', 'cat /etc/pve/nodes/pve3/qemu-server/103.conf'), 'cores: 2\n', 'as before it joined');
   });
 
   test("a copy of a member's disk names its way out, and takes it without a word to the cluster", async () => {
-    lab.run('pve1', 'printf "dir: common\\n\\tpath /srv\\n\\tshared 1\\n" > /etc/pve/storage.cfg');
     lab.run(
       'pve1',
       'mkdir -p /etc/pve/nodes/pve1/qemu-server && echo onboot: 1 > /etc/pve/nodes/pve1/qemu-server/109.conf',

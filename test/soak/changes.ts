@@ -181,6 +181,9 @@ export const CHANGES = {
       await until(`${subject} learns of its removal`, 90_000, knows);
       await cluster.must(subject, 'pvecm leave --yes');
       await untilAlone(cluster, subject);
+      // Its old tree still gives it the guest that HA has recovered on another node, with the same disk.
+      assert.match(cluster.on(subject, `qm start ${HA_VM}`).err, /disabled/);
+      cluster.run(subject, `rm /etc/pve/qemu-server/${HA_VM}.conf`);
     },
   },
   'rename-node': {

@@ -5,6 +5,7 @@ import { formatRingId } from '../../totem/ids.ts';
 import { ConfChanged, modelOf, readTreeConf, replaceTreeConf, TREE_CONF, versionOf } from '../../node/conf-write.ts';
 import type { LinkAddress } from '../join/new-node.ts';
 import { installCorosync, installStep, isExampleConf } from '../../node/packages/install.ts';
+import { removedWords, WAYS_ON } from '../../node/left-cluster/left-cluster.ts';
 import type { Node } from '../../node/node.ts';
 import { type PlannedStep, Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { checkClusterName, checkNodeId, checkNodeName, checkVotes, isLoopback } from '../../conf/valid-names.ts';
@@ -143,6 +144,9 @@ async function check(node: Node, request: CreateRequest, say: Say): Promise<stri
   const id = checkNodeId(nodeId);
   if (!id.ok) throw new Error(id.error);
   if (request.votes === 0) throw new Error('the first node needs at least one vote, or the cluster has no quorum');
+  const left = node.leftCluster();
+  // Its tree is still that of the former cluster, with guests that may run there.
+  if (left?.state === 'removed') throw new Error(`${removedWords(left)}. ${WAYS_ON}`);
   refuseMembers(node);
   const links: readonly NewLink[] =
     request.links.length > 0 ? request.links : [{ link: 0, address: await addressOfHostname(node), priority: null }];

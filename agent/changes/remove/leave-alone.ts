@@ -20,25 +20,11 @@ export async function leaveAlone(self: Node, layout: NodeLayout, watcher: Watche
   if (refusal !== null) throw new Error(refusal);
   const usesCorosync = engine.choice() === 'corosync';
   if (usesCorosync && isInstalled()) await leavePacemaker(services);
-  // The service would start guests as soon as the tree is writable, before the shared storages are disabled. Running ones go on.
-  const hasGuests = (await services.list()).some(({ name, state }) => name === 'guests' && state === 'running');
-  if (hasGuests) await services.stop('guests');
-  try {
-    const { clusterName } = listedNodes(files.readConf() ?? '');
-    const by = authorOf(self);
-    writeLeftCluster(layout, {
-      state: 'separating',
-      clusterName,
-      by,
-      atMs: clock.now(),
-      isDissolution: false,
-      isAlone: true,
-    });
-    if (usesCorosync) await services.stop('engine');
-    await standAlone(self, watcher);
-  } finally {
-    if (hasGuests) await services.start('guests');
-  }
+  const { clusterName } = listedNodes(files.readConf() ?? '');
+  const [by, atMs] = [authorOf(self), clock.now()];
+  writeLeftCluster(layout, { state: 'separating', clusterName, by, atMs, isDissolution: false, isAlone: true });
+  if (usesCorosync) await services.stop('engine');
+  await standAlone(self, watcher);
 }
 
 /** The cluster still takes the guests on these storages, and their backups, for its own. Resolves to the storages' names. */

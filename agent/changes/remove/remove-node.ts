@@ -4,6 +4,7 @@
  */
 import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
+import { storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
@@ -175,7 +176,7 @@ async function untilTidy(self: Node, nodes: readonly number[], signal: AbortSign
 async function untilOwnEnd(self: Node, id: string, signal: AbortSignal): Promise<void> {
   await waitFor(self, signal, OWN_END_MS, 'this node did not become a host of its own', async () => {
     const tree = await self.tree.status();
-    if (self.files.readConf() === null && tree?.mode === 'local') return { found: null };
+    if (self.files.readConf() === null && tree?.mode === 'local' && self.leftCluster() === null) return { found: null };
     const rollout = await lastRollout(self.tree).catch(() => null);
     if (rollout?.id === id && rollout.undo !== null) throw new Error(rollout.undo.reason);
     return { missing: tree === null ? 'pmxcfs starts' : 'the others have not gone on without it yet' };
@@ -195,10 +196,24 @@ async function separate(self: Node, watcher: Watcher): Promise<void> {
     [{ id: 'own', title: 'Keep the own files and guests, and set those of the cluster aside', command: 'pmxcfs -l' }],
     watcher,
   );
-  await procedure.step('own', async () => {
-    self.files.separateAtStart();
-    await self.services.restart('pmxcfs');
-    await untilOwnEnd(self, '', watcher.signal);
+  await procedure.step('own', async (say) => {
+    const { files, services } = self;
+    // The service would start guests as soon as the tree is writable, before the shared storages are disabled. Running ones go on.
+    const hasGuests = (await services.list()).some(({ name, state }) => name === 'guests' && state === 'running');
+    if (hasGuests) await services.stop('guests');
+    try {
+      const wasAway = self.leftCluster()?.state === 'removed';
+      files.separateAtStart();
+      await services.restart('pmxcfs');
+      await untilOwnEnd(self, '', watcher.signal);
+      const shared = wasAway ? (await storagesOf(self.tree)).filter(({ isShared }) => isShared) : [];
+      for (const { id } of shared)
+        say(
+          `the storage ${id} is disabled here, because the cluster may run the same guests from it. When no cluster uses it, run "pvesm set ${id} --disable 0"`,
+        );
+    } finally {
+      if (hasGuests) await services.start('guests');
+    }
   });
 }
 

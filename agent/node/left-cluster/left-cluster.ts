@@ -22,7 +22,7 @@ const note = z.object({
   atMs: z.number(),
   /** The whole cluster is dissolved. */
   isDissolution: z.boolean(),
-  /** The cluster does not know of it, and may go on using the shared storages for this node's guests. */
+  /** It leaves without the cluster, which may go on using the shared storages for this node's guests. */
   isAlone: z.optional(z.boolean()),
 });
 
