@@ -1,5 +1,5 @@
 /** Shows a sentence above the login prompt of the machine's console (agetty(8)). */
-import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { visibleLine } from '../visible-text.ts';
 import type { NodeLayout } from './layout.ts';
@@ -21,9 +21,12 @@ export function consoleNotice({ root }: Pick<NodeLayout, 'root'>, name: string):
       if (sentence === null && !existsSync(file)) return;
       try {
         mkdirSync(dirname(file), { recursive: true });
-        // agetty replaces \n and others by facts about the machine.
         if (sentence === null) rmSync(file);
-        else writeFileSync(file, `${visibleLine(sentence).replaceAll('\\', '\\\\')}\n\n`);
+        else {
+          // agetty replaces \n and others by facts about the machine. It reads only *.issue, and never sees half a file.
+          writeFileSync(`${file}.new`, `${visibleLine(sentence).replaceAll('\\', '\\\\')}\n\n`);
+          renameSync(`${file}.new`, file);
+        }
         // A prompt that nobody has answered yet is drawn again.
         runProgram('agetty', ['--reload']).catch(() => undefined);
       } catch {
