@@ -98,8 +98,8 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     <Loading v-if="planning.busy.value" :text="texts.checkingCluster" />
     <template v-if="plan !== null">
       <RemovalVotes v-if="!isInRing" :plan="plan" :names="name" />
-      <DependentAnswers :answers="answers" />
       <Banner v-for="warning in warnings" :key="warning" tone="warn">{{ warning }}</Banner>
+      <DependentAnswers :answers="answers" />
       <ul class="effects">
         <li v-for="sentence in plan.sentences.slice(1)" :key="sentence">{{ sentence }}</li>
       </ul>
