@@ -33,6 +33,8 @@ interface Change {
   /** Runs before the state of the guests is noted. */
   begin?(turn: Turn): Promise<void>;
   make(turn: Turn): Promise<void>;
+  /** Pacemaker stops on the node that runs the guest of HA. */
+  readonly mayMigrate?: true;
 }
 
 const pick = <T>(all: readonly T[], chance: Chance): T =>
@@ -168,6 +170,7 @@ export const CHANGES = {
     subjects: leavers,
     begin: ({ cluster, subject }) => cluster.moveHaGuestTo(subject),
     make: removeLive,
+    mayMigrate: true,
   },
   'remove-dead': {
     prepare: (cluster, chance) => ensureMembers(cluster, chance, 4),
@@ -224,6 +227,8 @@ export const CHANGES = {
     },
   },
   upgrade: {
+    // A lab has no systemd, so Pacemaker restarts with the agent.
+    mayMigrate: true,
     make: async (turn) => {
       const { at, cluster } = turn;
       other ??= otherAgent(agentDirectory, mkdtempSync(join(cluster.directory, 'agent-')));
@@ -260,7 +265,7 @@ export async function makeChange(
   const [before, resets] = [{ ...cluster.guests(), warnings }, cluster.resets()];
   await change.make(turn);
   const isMember = cluster.members().includes(subject);
-  await cluster.expectUnharmed(before, isMember ? null : subject);
+  await cluster.expectUnharmed(before, change.mayMigrate === true);
   assert.deepEqual(cluster.resets(), resets, 'the change has fenced no node');
   const [changedMs, victim] = [Date.now(), isMember ? subject : pick(cluster.members(), chance)];
   await cluster.expectFailover(victim);

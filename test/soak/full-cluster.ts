@@ -255,12 +255,12 @@ export class FullCluster extends FencedNodes {
     return { processes: Object.fromEntries(processes), pulses: this.#pulses() };
   }
 
-  /** `left`: a host that has left the cluster. HA has migrated its guest, which is then another process with the same memory. */
-  async expectUnharmed(before: Before, left: string | null = null): Promise<void> {
+  /** `mayMigrate`: HA may have migrated its guest, which is then another process with the same memory. */
+  async expectUnharmed(before: Before, mayMigrate: boolean): Promise<void> {
     await this.settle();
     await sleep(1_000);
     for (const [vmid, process] of Object.entries(before.processes))
-      if (!process.startsWith(`${left} `))
+      if (!mayMigrate || Number(vmid) !== HA_VM)
         assert.equal(this.processOf(Number(vmid)), process, `the process of guest ${vmid}`);
     for (const [vmid, { beats, boots }] of Object.entries(this.#pulses())) {
       const was = before.pulses[Number(vmid)];

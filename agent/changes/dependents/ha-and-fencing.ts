@@ -124,7 +124,12 @@ export const HA: Dependent = {
   id: 'ha',
   title: 'HA',
   to: {
-    ...unconcernedBy('addresses', 'key', 'upgrade'),
+    ...unconcernedBy('addresses', 'key'),
+    upgrade: underHa(() =>
+      follows(
+        'Under systemd, Pacemaker keeps running. On a node without systemd it restarts, and moves its resources away first.',
+      ),
+    ),
     // "conf" answers for the restart.
     ...unconcernedBy('rename-cluster'),
     conf: underHa(conf),

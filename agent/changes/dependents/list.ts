@@ -380,7 +380,7 @@ const SERVICES: Dependent = {
       renamed.flatMap(({ from, to }) =>
         warns(`An edit does not change the host name of ${from}, which must be ${to} too.`),
       ),
-    upgrade: () => follows('They restart on one node after the other. Corosync and Pacemaker keep running.'),
+    upgrade: () => follows('They restart on one node after the other. Under systemd, Corosync keeps running.'),
   },
 };
 
