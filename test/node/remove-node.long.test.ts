@@ -82,7 +82,7 @@ function removal(engine: EngineKind): void {
     assert.deepEqual(memberIds('pve1'), [1, 5]);
     assert.match(lab.on('pve3', 'pvecm create other').err, /was removed from the cluster lab .* run "pvecm leave"/);
     // The cluster may run its guests by now, from the same disks.
-    assert.match(lab.run('pve3', `pvecm leave && ${ALONE}`), /the storage common is disabled here/);
+    assert.match(lab.run('pve3', `pvecm leave 2>&1 && ${ALONE}`), /the storage common is disabled here/);
     lab.run('pve3', 'grep "disable 1" /etc/pve/storage.cfg');
     lab.run('pve3', 'pvecm restore-tree');
     assert.equal(lab.run('pve3', 'cat /etc/pve/nodes/pve3/qemu-server/103.conf'), 'cores: 2\n', 'as before it joined');
