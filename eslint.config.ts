@@ -183,7 +183,7 @@ const config: Linter.Config[] = [
     // All texts of the back end and the window are in electron/words. A lab speaks to developers only.
     files: ['electron/*.ts', 'electron/host/**/*.ts'],
     ignores: [
-      // It names the fields in the output of corosync-quorumtool.
+      // The strings in this file are field names of corosync-quorumtool, not texts for users.
       'electron/host/inspect/read-tools.ts',
       // In these a sentence that is used once stands where it is shown.
       'electron/host/drivers/adopted/proxmox/{clean-up,firewall,firewall-flows,firewall-trial,leftovers,remove-node}.ts',

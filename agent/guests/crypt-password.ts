@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { runProgramSync } from '../os/run-program.ts';
 
-/** `setting`: the method and the salt. A whole hash serves too (crypt(3)). */
+/** `setting` names the hash method and the salt. crypt(3) also reads both from an existing hash. */
 const crypt = (password: string, setting: string): string =>
   runProgramSync('perl', ['-e', 'chomp(my ($s, $p) = <STDIN>); print crypt($p, $s)'], {
     input: `${setting}\n${password}\n`,

@@ -37,7 +37,7 @@ export class ClusterLock {
     this.#node = node;
   }
 
-  /** The other caller that has the lock; null when it is free or has expired. */
+  /** Returns the other caller that holds the lock, or null when the lock is free or has expired. */
   async holder(): Promise<LockHolder | null> {
     const { clock, tree } = this.#node;
     const text = await readOrNull(tree, LOCK_FILE);

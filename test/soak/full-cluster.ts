@@ -22,7 +22,7 @@ export const [HA_VM, LOCAL_VM, CONTAINER, TEMPLATE, CLONE] = [7400, 7401, 7402, 
 export const HOME = 'pve1';
 export const HOSTS = [HOME, 'pve2', 'pve3', 'spare1'] as const;
 export const WITNESS = 'spare2';
-/** The networks on the second card of each host. Link 1 begins in the first. */
+/** Each host has an address in each of these networks on eth1. Link 1 uses the first network until a change moves it. */
 export const NETWORKS = ['10.77.1', '10.77.2', '10.77.3'] as const;
 
 const SETTLE_MS = 120_000;

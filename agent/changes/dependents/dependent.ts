@@ -48,7 +48,7 @@ export const warns = (sentence: string): Said[] => [{ verdict: 'warns', sentence
 /** The sentence names the way out. */
 export const refuses = (sentence: string): Said[] => [{ verdict: 'refuses', sentence }];
 
-/** No answer means that the change does not concern the dependent in this cluster. */
+/** Returns an empty list when the change does not affect this dependent. */
 export type Answering<Kind extends ChangeKind> = (change: ShapeChange<Kind>, facts: Facts) => Said[] | Promise<Said[]>;
 
 export interface Dependent {

@@ -1,4 +1,4 @@
-/** Begins new flows from this node to the others and to the witness, before and after it loads new rules. */
+/** Tests firewall rules with new connections to the other nodes and the witness. Connection tracking lets old ones pass. */
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { machineScript, readMachine } from '../../conf/index.ts';

@@ -110,7 +110,7 @@ async function admitToHa(self: Node, name: string, say: Say): Promise<boolean> {
   return true;
 }
 
-/** Tells whether a rollout may still take effect, although the command that watched it has failed. */
+/** A rollout can go on after the command that started it has failed. Returns true while that is possible. */
 const mayGoOn = ({ tree }: Node, id: string): Promise<boolean> =>
   findRollout(tree, id).then(
     (rollout) => rollout !== null && rollout.undo === null && (rollout.outcome?.kind ?? 'confirmed') === 'confirmed',

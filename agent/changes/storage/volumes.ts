@@ -147,7 +147,7 @@ async function whyProtected({ id }: FolderStorage, path: string): Promise<string
   return found === '' ? null : `it is protected by the file ${mark}`;
 }
 
-/** The uses that no disk of a guest's file shows: a snippet, and a disk that an operation is making. */
+/** A volume can be in use although no guest lists it as a disk: it is a snippet, or an operation is still creating it. */
 async function whyNeeded(
   { tree }: Node,
   guests: readonly GuestFile[],

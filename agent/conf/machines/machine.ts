@@ -37,7 +37,7 @@ export interface Machine {
   readonly ports?: readonly TakenPort[] | undefined;
   /** Those of the names that /etc/hosts lacks. */
   readonly onlyInDns?: readonly string[] | undefined;
-  /** The IPv4 addresses that the next boot may not bring back: leased ones, and those that no file of the network has. */
+  /** These IPv4 addresses may be gone after a reboot: they come from DHCP, or no network configuration file lists them. */
   readonly transient?: readonly { readonly address: string; readonly isLeased: boolean }[] | undefined;
   readonly roundTrips?: readonly RoundTrip[] | undefined;
 }

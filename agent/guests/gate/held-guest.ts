@@ -28,7 +28,7 @@ export interface Held {
 
 export interface HeldGuest extends GuestFile, Held {}
 
-/** The number of a guest that is to be made on this node. */
+/** The gate holds this VMID while a new guest is created with it on this node. */
 export interface HeldNumber extends Pick<GuestFile, 'kind' | 'node' | 'path' | 'vmid'>, Held {
   /** The guest that is replaced; null when the number is free. */
   readonly former: HeldGuest | null;

@@ -67,7 +67,7 @@ export class OlderAgent extends Error {
   }
 }
 
-/** They notice a lost connection after 6 seconds, in which a guest may be paused on both nodes. */
+/** With these options ssh notices a lost connection after 6 seconds. A migrating guest may be paused on both nodes until then. */
 const SSH_OPTIONS = {
   BatchMode: 'yes',
   ConnectTimeout: '5',

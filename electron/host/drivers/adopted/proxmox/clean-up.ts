@@ -26,7 +26,7 @@ interface Found {
   readonly own: SurveyedNode | undefined;
 }
 
-/** Rejects when no member has quorum: only such a one knows who is a member. */
+/** Rejects when no node has quorum, because a node without quorum may have an outdated list of members. */
 async function findLeftovers(fleet: Fleet, clusterId: string): Promise<Found[]> {
   const { nodes } = await surveyCluster(fleet, clusterId);
   const removed = new Set(fleet.hosts().flatMap(({ id, leftCluster }) => (leftCluster ? [id] : [])));
