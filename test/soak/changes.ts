@@ -80,7 +80,8 @@ async function withWaysOut({ at, cluster }: Turn, command: string, host = at): P
   for (let waits = 0; ;) {
     const { code, err, out } = await cluster.attempt(host, command);
     if (code === 0) break;
-    const said = err.trimEnd().split('\n').at(-1) ?? '';
+    // A join prints the refusal of the member, and then a line of its own.
+    const said = /^pvecm: [^]*/m.exec(err)?.[0] ?? '';
     if (/Wait for/.test(said) && (waits += 1) <= 10) await sleep(3_000);
     else {
       const [sign, take] =
