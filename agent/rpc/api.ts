@@ -49,7 +49,8 @@ import type { Task, TaskQuery } from '../node/task-log/task.ts';
 import type { ServiceState } from '../os/supervisor-control.ts';
 
 export type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
-export type { DependentAnswer } from '../changes/dependents/change.ts';
+import type { DependentAnswer, PlainChange } from '../changes/dependents/change.ts';
+export type { DependentAnswer, PlainChange } from '../changes/dependents/change.ts';
 export type { RemovalPlan } from '../changes/remove/plan.ts';
 export type { RemovalRequest } from '../changes/remove/remove-node.ts';
 export type { HealthProblem } from '../health/node/reported.ts';
@@ -208,6 +209,8 @@ export interface AgentApi extends BridgeApi, StorageApi, HaApi {
   publishLocalConf(operation: string): Promise<void>;
   /** Says what a move to this engine would do, and changes nothing. Rejects when it is not possible. */
   planMove(to: EngineKind): Promise<EngineMovePlan>;
+  /** Rejects with the sentences of the dependents that refuse. */
+  dependents(change: PlainChange): Promise<readonly DependentAnswer[]>;
   /** Resolves when the whole cluster runs on the engine. After a failure every node rolls back. */
   moveEngine(operation: string, request: { readonly to: EngineKind; readonly author: string }): Promise<void>;
   /** Says what a witness at this address would do, and changes nothing. Rejects when it is not possible. */

@@ -44,6 +44,7 @@ const CALL_EFFECTS: CallEffects = {
   installLocalConf: RECORDS_ITSELF,
   publishLocalConf: RECORDS_ITSELF,
   planMove: READS,
+  dependents: READS,
   moveEngine: RECORDS_ITSELF,
   planWitness: READS,
   // The first half of addWitness, whose rollout is the task.

@@ -35,6 +35,7 @@ import { guestMaterial } from '../guests/volumes.ts';
 import { installLocalConf, publishLocalConf } from '../changes/edit-conf/emergency-conf.ts';
 import { joinCluster } from '../changes/join/join.ts';
 import { changeLive, planLiveChange } from '../changes/addresses-and-names/carry-out.ts';
+import { consentOfDependents } from '../changes/dependents/ask.ts';
 import { moveEngine, planMove } from '../changes/move-engine/move.ts';
 import { dissolveCluster, planRemovalOf, removeNodes, standAlone } from '../changes/remove/remove-node.ts';
 import { readPlan } from '../probe/plan.ts';
@@ -211,6 +212,10 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     installLocalConf: (operation, request) => operate(operation, (watcher) => installLocalConf(node, request, watcher)),
     publishLocalConf: (operation) => operate(operation, (watcher) => publishLocalConf(node, watcher)),
     planMove: (to) => planMove(node, to),
+    dependents: async (kind) => {
+      const status = node.engine.status();
+      return status === null ? [] : consentOfDependents(node, status, [{ kind }]);
+    },
     moveEngine: (operation, request) =>
       operate(operation, async (watcher) => void (await moveEngine(node, request, watcher))),
     planWitness: (request) => planWitness(node, request),

@@ -27,6 +27,7 @@ import type {
   OpenApply,
   RemovalPlan,
   DependentAnswer,
+  PlainChange,
   Step,
   Cause,
   Task,
@@ -92,6 +93,7 @@ export type {
   ForeignSoftware,
   RemovalPlan,
   DependentAnswer,
+  PlainChange,
   WitnessPlan,
 };
 
@@ -432,6 +434,8 @@ export interface BackendApi
   standAlone(hostId: string): Promise<{ operation: string }>;
   /** Ends the cluster: every node becomes a host of its own. */
   dissolve(clusterId: string): Promise<{ operation: string }>;
+  /** What this change means to guests, HA and the rest. Empty when no agent is new enough to say. Rejects when it is refused. */
+  dependents(clusterId: string, change: PlainChange): Promise<readonly DependentAnswer[]>;
   /** Examines every member that is connected. Changes nothing. */
   checkUp(clusterId: string): Promise<ClusterCheckup>;
   /** A second of packets between the host and all free hosts; nothing when there is no other. */

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
+import AskedDependents from '../apply/AskedDependents.vue';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import { useDrawer } from '../operation/drawer.ts';
@@ -19,7 +20,8 @@ const cluster = fleet.clusters.find(({ id }) => id === clusterId);
 const name = ref(cluster?.name ?? everywhere.cluster);
 const nodes = (cluster?.members ?? []).map((member) => member.name).join(', ');
 const typed = ref('');
-const confirmed = computed(() => typed.value.trim() === name.value);
+const hasConsent = ref(false);
+const confirmed = computed(() => hasConsent.value && typed.value.trim() === name.value);
 
 /** The nodes whose firewall is on. */
 const guarded = ref<readonly string[]>([]);
@@ -48,12 +50,14 @@ const dissolve = async (): Promise<void> => drawer.follow(await backend.dissolve
       {{ texts.everyNodeLeavesCluster }}
     </p>
     <p data-testid="dissolve-nodes">{{ texts.nodesOfCluster(nodes) }}</p>
-    <Banner tone="warn">
-      {{ texts.hostsKeepTheirAccess }}
-    </Banner>
-    <Banner v-if="guarded.length > 0" tone="warn" data-testid="dissolve-firewall">
-      {{ texts.firewallEnds(guarded.join(', ')) }}
-    </Banner>
+    <AskedDependents :cluster-id="clusterId" change="dissolve" @consent="hasConsent = true">
+      <Banner tone="warn">
+        {{ texts.hostsKeepTheirAccess }}
+      </Banner>
+      <Banner v-if="guarded.length > 0" tone="warn" data-testid="dissolve-firewall">
+        {{ texts.firewallEnds(guarded.join(', ')) }}
+      </Banner>
+    </AskedDependents>
     <TextField
       v-model="typed"
       :label="texts.typeToConfirm(name)"

@@ -2,6 +2,7 @@
 import { computed, ref } from 'vue';
 import { mayStop } from '../../agent/may-stop/may-stop.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
+import AskedDependents from '../apply/AskedDependents.vue';
 import { backend } from '../connection/backend.ts';
 import MayStop from '../may-stop/MayStop.vue';
 import { factsOf } from '../may-stop/facts-of.ts';
@@ -65,6 +66,7 @@ const upgrade = async (): Promise<void> => drawer.follow(await backend.upgradeAg
       @close="isAsking = false"
     >
       <p>{{ texts.oneAfterOther }}</p>
+      <AskedDependents :cluster-id="cluster.id" change="upgrade" />
     </ActionDialog>
   </section>
 </template>

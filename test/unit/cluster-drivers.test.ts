@@ -10,7 +10,7 @@ const METHODS: readonly (readonly [keyof Capabilities, readonly Exclude<keyof Cl
   ['changeLive', ['planLiveChange', 'changeLive']],
   ['changeEngine', ['planMove', 'moveEngine', 'restartEngine']],
   ['changeWitness', ['planWitness', 'addWitness', 'removeWitness']],
-  ['dissolve', ['dissolve']],
+  ['dissolve', ['dissolve', 'dependents']],
   ['upgradeAgents', ['upgradeAgents']],
   ['firewall', ['firewall', 'applyFirewall', 'confirmFirewall', 'rollBackFirewall', 'reaches']],
   ['editGuests', ['planBridge', 'createBridge', 'guestMaterial']],

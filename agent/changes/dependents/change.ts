@@ -48,6 +48,9 @@ export type ShapeChange<Kind extends ChangeKind = ChangeKind> = {
   [One in Kind]: { readonly kind: One } & Kinds[One];
 }[Kind];
 
+/** These changes have no plan of their own, so the app asks for their answers alone. */
+export type PlainChange = 'dissolve' | 'upgrade';
+
 /** `warns`: the change can be made, and leaves something for a person to do or to know. */
 export type Verdict = 'follows' | 'warns' | 'refuses';
 

@@ -56,6 +56,7 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
   expectVotes: 'long',
   restartEngine: 'long',
   planMove: 'quick',
+  dependents: 'quick',
   planRemoval: 'quick',
   belongings: 'quick',
   planArrival: 'quick',

@@ -76,6 +76,11 @@ export const membershipCalls = {
     permission: 'changes',
     run: starts(byDriver((driver) => driver.dissolve)),
   },
+  dependents: {
+    input: z.tuple([id, z.enum(['dissolve', 'upgrade'])]),
+    permission: 'always',
+    run: byDriver((driver) => driver.dependents),
+  },
   planWitness: {
     input: z.tuple([id, id]),
     permission: 'always',

@@ -78,6 +78,7 @@ export interface ClusterDriver {
   readonly planRemoval: Answers<'planRemoval'>;
   readonly removeNodes: Starts<'removeNodes'>;
   readonly dissolve: Starts<'dissolve'>;
+  readonly dependents: Answers<'dependents'>;
   readonly upgradeAgents: Starts<'upgradeAgents'>;
   readonly planWitness: Answers<'planWitness'>;
   readonly addWitness: Starts<'addWitness'>;

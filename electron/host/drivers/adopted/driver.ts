@@ -63,6 +63,7 @@ export const adoptedDriver: Omit<ClusterDriver, Own> = {
   leftovers: () => Promise.resolve([]),
   cleanUp: refused(words.nothingToCleanUp),
   dissolve: refused(words.engineIsNotOurs),
+  dependents: refused(words.engineIsNotOurs),
   upgradeAgents: refused(words.engineIsNotOurs),
   planWitness: refused(words.engineIsNotOurs),
   addWitness: refused(words.engineIsNotOurs),

@@ -74,6 +74,10 @@ export const agentDriver: ClusterDriver = {
   planRemoval,
   removeNodes,
   dissolve,
+  dependents: async ({ fleet }, clusterId, change) => {
+    const able = fleet.reachableMembers(clusterId).find(({ client }) => client?.can('dependents'));
+    return (await able?.client?.dependents(change)) ?? [];
+  },
   upgradeAgents,
   planWitness,
   addWitness,

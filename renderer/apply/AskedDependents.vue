@@ -1,0 +1,27 @@
+<script setup lang="ts">
+import { shallowRef } from 'vue';
+import type { DependentAnswer, PlainChange } from '../../electron/host/api.ts';
+import { backend } from '../connection/backend.ts';
+import { useCall } from '../connection/call.ts';
+import Banner from '../ui/Banner.vue';
+import Loading from '../ui/Loading.vue';
+import { texts } from '../words/texts/topology.ts';
+import DependentAnswers from './DependentAnswers.vue';
+
+/** Asks the dependents about a change that has no plan. The slot is shown when the agents are too old to answer. */
+const { change, clusterId } = defineProps<{ clusterId: string; change: PlainChange }>();
+const emit = defineEmits<{ consent: [] }>();
+const answers = shallowRef<readonly DependentAnswer[] | null>(null);
+const { error, run } = useCall();
+void run(async () => {
+  answers.value = await backend.dependents(clusterId, change);
+  emit('consent');
+});
+</script>
+
+<template>
+  <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
+  <Loading v-else-if="answers === null" :text="texts.checkingCluster" />
+  <DependentAnswers v-else-if="answers.length > 0" :answers="answers" />
+  <slot v-else />
+</template>
