@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { planArrival } from '../../agent/changes/join/belongings.ts';
+import { bringBelongings, planArrival } from '../../agent/changes/join/belongings.ts';
+import { memoryNode } from './memory-node.ts';
 
 const taken = (vmids: readonly number[], paths: readonly string[] = []) => ({
   vmids: new Set(vmids),
@@ -22,6 +23,29 @@ describe('a new node brings its guests and files along', () => {
       [second]: second,
     });
     assert.match(planArrival([first], taken([101])).sentences.join(), /guest 101 comes along as 100.*vzdump/);
+  });
+
+  test('a guest stays behind when the cluster runs it from the same shared disk, and not for a local disk of that name', async () => {
+    const node = memoryNode('hp4');
+    const conf = (storage: string, vmid: number): string =>
+      `scsi0: ${storage}:${vmid}/vm-${vmid}-disk-0.raw\nide2: nas:iso/debian.iso,media=cdrom\n`;
+    node.tree = new Map([
+      ['storage.cfg', 'nfs: nas\n\tserver 10.0.0.9\n\texport /srv\n\tpath /mnt/pve/nas\n'],
+      ['nodes/hp1/qemu-server/100.conf', conf('nas', 100)],
+      ['nodes/hp1/qemu-server/101.conf', conf('local', 101)],
+    ]);
+    const said = await bringBelongings(node.ports.tree, [
+      { path: 'nodes/hp4/qemu-server/100.conf', contents: btoa(conf('nas', 100)) },
+      { path: 'nodes/hp4/qemu-server/101.conf', contents: btoa(conf('local', 101)) },
+    ]);
+    assert.match(
+      said.join('\n'),
+      /100\.conf stays in the copy .* nas:100\/vm-100-disk-0\.raw\nguest 101 comes along as 102/,
+    );
+    assert.deepEqual(
+      [...node.tree.keys()].filter((path) => /hp4.*conf$/.test(path)),
+      ['nodes/hp4/qemu-server/102.conf'],
+    );
   });
 
   test('a file that the cluster has stays in the copy of the old tree, and is named', () => {

@@ -1,6 +1,6 @@
 /** A node in memory for the tests of procedures. Files, services, engine, tree and clock are simulated. */
 import { createHash } from 'node:crypto';
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import type { ServiceName } from '../../agent/os/supervisor-control.ts';
 import type { Node } from '../../agent/node/node.ts';
 import type { Watcher } from '../../agent/procedure.ts';
@@ -290,14 +290,13 @@ export function memoryNode(hostname: string): MemoryNode {
       tree: {
         status: async () => treeStatus(),
         list: async (path) => {
-          const below = [...inTree()].filter(([name]) => dirname(name) === (path === '' ? '.' : path));
-          return below.map(([name, text]) => ({
-            name: basename(name),
-            kind: 'file',
-            size: text.length,
-            mtimeMs: 0,
-            mode: 0o640,
-          }));
+          const prefix = path === '' ? '' : `${path}/`;
+          const below = [...inTree().keys()].filter((name) => name.startsWith(prefix));
+          return [...new Set(below.map((name) => name.slice(prefix.length).replace(/\/.*/, '')))].map((name) => {
+            const text = inTree().get(prefix + name);
+            const kind = text === undefined ? 'directory' : 'file';
+            return { name, kind, size: text?.length ?? 0, mtimeMs: 0, mode: 0o640 };
+          });
         },
         stat: async (path) => {
           const text = inTree().get(path);

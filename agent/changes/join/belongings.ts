@@ -3,6 +3,9 @@
  * the node writes its own files back where their paths are free. A guest whose number is taken gets a free one.
  */
 import { guestFile, guestOfFile } from '../../firewall/conf/paths.ts';
+import { readGuest, type GuestConf } from '../../guests/conf/guest-conf.ts';
+import { namedVolumes } from '../../guests/conf/named-volumes.ts';
+import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { GUEST_FOLDERS } from '../../guests/guests.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { errnoOf, makeFolder } from '../../node/tree/tree-files.ts';
@@ -105,15 +108,36 @@ export async function takenIn(tree: TreeAccess): Promise<Taken> {
 }
 
 /**
+ * A node that was removed while it was off still has the file of a guest that HA has recovered elsewhere. Under a new number it
+ * would be a second guest on the same disk. Returns that disk, or null.
+ */
+async function diskInUse(tree: TreeAccess, { contents, path }: OwnFile): Promise<string | null> {
+  const vmid = guestPattern.exec(path)?.[2];
+  const other = vmid === undefined ? null : await findGuest(tree, Number(vmid));
+  if (other === null) return null;
+  const shared = (await storagesOf(tree)).filter(({ isShared }) => isShared);
+  const sharedDisks = (conf: GuestConf): string[] =>
+    namedVolumes(conf, other.kind)
+      .filter(({ isCdrom, volume }) => !isCdrom && shared.some(({ id }) => volume.startsWith(`${id}:`)))
+      .map(({ volume }) => volume);
+  const own = sharedDisks(readGuest(Buffer.from(contents, 'base64').toString()));
+  return sharedDisks(other.conf).find((volume) => own.includes(volume)) ?? null;
+}
+
+/**
  * Writes the files into the cluster's tree. Returns a sentence for each that could not be written, because another node took
  * its path or number at the same moment. Such files stay in the copy of the old tree.
  */
 export async function bringBelongings(tree: TreeAccess, files: readonly OwnFile[]): Promise<string[]> {
-  const { moves, sentences } = planArrival(
-    files.map(({ path }) => path),
-    await takenIn(tree),
-  );
-  const said = [...sentences];
+  const said: string[] = [];
+  const paths: string[] = [];
+  for (const file of files) {
+    const disk = await diskInUse(tree, file);
+    if (disk === null) paths.push(file.path);
+    else said.push(`${file.path} stays in the copy of the old tree: a guest of the cluster uses its disk ${disk}`);
+  }
+  const { moves, sentences } = planArrival(paths, await takenIn(tree));
+  said.push(...sentences);
   for (const { from, to } of moves) {
     const contents = files.find(({ path }) => path === from)?.contents ?? '';
     try {
