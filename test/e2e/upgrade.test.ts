@@ -20,6 +20,8 @@ test('the page offers the upgrade of older agents, and nothing once all have the
     asked.push(clusterId);
     return { operation: 'none' };
   };
+  server.api.dependents = (_clusterId, change) =>
+    Promise.resolve([{ id: 'ha', title: 'HA', verdict: 'warns', detail: `It was asked about the ${change}.` }]);
   const view = await openPage(server.address());
   try {
     await view.page.getByRole('navigation').waitFor();
@@ -29,6 +31,7 @@ test('the page offers the upgrade of older agents, and nothing once all have the
     await panel.getByText('Until then the log of tasks lacks these nodes').waitFor();
     await panel.getByRole('button', { name: 'Upgrade all nodes' }).click();
     await view.page.getByRole('dialog', { name: 'Upgrade the nodes of prod?' }).waitFor();
+    await view.page.getByTestId('dependent-answers').getByText('It was asked about the upgrade.').waitFor();
     assert.deepEqual(asked, []);
     await view.page.getByTestId('upgrade-confirm').click();
     for (const end = Date.now() + 5_000; asked.length === 0 && Date.now() < end;) await view.page.waitForTimeout(20);
