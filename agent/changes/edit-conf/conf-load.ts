@@ -81,7 +81,10 @@ export class ConfLoading {
     if (steadyMs === undefined) return { state: 'done', detail: runs };
     const silent = silentLinks(text, engine.status(), rollout.nodes);
     this.#steadySince = silent.length > 0 ? null : (this.#steadySince ?? monotonic());
-    if (this.#steadySince === null) return lateMs < MEET_MS ? null : { state: 'failed', detail: silent.join('; ') };
+    if (this.#steadySince === null) {
+      const detail = `${silent.join('; ')}. This change needs every link: check the address, cable and firewall there, and try again`;
+      return lateMs < MEET_MS ? null : { state: 'failed', detail };
+    }
     if (monotonic() - this.#steadySince < steadyMs) return null;
     return { state: 'done', detail: `${runs}, and every other node answers on every link` };
   }
