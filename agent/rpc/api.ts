@@ -209,7 +209,7 @@ export interface AgentApi extends BridgeApi, StorageApi, HaApi {
   publishLocalConf(operation: string): Promise<void>;
   /** Says what a move to this engine would do, and changes nothing. Rejects when it is not possible. */
   planMove(to: EngineKind): Promise<EngineMovePlan>;
-  /** Rejects with the sentences of the dependents that refuse. */
+  /** Says what the change would do to guests, HA and the other dependents. Rejects with the reason when one refuses it. */
   dependents(change: PlainChange): Promise<readonly DependentAnswer[]>;
   /** Resolves when the whole cluster runs on the engine. After a failure every node rolls back. */
   moveEngine(operation: string, request: { readonly to: EngineKind; readonly author: string }): Promise<void>;

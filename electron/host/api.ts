@@ -434,7 +434,7 @@ export interface BackendApi
   standAlone(hostId: string): Promise<{ operation: string }>;
   /** Ends the cluster: every node becomes a host of its own. */
   dissolve(clusterId: string): Promise<{ operation: string }>;
-  /** What this change means to guests, HA and the rest. Empty when no agent is new enough to say. Rejects when it is refused. */
+  /** Says what the change would do to guests, HA and the rest, or rejects with a refusal. Empty when no connected agent has this call. */
   dependents(clusterId: string, change: PlainChange): Promise<readonly DependentAnswer[]>;
   /** Examines every member that is connected. Changes nothing. */
   checkUp(clusterId: string): Promise<ClusterCheckup>;

@@ -8,7 +8,7 @@ import Loading from '../ui/Loading.vue';
 import { texts } from '../words/texts/topology.ts';
 import DependentAnswers from './DependentAnswers.vue';
 
-/** Asks the dependents about a change that has no plan. The slot is shown when the agents are too old to answer. */
+/** Shows what an upgrade or a dissolve would do to guests, HA and the rest. Without answers, as from older agents, it shows the slot. */
 const { change, clusterId } = defineProps<{ clusterId: string; change: PlainChange }>();
 const emit = defineEmits<{ consent: [] }>();
 const answers = shallowRef<readonly DependentAnswer[] | null>(null);

@@ -80,7 +80,7 @@ async function withWaysOut({ at, cluster }: Turn, command: string, host = at): P
   for (let waits = 0; ;) {
     const { code, err, out } = await cluster.attempt(host, command);
     if (code === 0) break;
-    // A join prints the refusal of the member, and then a line of its own.
+    // The way out is not always in the last line: "pvecm add" prints its own error after the member's refusal.
     const said = /^pvecm: [^]*/m.exec(err)?.[0] ?? '';
     if (/Wait for/.test(said) && (waits += 1) <= 10) await sleep(3_000);
     else {

@@ -48,7 +48,7 @@ export type ShapeChange<Kind extends ChangeKind = ChangeKind> = {
   [One in Kind]: { readonly kind: One } & Kinds[One];
 }[Kind];
 
-/** These changes have no plan of their own, so the app asks for their answers alone. */
+/** Other changes have a plan, which holds the dependents' answers. For these two the app gets them by the call `dependents`. */
 export type PlainChange = 'dissolve' | 'upgrade';
 
 /** `warns`: the change can be made, and leaves something for a person to do or to know. */

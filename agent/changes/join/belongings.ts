@@ -108,8 +108,8 @@ export async function takenIn(tree: TreeAccess): Promise<Taken> {
 }
 
 /**
- * A node that was removed while it was off still has the file of a guest that HA has recovered elsewhere. Under a new number it
- * would be a second guest on the same disk. Returns that disk, or null.
+ * Returns a shared disk that both this guest and the cluster's guest of the same number use, or null. That happens when HA has recovered
+ * the guest of a dead node, and the node joins again with its old file. With a new number, two guests would write to that disk.
  */
 async function diskInUse(tree: TreeAccess, { contents, path }: OwnFile): Promise<string | null> {
   const vmid = guestPattern.exec(path)?.[2];
