@@ -8,7 +8,6 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import { until } from '../../agent/os/wait.ts';
-import { whyNotInTurn } from '../node/engine-turns.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
@@ -39,7 +38,7 @@ const plain = (output: string): string =>
     .trim();
 
 export function chapter(engine: EngineKind): void {
-  describe(`the chapter on ${engine}`, { skip: whyNoHosts() || whyNotInTurn('chapter', engine) }, () => {
+  describe(`the chapter on ${engine}`, { skip: whyNoHosts() }, () => {
     let lab: HostLab;
     let [hp1, hp2, hp3]: readonly Host[] = [];
     const onEngine = engine === 'corosync' ? ' --engine corosync' : '';

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { until } from '../../agent/os/wait.ts';
-import { whyNotInTurn } from '../node/engine-turns.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
@@ -14,7 +13,7 @@ import type { EngineKind } from '../../agent/os/engine-preference.ts';
 const BACK_MS = 60_000;
 
 export function clusterOnRealHosts(engine: EngineKind): void {
-  describe(`three real hosts on ${engine}`, { skip: whyNoHosts() || whyNotInTurn('cluster', engine) }, () => {
+  describe(`three real hosts on ${engine}`, { skip: whyNoHosts() }, () => {
     let lab: HostLab;
     let hosts: readonly [Host, Host, Host];
 

@@ -3,12 +3,11 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { until } from './lab-nodes.ts';
 import { EngineMoveCluster, NODES } from './engine-move-cluster.ts';
 
 export function addressSuite(engine: EngineKind, skip: string | false): void {
-  describe(`the addresses of a cluster on ${engine}`, { skip: skip || whyNotInTurn('addresses', engine) }, () => {
+  describe(`the addresses of a cluster on ${engine}`, { skip }, () => {
     const lab = new EngineMoveCluster();
     const pvecm = (command: string) => lab.begin('pve1', `pvecm ${command}`).ended;
     const conf = (node: string): string => lab.run(node, 'cat /etc/corosync/corosync.conf');

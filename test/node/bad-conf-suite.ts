@@ -7,7 +7,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { modelOf } from '../../agent/node/conf-write.ts';
 import type { ConfRecord } from '../../agent/node/conf-record.ts';
 import { removeKey, setConfigVersion, setValue } from '../../agent/conf/index.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab, type Outcome } from './lab-nodes.ts';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
@@ -100,7 +99,7 @@ const ON_DISK = [
 ];
 
 export function badConfSuite(engine: EngineKind): void {
-  const skip = (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('bad-conf', engine);
+  const skip = engine === 'corosync' ? whyNoCorosyncLab : whyNoLab;
   describe(`a cluster on ${engine} is back within 60 s after a power cut`, { skip }, () => {
     const lab = new LabNodes();
     let good = '';

@@ -10,7 +10,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import type { Lab } from '../../electron/lab/lab.ts';
 import { openLab } from '../../electron/lab/open.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const CONF = '/etc/corosync/corosync.conf';
@@ -62,9 +61,5 @@ function brokenJoin(engine: EngineKind): void {
   });
 }
 
-describe('a broken join on the bundled engine', { skip: whyNoLab || whyNotInTurn('broken-join', 'totem') }, () =>
-  brokenJoin('totem'),
-);
-describe('a broken join on Corosync', { skip: whyNoCorosyncLab || whyNotInTurn('broken-join', 'corosync') }, () =>
-  brokenJoin('corosync'),
-);
+describe('a broken join on the bundled engine', { skip: whyNoLab }, () => brokenJoin('totem'));
+describe('a broken join on Corosync', { skip: whyNoCorosyncLab }, () => brokenJoin('corosync'));

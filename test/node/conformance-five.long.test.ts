@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { after, before, describe, test } from 'node:test';
-import { whyNotInTurn } from './engine-turns.ts';
 import { ringOf, type Variant } from './conformance.ts';
 import { whyNoNamespaces } from './namespaces.ts';
 import { assertAgreement } from './ring-history.ts';
@@ -24,7 +23,7 @@ five(
 );
 
 function five(name: string, variant: Variant, skip: string | false): void {
-  describe(name, { skip: skip || whyNotInTurn('conformance-five', variant.engine) }, () => {
+  describe(name, { skip }, () => {
     let cluster: RingNetwork;
     before(async () => {
       cluster = await RingNetwork.start(ringOf(variant, 5));

@@ -10,7 +10,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { address4 } from './namespaces.ts';
 import { AES256, confOf } from './ring-conf.ts';
 import { assertAgreement } from './ring-history.ts';
@@ -42,7 +41,7 @@ export const ringOf = ({ engine, transport, encrypted, links }: Variant, nodes: 
 });
 
 export function conformance(name: string, variant: Variant, skip: string | false): void {
-  describe(name, { skip: skip || whyNotInTurn('conformance', variant.engine) }, () => {
+  describe(name, { skip }, () => {
     const options = ringOf(variant, 3);
     let cluster: RingNetwork;
     before(async () => {

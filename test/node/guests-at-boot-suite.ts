@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { GuestNodes, whyNoGuests } from './guest-nodes.ts';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';
 
@@ -15,7 +14,7 @@ const SERVICE = 'test -e /run/ringmaster/guests-to-start.json';
 const WITHIN_MS = 60_000;
 
 export function testGuestsAtBoot(engine: EngineKind): void {
-  const skip = whyNoGuests || (engine === 'corosync' && whyNoCorosyncLab) || whyNotInTurn('guests-at-boot', engine);
+  const skip = whyNoGuests || (engine === 'corosync' && whyNoCorosyncLab);
   void describe(`guests at boot, on ${engine}`, { skip }, () => {
     const nodes = new GuestNodes();
     before(async () => {

@@ -10,7 +10,6 @@ import type { Checkup } from '../../agent/health/checkup/checkup.ts';
 import type { HealthProblem } from '../../agent/rpc/api.ts';
 import type { ReportContents } from '../../agent/support-report/collect.ts';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 import { dropping, faultsOf, foundIn, STOP_DROPPING } from './provoked-faults.ts';
 import { assertNoSecrets, PLANTING, UNPLANTING } from './saved-report.ts';
@@ -23,7 +22,7 @@ const BACK_MS = 40_000;
 const SAID_MS = 20_000;
 
 export function healthSuite(engine: EngineKind): void {
-  const skip = (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('trouble', engine);
+  const skip = engine === 'corosync' ? whyNoCorosyncLab : whyNoLab;
   describe(`the health of a node, with the engine ${engine}`, { skip }, () => causes(engine));
 }
 

@@ -12,7 +12,6 @@ import { HostApp } from '../../electron/host/app.ts';
 import type { OperationView } from '../../electron/host/api.ts';
 import type { Lab, LabStatus } from '../../electron/lab/lab.ts';
 import { openLab } from '../../electron/lab/open.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const CONF = '/etc/corosync/corosync.conf';
@@ -108,13 +107,5 @@ function joinSeveral(engine: EngineKind): void {
   });
 }
 
-describe(
-  'five hosts join at once on the bundled engine',
-  { skip: whyNoLab || whyNotInTurn('join-several', 'totem') },
-  () => joinSeveral('totem'),
-);
-describe(
-  'five hosts join at once on Corosync',
-  { skip: whyNoCorosyncLab || whyNotInTurn('join-several', 'corosync') },
-  () => joinSeveral('corosync'),
-);
+describe('five hosts join at once on the bundled engine', { skip: whyNoLab }, () => joinSeveral('totem'));
+describe('five hosts join at once on Corosync', { skip: whyNoCorosyncLab }, () => joinSeveral('corosync'));

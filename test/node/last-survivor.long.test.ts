@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 function survival(engine: EngineKind): void {
@@ -63,9 +62,5 @@ function survival(engine: EngineKind): void {
   });
 }
 
-describe('the last survivor on the bundled engine', { skip: whyNoLab || whyNotInTurn('last-survivor', 'totem') }, () =>
-  survival('totem'),
-);
-describe('the last survivor on Corosync', { skip: whyNoCorosyncLab || whyNotInTurn('last-survivor', 'corosync') }, () =>
-  survival('corosync'),
-);
+describe('the last survivor on the bundled engine', { skip: whyNoLab }, () => survival('totem'));
+describe('the last survivor on Corosync', { skip: whyNoCorosyncLab }, () => survival('corosync'));

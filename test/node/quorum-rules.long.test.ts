@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3', 'pve4'] as const;
@@ -20,7 +19,7 @@ for (const { engine, lastOnes } of [
 ] as const)
   describe(
     `four nodes with auto_tie_breaker and last_man_standing on the engine ${engine}`,
-    { skip: (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('quorum-rules', engine) },
+    { skip: engine === 'corosync' ? whyNoCorosyncLab : whyNoLab },
     () => {
       const lab = new LabNodes();
       const written: string[] = [];

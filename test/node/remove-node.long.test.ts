@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { RemovedNode } from '../../agent/rollout/news/removed-nodes.ts';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const ALONE = 'test ! -e /etc/corosync/corosync.conf && touch /etc/pve/own';
@@ -120,13 +119,5 @@ function removal(engine: EngineKind): void {
   });
 }
 
-describe(
-  'a node leaves a cluster on the bundled engine',
-  { skip: whyNoLab || whyNotInTurn('remove-node', 'totem') },
-  () => removal('totem'),
-);
-describe(
-  'a node leaves a cluster on Corosync',
-  { skip: whyNoCorosyncLab || whyNotInTurn('remove-node', 'corosync') },
-  () => removal('corosync'),
-);
+describe('a node leaves a cluster on the bundled engine', { skip: whyNoLab }, () => removal('totem'));
+describe('a node leaves a cluster on Corosync', { skip: whyNoCorosyncLab }, () => removal('corosync'));

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
-import { whyNotInTurn } from './engine-turns.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2'] as const;
@@ -14,7 +13,7 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
   describe(
     `two nodes and a witness on the engine ${engine}`,
     {
-      skip: (engine === 'corosync' ? whyNoCorosyncLab : whyNoLab) || whyNotInTurn('witness', engine),
+      skip: engine === 'corosync' ? whyNoCorosyncLab : whyNoLab,
     },
     () => {
       const lab = new LabNodes();

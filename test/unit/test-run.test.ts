@@ -10,7 +10,6 @@ import type { TestResult } from '../../build/test-run/reporter.ts';
 import { runFile } from '../../build/test-run/run-file.ts';
 import { placesFor, runJobs, type Job } from '../../build/test-run/schedule.ts';
 import { summaryOf } from '../../build/test-run/summary.ts';
-import { engineInTurn } from '../node/engine-turns.ts';
 
 const FILES = {
   'comparison.test.ts': `test('adds', () => assert.deepEqual({ a: 1, sum: 3 }, { a: 1, sum: 4 }));`,
@@ -129,10 +128,4 @@ test('the summary tells what this machine cannot run from what the run has left 
     /cannot run them:\n {2}a: mounts\n +needs root\n\nLeft out, because of the other engine:\n {2}a: on Corosync\n/,
   );
   assert.match(summary, /does not run 3 other test files.*\n0 passed, 0 failed, 1 skipped, 1 left out in 0.1 min$/);
-});
-
-test('over several commits a suite has its turn on each engine', () => {
-  const engines = Array.from({ length: 100 }, (_, commit) => engineInTurn(String(commit), 'upgrade'));
-  const onCorosync = engines.filter((engine) => engine === 'corosync').length;
-  assert.ok(onCorosync > 35 && onCorosync < 65, `${onCorosync} of 100`);
 });
