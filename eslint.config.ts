@@ -115,7 +115,10 @@ const config: Linter.Config[] = [
   { ignores: ['dist/', 'artefacts/', 'node_modules/', 'test/fixtures/'] },
   js.configs.recommended,
   ...(ts.configs.strict as Linter.Config[]),
-  ...(vue.configs['flat/recommended'] as Linter.Config[]),
+  // Without `files`, each of Vue's rules would also visit every file of the agent and the tests.
+  ...(vue.configs['flat/recommended'] as Linter.Config[]).map((part) =>
+    part.plugins === undefined && part.files === undefined ? { ...part, files: ['renderer/**/*.{ts,vue}'] } : part,
+  ),
   {
     languageOptions: { globals: { ...globals.node } },
     plugins: { local: { rules: LOCAL_RULES } },
