@@ -46,6 +46,25 @@ jobs:
       - name: Compare the servers' Node with the signed archives
         run: node build/runtime.cjs build/verify-node.ts dist/agent "$RUNNER_TEMP/node" "$RUNNER_TEMP/node/pubring.kbx"
 
+  # A landing runs a choice of the long tests. A release runs all, as root on the Debian for which they are written.
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 300
+    container:
+      image: node:24-bookworm
+      # The tests make namespaces, mounts and containers.
+      options: --privileged --init
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+          # The tests of upgrades build earlier releases from the history.
+          fetch-depth: 0
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: npm ci
+      - run: npm test
+      - run: npm run test:long
+
   build:
     needs: verify
     strategy:
@@ -95,7 +114,7 @@ jobs:
             dist/packages/*.exe
 
   release:
-    needs: build
+    needs: [build, test]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
