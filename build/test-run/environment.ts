@@ -4,8 +4,10 @@
 export const RUN_FOLDER = 'RINGMASTER_TEST_FOLDER';
 /** Set when the file has a network namespace of its own. */
 export const OWN_NETWORK = 'RINGMASTER_TEST_OWN_NETWORK';
-/** The commit that chooses one engine for each suite that runs on both. Without it, both run. */
-export const ENGINE_TURN = 'RINGMASTER_TEST_ENGINE_TURN';
+/** The commit, for a test that varies from one commit to the next. */
+export const COMMIT = 'RINGMASTER_TEST_COMMIT';
+/** Set in a landing: a file with many seeds or cases runs only those that have their turn (turns.ts). */
+export const BY_TURNS = 'RINGMASTER_TEST_BY_TURNS';
 /** Set when the tests of the app are to save screenshots. */
 export const PICTURES = 'RINGMASTER_TEST_PICTURES';
 

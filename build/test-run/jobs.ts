@@ -8,19 +8,14 @@ import { runInGroup } from './process-group.ts';
 import { IN_OWN_NETWORK, runFile } from './run-file.ts';
 import type { Job } from './schedule.ts';
 
-export interface JobOptions {
-  /** For each test file. */
-  readonly env: NodeJS.ProcessEnv;
-  /** A job that still runs then is killed, as Date.now() counts. */
-  readonly runEnds: number;
-}
-
 const PREPARATION = 'packages, agent and page';
 const DEBIAN = 'Debian for the hosts';
 const REAL_GUESTS = 'Debian for the guests';
 
-/** A test file that runs longer is killed and fails. The slowest one needs about ten minutes on a slow machine. */
-const FILE_DEADLINE_MS = 16 * 60_000;
+/** A job that runs longer hangs: it is killed and fails. The slowest file needs about ten minutes on a slow machine. */
+const HANGS_AFTER_MS = 20 * 60_000;
+/** A long simulation gets only the time that all other files leave. */
+const LONG_SIMULATION_HANGS_AFTER_MS = 120 * 60_000;
 
 const needsPreparation = (file: string): boolean => /^test\/(node|hosts|e2e)\//.test(file);
 const needsRealGuests = (file: string): boolean => file.startsWith('test/node/real-');
@@ -32,16 +27,16 @@ const needsRegistry = (file: string): boolean => /^test\/(hosts\/|node\/npm-|e2e
 
 const whySkipped = (file: string): string | null => (process.platform === 'linux' ? null : whyNeedsLinux(file));
 
-export const checkJobs = (options: JobOptions): Job[] =>
+export const checkJobs = (): Job[] =>
   ['types', 'lint', 'arrows', 'format'].map((part) =>
-    commandJob(`check:${part}`, npmCommand('run', '--silent', `check:${part}`), true, options),
+    commandJob(`check:${part}`, npmCommand('run', '--silent', `check:${part}`), true),
   );
 
 /** The jobs that must come before those of these files. */
-export function preparingJobs(all: readonly string[], options: JobOptions): Job[] {
+export function preparingJobs(all: readonly string[]): Job[] {
   const files = all.filter((file) => whySkipped(file) === null);
-  const debian = commandJob(DEBIAN, [process.execPath, 'test/hosts/lab/prepare.ts'], false, options);
-  const guests = commandJob(REAL_GUESTS, [process.execPath, 'test/node/prepare-real-guests.ts'], false, options);
+  const debian = commandJob(DEBIAN, [process.execPath, 'test/hosts/lab/prepare.ts'], false);
+  const guests = commandJob(REAL_GUESTS, [process.execPath, 'test/node/prepare-real-guests.ts'], false);
   return [
     ...(files.some(needsPreparation) ? [preparation(files.some((file) => file.endsWith('.long.test.ts')))] : []),
     ...(files.some(needsDebian) ? [{ ...debian, after: PREPARATION }] : []),
@@ -49,7 +44,7 @@ export function preparingJobs(all: readonly string[], options: JobOptions): Job[
   ];
 }
 
-export function fileJob(file: string, { env, runEnds }: JobOptions): Job {
+export function fileJob(file: string, env: NodeJS.ProcessEnv): Job {
   const reason = whySkipped(file);
   if (reason !== null) {
     const tests = [{ name: 'all its tests', outcome: 'skipped', reason }] as const;
@@ -65,7 +60,7 @@ export function fileJob(file: string, { env, runEnds }: JobOptions): Job {
       runFile(file, {
         env,
         inBackground,
-        deadlineMs: Math.min(inBackground ? Infinity : FILE_DEADLINE_MS, runEnds - Date.now()),
+        deadlineMs: inBackground && file.endsWith('.long.test.ts') ? LONG_SIMULATION_HANGS_AFTER_MS : HANGS_AFTER_MS,
         hasOwnNetwork: needsPreparation(file) && !needsRegistry(file) && canMakeNetworks(),
       }),
   };
@@ -86,12 +81,15 @@ const preparation = (forLongTests: boolean): Job => ({
     ),
 });
 
-const commandJob = (name: string, command: readonly string[], inBackground: boolean, { runEnds }: JobOptions): Job => ({
+const commandJob = (name: string, command: readonly string[], inBackground: boolean): Job => ({
   name,
   inBackground,
   run: async () => {
-    const { status, output, isLate } = await runInGroup(command, { inBackground, deadlineMs: runEnds - Date.now() });
-    return outcomeOf(status === 0, isLate ? `killed at the end of the run\n${output}` : output);
+    const { status, output, isLate } = await runInGroup(command, { inBackground, deadlineMs: HANGS_AFTER_MS });
+    return outcomeOf(
+      status === 0,
+      isLate ? `hung; killed after ${HANGS_AFTER_MS / 60_000} minutes\n${output}` : output,
+    );
   },
 });
 

@@ -15,6 +15,8 @@ export interface Job {
   readonly after?: string;
   /** The job fills the machine. It runs in the foreground after all others. */
   readonly isAlone?: boolean;
+  /** The job is left out when it cannot begin before this time, as Date.now() counts. */
+  readonly beginsBy?: number;
   run(): Promise<{ readonly tests: readonly TestResult[]; readonly output: string }>;
 }
 
@@ -28,8 +30,6 @@ export interface Limits {
   /** How many jobs run in the foreground at once: `least` also on a busy machine, `most` on an idle one. */
   readonly least: number;
   readonly most: number;
-  /** No job begins later, as Date.now() counts. The others are named as left out. */
-  readonly lastBeginning: number;
 }
 
 const MEASURE_MS = 2_000;
@@ -39,7 +39,7 @@ const ROOM_BELOW = 0.7;
 const FULL_ABOVE = 0.92;
 
 /** How many jobs may run in the foreground, after `running` ones have used this share of the processors. Pure. */
-export function placesFor(running: number, share: number, { least, most }: Pick<Limits, 'least' | 'most'>): number {
+export function placesFor(running: number, share: number, { least, most }: Limits): number {
   const change = share < ROOM_BELOW ? 1 : share > FULL_ABOVE ? -1 : 0;
   return Math.max(least, Math.min(most, running + change));
 }
@@ -65,8 +65,8 @@ export async function runJobs(jobs: readonly Job[], limits: Limits): Promise<Job
       )
         continue;
       waiting.delete(job);
-      if (Date.now() > limits.lastBeginning) {
-        results.push(leftOut(job));
+      if (Date.now() > (job.beginsBy ?? Infinity)) {
+        results.push(leftOut(job.name, 'the time of this run was over'));
         continue;
       }
       running.add(job);
@@ -100,9 +100,9 @@ async function timed({ name, run }: Job): Promise<JobResult> {
   return { name, tests, seconds };
 }
 
-const leftOut = ({ name }: Job): JobResult => ({
+export const leftOut = (name: string, because: string): JobResult => ({
   name,
-  tests: [{ name: 'all its tests', outcome: 'skipped', reason: `${LEFT_OUT}the time of this run was over` }],
+  tests: [{ name: 'all its tests', outcome: 'skipped', reason: `${LEFT_OUT}${because}` }],
   seconds: 0,
 });
 

@@ -8,11 +8,16 @@ const NOTED_FROM = 5;
 
 const noted = (): Record<string, number> => JSON.parse(readFileSync(FILE, 'utf8')) as Record<string, number>;
 
-export function dearestFirst<T extends { readonly name: string }>(jobs: readonly T[]): T[] {
+/** Returns a function that gives the noted seconds of a job. */
+export function notedSeconds(): (name: string) => number {
   const seconds = noted();
   // A new long test may well be a dear one.
-  const secondsOf = ({ name }: T): number => seconds[name] ?? (name.endsWith('.long.test.ts') ? 60 : 0);
-  return jobs.toSorted((a, b) => secondsOf(b) - secondsOf(a) || a.name.localeCompare(b.name));
+  return (name) => seconds[name] ?? (name.endsWith('.long.test.ts') ? 120 : 0);
+}
+
+export function dearestFirst<T extends { readonly name: string }>(jobs: readonly T[]): T[] {
+  const secondsOf = notedSeconds();
+  return jobs.toSorted((a, b) => secondsOf(b.name) - secondsOf(a.name) || a.name.localeCompare(b.name));
 }
 
 /** Notes the seconds of these jobs. Keeps those of the others, and of suites that were left out. */

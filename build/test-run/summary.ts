@@ -14,11 +14,13 @@ export interface Run {
 
 const DEAREST = 10;
 
+export const isLeftOut = ({ reason }: TestResult): boolean => reason.startsWith(LEFT_OUT);
+
 export function summaryOf({ results, unsteady, seconds, otherFiles }: Run): string {
   const failed = testsOf(results, 'failed');
   const notRun = testsOf(results, 'skipped');
-  const skipped = notRun.filter(({ reason }) => !reason.startsWith(LEFT_OUT));
-  const leftOut = notRun.filter(({ reason }) => reason.startsWith(LEFT_OUT));
+  const skipped = notRun.filter((test) => !isLeftOut(test));
+  const leftOut = notRun.filter(isLeftOut);
   const dearest = results.toSorted((a, b) => b.seconds - a.seconds).slice(0, DEAREST);
   const counts = [
     `${testsOf(results, 'passed').length} passed`,

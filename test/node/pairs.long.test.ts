@@ -1,14 +1,14 @@
 /** Makes two changes on a cluster that has everything switched on. The commit chooses them; `npm run soak -- --all` makes all. */
 import { createHash } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
-import { ENGINE_TURN } from '../../build/test-run/environment.ts';
+import { COMMIT } from '../../build/test-run/environment.ts';
 import { seeded } from '../../electron/simulator/chance.ts';
 import { CHANGE_NAMES, makeChange } from '../soak/changes.ts';
 import { FullCluster } from '../soak/full-cluster.ts';
 import { whyNoFencedLab } from './fenced-nodes.ts';
 
 const seed = createHash('sha256')
-  .update(process.env[ENGINE_TURN] ?? '')
+  .update(process.env[COMMIT] ?? '')
   .digest()
   .readUInt16BE();
 const left = [...CHANGE_NAMES];

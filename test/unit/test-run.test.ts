@@ -79,7 +79,7 @@ describe('the result of a test file', () => {
 });
 
 describe('the schedule of a run', () => {
-  const limits = { least: 2, most: 2, lastBeginning: Infinity };
+  const limits = { least: 2, most: 2 };
   const job = (name: string, steps: string[], more: Partial<Job> = {}): Job => ({
     name,
     inBackground: false,
@@ -104,9 +104,16 @@ describe('the schedule of a run', () => {
     assert.deepEqual([places(3, 0.3), places(3, 0.8), places(3, 1), places(6, 0), places(2, 1)], [4, 3, 2, 6, 2]);
   });
 
+  test('lets a file that has begun run to its end, also after its time', async () => {
+    const steps: string[] = [];
+    const slow = job('slow', steps, { beginsBy: Date.now() + 200 });
+    const [result] = await runJobs([{ ...slow, run: () => sleep(300).then(slow.run) }], limits);
+    assert.equal(result?.tests[0]?.outcome, 'passed');
+  });
+
   test('names a file that has no time in a limited run, in the last lines', async () => {
     const steps: string[] = [];
-    const results = await runJobs([job('a.test.ts', steps)], { ...limits, lastBeginning: Date.now() - 1 });
+    const results = await runJobs([job('a.test.ts', steps, { beginsBy: Date.now() - 1 })], limits);
     assert.deepEqual(steps, []);
     assert.deepEqual(summaryOf({ results, unsteady: [], seconds: 60, otherFiles: 0 }).split('\n').slice(-4), [
       'Left out, because the time of this run was over:',
@@ -120,12 +127,12 @@ describe('the schedule of a run', () => {
 test('the summary tells what this machine cannot run from what the run has left out', () => {
   const tests: TestResult[] = [
     { name: 'mounts', outcome: 'skipped', reason: 'needs root' },
-    { name: 'on Corosync', outcome: 'skipped', reason: `${LEFT_OUT}of the other engine` },
+    { name: 'later seeds', outcome: 'skipped', reason: `${LEFT_OUT}they go by turns` },
   ];
   const summary = summaryOf({ results: [{ name: 'a', tests, seconds: 1 }], unsteady: [], seconds: 6, otherFiles: 3 });
   assert.match(
     summary,
-    /cannot run them:\n {2}a: mounts\n +needs root\n\nLeft out, because of the other engine:\n {2}a: on Corosync\n/,
+    /cannot run them:\n {2}a: mounts\n +needs root\n\nLeft out, because they go by turns:\n {2}a: later seeds\n/,
   );
   assert.match(summary, /does not run 3 other test files.*\n0 passed, 0 failed, 1 skipped, 1 left out in 0.1 min$/);
 });

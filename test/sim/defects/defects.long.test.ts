@@ -1,13 +1,14 @@
 /** Tests the checkers: each deliberate defect must break the invariant that is named beside it, in one of MAX_SEEDS runs. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { inTurn } from '../../turns.ts';
 import { defects } from './defects.ts';
 import { mutant } from './mutant.ts';
 
 const MAX_SEEDS = 3000;
 const table: string[] = [];
 
-for (const { name, nodes, caughtBy, incidents, ...change } of defects) {
+for (const { name, nodes, caughtBy, incidents, ...change } of inTurn('defects', defects, 1)) {
   test(`${name}: caught`, async () => {
     using mutated = await mutant(change);
     for (let seed = 1; seed <= MAX_SEEDS; seed += 1) {

@@ -1,6 +1,7 @@
 /** The checkers work: each deliberate defect breaks its invariant within some seeds. */
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { inTurn } from '../../../turns.ts';
 import { mutatedCopy, removeCopy } from '../../defects/mutant.ts';
 import type * as RulesModule from '../rules.ts';
 import type * as StormModule from '../replica-storm.ts';
@@ -9,7 +10,7 @@ import { defects } from './defects.ts';
 const MAX_SEEDS = 240;
 const table: string[] = [];
 
-for (const { name, nodes, caughtBy, rules, ...change } of defects) {
+for (const { name, nodes, caughtBy, rules, ...change } of inTurn('defects', defects, 1)) {
   test(`${name}: caught`, async () => {
     const { directory, load } = mutatedCopy(change);
     const others = new Set<string>();

@@ -1,0 +1,36 @@
+/** The files of the project that a test file imports, directly or through others. Paths have forward slashes. */
+import { existsSync, readFileSync } from 'node:fs';
+import { posix } from 'node:path';
+
+const IMPORT = /^(?:import|export) (type )?[^;]*?from '([^']+)'|^import '([^']+)'|(typeof )?import\('([^']+)'\)/gm;
+
+export interface Source {
+  readonly file: string;
+  readonly text: string;
+  readonly imports: readonly { readonly name: string; readonly isType: boolean }[];
+}
+
+const sources = new Map<string, Source>();
+
+/** Begins with the file itself. The tests of planted defects import only the types of what they copy and run. */
+export function* reachedFrom(file: string, follows: 'when it runs' | 'with types'): Generator<Source> {
+  const reached = new Set([file]);
+  for (const one of reached) {
+    const source = sources.get(one) ?? read(one);
+    sources.set(one, source);
+    yield source;
+    for (const { name, isType } of source.imports)
+      if (name.startsWith('.') && name.endsWith('.ts') && (!isType || follows === 'with types'))
+        reached.add(posix.join(posix.dirname(one), name));
+  }
+}
+
+function read(file: string): Source {
+  // A test may have the import of another program in a string.
+  const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const imports = [...text.matchAll(IMPORT)].map(([, type, named, bare, typeOf, loaded]) => ({
+    name: named ?? bare ?? loaded ?? '',
+    isType: (type ?? typeOf) !== undefined,
+  }));
+  return { file, text, imports };
+}
