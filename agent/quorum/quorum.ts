@@ -487,7 +487,9 @@ function forceExpected(state: QuorumState, votes: number): Result<QuorumState, s
 function reload(state: QuorumState, settings: QuorumSettings): QuorumState {
   const rules = rulesOf(settings);
   const isSameHalf = state.halved && rules.witness > 0 && rules.allVotes === state.rules.allVotes;
-  const next = { ...state, settings, rules, forced: null, halved: isSameHalf };
+  // The ring may outlast a witness. A later one has not voted for it.
+  const contacts = rules.witness > 0 ? state.contacts : NO_CONTACTS;
+  const next = { ...state, settings, rules, contacts, forced: null, halved: isSameHalf };
   const full = fullExpected(next);
   const total = votesOf(rules, state.members);
   const isLowered = rules.lowersExpected && state.expected < state.rules.configured;

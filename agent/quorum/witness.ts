@@ -19,8 +19,9 @@ export interface WitnessQuestion extends WitnessMatter {
   readonly node: NodeId;
   /** The last ring in which the node's tree was in sync; null if it was in none since its engine started. */
   readonly synced: RingId | null;
-  /** All nodes of corosync.conf, and its config_version. */
+  /** All nodes of corosync.conf. */
   readonly nodes: readonly NodeId[];
+  /** The config_version that the cluster has confirmed. A file on trial may be rolled back, so its version does not count. */
   readonly version: number;
 }
 
@@ -63,10 +64,10 @@ export function askWitness(
   state: WitnessState,
   question: WitnessQuestion,
 ): { readonly state: WitnessState; readonly answer: WitnessAnswer } {
-  const { members, node, ring, synced, version } = question;
+  const { members, node, ring, synced } = question;
   const known = state.seen.get(node);
   if (known !== undefined && isLaterRing(known.ring, ring)) return { state, answer: no('late') };
-  if (state.memory !== null && version < state.memory.version) return { state, answer: no('outdated') };
+  if (state.memory !== null && isOutdated(question, state.memory)) return { state, answer: no('outdated') };
   const seen = new Map(state.seen);
   for (const member of members) {
     const before = seen.get(member);
@@ -80,17 +81,25 @@ export function askWitness(
 
 const no = (because: Extract<WitnessAnswer, { votes: false }>['because']): WitnessAnswer => ({ votes: false, because });
 
-/** The memory for the question's nodelist, without holders that are in a later ring. */
+const isSameList = (one: readonly NodeId[], other: readonly NodeId[]): boolean =>
+  one.length === other.length && one.every((node) => other.includes(node));
+
+/** When all nodes are together, no other one can have a newer file: a new node is about to get it, or it was rolled back. */
+const isOutdated = ({ members, nodes, version }: WitnessQuestion, memory: WitnessMemory): boolean =>
+  version < memory.version && !(isSameList(nodes, memory.nodes) && isSameList(nodes, members));
+
+/** The memory for the question's nodelist, without holders that are in a later ring or were removed. */
 function remembered(memory: WitnessMemory | null, { members, nodes, ring, version }: WitnessQuestion): WitnessMemory {
   if (memory === null) return { version, nodes, current: null, last: null, halves: [] };
+  // A removed node is never seen again. It loses the vote when all nodes of the cluster are together, and go on without it anyway.
+  const isWhole = isSameList(nodes, members);
   const halves = memory.halves.flatMap((half): Half[] => {
-    const holders = isLaterRing(ring, half.ring) ? half.holders.filter((one) => !members.includes(one)) : half.holders;
+    const holders = half.holders.filter((one) => (members.includes(one) ? !isLaterRing(ring, half.ring) : !isWhole));
     if (holders.length === half.holders.length) return [half];
     return holders.length === 0 ? [] : [{ ...half, holders }];
   });
-  const isSameList = nodes.length === memory.nodes.length && nodes.every((one) => memory.nodes.includes(one));
   // A majority of the old nodelist need not share a node with half of the new one.
-  return { ...memory, version, nodes, halves, current: isSameList ? memory.current : null };
+  return { ...memory, version, nodes, halves, current: isSameList(nodes, memory.nodes) ? memory.current : null };
 }
 
 /** A node whose tree is in sync in a ring since the last half wrote has all of it. */

@@ -18,7 +18,8 @@ import { evenVotes } from './quorum-cluster.ts';
 class Asked {
   state: WitnessState = startWitness(null);
   private sequence = 0;
-  private readonly nodes: readonly number[];
+  /** The nodelist, which a test may change. */
+  nodes: readonly number[];
   private readonly synced = new Map<number, RingId>();
 
   constructor(nodes: number) {
@@ -106,6 +107,29 @@ describe('the witness of two nodes', () => {
     cluster.ask(1, [1, 2], cluster.ring(), 2);
     assert.equal(wordsOf(cluster.ask(2, [2], cluster.ring(), 1)), 'outdated');
   });
+
+  test('takes the older corosync.conf when all nodes are together with it', () => {
+    const cluster = formed(2);
+    cluster.ask(1, [1, 2], cluster.ring(), 2);
+    assert.deepEqual(cluster.together([1, 2]), ['votes', 'votes']);
+    assert.deepEqual(cluster.together([2]), ['votes']);
+  });
+
+  test('does not take an older nodelist back, also when all of its nodes are together', () => {
+    const cluster = formed(4);
+    cluster.ask(1, [1, 2, 3, 4], cluster.ring(), 2);
+    cluster.nodes = [3, 4];
+    assert.deepEqual(cluster.together([3, 4]), ['outdated', 'outdated']);
+  });
+
+  test('votes for a half of the new pair, after the node that had its vote was replaced', () => {
+    const cluster = formed(2);
+    assert.deepEqual(cluster.together([2]), ['votes']);
+    cluster.nodes = [1, 3];
+    assert.deepEqual(cluster.together([1]), ['learning']);
+    assert.deepEqual(cluster.together([1, 3]), ['learning', 'votes']);
+    assert.deepEqual([cluster.together([3]), cluster.together([1])], [['votes'], ['taken']]);
+  });
 });
 
 test('of four nodes the witness never votes for two halves that share no node, while one may count on its vote', () => {
@@ -150,6 +174,18 @@ describe('a node with a witness', () => {
     assert.deepEqual(flags, ['Quorate', 'Qdevice']);
     const reloaded = stepQuorum(answered(half, false), { kind: 'settings', settings });
     assert.ok(reloaded.ok && quorumStatus(reloaded.value).quorate);
+  });
+
+  test('does not count the vote of a former witness for the next one', () => {
+    const last = [quorumSettingsOf(evenVotes(1), {}), settings].reduce(
+      (state, next) => {
+        const reloaded = stepQuorum(state, { kind: 'settings', settings: next });
+        assert.ok(reloaded.ok);
+        return reloaded.value;
+      },
+      answered(alone, true),
+    );
+    assert.equal(quorumStatus(last).totalVotes, 1);
   });
 
   test('loses the vote with the ring: the next one asks again', () => {

@@ -195,6 +195,7 @@ export class TotemEngine {
       self: self.nodeId,
       votes: this.#votes,
       settings: () => this.#settings,
+      version: () => this.#versions.announced,
       log,
       tell: (payload) => this.#tellAll(payload),
     });

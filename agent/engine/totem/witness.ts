@@ -12,6 +12,8 @@ interface WitnessPorts {
   readonly self: NodeId;
   readonly votes: Votes;
   settings(): EngineSettings;
+  /** See WitnessQuestion. */
+  version(): number;
   /** Multicasts the payload in the ring. */
   tell(payload: Uint8Array): void;
   log(severity: 'notice' | 'warning', message: string): void;
@@ -41,11 +43,10 @@ export class EngineWitness {
     this.#link = new WitnessLink({
       target: () => this.#target(),
       question: () => {
-        const { self, settings, votes } = ports;
+        const { self, settings, version, votes } = ports;
         const { matter } = votes;
-        const { configVersion: version, nodes } = settings();
-        const all = nodes.map(({ nodeId }) => nodeId);
-        return matter === null ? null : { ...matter, node: self, synced: this.#synced, nodes: all, version };
+        const nodes = settings().nodes.map(({ nodeId }) => nodeId);
+        return matter === null ? null : { ...matter, node: self, synced: this.#synced, nodes, version: version() };
       },
       answered: (answer) => this.#answered(answer),
       lost: (reason) => this.#lost(reason),
