@@ -128,11 +128,10 @@ export async function planAddThisNode(ports: Node, request: AddThisNode): Promis
       steps: [
         first,
         NETWORK_STEP,
-        ...joinSteps(
-          ports,
-          found.engine,
-          found.checks.some(({ id }) => id === 'ha-follows'),
-        ),
+        ...joinSteps(ports, found.engine, {
+          hasHa: found.checks.some(({ id }) => id === 'ha-follows'),
+          hasWitness: found.checks.some(({ id }) => id === 'witness-follows'),
+        }),
       ],
     };
   });

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
 import type { NodeLayout } from '../os/layout.ts';
+import { witnessKeyFile } from '../engine/witness/wire.ts';
 import { localConf } from '../os/local-conf.ts';
 import { processMark } from '../os/process-state.ts';
 import { backupsIn, DATABASE, moveAside } from '../pmxcfs/store/backups.ts';
@@ -75,6 +76,10 @@ export function nodeFiles(layout: NodeLayout): NodeFiles {
       noteJoin(joining, files, preferredEngine(layout), join);
     },
     endJoin: joining.forget,
-    rollBackJoin: () => rollBackJoin(joining, files, { choose: (kind) => preferEngine(layout, kind) }),
+    rollBackJoin: () => {
+      // With this key the host could get the witness's vote in its next join, before it has the tree.
+      if (joining.read() !== null) rmSync(witnessKeyFile(layout), { force: true });
+      rollBackJoin(joining, files, { choose: (kind) => preferEngine(layout, kind) });
+    },
   };
 }

@@ -1,14 +1,26 @@
 /** Opens a new TCP connection, to learn whether that works, and closes it again. */
 import { connect } from 'node:net';
 
-/** `refused` comes from a closed port, and from a rule with REJECT. */
-export const knock = (host: string, port: number, withinMs: number): Promise<'open' | 'refused' | 'silent'> =>
+interface Knocked {
+  /** `refused` comes from a closed port, and from a rule with REJECT. */
+  readonly answer: 'open' | 'refused' | 'silent';
+  /** What happened, for a person. */
+  readonly words: string;
+}
+
+export const knock = async (host: string, port: number, withinMs: number): Promise<Knocked['answer']> =>
+  (await knockInWords(host, port, withinMs)).answer;
+
+export const knockInWords = (host: string, port: number, withinMs: number): Promise<Knocked> =>
   new Promise((resolve) => {
     const socket = connect({ host, port, timeout: withinMs });
-    const end = (answer: 'open' | 'refused' | 'silent'): void => {
+    const end = (answer: Knocked['answer'], words: string): void => {
       socket.destroy();
-      resolve(answer);
+      resolve({ answer, words });
     };
-    socket.on('connect', () => end('open')).on('timeout', () => end('silent'));
-    socket.on('error', (error: NodeJS.ErrnoException) => end(error.code === 'ECONNREFUSED' ? 'refused' : 'silent'));
+    socket.on('connect', () => end('open', 'it accepts the connection'));
+    socket.on('timeout', () => end('silent', `no answer within ${withinMs / 1000} s`));
+    socket.on('error', ({ code, message }: NodeJS.ErrnoException) =>
+      end(code === 'ECONNREFUSED' ? 'refused' : 'silent', message),
+    );
   });

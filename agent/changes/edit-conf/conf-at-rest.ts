@@ -57,8 +57,9 @@ export class ConfAtRest {
     this.#noteRing(seen.ring);
     const local = disk.readConf();
     this.#noteRefusal(rollout, local);
-    if (local !== null) await this.#ports.witness.keep(local);
     if (treeConf === null) return false;
+    // Not before this: a new node gets the credentials for the witness with the tree.
+    if (local !== null) await this.#ports.witness.keep(local);
     if (treeConf === local) {
       await this.#hasTreeConf(local, seen);
       return false;

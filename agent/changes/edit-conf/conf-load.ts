@@ -28,6 +28,8 @@ const READ_PER_NODE_MS = 100;
 /** During a rollback a reload gets this long before the engine is restarted. */
 const ROLLBACK_RELOAD_MS = 5_000;
 const POLL_MS = 200;
+/** A node gives its reason this long before the stage is over. Afterwards the others would only say that it did not answer. */
+const ANSWER_MS = 5_000;
 
 /** Corosync ignores a whole file that changes the address of a live link, until it restarts (measured). */
 const isRefusedLive = ({ after, before }: ConfChange): boolean =>
@@ -71,10 +73,12 @@ export class ConfLoading {
     }
     const { steadyMs } = stage;
     // An edit by hand may have settings that wait until a person restarts the engines.
-    let missing = isByHand(rollout) && this.#hasTaken(text) ? [] : await engine.readBack(text);
-    if (missing.length === 0) missing = await witness.take(rollout.change);
+    const unread = isByHand(rollout) && this.#hasTaken(text) ? [] : await engine.readBack(text);
+    const missing = unread.length > 0 ? unread : await witness.take(rollout.change);
     if (missing.length > 0) {
-      const isLate = lateMs >= LOAD_MS[rollout.change.method];
+      // The client of a witness has the whole time of the stage.
+      const hasTime = unread.length === 0 && forMs < stage.withinMs - ANSWER_MS;
+      const isLate = !hasTime && lateMs >= LOAD_MS[rollout.change.method];
       return isLate ? { state: 'failed', detail: `not in effect: ${missing.join('; ')}` } : null;
     }
     const runs = `version ${versionOf(text) ?? '?'} runs`;

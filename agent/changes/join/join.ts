@@ -1,4 +1,5 @@
 /** The new node's part of a join: takes the cluster's configuration and, once quorate, the cluster's tree. */
+import { deviceOf, hasHalves, restingHost } from '../../conf/index.ts';
 import { counted } from '../../counted.ts';
 import { messageOf } from '../../result.ts';
 import { allowanceMs } from '../../engine/allowance.ts';
@@ -10,7 +11,14 @@ import { refuseForeign, refuseMembers } from '../create/create.ts';
 import { installCorosync, installStep } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
-import { fullSentence, type PlannedStep, Procedure, type Say, type Watcher } from '../../procedure.ts';
+import {
+  fullSentence,
+  type PlannedStep,
+  Procedure,
+  type Say,
+  throwIfCancelled,
+  type Watcher,
+} from '../../procedure.ts';
 import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
 import { hasConfiguration, leavePacemaker } from '../../pacemaker/pacemaker.ts';
 import { enterHa } from '../ha/follow-members.ts';
@@ -22,7 +30,10 @@ import { waitFor, type Look } from '../../node/wait-for.ts';
 /** Real Corosync needs 3.8 s from a restart until all nodes are online (measured); the transfer of the tree comes on top. */
 const JOIN_DEADLINE_MS = 60_000;
 
-export function joinSteps(node: Node, engine: EngineKind, hasHa = false): PlannedStep[] {
+/** With Corosync the node installs corosync-qdevice in this time. */
+const WITNESS_MS: Readonly<Record<EngineKind, number>> = { totem: 30_000, corosync: 120_000 };
+
+export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasWitness = false }): PlannedStep[] {
   const { paths, services } = node;
   return [
     { id: 'check', title: 'Check the ticket against this node', command: null },
@@ -41,6 +52,7 @@ export function joinSteps(node: Node, engine: EngineKind, hasHa = false): Planne
     { id: 'sync', title: 'Wait until the configuration tree is in sync', command: `ls ${paths.mount}` },
     ...trustSteps(node),
     { id: 'arrival', title: 'Put these guests and files into the cluster’s tree', command: null },
+    ...(hasWitness ? [{ id: 'witness', title: 'Ask the witness for its vote', command: 'pvecm qdevice status' }] : []),
     ...(hasHa
       ? [{ id: 'ha', title: 'Give this node its fencing, and start Pacemaker', command: 'pvecm ha add --fence' }]
       : []),
@@ -60,7 +72,8 @@ export async function joinCluster(node: Node, ticket: JoinTicket, watcher: Watch
 
 async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<void> {
   const { paths, services } = node;
-  const procedure = new Procedure(joinSteps(node, ticket.engine, ticket.hasHa), watcher);
+  const hasWitness = deviceOf(ticket.conf) !== null || restingHost(ticket.conf) !== null;
+  const procedure = new Procedure(joinSteps(node, ticket.engine, { hasHa: ticket.hasHa, hasWitness }), watcher);
   const allowance = allowanceMs(ticket.engine, modelOf(ticket.conf).nodelist.length);
   const withinMs = JOIN_DEADLINE_MS + allowance;
   let isChanged = false;
@@ -123,11 +136,12 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
         const tree = await node.tree.status();
         if (tree === null) return { missing: 'pmxcfs does not answer' };
         if (tree.mode === 'local') return { missing: 'pmxcfs runs in local mode' };
-        if (!tree.synced) return { missing: whyNotSynced(node, ticket.nodeId) };
-        if (tree.writability.kind === 'read-only') return { missing: tree.writability.reason };
         const rollout = await lastRollout(node.tree);
         const isOpenJoin = isOpen(rollout) && joiningOf(rollout).some(({ nodeId }) => nodeId === ticket.nodeId);
+        // The members drop this node when they roll back, so it may be out of sync when it reads their reason.
         if (isOpenJoin && rollout.undo !== null) throw new Error(rollout.undo.reason);
+        if (!tree.synced) return { missing: whyNotSynced(node, ticket.nodeId) };
+        if (tree.writability.kind === 'read-only') return { missing: tree.writability.reason };
         if (isOpenJoin) return { missing: 'the members have not confirmed that it is there' };
         return { found: tree.entries };
       });
@@ -147,7 +161,37 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
     throw new Error(`${fullSentence(error)} ${restored}`, { cause: error });
   }
   // The node is a member by now, so neither a failure nor a cancellation takes the join back.
+  if (hasWitness)
+    await procedure
+      .step('witness', (say) => untilVoted(node, ticket, watcher.signal, say))
+      .catch(() => procedure.end());
   if (ticket.hasHa === true) await procedure.step('ha', (say) => enterOrWarn(node, say)).catch(() => procedure.end());
+}
+
+/** Until the witness votes, a pair stops when one of its nodes does. */
+async function untilVoted(
+  node: Node,
+  { conf, engine, nodeId }: JoinTicket,
+  signal: AbortSignal,
+  say: Say,
+): Promise<void> {
+  const device = deviceOf(conf);
+  if (device === null || !hasHalves(conf)) return say('the votes are odd, so the nodes need no witness');
+  const { host, port } = device;
+  try {
+    await waitFor(node, signal, WITNESS_MS[engine], `the witness ${host} did not vote for it`, () => {
+      const contact = node.engine.status()?.quorum.witness?.members.find((one) => one.nodeId === nodeId);
+      if (contact?.votes === true) return { found: null };
+      const [who, how] = contact?.client === 'answers' ? ['every node', 'answers'] : ['this node', 'does not answer'];
+      return { missing: `it ${how}. Check that ${who} reaches it on TCP port ${port}` };
+    });
+    say(`${host} votes for this node`);
+  } catch (error) {
+    throwIfCancelled(signal);
+    const words = `${node.hostname} has joined, and ${fullSentence(error)} Until "pvecm qdevice status" shows its vote, the cluster may stop when half of the nodes fail.`;
+    node.log('warning', words);
+    say(`warning: ${words}`);
+  }
 }
 
 async function enterOrWarn(node: Node, say: Say): Promise<void> {

@@ -1,5 +1,5 @@
 /** Finds out whether a host is switched off, by trying to reach it for some seconds. */
-import { connect } from 'node:net';
+import { knock } from '../../os/knock.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { throwIfCancelled, type Say } from '../../procedure.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
@@ -44,14 +44,4 @@ const answersToPing = (address: string): Promise<boolean> =>
   );
 
 /** A refused connection is an answer too: the host is on. */
-const answersToSsh = (address: string): Promise<boolean> =>
-  new Promise((resolve) => {
-    const socket = connect({ host: address, port: 22, timeout: TRY_MS });
-    const end = (is: boolean): void => {
-      socket.destroy();
-      resolve(is);
-    };
-    socket.once('connect', () => end(true));
-    socket.once('timeout', () => end(false));
-    socket.once('error', (error: NodeJS.ErrnoException) => end(error.code === 'ECONNREFUSED'));
-  });
+const answersToSsh = async (address: string): Promise<boolean> => (await knock(address, 22, TRY_MS)) !== 'silent';

@@ -2,16 +2,17 @@
  * Controls this node's client of the witness. For Corosync that is Debian's corosync-qdevice. The bundled engine asks the
  * witness itself, and only needs its key.
  */
-import { connect } from 'node:net';
-import { deviceOf, type QuorumDevice } from '../../conf/index.ts';
+import { deviceOf, restingHost, type QuorumDevice } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
+import { knockInWords } from '../../os/knock.ts';
 import type { Services } from '../../os/services.ts';
 import { messageOf } from '../../result.ts';
 import type { Packages, TreeAccess } from '../../node/node.ts';
 import { installQdevice } from '../../node/packages/install.ts';
 import { forgetCertificates, importCertificates } from '../../node/witness/certificates.ts';
 import { readCredentials } from '../../node/witness/credentials.ts';
+import { addedBy } from '../../rollout/kinds/conf-change.ts';
 
 export interface WitnessClient {
   /**
@@ -21,7 +22,7 @@ export interface WitnessClient {
   prepare(change: ConfTexts): Promise<string | null>;
   /**
    * Asks the witness of the new file, which the engine runs now. Resolves to what is missing until the witness votes for this
-   * node: the new file stays only if it does.
+   * node: the new file stays only if it does. A file with new nodes needs only its answer on the bundled engine.
    */
   take(change: ConfTexts): Promise<readonly string[]>;
   /** Uses the witness of this file from now on, and no other. Never rejects. */
@@ -118,13 +119,20 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
     prepare: async ({ before, after }) => {
       const device = deviceOf(after);
       if (device === null || JSON.stringify(device) === JSON.stringify(deviceOf(before))) return null;
-      return (await equip()) ?? (await whyUnreachable(device));
+      const lacking = (await equip()) ?? (await whyUnreachable(device));
+      return lacking === null || restingHost(before) === null
+        ? lacking
+        : `${lacking}. It rests now, and would vote after this change. Repair that, or type "pvecm qdevice remove"`;
     },
     take: async ({ before, after }) => {
       const device = deviceOf(after);
       await follow(after);
       const isNew = device !== null && JSON.stringify(device) !== JSON.stringify(deviceOf(before));
-      return !isNew || contact()?.votes === true ? [] : [`the witness ${device.host} does not vote for this node`];
+      if (!isNew) return [];
+      // Our witness votes after all nodes have asked it (quorum/witness.ts), and a new node asks only when it is a member.
+      if (engine.kind() === 'totem' && addedBy({ before, after }).length > 0)
+        return contact()?.client === 'answers' ? [] : [`the witness ${device.host} does not answer this node`];
+      return contact()?.votes === true ? [] : [`the witness ${device.host} does not vote for this node`];
     },
     follow,
     keep: async (text) => {
@@ -144,15 +152,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
 }
 
 /** Asks whether the witness can be reached at all, because a firewall is the usual reason. */
-function whyUnreachable({ host, port }: QuorumDevice): Promise<string | null> {
-  return new Promise((resolve) => {
-    const socket = connect({ host, port });
-    const end = (reason: string | null): void => {
-      socket.destroy();
-      resolve(reason === null ? null : `the witness ${host} cannot be reached on TCP port ${port}: ${reason}`);
-    };
-    socket.setTimeout(CONNECT_MS, () => end(`no answer within ${CONNECT_MS / 1000} s`));
-    socket.once('connect', () => end(null));
-    socket.once('error', (error) => end(error.message));
-  });
+async function whyUnreachable({ host, port }: QuorumDevice): Promise<string | null> {
+  const { answer, words } = await knockInWords(host, port, CONNECT_MS);
+  return answer === 'open' ? null : `the witness ${host} cannot be reached on TCP port ${port}: ${words}`;
 }
