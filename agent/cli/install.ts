@@ -57,8 +57,6 @@ const EXIT_FOREIGN = 3;
 
 /** How long the supervisor may take to stop its services. */
 const SHUTDOWN_MS = 30_000;
-/** How long programs that use the mount wait for a pmxcfs that does not start. */
-const START_MS = 15_000;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const onlyWitness = args[0] === '--witness';
@@ -194,7 +192,7 @@ async function replace<T>(layout: NodeLayout, restart: () => Promise<T>): Promis
   });
   try {
     const outcome = await restart();
-    await keeper?.passed(START_MS);
+    await keeper?.passed();
     return outcome;
   } finally {
     keeper?.close();

@@ -58,6 +58,7 @@ import { DATABASE } from '../pmxcfs/store/backups.ts';
 import { holdNothing, holdWithQuorum } from '../guests/firewall/held-files.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { nodeId, type NodeId } from '../totem/ids.ts';
+import { announceToKeeper } from '../pmxcfs/fuse/mount-keeper.ts';
 import { messageOf } from '../result.ts';
 import { engineOfPmxcfs } from './pmxcfs-engine.ts';
 import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-program.ts';
@@ -110,7 +111,7 @@ async function serve(args: readonly string[], options: ServeOptions, layout: Nod
   }
   if (options.foreground !== true && options.debug !== true) return inBackground(args, layout);
   // The mount has one name for its lifetime, and a renaming restarts pmxcfs (changes/addresses-and-names/renaming.ts).
-  return inForeground(options, { ...layout });
+  return inForeground(options, { ...layout, hostname: layout.hostname });
 }
 
 /**
@@ -138,6 +139,7 @@ async function logMachineFaults(layout: NodeLayout, conf: string, log: ReturnTyp
 
 async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<number> {
   takeName();
+  announceToKeeper(layout);
   const log = eventLog(layout, 'pmxcfs');
   await endBrokenJoin(layout, log);
   const isSeparating = readLeftCluster(layout)?.state === 'separating';

@@ -31,8 +31,8 @@ import { type ServiceCommand, ServiceKeeper, USUAL_TIMES } from './service-keepe
 import { monotonicMs } from '../os/monotonic.ts';
 import { supervisorLog, withSupervisorLog } from '../os/daemon-output.ts';
 
-/** How long `--detach` waits for the supervisor to answer. */
-const DETACH_DEADLINE_MS = 10_000;
+/** How long `--detach` waits for the supervisor to answer. One that fails ends the wait at once, so this is for a busy node. */
+const DETACH_DEADLINE_MS = 60_000;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const unknown = args.filter((arg) => arg !== '--detach');

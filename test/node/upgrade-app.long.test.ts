@@ -12,6 +12,21 @@ import { whyNoRelease } from './released-agent.ts';
 import { ReleasedLab } from './released-lab.ts';
 import { NODES, Writers } from './upgrade-writers.ts';
 
+const awaited = (test: string): string => `for _ in $(seq 3000); do ${test} && break; sleep 0.05; done`;
+const pidOf = (command: string): string => `pgrep -f '[a]gent.mjs ${command}'`;
+const paused = (pids: string, seconds: number): string => `p=${pids}; kill -STOP $p; sleep ${seconds}; kill -CONT $p`;
+const MOUNTS = `$(grep -c ' /etc/pve ' /proc/mounts)`;
+
+/** What a busy node does to an upgrade, one kind on each node. Each of them once cost a program its write. */
+const STALLS: Readonly<Record<(typeof NODES)[number], string>> = {
+  // The former pmxcfs does not answer when the installation asks it.
+  pve1: `${awaited(pidOf('install'))}; ${paused(`$(${pidOf('pmxcfs')})`, 7)}`,
+  // The installation stands still when the next pmxcfs wants the mount from it.
+  pve2: `old=$(${pidOf('supervise')}); ${awaited(`${pidOf('supervise')} | grep -vx "$old"`)}; ${paused(`$(${pidOf('install')})`, 7)}`,
+  // A program is in the middle of a file when the new mount covers the old one.
+  pve3: `n=${MOUNTS}; { ${awaited(`[ ${MOUNTS} -gt $n ]`)}; sleep 3; echo late; } | dd of=/etc/pve/slow conv=fsync status=none`,
+};
+
 describe('"Upgrade all nodes" in the app', { skip: whyNoLab || whyNoRelease }, () => {
   const lab = new ReleasedLab();
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-upgrade-'));
@@ -58,10 +73,11 @@ describe('"Upgrade all nodes" in the app', { skip: whyNoLab || whyNoRelease }, (
     lab.run('pve1', 'echo good > /etc/pve/after && cat /etc/pve/after');
   });
 
-  test('upgrades one after the other while all of them write', async (context) => {
+  test('upgrades one after the other while all of them write, and processes stand still', async (context) => {
     await open(lab.bundle);
     const writers = new Writers(lab);
     await writers.goOn(20_000);
+    const stalls = NODES.map((node) => lab.begin(node, STALLS[node]).ended);
     const { error, state, steps } = await upgrade();
     assert.equal(state, 'done', `${error}\n${JSON.stringify(steps, null, 1)}`);
     assert.equal(new Set(NODES.map((node) => lab.versionOn(node))).size, 1);
@@ -69,6 +85,8 @@ describe('"Upgrade all nodes" in the app', { skip: whyNoLab || whyNoRelease }, (
       hosts().every(({ agent }) => agent.kind === 'running' && agent.upgrade === undefined),
     );
     for (const line of writers.check(0, NODES)) context.diagnostic(line);
+    for (const { code, err } of await Promise.all(stalls)) assert.equal(code, 0, err);
+    await lab.shows('pve1', 'cat /etc/pve/slow', 'late\n');
     await writers.end();
   });
 });

@@ -5,31 +5,45 @@
  * It is the mount of the former pmxcfs, which leaves it with all that the next one must know (handover.ts). Where the former one is too old
  * for that, it is a new mount above the old one. Then only programs that have files open for longer get an error.
  */
-import { closeSync } from 'node:fs';
+import { closeSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { setTimeout as pause } from 'node:timers/promises';
+import { readFileOrNull } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { DescriptorInbox, passDescriptor } from '../../os/passed-descriptor.ts';
+import { isLiving, processMark } from '../../os/process-state.ts';
 import { connectSocket } from '../../os/socket-client.ts';
+import { until } from '../../os/wait.ts';
 import type { FileSystemControl } from '../control.ts';
-import { hasOpenFiles } from './callers.ts';
+import { awaitsAnswer, hasOpenFiles } from './callers.ts';
 import { wasUnmounted } from './device.ts';
 import { FORMAT, removeHandedOver, writeHandedOver } from './handover.ts';
 import { mountAbove, type MountedDevice } from './mountpoint.ts';
-import { monotonicMs } from '../../os/monotonic.ts';
 
 type Run = Pick<NodeLayout, 'run'>;
 
 const POLL_MS = 10;
-/** The keeper passes the descriptor on as soon as it sees the inbox of the next pmxcfs, unless the machine is very busy. */
-const TAKE_MS = 3_000;
-const ANSWER_MS = 2_000;
+/**
+ * The keeper and the next pmxcfs wait this long for each other, while both live. On a busy node a process stands still for seconds, and whoever gives up ends
+ * the mount: the programs that wait for it get ECONNABORTED.
+ */
+const PATIENCE_MS = 60_000;
+/** Programs wait this long for a pmxcfs that does not start, and the keeper for the answer of one that hangs. */
+const BROKEN_MS = 15_000;
 const SLOW_POLL_MS = 100;
-/** Programs that have a file open below a new mount get this time at most to write and close it. */
-const FINISH_MS = 1_000;
+/** Programs that use the old mount below a new one get this time at most to write and close their files. */
+const FINISH_MS = 10_000;
+/** A program between two requests of one system call shows in no look, so several in a row must find nobody. */
+const EMPTY_LOOKS = 3;
 
 const keeperOf = ({ run }: Run): string => join(run, 'mount-keeper.sock');
 const nextOf = ({ run }: Run): string => join(run, 'mount-next.sock');
+
+type Side = 'keeper' | 'next';
+/** Names the process of one side, so that the other one can tell a slow process from a dead one. */
+const markOf = ({ run }: Run, side: Side): string => join(run, `mount-${side}.process`);
+const leaveMark = (layout: Run, side: Side): void =>
+  writeFileSync(markOf(layout, side), processMark(process.pid) ?? '');
+const lives = (layout: Run, side: Side): boolean => isLiving(readFileOrNull(markOf(layout, side))?.toString() ?? '');
 
 /** For the process that replaces the services. */
 export class MountKeeper {
@@ -51,19 +65,21 @@ export class MountKeeper {
 
   private constructor(layout: NodeLayout) {
     this.#layout = layout;
+    leaveMark(layout, 'keeper');
     this.#timer = setInterval(() => this.#passOn(), POLL_MS);
   }
 
-  /** To be called when the former pmxcfs has ended. Resolves when the next one has the mount, or at the latest after `withinMs`. */
-  async passed(withinMs: number): Promise<void> {
-    this.#passOn();
-    for (const end = monotonicMs() + withinMs; this.#fd !== null && monotonicMs() < end;) await pause(POLL_MS);
+  /** To be called when the former pmxcfs has ended. Resolves when the next one has the mount, or does not come. */
+  async passed(): Promise<void> {
+    if (await until(() => this.#passOn(), BROKEN_MS, POLL_MS)) return;
+    await until(() => this.#passOn() || !lives(this.#layout, 'next'), PATIENCE_MS, POLL_MS);
   }
 
   close(): void {
     clearInterval(this.#timer);
     this.#inbox?.close();
     removeHandedOver(this.#layout);
+    for (const side of ['keeper', 'next'] as const) rmSync(markOf(this.#layout, side), { force: true });
     if (this.#fd === null) return;
     // The former pmxcfs may still run below it.
     if (this.#above !== null && !wasUnmounted(this.#fd)) this.#above.unmount();
@@ -79,25 +95,29 @@ export class MountKeeper {
     writeHandedOver(this.#layout, { device: above.device, state: null });
     this.#above = above;
     this.#fd = above.fd;
-    // All that were on their way below it have opened their files after the first pause.
-    for (const end = monotonicMs() + FINISH_MS; monotonicMs() < end;) {
-      await pause(SLOW_POLL_MS);
-      if (!hasOpenFiles(this.#layout.mountPoint)) return;
-    }
+    let empty = 0;
+    const isUnused = (): boolean => {
+      empty = awaitsAnswer() || hasOpenFiles(this.#layout.mountPoint) ? 0 : empty + 1;
+      return empty >= EMPTY_LOOKS;
+    };
+    await until(isUnused, FINISH_MS, SLOW_POLL_MS);
   }
 
-  #passOn(): void {
+  /** Returns false while this process has the mount. */
+  #passOn(): boolean {
     this.#fd ??= this.#inbox?.take() ?? null;
-    if (this.#fd === null || !passDescriptor(this.#fd, nextOf(this.#layout))) return;
+    if (this.#fd === null) return true;
+    if (!passDescriptor(this.#fd, nextOf(this.#layout))) return false;
     closeSync(this.#fd);
     this.#fd = null;
+    return true;
   }
 }
 
 /** True when a pmxcfs serves the mount that cannot leave it to this version. */
 async function isTooOld({ fileSystemSocket }: NodeLayout): Promise<boolean> {
   try {
-    const client = await connectSocket<FileSystemControl>(fileSystemSocket, {}, ANSWER_MS);
+    const client = await connectSocket<FileSystemControl>(fileSystemSocket, {}, BROKEN_MS);
     const { mount } = await client.remote.status().finally(() => client.close());
     return mount.kind === 'mounted' && mount.handover !== FORMAT;
   } catch {
@@ -108,15 +128,24 @@ async function isTooOld({ fileSystemSocket }: NodeLayout): Promise<boolean> {
 /** For the former pmxcfs. Returns false when there is no keeper. */
 export const leaveToKeeper = (layout: Run, fd: number): boolean => passDescriptor(fd, keeperOf(layout));
 
+/** For the next pmxcfs, as soon as it runs. */
+export function announceToKeeper(layout: Run): void {
+  if (lives(layout, 'keeper')) leaveMark(layout, 'next');
+}
+
 /** For the next pmxcfs. Resolves to null when there is no keeper any more. */
 export async function takeFromKeeper(layout: Run): Promise<number | null> {
   const inbox = new DescriptorInbox(nextOf(layout));
+  let fd: number | null = null;
+  const isOver = (): boolean => {
+    // In this order: the keeper ends when it has passed the descriptor.
+    const isKept = lives(layout, 'keeper');
+    fd = inbox.take();
+    return fd !== null || !isKept;
+  };
   try {
-    for (const end = monotonicMs() + TAKE_MS; monotonicMs() < end; await pause(POLL_MS)) {
-      const fd = inbox.take();
-      if (fd !== null) return fd;
-    }
-    return null;
+    await until(isOver, PATIENCE_MS, POLL_MS);
+    return fd;
   } finally {
     inbox.close();
   }
