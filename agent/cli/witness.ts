@@ -2,15 +2,14 @@
  * `ringmaster-agent witness serve|accept|forget`: the witness of clusters that this host is no member of. `accept` reads the name of
  * a cluster and its key from standard input, as a member has written them, and prints the key again.
  */
-import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { acceptCluster, forgetCluster, PORT, serveWitness, witnessedClusters } from '../engine/witness/server.ts';
 import { eventLog } from '../os/event-log.ts';
+import { knock } from '../os/knock.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { openServices } from '../os/services.ts';
 import { preferredEngine } from '../os/engine-preference.ts';
-import { monotonicMs } from '../os/monotonic.ts';
+import { until } from '../os/wait.ts';
 
 const START_MS = 10_000;
 const USAGE = 'usage: ringmaster-agent witness serve | accept | forget CLUSTER\n';
@@ -40,19 +39,8 @@ export async function run([verb, ...rest]: string[], layout: NodeLayout): Promis
 
 /** The nodes connect as soon as this command has ended. */
 async function untilListening(): Promise<void> {
-  for (const end = monotonicMs() + START_MS; ; await sleep(50)) {
-    const isOpen = await new Promise((resolve) => {
-      const socket = connect({ port: PORT });
-      socket.once('error', () => resolve(false)).once('close', () => resolve(false));
-      socket.once('connect', () => {
-        resolve(true);
-        socket.destroy();
-      });
-    });
-    if (isOpen === true) return;
-    if (monotonicMs() > end)
-      throw new Error(`the witness did not start on TCP port ${PORT}; the events of this host say why`);
-  }
+  if (!(await until(async () => (await knock('localhost', PORT, START_MS)) === 'open', START_MS, 50)))
+    throw new Error(`the witness did not start on TCP port ${PORT}; the events of this host say why`);
 }
 
 async function serve(layout: NodeLayout): Promise<number> {

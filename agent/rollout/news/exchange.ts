@@ -1,19 +1,12 @@
 /**
- * Asks other nodes for the news of the cluster, and answers them, over TLS on the engine's port. Both sides prove with the
- * cluster's key that they belong to it (TLS with a pre-shared key, RFC 5489). A node that has missed a new key proves itself
- * with the one before.
+ * Asks other nodes for the news of the cluster, and answers them, with a secret from the cluster's key
+ * (node/peers/ask-by-key.ts). A node that has missed a new key proves itself with the one before.
  */
 import { createHash, hkdfSync } from 'node:crypto';
-import { connect, createServer, type Server } from 'node:tls';
+import { createServer, type Server } from 'node:tls';
+import { askByKey, CIPHERS, PORT } from '../../node/peers/ask-by-key.ts';
 import { messageOf } from '../../result.ts';
 import { newsSchema, type Asker, type News } from './news.ts';
-
-/** Same number as the engines' UDP port: a firewall that allows Corosync is likely to allow this too. */
-const PORT = 5405;
-/** Most bytes of an answer: enough for a corosync.conf of hundreds of nodes. */
-const MAX_SIZE = 1024 * 1024;
-
-const CIPHERS = { ciphers: 'ECDHE-PSK-CHACHA20-POLY1305', minVersion: 'TLSv1.2', maxVersion: 'TLSv1.2' } as const;
 
 /** A key as both sides name it, and the secret that is derived from it. */
 export interface Proof {
@@ -66,36 +59,13 @@ export type Greeting =
   | { readonly kind: 'silent' };
 
 /** Asks one node, and says what came of it. */
-export function greet(host: string, asker: Asker, proof: Proof, withinMs: number): Promise<Greeting> {
-  return new Promise((resolve) => {
-    let failure = '';
-    const socket = connect({
-      host,
-      port: PORT,
-      timeout: withinMs,
-      ...CIPHERS,
-      pskCallback: () => ({ psk: proof.secret, identity: identityOf(asker, proof) }),
-      // The shared key proves the identity; there is no certificate.
-      checkServerIdentity: () => undefined,
-    });
-    let text = '';
-    const late = setTimeout(() => socket.destroy(), withinMs);
-    socket.setEncoding('utf8').on('data', (part: string) => {
-      text += part;
-      if (text.length > MAX_SIZE) socket.destroy();
-    });
-    socket.on('error', (error: NodeJS.ErrnoException) => (failure = `${error.code} ${error.message}`));
-    socket.once('close', () => {
-      clearTimeout(late);
-      try {
-        resolve({ kind: 'news', news: newsSchema.parse(JSON.parse(text)) });
-      } catch {
-        resolve({
-          kind: /UNKNOWN_PSK_IDENTITY/.test(failure) ? 'other-key' : /ECONNREFUSED/.test(failure) ? 'closed' : 'silent',
-        });
-      }
-    });
-  });
+export async function greet(host: string, asker: Asker, proof: Proof, withinMs: number): Promise<Greeting> {
+  const { failure, text } = await askByKey(host, identityOf(asker, proof), proof.secret, withinMs);
+  try {
+    return { kind: 'news', news: newsSchema.parse(JSON.parse(text)) };
+  } catch {
+    return { kind: failure };
+  }
 }
 
 // --- the node that answers ---
