@@ -37,6 +37,7 @@ const DEFAULT_CONFIRM_S = 60;
 interface ApplyOptions extends JsonOption {
   readonly confirmWithin?: number;
   readonly yes?: boolean;
+  readonly dryRun?: boolean;
 }
 
 export function addConfCommands(program: Command, context: PvecmContext): void {
@@ -55,6 +56,7 @@ export function addConfCommands(program: Command, context: PvecmContext): void {
     .description('apply a corosync.conf on every node, with automatic rollback unless it is confirmed')
     .addOption(within)
     .addOption(yes)
+    .option('--dry-run', 'say what would be done, and do nothing')
     .addOption(jsonOption)
     .action(async (file: string, options: ApplyOptions) => apply(context, requestFrom(file), options));
 
@@ -118,6 +120,7 @@ async function apply(context: PvecmContext, request: PlanRequest, options: Apply
   const plan = await planConf(node, request).catch((error: unknown) => {
     throw error instanceof RefusedByNode ? new Error(`${messageOf(error)}. Nothing was changed.`) : error;
   });
+  if (options.dryRun === true) return answer(options, plan, formatPlan(plan));
   if (options.json !== true) print(formatPlan(plan));
   if (options.yes !== true) {
     context.exitCode = 1;

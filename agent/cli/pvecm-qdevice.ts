@@ -6,9 +6,17 @@ import { FIND_AGENT, unpackAgent, witnessRecipe } from '../os/witness-host.ts';
 import { readTreeConf } from '../node/conf-write.ts';
 import { authorOf, type Node } from '../node/node.ts';
 import { Procedure, type Say, type Watcher } from '../procedure.ts';
-import { addWitness, greetWitness, planWitness, removeWitness, type WitnessPlan } from '../changes/witness/set-up.ts';
+import {
+  addWitness,
+  greetWitness,
+  planWitness,
+  planWitnessRemoval,
+  removeWitness,
+  type WitnessPlan,
+} from '../changes/witness/set-up.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';
 import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from './pvecm-context.ts';
+import { formatPlan } from './pvecm-output.ts';
 import { answerLines } from '../changes/dependents/answer-words.ts';
 import { addressOf, rootAt, type SshAccess } from './ssh-root.ts';
 
@@ -18,6 +26,8 @@ interface SetUpOptions extends JsonOption {
   readonly port?: number;
   readonly sshOption?: string[];
 }
+
+const NO_WITNESS = 'The cluster has no witness.\n';
 
 export function addWitnessCommands(program: Command, context: PvecmContext): void {
   const { node } = context;
@@ -52,15 +62,19 @@ export function addWitnessCommands(program: Command, context: PvecmContext): voi
   group
     .command('remove')
     .description('go on without the witness')
+    .option('--dry-run', 'say what would be done, and do nothing')
     .addOption(jsonOption)
-    .action(async (options: JsonOption) => {
+    .action(async (options: JsonOption & { readonly dryRun?: boolean }) => {
       await context.clusterStatus();
+      if (options.dryRun === true) {
+        const plan = await planWitnessRemoval(node);
+        const { dependents = [], warnings = [] } = plan ?? {};
+        const sentences = plan?.changes.map(({ sentence }) => sentence) ?? [];
+        const document = { changed: false, changes: plan !== null, sentences, warnings, dependents };
+        return answer(options, document, plan === null ? NO_WITNESS : formatPlan(plan));
+      }
       const changed = await removeWitness(node, authorOf(node), context.watcher(options));
-      answer(
-        options,
-        { changed },
-        changed ? 'The cluster has no witness any more.\n' : 'The cluster has no witness.\n',
-      );
+      answer(options, { changed }, changed ? 'The cluster has no witness any more.\n' : NO_WITNESS);
     });
 
   group
@@ -132,7 +146,7 @@ function witnessText({ members, quorum }: EngineStatus, host: string | null, res
   const { witness } = quorum;
   if (resting !== null)
     return `The witness ${resting} rests: with an odd number of votes the nodes decide without it.\n`;
-  if (host === null) return 'The cluster has no witness.\n';
+  if (host === null) return NO_WITNESS;
   if (witness === undefined) return `The witness ${host} is in corosync.conf, and the engine does not know it yet.\n`;
   const lines = witness.members.map(({ nodeId, client, votes }) => {
     const name = members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;

@@ -4,10 +4,12 @@ import { answerLines, answersAndWarnings, warningsIn } from '../changes/dependen
 import {
   dissolveCluster,
   planDissolution,
+  planLeavingAlone,
   planRemovalOf,
   removeNodes,
   standAlone,
 } from '../changes/remove/remove-node.ts';
+import type { DependentAnswer } from '../changes/dependents/change.ts';
 import { leaveAlone } from '../changes/remove/leave-alone.ts';
 import { restoreFormerTree } from '../changes/remove/former-tree.ts';
 import { removedNodes } from '../rollout/news/removed-nodes.ts';
@@ -27,7 +29,7 @@ import {
 } from './pvecm-context.ts';
 import { formatDate } from './pvecm-output.ts';
 import { quote, quoteAll } from '../shell-word.ts';
-import { agreed, complain, print } from './terminal.ts';
+import { agreed, complain } from './terminal.ts';
 
 interface LeaveOptions extends JsonOption {
   readonly dryRun?: boolean;
@@ -80,14 +82,17 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     .action(async (options: LeaveOptions & { readonly alone?: boolean }) => {
       if (node.leftCluster() !== null) {
         const sentence = `${node.hostname} becomes a host of its own, with its own files and guests.`;
-        if (options.dryRun === true) return answer(options, { changed: false, sentences: [sentence] }, `${sentence}\n`);
+        if (options.dryRun === true) return showAnswers(options, [sentence], await planLeavingAlone(node, 'removed'));
         await standAlone(node, context.watcher(options));
       } else if (options.alone === true || notListed(node) !== null) {
         if (!(await leaveUntold(context, options))) return;
       } else {
         const { members } = await clusterToLeave(context);
         const plan = members.length > 1 ? await planRemovalOf(node, [node.hostname]) : null;
-        if (options.dryRun === true) return plan === null ? print('This is the last node.\n') : show(options, plan);
+        if (options.dryRun === true)
+          return plan === null
+            ? showAnswers(options, ['This is the last node.'], await planDissolution(node))
+            : show(options, plan);
         if (plan === null) warn(warningsIn(await planDissolution(node)));
         if (!(await isAgreed(plan, options, 'pvecm leave --yes'))) return;
         if (plan === null) await dissolveCluster(node, authorOf(node), context.watcher(options));
@@ -109,11 +114,19 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
     .command('dissolve <cluster>')
     .description('end the cluster: every node becomes a host of its own, with its own files and guests')
     .addOption(yes)
+    .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (name: string, options: LeaveOptions) => {
       const { clusterName } = await context.clusterStatus();
       if (name !== clusterName) throw new Error(`this node is in the cluster ${clusterName}, not in ${name}`);
-      for (const line of answerLines(await planDissolution(node))) complain(`${line}\n`);
+      const dependents = await planDissolution(node);
+      if (options.dryRun === true)
+        return showAnswers(
+          options,
+          [`The cluster ${name} ends, and every node becomes a host of its own.`],
+          dependents,
+        );
+      for (const line of answerLines(dependents)) complain(`${line}\n`);
       if (!(await isAgreed(null, options, `pvecm dissolve ${quote(name)} --yes`))) return;
       await dissolveCluster(node, authorOf(node), context.watcher(options));
       answer(options, { changed: true }, `The cluster ${name} does not exist any more.\n`);
@@ -175,6 +188,7 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
     `${node.hostname} becomes a host of its own. The cluster is not told, and nothing changes there.`,
     `It keeps /etc/pve/nodes/${node.hostname}. The files of other nodes go to a copy in ${node.paths.tree}, and no disk is deleted.`,
     'Its shared storages are disabled, because the cluster may still use them.',
+    'Only this node is asked. It has no quorum, so its answers come from files that may be old.',
   ];
   const warnings = isListed
     ? [
@@ -184,13 +198,16 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
     : [
         'If this machine is a node that has lost its name and its address, give them back instead: it would not keep the files of its guests.',
       ];
-  const text = planText({ dependents: [], sentences, warnings });
+  const as = isListed ? 'member' : 'stranger';
+  const dependents = await planLeavingAlone(node, as);
+  const text = planText({ dependents, sentences, warnings });
   if (options.dryRun === true) {
-    answer(options, { changed: false, sentences, warnings }, text);
+    answer(options, { changed: false, sentences, warnings, dependents }, text);
     return false;
   }
-  if (options.yes !== true && !(await agrees(text, `pvecm leave${isListed ? ' --alone' : ''} --yes`))) return false;
-  await leaveAlone(node, nodeLayout(), context.watcher(options));
+  if (options.yes === true) warn(warningsIn(dependents));
+  else if (!(await agrees(text, `pvecm leave${isListed ? ' --alone' : ''} --yes`))) return false;
+  await leaveAlone(node, nodeLayout(), as, context.watcher(options));
   return true;
 }
 
@@ -226,6 +243,9 @@ function warn(warnings: readonly string[]): void {
 
 const show = (options: JsonOption, plan: RemovalPlan): void =>
   answer(options, { changed: false, ...plan }, planText(plan));
+
+const showAnswers = (options: JsonOption, sentences: readonly string[], dependents: readonly DependentAnswer[]): void =>
+  answer(options, { changed: false, sentences, dependents }, planText({ dependents, sentences, warnings: [] }));
 
 /**
  * Tells whether a person must agree first. The guests of the nodes may have to be migrated before the removal, which is impossible

@@ -8,6 +8,8 @@ export const upgrade = {
     `The upgrade needs a connection to every node, and this app has none to ${names}. Hosts shows why.`,
   upgradeNeedsAll: (names: string) =>
     `Every node has to be connected, and ${names} is not. Start it, or remove it from the cluster, and try again.`,
+  askDependents: 'Ask guests, HA and the rest',
+  agentsCannotAsk: 'The present agents are too old for this question, so the upgrade goes on without the answers.',
   checkOthers: (name: string) => `Check that the others go on without ${name}`,
   checkIsBack: (name: string) => `Check that ${name} is back and in sync`,
   returnToFormer: (name: string, version: string) => `Give ${name} its former agent ${version} again`,

@@ -296,6 +296,22 @@ void test('a witness refuses another engine and another name of the cluster', as
   assert.match(await ask({ conf, ha: {} }, { kind: 'witness', host: null }), /ha refuses: Without the witness/);
 });
 
+void test('a node that leaves alone learns what it loses, and what the cluster may still do to it', async () => {
+  const files = {
+    'storage.cfg': 'nfs: nas\n\tserver 10.0.0.9\n\texport /x\n',
+    'jobs.cfg': 'vzdump: night\n\tall 1\n\tstorage nas\n\nvzdump: day\n\tall 1\n\tstorage local\n',
+  };
+  const cluster = { files, firewallOn: ['pve1'], guests: { 'pve1/100': '', 'pve2/101': '' }, ha: {} };
+  const said = await ask(cluster, { kind: 'leave-alone', as: 'member' });
+  assert.match(said, /^guests warns: pve1 keeps guest 100\./m);
+  assert.match(said, /^ha warns: .*manage vm:100/m);
+  assert.match(said, /^fence-devices warns: The cluster may reset this host/m);
+  assert.match(said, /^firewall warns: pve1 loses its firewall/m);
+  assert.match(said, /^storages warns: This host disables nas,/m);
+  assert.match(said, /^backup-jobs warns: night writes/m);
+  assert.doesNotMatch(await ask(cluster, { kind: 'leave-alone', as: 'removed' }), /fence-devices/);
+});
+
 void test('new addresses name all that keeps an old one', async () => {
   const files = {
     'firewall/cluster.fw': '[IPSET peers]\n10.0.0.1\n10.0.0.11 # not 10.0.0.1\n',

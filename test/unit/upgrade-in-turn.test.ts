@@ -12,6 +12,8 @@ class Cluster {
   readonly log: string[] = [];
   readonly versions = new Map<string, string>();
   readonly steps: PlacedStep[] = [];
+  /** The answer of each node whose agent knows the question. */
+  readonly dependents = new Map<string, UpgradedNode['dependents']>();
   readonly #names: readonly string[];
   readonly #broken: readonly string[];
 
@@ -40,6 +42,7 @@ class Cluster {
       hostId: name,
       version: async () => this.versions.get(name) ?? null,
       report: async () => this.#report(name),
+      dependents: async () => this.dependents.get(name)?.() ?? null,
       install: () => change('new'),
       returnTo: change,
     };
@@ -61,6 +64,22 @@ class Cluster {
     return { hostname: name, engine, fileSystem } as unknown as NodeReport;
   }
 }
+
+test('the dependents are asked first, on a node that knows the question, and one that refuses keeps all agents', async () => {
+  const [old, willing, refusing] = [
+    new Cluster(['a', 'b', 'c']),
+    new Cluster(['a', 'b', 'c']),
+    new Cluster(['a', 'b', 'c']),
+  ];
+  willing.dependents.set('b', async () => [{ id: 'ha', title: 'HA', verdict: 'warns', detail: 'It restarts.' }]);
+  refusing.dependents.set('c', () => Promise.reject(new Error('HA cannot follow.')));
+  await Promise.all([old.run(), willing.run(), assert.rejects(refusing.run(), /HA cannot follow/)]);
+  const first = ({ steps: [step] }: Cluster): string =>
+    `${step?.id} ${step?.state} on ${step?.where}: ${step?.output.join()}`;
+  assert.match(first(old), /^dependents skipped on c: The present agents are too old/);
+  assert.equal(first(willing), 'dependents done on b: warning: HA: It restarts.');
+  assert.deepEqual([first(refusing), refusing.log], ['dependents failed on c: HA cannot follow.', []]);
+});
 
 test('every node is upgraded, one after the other, and one that has the version is left alone', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);

@@ -4,14 +4,16 @@ import { guestFiles } from '../../guests/guest-files.ts';
 import { publishedBy } from '../../guests/published-guests.ts';
 import type { Node } from '../../node/node.ts';
 import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';
+import { within } from '../../os/wait.ts';
 import { fencingKind } from '../../pacemaker/configuration.ts';
 import { askDevice } from '../../pacemaker/fencing/ask-device.ts';
 import { judgeDevice } from '../../pacemaker/fencing/judge-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { lookAtPacemaker, storedConfiguration } from '../../pacemaker/pacemaker.ts';
+import { fullSentence } from '../../procedure.ts';
 import { allFacts } from '../../rollout/store.ts';
 import type { DependentAnswer, ShapeChange } from './change.ts';
-import type { Facts, HaFacts } from './dependent.ts';
+import { warns, type Facts, type HaFacts } from './dependent.ts';
 import { answersTo } from './list.ts';
 
 type Asking = Pick<Node, 'hostname' | 'tree'> & { readonly files: Pick<Node['files'], 'readConf'> };
@@ -32,6 +34,26 @@ export async function consentOfDependents(...question: Parameters<typeof askDepe
   const refusal = refusalIn(answers);
   if (refusal !== null) throw new Error(refusal);
   return answers;
+}
+
+/** In an emergency the tree or Pacemaker may hang. Milliseconds. */
+const EMERGENCY_MS = 10_000;
+
+/**
+ * For a change that must be possible on a broken node. A dependent that cannot find its facts warns that it was not asked. Never
+ * rejects. `status`: null without a corosync.conf.
+ */
+export async function askInEmergency(
+  node: Asking,
+  status: EngineStatus | null,
+  changes: readonly ShapeChange[],
+): Promise<DependentAnswer[]> {
+  if (status === null) return [];
+  return answersTo(changes, factsOf(node, status), (said) =>
+    within(said, EMERGENCY_MS, `no answer within ${EMERGENCY_MS / 1000} s`).catch((error: unknown) =>
+      warns(`This check is skipped: ${fullSentence(error)}`),
+    ),
+  );
 }
 
 function once<T>(find: () => Promise<T>): () => Promise<T> {

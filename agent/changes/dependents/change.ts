@@ -20,6 +20,8 @@ interface Kinds {
     readonly after: string;
   };
   dissolve: object;
+  /** This machine becomes a host of its own, and tells no other node. `stranger`: no entry of its corosync.conf fits it. */
+  'leave-alone': { readonly as: 'member' | 'removed' | 'stranger' };
   'rename-node': { readonly from: string; readonly to: string };
   'rename-cluster': { readonly to: string };
   /** A person edits the list of nodes in corosync.conf. No command follows such an edit. */

@@ -138,6 +138,13 @@ export const HA: Dependent = {
     ),
     remove: underHa(removal),
     dissolve: underHa((_change, ha) => endsHa(ha)),
+    'leave-alone': underHa((_change, { managed }) =>
+      managed.length === 0
+        ? follows('Pacemaker stops on this host, and forgets its configuration.')
+        : warns(
+            `Pacemaker stops on this host, with all that it runs here. The cluster goes on to manage ${some(managed)}: start none of that here.`,
+          ),
+    ),
     engine: underHa(({ to }, ha) => (to === 'corosync' ? [] : endsHa(ha))),
     'rename-node': underHa(renaming),
     'edit-nodes': underHa(({ added, removed }, ha) => {
@@ -195,6 +202,11 @@ export const FENCE_DEVICES: Dependent = {
         ownDeviceOf(configuration, name) ? follows(`The device of ${name} is removed.`) : [],
       ),
     ),
+    'leave-alone': withDevices<'leave-alone'>(({ as }, { configuration }, { self }) =>
+      as === 'member' && devicesOf(configuration, self).length > 0
+        ? warns(`The cluster may reset this host by its fence device, until ${self} is removed there.`)
+        : [],
+    ),
     'rename-node': withDevices<'rename-node'>(async ({ from, to }, { configuration }, facts) => {
       const device = ownDeviceOf(configuration, from);
       const foreign = devicesOf(configuration, from).find(({ id }) => id !== device?.id);
@@ -237,6 +249,9 @@ export const SBD: Dependent = {
     ),
     'rename-node': underHa((_change, _ha, facts) => besideSbd(facts, 'Pacemaker must restart on all nodes.')),
     dissolve: (_change, facts) => besideSbd(facts, 'The nodes that stop last would lose the quorum.'),
+    // The Corosync of a removed node has stopped already.
+    'leave-alone': ({ as }, facts) =>
+      as === 'removed' ? [] : besideSbd(facts, 'It would reset this node when Corosync stops.'),
     engine: ({ to }, facts) => (to === 'corosync' ? [] : besideSbd(facts, 'Corosync would stop on all nodes.')),
     // Corosync knows one key only, and that stage has no rollback.
     key: (_change, facts) =>

@@ -71,6 +71,14 @@ const GUESTS: Dependent = {
     remove: async ({ nodes }, facts) => (await Promise.all(nodes.map((one) => guestsOfRemoved(one, facts)))).flat(),
     dissolve: async (_change, { guests }) =>
       (await guests()).length === 0 ? [] : follows('Each node keeps its own guests, and they keep running.'),
+    'leave-alone': async (_change, facts) => {
+      const numbers = await guestsOn(facts, facts.self);
+      return numbers.length === 0
+        ? []
+        : warns(
+            `${facts.self} keeps guest ${listed(numbers)}. The cluster has the same files, and may run such a guest elsewhere.`,
+          );
+    },
     'edit-nodes': async ({ removed, renamed }, facts) => {
       const said: Said[] = [];
       for (const { from, to } of renamed)
@@ -112,6 +120,7 @@ const WITNESS: Dependent = {
       added.length === removed.length ? [] : warns(`An edit does not fit the votes of ${host} to the number of nodes.`),
     ),
     dissolve: withWitness((_change, host) => warns(`${host} keeps its service, which no cluster asks afterwards.`)),
+    'leave-alone': withWitness((_change, host) => follows(`This host forgets its credentials for ${host}.`)),
     // corosync-qnetd compares the name with the client's certificate, and the bundled witness finds its key by it.
     'rename-cluster': withWitness((_change, host) =>
       refuses(
@@ -178,6 +187,7 @@ const NODE_FIREWALL: Dependent = {
         nodes.map(({ name }) => name),
       ),
     dissolve: (_change, facts) => leavingFirewall(facts, allNames(facts.status)),
+    'leave-alone': (_change, facts) => leavingFirewall(facts, [facts.self]),
     witness: ({ host }, facts) => (host === null ? [] : ifFirewall(facts, `It lets the nodes reach ${host}.`)),
     'rename-node': async ({ from }, { text }) =>
       (await text(`nodes/${from}/host.fw`)) === '' ? [] : follows(`The host.fw of ${from} moves with its folder.`),
@@ -208,6 +218,7 @@ const GUEST_FIREWALL: Dependent = {
         nodes.flatMap(({ name, state }) => (state === 'member' ? name : [])),
       ),
     dissolve: (_change, facts) => leavingGuestFirewalls(facts, allNames(facts.status)),
+    'leave-alone': (_change, facts) => leavingGuestFirewalls(facts, [facts.self]),
   },
 };
 
@@ -222,6 +233,8 @@ async function leavingGuestFirewalls({ published }: Facts, names: readonly strin
 }
 
 const storagesOf = async ({ text }: Facts): Promise<Storage[]> => readStorages(await text('storage.cfg'));
+const sharedOf = async (facts: Facts): Promise<Storage[]> =>
+  (await storagesOf(facts)).filter(({ isShared }) => isShared);
 const idsOf = (all: readonly { readonly id: string }[]): string => listed(all.map(({ id }) => id));
 
 /** The storages whose NFS server has one of these names or addresses. */
@@ -260,8 +273,12 @@ const STORAGES: Dependent = {
     remove: async ({ nodes }, facts) =>
       (await Promise.all(nodes.map(({ name }) => storagesOfRemoved(name, facts)))).flat(),
     dissolve: async (_change, facts) => {
-      const shared = (await storagesOf(facts)).filter(({ isShared }) => isShared);
+      const shared = await sharedOf(facts);
       return shared.length === 0 ? [] : warns(`Only one of the hosts may go on using ${idsOf(shared)}.`);
+    },
+    'leave-alone': async (_change, facts) => {
+      const shared = await sharedOf(facts);
+      return shared.length === 0 ? [] : warns(`This host disables ${idsOf(shared)}, and starts no guest from there.`);
     },
     'rename-node': async ({ from, to }, facts) => {
       const [served, limited] = [await servedBy(facts, [from]), await limitedTo(facts, from)];
@@ -309,6 +326,15 @@ const BACKUP_JOBS: Dependent = {
         nodes.map(({ name }) => name),
         neverRuns,
       ),
+    'leave-alone': async (_change, facts) => {
+      const shared = (await sharedOf(facts)).map(({ id }) => id);
+      const jobs = readJobs(await facts.text('jobs.cfg')).filter(
+        ({ node, options }) => (node ?? facts.self) === facts.self && shared.includes(options.get('storage') ?? ''),
+      );
+      return jobs.length === 0
+        ? []
+        : warns(`${idsOf(jobs)} writes to a storage that is disabled here. Change "storage" in jobs.cfg.`);
+    },
     'edit-nodes': ({ removed, renamed }, facts) =>
       jobsOn(facts, [...removed, ...renamed.map(({ from }) => from)], neverRuns),
   },
@@ -322,6 +348,7 @@ const METRICS: Dependent = {
   to: {
     // Each scrape reads the names and the engine anew.
     ...unconcernedBy('bridge', 'conf', 'dissolve', 'edit-nodes', 'engine', 'key', 'restart', 'upgrade', 'witness'),
+    ...unconcernedBy('leave-alone'),
     join: async ({ names }, facts) =>
       (await serving(facts)).length === 0
         ? []
@@ -354,6 +381,8 @@ const SSH_TRUST: Dependent = {
     remove: ({ nodes }) =>
       follows(`The keys of ${listed(nodes.map(({ name }) => name))} are removed from /etc/pve/priv.`),
     dissolve: () => warns('The hosts can still log in to each other, by the keys in /etc/pve/priv/authorized_keys.'),
+    'leave-alone': () =>
+      warns('The nodes of the cluster can still log in to this host, by the keys in /etc/pve/priv/authorized_keys.'),
     'rename-node': ({ to }) => follows(`The known host keys name ${to} afterwards.`),
     addresses: () => follows('The known host keys name the new addresses, and every connection looks them up anew.'),
     'edit-nodes': ({ added, removed }) => [
@@ -380,6 +409,7 @@ const SERVICES: Dependent = {
       renamed.flatMap(({ from, to }) =>
         warns(`An edit does not change the host name of ${from}, which must be ${to} too.`),
       ),
+    'leave-alone': () => follows('pmxcfs restarts in local mode. Guests that run keep running.'),
     upgrade: () => follows('They restart on one node after the other. Under systemd, Corosync keeps running.'),
   },
 };
@@ -402,12 +432,20 @@ const DEPENDENTS: readonly Dependent[] = [
 const answerOf = <Kind extends ChangeKind>({ to }: Dependent, change: ShapeChange<Kind>, facts: Facts) =>
   (to[change.kind] as Answering<Kind>)(change, facts);
 
-/** At least one answer of each dependent, in the order of the list. `changes`: all that one plan changes. */
-export async function answersTo(changes: readonly ShapeChange[], facts: Facts): Promise<DependentAnswer[]> {
+/**
+ * At least one answer of each dependent, in the order of the list. `changes`: all that one plan changes. `awaited` may replace the
+ * answer of a dependent that fails.
+ */
+export async function answersTo(
+  changes: readonly ShapeChange[],
+  facts: Facts,
+  awaited = (said: Promise<Said[]>) => said,
+): Promise<DependentAnswer[]> {
   const answers = await Promise.all(
     DEPENDENTS.map(async (dependent): Promise<DependentAnswer[]> => {
       const { id, title } = dependent;
-      const said = (await Promise.all(changes.map(async (change) => answerOf(dependent, change, facts)))).flat();
+      const asked = changes.map(async (change) => answerOf(dependent, change, facts));
+      const said = (await Promise.all(asked.map(awaited))).flat();
       if (said.length === 0) return [{ id, title, verdict: 'unconcerned', detail: '' }];
       return [...Map.groupBy(said, ({ verdict }) => verdict)].map(([verdict, all]) => ({
         id,

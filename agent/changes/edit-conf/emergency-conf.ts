@@ -5,6 +5,9 @@
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import { ConfChanged, readTreeConf, replaceTreeConf, versionOf } from '../../node/conf-write.ts';
+import { answerLines } from '../dependents/answer-words.ts';
+import { askInEmergency } from '../dependents/ask.ts';
+import { changesOfEdit } from '../dependents/change.ts';
 import { refuseErrors } from '../join/add-node.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Procedure, type Say, type Watcher } from '../../procedure.ts';
@@ -45,13 +48,14 @@ async function replaceLocalConf(
   const procedure = new Procedure(
     [
       { id: 'look', title: 'Check that it is needed', command: 'pvecm status' },
+      { id: 'dependents', title: 'Ask guests, HA and the rest, and go on whatever they answer', command: null },
       { id: 'local', title: `Replace ${conf}`, command: `cp ${conf} ${conf}.bak && editor ${conf}` },
       { id: 'engine', title: 'Restart the cluster engine', command: node.services.command('restart', 'engine') },
     ],
     watcher,
   );
   try {
-    await procedure.step('look', async (say) => {
+    const { before, status } = await procedure.step('look', async (say) => {
       refuseErrors(node, request.text);
       const present = node.files.readConf();
       const strangeName = whyNotNamed(request.text, present === null ? [] : [present]);
@@ -65,6 +69,22 @@ async function replaceLocalConf(
       if (next < own)
         throw new Error(`config_version ${next} is lower than this node's ${own}: its engine would not join`);
       say(status === null ? 'there is no corosync.conf here' : 'no quorum');
+      return { before: present, status };
+    });
+    await procedure.step('dependents', async (say) => {
+      say('Skipped without quorum: the check on the other nodes, the trial, and the rollback.');
+      if (before === null) return say('Without the former file the dependents cannot be asked.');
+      const answers = await askInEmergency(
+        node,
+        status,
+        changesOfEdit({ before, after: request.text, restarts: true }),
+      );
+      answerLines(answers.filter(({ verdict }) => verdict !== 'refuses')).forEach(say);
+      for (const { detail, title } of answers.filter(({ verdict }) => verdict === 'refuses')) {
+        const words = `${title} would refuse this file with quorum, and is overruled: ${detail}`;
+        say(`warning: ${words}`);
+        node.log('warning', words);
+      }
     });
     const digest = await procedure.step('local', (say) => {
       node.files.backUpConf();

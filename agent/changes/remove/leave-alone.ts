@@ -8,16 +8,18 @@ import { listedNodes } from '../../engine/settings.ts';
 import { writeLeftCluster } from '../../node/left-cluster/left-cluster.ts';
 import { authorOf, type Node, type TreeAccess } from '../../node/node.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
-import { whyNotBeside } from '../../pacemaker/fencing/self-fencing.ts';
 import { isInstalled, leavePacemaker } from '../../pacemaker/pacemaker.ts';
 import type { Watcher } from '../../procedure.ts';
-import { standAlone } from './remove-node.ts';
+import { planLeavingAlone, standAlone } from './remove-node.ts';
 
-export async function leaveAlone(self: Node, layout: NodeLayout, watcher: Watcher): Promise<void> {
+export async function leaveAlone(
+  self: Node,
+  layout: NodeLayout,
+  as: 'member' | 'stranger',
+  watcher: Watcher,
+): Promise<void> {
   const { clock, engine, files, services } = self;
-  const refusal = whyNotBeside(await ownSbd(), 'It would reset this node when Corosync stops.');
-  if (refusal !== null) throw new Error(refusal);
+  await planLeavingAlone(self, as);
   const usesCorosync = engine.choice() === 'corosync';
   if (usesCorosync && isInstalled()) await leavePacemaker(services);
   const { clusterName } = listedNodes(files.readConf() ?? '');

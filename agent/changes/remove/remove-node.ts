@@ -9,8 +9,8 @@ import { allGuests } from '../../guests/guests.ts';
 import { listed, nameOrId, nodeNamed } from '../../conf/named-node.ts';
 import type { Node } from '../../node/node.ts';
 import { answerLines } from '../dependents/answer-words.ts';
-import { askDependents, consentOfDependents, refusalIn } from '../dependents/ask.ts';
-import type { DependentAnswer } from '../dependents/change.ts';
+import { askDependents, askInEmergency, consentOfDependents, refusalIn } from '../dependents/ask.ts';
+import type { DependentAnswer, ShapeChange } from '../dependents/change.ts';
 import { afterRollback, forgetInHa, leaveHa } from '../ha/follow-members.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Stage } from '../../rollout/record.ts';
@@ -183,6 +183,14 @@ async function untilOwnEnd(self: Node, id: string, signal: AbortSignal): Promise
   });
 }
 
+/** Rejects with the sentences of the dependents that refuse. Changes nothing. */
+export async function planLeavingAlone(self: Node, as: ShapeChange<'leave-alone'>['as']): Promise<DependentAnswer[]> {
+  const answers = await askInEmergency(self, self.engine.status(), [{ kind: 'leave-alone', as }]);
+  const refusal = refusalIn(answers);
+  if (refusal !== null) throw new Error(refusal);
+  return answers;
+}
+
 /** Makes a node that was removed while it was away a host of its own. */
 export const standAlone = (self: Node, watcher: Watcher, author?: string): Promise<void> =>
   self.tasks.record(
@@ -198,11 +206,12 @@ async function separate(self: Node, watcher: Watcher): Promise<void> {
   );
   await procedure.step('own', async (say) => {
     const { files, services } = self;
+    const wasAway = self.leftCluster()?.state === 'removed';
+    if (wasAway) answerLines(await planLeavingAlone(self, 'removed')).forEach(say);
     // The service would start guests as soon as the tree is writable, before the shared storages are disabled. Running ones go on.
     const hasGuests = (await services.list()).some(({ name, state }) => name === 'guests' && state === 'running');
     if (hasGuests) await services.stop('guests');
     try {
-      const wasAway = self.leftCluster()?.state === 'removed';
       files.separateAtStart();
       await services.restart('pmxcfs');
       await untilOwnEnd(self, '', watcher.signal);
@@ -217,9 +226,16 @@ async function separate(self: Node, watcher: Watcher): Promise<void> {
   });
 }
 
-/** Rejects with the sentences of the dependents that refuse the end of the cluster. Changes nothing. */
-export const planDissolution = async (self: Node): Promise<DependentAnswer[]> =>
-  consentOfDependents(self, (await changeableConf(self)).status, [{ kind: 'dissolve' }]);
+/** Rejects with a sentence that says why the cluster cannot end now. Changes nothing. */
+export async function planDissolution(self: Node): Promise<DependentAnswer[]> {
+  const { status } = await changeableConf(self);
+  const away = status.members.filter(({ state }) => state === 'absent').map(nameOrId);
+  if (away.length > 0)
+    throw new Error(
+      `${away.join(', ')} is not in the ring and would look for the cluster for ever. Start it, or remove it first.`,
+    );
+  return consentOfDependents(self, status, [{ kind: 'dissolve' }]);
+}
 
 /** Every node of the cluster becomes a host of its own. */
 export async function dissolveCluster(self: Node, author: string, watcher: Watcher): Promise<void> {
@@ -231,15 +247,8 @@ export async function dissolveCluster(self: Node, author: string, watcher: Watch
     watcher,
   );
   const rollout = await procedure.step('look', async (say) => {
-    const { status } = await changeableConf(self);
-    const away = status.members
-      .filter(({ state }) => state === 'absent')
-      .map((one) => one.name ?? `node ${one.nodeId}`);
-    if (away.length > 0)
-      throw new Error(
-        `${away.join(', ')} is not in the ring and would look for the cluster for ever. Start it, or remove it first.`,
-      );
     answerLines(await planDissolution(self)).forEach(say);
+    const { status } = await changeableConf(self);
     const leaving = status.members.map(({ nodeId, name }) => ({ nodeId, name: name ?? `node ${nodeId}` }));
     await leaveHa(
       self,

@@ -153,6 +153,13 @@ export async function addWitness(self: Node, request: AddWitnessRequest, watcher
   }
 }
 
+/** Null when there is no witness. Rejects with a sentence that says why it cannot be done. Changes nothing. */
+export async function planWitnessRemoval(self: Node): Promise<ApplyPlan | null> {
+  const { present } = await changeableConf(self);
+  const text = withoutWitness(present);
+  return text === null ? null : planText(self, { text, baseDigest: self.digest(present), editedMs: null });
+}
+
 /** Resolves to false when there is no witness. */
 export async function removeWitness(self: Node, author: string, watcher: Watcher): Promise<boolean> {
   const steps = [

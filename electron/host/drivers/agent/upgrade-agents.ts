@@ -47,6 +47,7 @@ const nodeOn = (running: Running, host: RemoteHost): UpgradedNode => ({
     if (host.client === null) throw new Error(words.agentUnreachable(host.entry.name));
     return host.client.watch();
   },
+  dependents: async () => (host.client?.can('dependents') === true ? host.client.dependents('upgrade') : null),
   install: () => installStep(running, host),
   returnTo: (version) => host.returnToAgent(version),
 });

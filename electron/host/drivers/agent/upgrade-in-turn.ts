@@ -1,8 +1,9 @@
 /** Upgrades the agents of a cluster one after the other, so that the cluster stays quorate. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { answerLines } from '../../../../agent/changes/dependents/answer-words.ts';
 import { afterFailures, decidingOn } from '../../../../agent/quorum/failures.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import type { NodeReport } from '../../../../agent/rpc/api.ts';
+import type { DependentAnswer, NodeReport } from '../../../../agent/rpc/api.ts';
 import { words } from '../../../words/index.ts';
 import type { PlacedStep } from '../../operations.ts';
 
@@ -13,6 +14,8 @@ export interface UpgradedNode {
   version(): Promise<string | null>;
   /** Rejects when its agent does not answer. */
   report(): Promise<NodeReport>;
+  /** Null when its agent is too old for the question. Rejects with the reason when a dependent refuses the upgrade. */
+  dependents(): Promise<readonly DependentAnswer[] | null>;
   /** Installs the new version, and resolves when its agent answers. */
   install(): Promise<void>;
   /** Installs a version that is still on the host. */
@@ -35,12 +38,26 @@ const POLL_MS = 500;
 
 /** Stops at the first node that cannot be upgraded. That node has its former version again. */
 export async function upgradeInTurn(options: UpgradeOptions): Promise<void> {
+  await askDependents(options);
   for (const node of options.nodes) {
     if (options.signal.aborted) throw new Error(words.cancelled);
     const former = await node.version();
     if (former === options.version) continue;
     await awaitOthers(options, node);
     await upgrade(options, node, former);
+  }
+}
+
+async function askDependents({ nodes, onStep }: UpgradeOptions): Promise<void> {
+  const shown = { id: 'dependents', title: words.askDependents, command: 'pvecm upgrade --dry-run' };
+  for (const node of nodes) {
+    const step = { ...shown, where: node.name, hostId: node.hostId };
+    const answers = await node.dependents().catch((error: unknown) => {
+      onStep({ ...step, state: 'failed', output: [messageOf(error)] });
+      throw error;
+    });
+    if (answers !== null) return onStep({ ...step, state: 'done', output: answerLines(answers) });
+    if (node === nodes.at(-1)) onStep({ ...step, state: 'skipped', output: [words.agentsCannotAsk] });
   }
 }
 
