@@ -41,14 +41,13 @@ const EMERGENCY_MS = 10_000;
 
 /**
  * For a change that must be possible on a broken node. A dependent that cannot find its facts warns that it was not asked. Never
- * rejects. `status`: null without a corosync.conf.
+ * rejects.
  */
 export async function askInEmergency(
   node: Asking,
-  status: EngineStatus | null,
+  status: EngineStatus,
   changes: readonly ShapeChange[],
 ): Promise<DependentAnswer[]> {
-  if (status === null) return [];
   return answersTo(changes, factsOf(node, status), (said) =>
     within(said, EMERGENCY_MS, `no answer within ${EMERGENCY_MS / 1000} s`).catch((error: unknown) =>
       warns(`This check is skipped: ${fullSentence(error)}`),

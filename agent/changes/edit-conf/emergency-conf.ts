@@ -73,7 +73,7 @@ async function replaceLocalConf(
     });
     await procedure.step('dependents', async (say) => {
       say('Skipped without quorum: the check on the other nodes, the trial, and the rollback.');
-      if (before === null) return say('Without the former file the dependents cannot be asked.');
+      if (before === null || status === null) return say('Without the former file the dependents cannot be asked.');
       const answers = await askInEmergency(
         node,
         status,
@@ -81,7 +81,7 @@ async function replaceLocalConf(
       );
       answerLines(answers.filter(({ verdict }) => verdict !== 'refuses')).forEach(say);
       for (const { detail, title } of answers.filter(({ verdict }) => verdict === 'refuses')) {
-        const words = `${title} would refuse this file with quorum, and is overruled: ${detail}`;
+        const words = `${title}: with quorum this would refuse the file. ${detail}`;
         say(`warning: ${words}`);
         node.log('warning', words);
       }

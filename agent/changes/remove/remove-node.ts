@@ -2,6 +2,7 @@
  * `pvecm delnode`, `pvecm leave` and `pvecm dissolve`. A removal is a rollout: the node leaves the ring, the others run a
  * corosync.conf without it, and then remove its traces and change their key. The commands begin it and watch.
  */
+import { downStatus } from '../../engine/totem/down-status.ts';
 import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
@@ -185,7 +186,10 @@ async function untilOwnEnd(self: Node, id: string, signal: AbortSignal): Promise
 
 /** Rejects with the sentences of the dependents that refuse. Changes nothing. */
 export async function planLeavingAlone(self: Node, as: ShapeChange<'leave-alone'>['as']): Promise<DependentAnswer[]> {
-  const answers = await askInEmergency(self, self.engine.status(), [{ kind: 'leave-alone', as }]);
+  // A removed node runs no engine, and still has the cluster's corosync.conf.
+  const files = { corosyncConf: self.paths.conf, hostname: self.hostname };
+  const status = self.engine.status() ?? { ...downStatus(files, 'it was removed'), engine: self.engine.choice() };
+  const answers = await askInEmergency(self, status, [{ kind: 'leave-alone', as }]);
   const refusal = refusalIn(answers);
   if (refusal !== null) throw new Error(refusal);
   return answers;

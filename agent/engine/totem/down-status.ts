@@ -9,7 +9,10 @@ import { statusFrom } from './status.ts';
 
 const NO_VOTES = quorumSettingsOf(new Map());
 
-export function downStatus({ corosyncConf, hostname }: NodeLayout, reason: string): EngineStatus {
+export function downStatus(
+  { corosyncConf, hostname }: Pick<NodeLayout, 'corosyncConf' | 'hostname'>,
+  reason: string,
+): EngineStatus {
   const state = { kind: 'down', reason } as const;
   const nobody = { state, ringId: null, members: [], links: [] };
   const settings = readSettings(corosyncConf);
