@@ -104,6 +104,10 @@ const LOCAL_RULES = {
       'TemplateElement[value.raw=/(^|[\\s;|(])(ssh|scp) +-/], ImportDeclaration[source.value=/ssh-root/]',
     'Reach another node with Peers of agent/node/peers/peers.ts, which tries every link.',
   ),
+  'no-own-connection': forbidden(
+    "CallExpression[callee.name=/^(connect|createConnection)$/] > ObjectExpression > Property[key.name='port']",
+    'Reach another node with agent/node/peers/, and try a port with agent/os/knock.ts.',
+  ),
   'no-own-sleep': forbidden(
     "NewExpression[callee.name='Promise'] > ArrowFunctionExpression > CallExpression.body" +
       ":matches([callee.name='setTimeout'], [callee.object.callee.name='setTimeout'])",
@@ -254,6 +258,12 @@ const config: Linter.Config[] = [
     // The commands reach a host that a person names, before the two trust each other: a member to join, or a witness.
     ignores: ['agent/node/peers/peers.ts', 'agent/cli/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts'],
     rules: { 'local/no-own-ssh': 'error' },
+  },
+  {
+    files: ['agent/**/*.ts'],
+    // The last two connect to the witness and to a guest.
+    ignores: ['agent/{node/peers/ask-by-key,os/knock,engine/witness/link,guests/details/read-details}.ts'],
+    rules: { 'local/no-own-connection': 'error' },
   },
   { files: ['agent/**/*.ts'], ignores: ['agent/guests/gate/gate.ts'], rules: { 'local/no-forged-gate': 'error' } },
   {

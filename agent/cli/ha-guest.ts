@@ -32,6 +32,9 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const timeoutMs = Number(process.env['OCF_RESKEY_CRM_meta_timeout'] ?? USUAL_TIMEOUT_MS);
   const ports: HaPorts = {
     ...openGuests(layout, node),
+    get node() {
+      return node.hostname;
+    },
     look: lookAtPacemaker,
     deadlineMs: node.clock.monotonic() + timeoutMs - MARGIN_MS,
   };

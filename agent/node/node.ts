@@ -2,6 +2,7 @@
  * A node as everything above this folder uses it: its files, services, engine, tree and network. this-node.ts has the real one; tests
  * pass their own.
  */
+import type { AsksHostname } from '../os/layout.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { FileSystemControl, FileSystemStatus } from '../pmxcfs/control.ts';
 import type { RefusedConf } from './conf-record.ts';
@@ -125,9 +126,7 @@ export interface NodeSsh {
 /** The person who started this process, as the histories name them. */
 export const authorOf = ({ hostname, login }: Pick<Node, 'hostname' | 'login'>): string => `${login.user}@${hostname}`;
 
-export interface Node {
-  /** The name of this node. It changes with a renaming, so a service reads it at each use. */
-  readonly hostname: string;
+export interface Node extends AsksHostname {
   /** A node below RINGMASTER_ROOT, which may live on loopback addresses. */
   readonly rootless: boolean;
   /** Paths as they are shown in runbooks. */

@@ -5,14 +5,21 @@
 import { join } from 'node:path';
 import { hostname } from 'node:os';
 
-export interface NodeLayout {
+/**
+ * A node can be renamed while its processes run, so a service asks for the name at each use. A spread would copy it once. The compiler
+ * leaves the getters of a class out of a spread, so such a copy lacks the name and does not compile. These classes are types only.
+ */
+export declare class AsksHostname {
+  get hostname(): string;
+}
+export declare class AsksNode {
+  get node(): string;
+}
+
+/** RINGMASTER_HOSTNAME overrides its host name where there is no UTS namespace. */
+export interface NodeLayout extends AsksHostname {
   /** Empty on a real node; the directory of all its files on a lab node without root. */
   readonly root: string;
-  /**
-   * The present host name (RINGMASTER_HOSTNAME overrides it where there is no UTS namespace). A node can be renamed while its
-   * processes run, so a service reads this at each use.
-   */
-  readonly hostname: string;
   readonly corosyncConf: string; // /etc/corosync/corosync.conf
   readonly authkey: string; // /etc/corosync/authkey
   readonly ringState: string; // /var/lib/corosync: ring ids, so that they never repeat

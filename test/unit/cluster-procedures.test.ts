@@ -3,12 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { requestRollback } from '../../agent/rollout/run-rollout.ts';
 import { lastRollout } from '../../agent/rollout/store.ts';
-import { setConfigVersion } from '../../agent/conf/index.ts';
+import { setConfigVersion, withDevice } from '../../agent/conf/index.ts';
 import { addNodeToCluster, undoAddNode } from '../../agent/changes/join/add-node.ts';
 import { modelOf } from '../../agent/node/conf-write.ts';
 import { createCluster } from '../../agent/changes/create/create.ts';
+import { installLocalConf } from '../../agent/changes/edit-conf/emergency-conf.ts';
 import { joinCluster } from '../../agent/changes/join/join.ts';
 import { preflightAdd, preflightJoin } from '../../agent/changes/join/preflight.ts';
+import type { Node } from '../../agent/node/node.ts';
 import type { CreateRequest, JoinTicket } from '../../agent/rpc/api.ts';
 import { type MemoryNode, memoryNode, stepWatcher } from './memory-node.ts';
 
@@ -258,6 +260,17 @@ describe('joining, on the new node', () => {
     assert.ok(node.calls.indexOf('restart engine') < node.calls.indexOf('start pmxcfs'));
   });
 
+  test('warns when the witness does not vote for the new pair, and stays a member', async () => {
+    const [node, watcher, ticket] = [memoryNode('pve2'), stepWatcher(), await ticketFor('pve2')];
+    node.others = [1];
+    await joinCluster(node.ports, { ...ticket, conf: withDevice(ticket.conf, '10.0.0.9') }, watcher);
+    assert.equal(watcher.states().at(-1), 'witness done');
+    assert.match(
+      node.events.join('\n'),
+      /pve2 has joined, and the witness 10\.0\.0\.9 did not vote for it.* TCP port 5403/,
+    );
+  });
+
   test('restores the node when no member is heard, and says so', async () => {
     const node = memoryNode('pve2');
     node.tree?.set('datacenter.cfg', 'old');
@@ -345,4 +358,45 @@ describe('the preflight', () => {
       [],
     );
   });
+});
+
+describe('a corosync.conf that is installed without quorum', () => {
+  /** pve1 has a guest and waits for pve2. Its new file renames it. Resolves to the lines of all steps. */
+  async function installed(change: (node: MemoryNode) => void): Promise<string> {
+    const node = await member();
+    node.tree?.set('nodes/pve1/qemu-server/100.conf', 'name: web\n');
+    await addNodeToCluster(node.ports, addPve2, stepWatcher());
+    const text = setConfigVersion((node.conf ?? '').replace('name: pve1', 'name: pve9'), 9);
+    change(node);
+    const lines = new Set<string>();
+    await installLocalConf(
+      node.ports,
+      { text, author: 'me' },
+      {
+        signal: new AbortController().signal,
+        onStep: ({ output }) => output.forEach((line) => lines.add(line)),
+      },
+    );
+    assert.equal(node.conf, text);
+    return [...lines].join('\n');
+  }
+
+  test('names the checks that it skips, and the dependents that it overrules', async () => {
+    const said = await installed(() => undefined);
+    assert.match(said, /^Skipped without quorum: the check on the other nodes, the trial, and the rollback\.$/m);
+    assert.match(said, /^warning: Guests: with quorum this would refuse the file\. The guests of pve1 /m);
+  });
+
+  test('goes on when the tree does not answer, and does not call the guests unconcerned', async () => {
+    const said = await installed((node) => (node.running.pmxcfs = false));
+    assert.match(said, /^warning: Guests: This check is skipped: pmxcfs does not run on this node\.$/m);
+    assert.doesNotMatch(said, /^Not concerned: .*Guests/m);
+  });
+});
+
+test('a spread of a node lacks its name for the compiler, because it would miss a renaming', () => {
+  const node: Node = memoryNode('pve1').ports;
+  // @ts-expect-error -- The type check fails here when such a copy compiles again.
+  const copy: Node = { ...node };
+  assert.equal(copy.hostname, 'pve1');
 });

@@ -1,4 +1,5 @@
 /** Gives the guests of this node their firewalls. A guest whose new rules cannot be loaded keeps those that it has. */
+import type { AsksNode } from '../../os/layout.ts';
 import { CLUSTER_FILE, guestFile } from '../../firewall/conf/index.ts';
 import { isGuestFirewallOn, planGuest, type GuestTexts } from '../../firewall/guests/plan.ts';
 import { guestRules } from '../../firewall/guests/card-chains.ts';
@@ -13,8 +14,7 @@ import { firewallFiles } from './firewall-texts.ts';
 import type { GuestKernel, LoadedGuest, LoadedGuests } from './guest-kernel.ts';
 import { lastGoodText } from './last-good.ts';
 
-export interface FirewallHost {
-  readonly node: string;
+export interface FirewallHost extends AsksNode {
   readonly tree: TreeAccess;
   readonly kernel: GuestKernel;
   /** See guests/first-cluster-name.ts. */

@@ -1,4 +1,5 @@
 /** Starts a guest of this node, and makes sure that no other node runs it. */
+import type { AsksNode } from '../../os/layout.ts';
 import { toBase64 } from '../../node/tree/tree-files.ts';
 import type { Clock, TreeAccess } from '../../node/node.ts';
 import type { Peers } from '../../node/peers/peers.ts';
@@ -11,8 +12,7 @@ import type { GuestFile, GuestKind } from '../guest-files.ts';
 import type { GuestRunner, RunOptions } from '../guest-runner.ts';
 import { allPublished, publishGuests, type PublishedGuest, type PublishedGuests } from '../published-guests.ts';
 
-export interface GuestPorts {
-  readonly node: string;
+export interface GuestPorts extends AsksNode {
   readonly tree: TreeAccess;
   readonly clock: Clock;
   readonly runners: Readonly<Record<GuestKind, GuestRunner>>;

@@ -10,6 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import type { AsksNode } from '../../os/layout.ts';
 import { runProgram, runProgramSync } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { drivePath, writeDrive, type SeedPlace } from '../cloud-init/write-drive.ts';
@@ -26,9 +27,7 @@ import { hasDomains } from './libvirt-daemon.ts';
 import { startedFile } from './started-file.ts';
 import { longVirsh, virsh } from './virsh.ts';
 
-export interface GuestHost {
-  /** The name of this node. */
-  readonly node: string;
+export interface GuestHost extends AsksNode {
   /** See first-cluster-name.ts. */
   cluster(): Promise<string>;
   /** The folder for sockets and the like, gone after a restart of the machine. */

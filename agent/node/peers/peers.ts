@@ -1,5 +1,5 @@
 /**
- * The one way from this node to another: SSH as root, over any link that works. The nodes trust each other's keys (../ssh/).
+ * The one way to run something on another node: SSH as root, over any link that works. The nodes trust each other's keys (../ssh/).
  *
  * The other side first says that it is there, and begins its work only when this side has answered. So a link that fails before that
  * has done nothing, and the next one can be tried without running anything twice.

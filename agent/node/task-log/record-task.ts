@@ -1,6 +1,6 @@
 /** Writes down a task while it is done: first that it began, then how it ended. */
 import { randomUUID } from 'node:crypto';
-import type { NodeLayout } from '../../os/layout.ts';
+import type { AsksNode, NodeLayout } from '../../os/layout.ts';
 import { loginOf, type Login } from '../../os/login.ts';
 import { processMark } from '../../os/process-state.ts';
 import { Cancelled, type Step, type Watcher } from '../../procedure.ts';
@@ -24,8 +24,7 @@ export interface TaskLog {
   newer(): number;
 }
 
-export interface TaskLogPorts {
-  readonly node: string;
+export interface TaskLogPorts extends AsksNode {
   readonly login: Login;
   readonly process: string | null;
   now(): number;
