@@ -101,7 +101,7 @@ function removal(engine: EngineKind): void {
     for (const command of ['status', `add ${address}`])
       assert.match(lab.on('pve3', `pvecm ${command}`).err, /copied from the disk of a node, "pvecm leave" makes it/);
     assert.match(lab.on('pve3', 'pvecm leave').err, /The cluster is not told[^]*then run: pvecm leave --yes/);
-    lab.run('pve3', 'pvecm leave --yes');
+    assert.match(lab.on('pve3', 'pvecm leave --yes').err, /^warning: This host disables \S+, and starts no guest/m);
     await lab.shows(
       'pve3',
       `${ALONE} && find /etc/pve -name 109.conf && grep -c 'disable 1' /etc/pve/storage.cfg`,
@@ -113,6 +113,7 @@ function removal(engine: EngineKind): void {
   });
 
   test('"pvecm dissolve" makes every node a host of its own', async () => {
+    assert.match(lab.run('pve2', 'pvecm dissolve lab --dry-run --yes'), /^warning: SSH between the nodes: /m);
     assert.match(lab.on('pve2', 'pvecm dissolve lab').err, /Two clusters must never use the same storage/);
     lab.run('pve2', `pvecm dissolve lab --yes && ${ALONE}`);
     await until('pve1 to be alone', 30_000, () => lab.on('pve1', ALONE).code === 0);

@@ -37,6 +37,11 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
         });
       });
 
+      test('"pvecm qdevice remove --dry-run" asks the dependents, and leaves the witness', () => {
+        assert.match(lab.run('pve1', 'pvecm qdevice remove --dry-run'), /^Not concerned: Guests, HA/m);
+        assert.ok(isWhole());
+      });
+
       test('one node killed: the other one goes on, and both are one cluster when it is back', async () => {
         lab.good('kill', 'pve1');
         await goesOn('pve2');
@@ -75,8 +80,35 @@ export function witnessSuite(engine: EngineKind, noticedWithinMs: number): void 
         assert.equal(lab.status('pve1')?.quorum.expectedVotes, 3);
       });
 
+      test('a dead node is removed: the witness votes again, also after a change that was rolled back', async () => {
+        lab.good('kill', 'pve2');
+        await until('two votes', noticedWithinMs, () => lab.quorate('pve1', 2));
+        lab.run('pve1', 'pvecm delnode pve2 --off --yes');
+        await until('the pair and the witness', 30_000, () => lab.quorate('pve1', 3));
+        lab.run(
+          'pve1',
+          "sed '1i # on trial' /etc/pve/corosync.conf > new && pvecm conf apply new --yes --confirm-within 60",
+        );
+        lab.run('pve1', 'sleep 3 && pvecm conf revert');
+        lab.good('kill', 'spare2');
+        await goesOn('pve1');
+      });
+
+      test('the last node restarts, and a host joins: it goes on with the witness', async () => {
+        lab.run('pve1', 'pvecm delnode spare2 --off --yes');
+        lab.good('kill', 'pve1');
+        await lab.together(['start', 'pve1'], ['start', 'pve2']);
+        await until('pve2 to know of its removal', 60_000, () => /removed/.test(lab.on('pve2', 'pvecm status').err));
+        assert.match(lab.run('pve2', 'pvecm leave --dry-run'), /^Witness: This host forgets its credentials/m);
+        assert.match(lab.run('pve2', 'pvecm add pve1 2>&1'), /spare1 votes for this node/);
+        lab.good('kill', 'pve1');
+        await goesOn('pve2');
+        lab.good('start', 'pve1');
+        await until('both nodes and the witness', 60_000, isWhole);
+      });
+
       test('"pvecm qdevice remove" leaves no trace of it', async () => {
-        lab.run('spare2', 'pvecm qdevice remove');
+        lab.run('pve2', 'pvecm qdevice remove');
         assert.doesNotMatch(lab.run('pve2', 'cat /etc/pve/corosync.conf'), /witness|device/);
         assert.equal(lab.run('pve1', 'pvecm qdevice status'), 'The cluster has no witness.\n');
       });
