@@ -39,7 +39,7 @@ export const texts = {
   editFileFirst: 'Edit the file first.',
   fixErrorsInYourEdit: 'Fix the errors in your edit first.',
   onWritesItToEtc: (names: Shown) =>
-    `On ${names}: writes it to /etc/corosync, compares the copies byte for byte, and restarts the engine. The old file is kept as a backup.`,
+    `On ${names}: writes it to /etc/corosync, compares the copies byte for byte, and restarts the engine. The old file is kept as a backup. There is no trial and no rollback. Guests and HA cannot refuse the file: the steps name their objections.`,
   typeToConfirm: (name: Shown) => `Type ${name} to confirm`,
   nameOfCluster: 'The name of the cluster, so that this does not happen by accident.',
   replaceFileOn: (names: Shown) => `Replace the file on ${names}`,
