@@ -108,6 +108,8 @@ module.exports = {
           '^agent/rpc/api\\.ts$',
           // The rules by which clusters without our agent are changed too: plans of an apply, new nodes, and the lead of a join.
           '^agent/(changes/(edit-conf/(plan|waiting-edits)|join/(lead-join|new-node))|rollout/record)\\.ts$',
+          // The app shows the answers of the dependents in the words of the commands.
+          '^agent/changes/dependents/answer-words\\.ts$',
           // The app examines the nodes for a check-up as `pvecm doctor` does.
           '^agent/inspect/checkup/(ask-node|questions|read-answers)\\.ts$',
           // A network test is planned and judged in the desktop: its hosts may not reach one another.

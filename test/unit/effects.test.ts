@@ -190,7 +190,11 @@ describe('the lock of the cluster', () => {
 
   test('expires when its holder was killed', async () => {
     const { node, pass, waiting } = slowNode();
-    const killed = { ...node, clock: { ...node.clock, sleep: () => new Promise<void>(() => undefined) } };
+    const killed = {
+      ...node,
+      hostname: node.hostname,
+      clock: { ...node.clock, sleep: () => new Promise<void>(() => undefined) },
+    };
     assert.ok(await new ClusterLock(killed).take(asked.what, asked.author));
     const next = withClusterLock(node, { ...waiting, ...asked }, async () => node.clock.monotonic());
     const [atMs] = await Promise.all([next, pass(EXPIRES_MS + 2_000)]);

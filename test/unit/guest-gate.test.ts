@@ -92,7 +92,7 @@ test('Pacemaker stops a guest that is locked and busy', async () => {
   const { during, machine, named, ports, write } = runningGuest('');
   await during('snapshot', async () => {
     write('lock: snapshot\n');
-    await stopHaGuest({ ...ports, deadlineMs: Infinity, look: () => assert.fail() }, named);
+    await stopHaGuest({ ...ports, node: ports.node, deadlineMs: Infinity, look: () => assert.fail() }, named);
   });
   assert.equal(machine.state, 'off');
 });

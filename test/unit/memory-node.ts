@@ -14,7 +14,8 @@ import { nodeId } from '../../agent/totem/ids.ts';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 export interface MemoryNode {
-  readonly ports: Node;
+  /** Its name never changes, so a test may spread it. */
+  readonly ports: Readonly<Node>;
   conf: string | null;
   authkey: string | null;
   /** Files of the tree by path; null while there is no database. */

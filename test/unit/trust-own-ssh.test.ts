@@ -47,7 +47,7 @@ describe('the SSH files of a node', () => {
   const base = mkdtempSync(join(tmpdir(), 'ringmaster-ssh-'));
   after(() => rmSync(base, { recursive: true, force: true }));
   /** A node whose files are below `base`, and which takes them for those of a machine. */
-  const layout = { ...nodeLayout({ RINGMASTER_ROOT: base, RINGMASTER_HOSTNAME: 'hp1' }), root: '' };
+  const layout = { ...nodeLayout({ RINGMASTER_ROOT: base, RINGMASTER_HOSTNAME: 'hp1' }), root: '', hostname: 'hp1' };
   const keys = join(layout.rootSsh, 'authorized_keys');
   const known = join(layout.sshConfig, 'ssh_known_hosts');
   /** Copies from a tree with these files. Resolves to the changed files. */

@@ -76,7 +76,7 @@ const GUESTS: Dependent = {
       return numbers.length === 0
         ? []
         : warns(
-            `${facts.self} keeps guest ${listed(numbers)}. The cluster has the same files, and may run such a guest elsewhere.`,
+            `${facts.self} keeps guest ${numbers.join(', ')}. The cluster has the same files, and may run such a guest elsewhere.`,
           );
     },
     'edit-nodes': async ({ removed, renamed }, facts) => {
