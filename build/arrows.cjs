@@ -134,6 +134,8 @@ module.exports = {
           '^agent/guests/storages/(schemas|receive-script)\\.ts$',
           // The groups of Proxmox VE's HA have the same format as its storages.
           '^agent/guests/conf/sections\\.ts$',
+          // The page Files leaves the file of a locked guest alone, on Proxmox VE too.
+          '^agent/changes/edit-files/locked-guests\\.ts$',
           // The order of a folder's entries, for hosts without our agent too.
           '^agent/tree/folder-order\\.ts$',
           // The desktop inspects a host before it uploads the agent.

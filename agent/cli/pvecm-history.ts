@@ -9,11 +9,12 @@ import { followLinks } from '../tree/presentation.ts';
 import { inLines, visibleLine } from '../visible-text.ts';
 import { answer, jsonOption, type JsonOption, type PvecmContext } from './pvecm-context.ts';
 import { time } from './pvecm-output.ts';
-import { print } from './terminal.ts';
+import { complain, print } from './terminal.ts';
 
 interface HistoryOptions extends JsonOption {
   readonly show?: string;
   readonly restore?: string;
+  readonly skiplock?: boolean;
 }
 
 export function addHistoryCommand(program: Command, { node }: PvecmContext): void {
@@ -22,6 +23,7 @@ export function addHistoryCommand(program: Command, { node }: PvecmContext): voi
     .description('list former versions of a file or folder in /etc/pve, or of all files; show or restore one')
     .option('--show <version>', 'print the contents of this version')
     .option('--restore <version>', 'write the contents of this version to the file')
+    .option('--skiplock', 'restore the file of a guest although it is locked')
     .addOption(jsonOption)
     .action(async (file: string | undefined, options: HistoryOptions) => {
       const path = file === undefined ? null : pathIn(node, file);
@@ -53,11 +55,12 @@ async function show(node: Node, id: string, options: JsonOption): Promise<void> 
   else process.stdout.write(contents);
 }
 
-async function restore(node: Node, id: string, path: string | null, options: JsonOption): Promise<void> {
+async function restore(node: Node, id: string, path: string | null, options: HistoryOptions): Promise<void> {
   const version = await fileVersion(node, id);
   if (version === null) throw new Error(UNKNOWN);
   const to = path ?? version.path;
-  await restoreVersion(node, to, version.contents);
+  for (const note of await restoreVersion(node, to, version.contents, { skipLock: options.skiplock === true }))
+    complain(`${visibleLine(note)}\n`);
   const words = `${node.paths.mount}/${visibleLine(to)} has the contents from ${time(version.writtenMs)} again.\n`;
   answer(options, { path: to, restored: id }, words);
 }

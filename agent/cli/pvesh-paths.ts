@@ -4,19 +4,19 @@
  */
 import { statfsSync } from 'node:fs';
 import { cpus, freemem, totalmem, uptime } from 'node:os';
-import { DATACENTER_FILE, datacenterValue } from '../conf/datacenter.ts';
-import { readProperties } from '../guests/conf/properties.ts';
+import { nextNumber } from '../conf/guest-numbers.ts';
 import { contentOf } from '../guests/conf/storage-conf.ts';
 import { disksOf } from '../guests/details/describe-guest.ts';
 import { guestFiles, storagesOf, type GuestFile } from '../guests/guest-files.ts';
-import { allGuests } from '../guests/guests.ts';
+import { allGuests, type Guest } from '../guests/guests.ts';
 import { GuestReporter } from '../guests/report-guests.ts';
 import type { GuestReport } from '../guests/report-schemas.ts';
 import { storageReports } from '../guests/storages/status.ts';
+import { takenNumbers } from '../guests/taken-numbers.ts';
 import type { Node } from '../node/node.ts';
 import { readOrNull } from '../node/tree/tree-files.ts';
-import { err, ok, type Result } from '../result.ts';
-import type { GuestContext } from './guest-context.ts';
+import { ARCHIVE } from '../rollout/news/removed-nodes.ts';
+import { notes, type GuestContext } from './guest-context.ts';
 import type { Column, Row } from './pvesh-output.ts';
 
 export const RESOURCE_TYPES = ['vm', 'storage', 'node', 'sdn'] as const;
@@ -72,29 +72,24 @@ export const API_PATHS: Readonly<Record<string, ApiPath>> = {
   },
 };
 
-/** Reads `next-id: lower=N,upper=N` of datacenter.cfg(5). The upper bound is not in the range. */
-export function nextIdRange(datacenter: string): Result<{ readonly lower: number; readonly upper: number }, string> {
-  const value = datacenterValue(datacenter, 'next-id') ?? '';
-  const range = { lower: 100, upper: 1_000_000 };
-  for (const [key, text] of readProperties(value, '')) {
-    if ((key !== 'lower' && key !== 'upper') || !/^(?:[1-9][0-9]{2,8}|1000000000)$/.test(text))
-      return err(`"next-id: ${value}" in /etc/pve/${DATACENTER_FILE} is wrong: it takes lower=N and upper=N, from 100`);
-    range[key] = Number(text);
-  }
-  return ok(range);
+async function nextId({ node }: GuestContext, { vmid }: Parameters): Promise<number> {
+  if (vmid !== undefined) return checkedId(node, vmid);
+  const numbers = await takenNumbers(node);
+  const free = nextNumber(numbers);
+  if (!free.ok) throw new Error(free.error);
+  notes(numbers.unseen.map((why) => `not searched for disks and backups: ${why}`));
+  return free.value;
 }
 
-async function nextId({ node: { tree } }: GuestContext, { vmid }: Parameters): Promise<number> {
-  const taken = new Set((await allGuests(tree)).map((one) => one.vmid));
-  if (vmid !== undefined) {
-    if (taken.has(vmid)) throw new Error(`400 Parameter verification failed.\nvmid: VM ${vmid} already exists`);
-    return vmid;
-  }
-  const range = nextIdRange((await readOrNull(tree, DATACENTER_FILE)) ?? '');
-  if (!range.ok) throw new Error(range.error);
-  const { lower, upper } = range.value;
-  for (let id = lower; id < upper; id++) if (!taken.has(id)) return id;
-  throw new Error(`unable to get any free VMID in range [${lower}, ${upper}]`);
+/** Scripts rebuild a guest under its number, so only a guest's file refuses one. */
+async function checkedId(node: Node, vmid: number): Promise<number> {
+  const refuse = (why: string): Error => new Error(`400 Parameter verification failed.\nvmid: ${why}`);
+  const isIt = (guest: Guest): boolean => guest.vmid === vmid;
+  if ((await allGuests(node.tree)).some(isIt)) throw refuse(`VM ${vmid} already exists`);
+  const archived = (await allGuests(node.tree, ARCHIVE)).find(isIt);
+  if (archived !== undefined)
+    throw refuse(`VM ${vmid} already exists in the archive of the removed node ${archived.node}`);
+  return vmid;
 }
 
 /** The file `.members` (pmxcfs/virtual/formats.ts), from which Proxmox VE answers too. */

@@ -3,6 +3,8 @@
  * `ringmaster-agent rpc`, which runs through SSH. Types only: the desktop imports no other file of this folder.
  */
 import type { EngineStatus } from '../engine/engine.ts';
+import type { GuestNumbers } from '../conf/guest-numbers.ts';
+import type { NewcomerGuests } from '../changes/join/belongings.ts';
 import { type GuestDetails, type GuestMaterial, type GuestReport } from '../guests/report-schemas.ts';
 import type { LoggedEvent } from '../os/event-log.ts';
 import type { FileSystemStatus, TreeEntry } from '../pmxcfs/control.ts';
@@ -269,8 +271,11 @@ export interface AgentApi extends BridgeApi, StorageApi, HaApi {
   undoAddNode(operation: string, request: { readonly nodeId: number }): Promise<void>;
   /** Called on the new node: the paths of the files that would come along. */
   belongings(): Promise<string[]>;
-  /** Called on a member: a sentence for each guest among them, and for each file that the cluster has already. */
-  planArrival(paths: readonly string[]): Promise<readonly string[]>;
+  /**
+   * Called on a member: a sentence for each guest among them, and for each file that the cluster has already. An older app sends no
+   * `guests`, and an older agent ignores them.
+   */
+  planArrival(paths: readonly string[], guests?: NewcomerGuests): Promise<readonly string[]>;
   /**
    * Says what removing this node would do, and changes nothing. `node`: its name or id. `more`: nodes that leave with it. An older
    * agent plans the first one alone, and its plan has no `nodes`.
@@ -302,6 +307,8 @@ export interface AgentApi extends BridgeApi, StorageApi, HaApi {
   guests(nodes: readonly string[]): Promise<readonly GuestReport[]>;
   /** All that the page of a guest shows. `triesSsh`: also connects to its SSH port. Missing in older agents. */
   guestDetails(vmid: number, triesSsh: boolean): Promise<GuestDetails>;
+  /** The numbers that a new guest should not get. It searches the storages of all nodes. Missing in older agents. */
+  takenNumbers(): Promise<GuestNumbers>;
   /** The storages, images and bridges of this node. */
   guestMaterial(): Promise<GuestMaterial>;
   /** Changes a guest of this node, or makes one. Resolves to sentences for the person. */

@@ -81,6 +81,7 @@ const CALL_EFFECTS: CallEffects = {
   joinCluster: RECORDS_ITSELF,
   guests: READS,
   guestDetails: READS,
+  takenNumbers: READS,
   guestMaterial: READS,
   changeGuest: RECORDS_ITSELF,
   firewall: READS,

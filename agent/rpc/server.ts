@@ -11,7 +11,8 @@ import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
 import { FOLDER } from '../node/tree/tree-files.ts';
 import { TREE_CONF } from '../node/conf-write.ts';
-import { filePaths, planArrival, takenIn } from '../changes/join/belongings.ts';
+import { filePaths, previewArrival } from '../changes/join/belongings.ts';
+import { takenNumbers } from '../guests/taken-numbers.ts';
 import { makeNewFolder, removeFile, renameFile, writeFile } from '../changes/edit-files/edit-files.ts';
 import { fileHistory, fileVersion } from '../changes/edit-files/file-history.ts';
 import { FolderPages } from '../changes/edit-files/folder-pages.ts';
@@ -231,9 +232,9 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     list: (path) => tree.list(path),
     listPage: (path, query) => pages.page(path, query, watching),
     read: (path) => tree.read(path),
-    writeFile: (path, contents, seen) => writeFile(tree, path, contents, seen),
-    removeFile: (path, seen) => removeFile(tree, path, seen),
-    renameFile: (from, to) => renameFile(tree, from, to),
+    writeFile: (path, contents, seen) => writeFile(node, path, contents, seen),
+    removeFile: (path, seen) => removeFile(node, path, seen),
+    renameFile: (from, to) => renameFile(node, from, to),
     makeFolder: (path) => makeNewFolder(tree, path),
     fileHistory: (path) => fileHistory(node, path),
     fileVersion: (id) => fileVersion(node, id),
@@ -253,7 +254,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     addNode: (operation, request, more) =>
       operate(operation, (watcher) => addNodeToCluster(node, request, watcher, more)),
     belongings: async () => (node.leftCluster() === null ? filePaths(tree) : []),
-    planArrival: async (paths) => planArrival(paths, await takenIn(tree)).sentences,
+    planArrival: (paths, guests) => previewArrival(node, paths, guests),
     planRemoval: (wanted, more = []) => planRemovalOf(node, [wanted, ...more]),
     removeNode: (operation, { node: wanted, more = [], ...request }) =>
       operate(
@@ -291,6 +292,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
       }),
     guests: (nodes) => guestReporter.guests(nodes),
     guestDetails: (vmid, triesSsh) => readDetails(guestPorts, vmid, triesSsh),
+    takenNumbers: () => takenNumbers(node),
     guestMaterial: async () => {
       // The paths of its storages would be those of the real machine.
       refuseWithoutRoot(node);

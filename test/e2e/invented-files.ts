@@ -94,10 +94,10 @@ export function inventedFiles(home: string, files: Readonly<Record<string, strin
     readFile: (_, path) => access.read(path),
     writeFile: async (_, path, contents, seen) =>
       invented.refusal === null
-        ? writeFile(access, path, contents, seen)
+        ? writeFile({ hostname: 'pve1', tree: access }, path, contents, seen)
         : { kind: 'refused', errno: invented.refusal },
-    removeFile: (_, path, seen) => removeFile(access, path, seen),
-    renameFile: (_, from, to) => renameFile(access, from, to),
+    removeFile: (_, path, seen) => removeFile({ hostname: 'pve1', tree: access }, path, seen),
+    renameFile: (_, from, to) => renameFile({ hostname: 'pve1', tree: access }, from, to),
     makeFolder: (_, path) => makeNewFolder(access, path),
     fileHistory: (_, path) => fileHistory(node, path),
     fileVersion: async (_, id) => {

@@ -189,7 +189,8 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
     nodes.run('pve1', 'echo "next-id: lower=300" > /etc/pve/datacenter.cfg');
     const alloc = 'pvesm alloc local $(pvesh get /cluster/nextid) vm-300-disk-0.qcow2 4M';
     assert.equal(nodes.run('pve1', alloc), `successfully created '${volume}'\n`);
-    assert.match(nodes.on('pve1', alloc).err, /already exists/);
+    assert.equal(nodes.run('pve1', 'pvesh get /cluster/nextid'), '301\n');
+    assert.match(nodes.on('pve1', 'pvesm alloc local 300 vm-300-disk-0.qcow2 4M').err, /already exists/);
     nodes.run('pve1', `qm create 300 --memory 16 --scsi0 ${volume} && test -f $(pvesm path ${volume})`);
     assert.match(
       nodes.run('pve1', 'pvesh get /cluster/resources --type vm --output-format json'),

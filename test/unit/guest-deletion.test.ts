@@ -5,7 +5,13 @@ import fc from 'fast-check';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../agent/guests/conf/storage-conf.ts';
 import { overFormer, withChange } from '../../agent/guests/conf/unused-disks.ts';
-import { whyKeep, whyKeepSnapshots, whyNotAlone, type Cause } from '../../agent/guests/deletion/may-delete.ts';
+import {
+  whyKeep,
+  whyKeepSnapshots,
+  whyNotAlone,
+  type Cause,
+  type Sight,
+} from '../../agent/guests/deletion/may-delete.ts';
 
 const volume = (index: number): string => `local:100/vm-100-disk-${index}.raw`;
 const PATH = '/var/lib/vz/images/100/vm-100-disk-0.raw';
@@ -13,7 +19,7 @@ const PATH = '/var/lib/vz/images/100/vm-100-disk-0.raw';
 function kept(
   texts: Readonly<Record<number, string>>,
   cause: Cause,
-  { node = 'pve1', path = PATH, storages = '', isArchived = false } = {},
+  { node = 'pve1', path = PATH, storages = '', isArchived = false, sight = { kind: 'apart' } as Sight } = {},
 ): string | null {
   const guests = Object.entries(texts).map(([vmid, text]) => ({
     text,
@@ -25,7 +31,7 @@ function kept(
     node: vmid === '100' ? 'pve1' : node,
   }));
   return whyKeep(
-    { guests, node: 'pve1', storages: readStorages(storages), realPath: (one) => one },
+    { guests, node: 'pve1', storages: readStorages(storages), realPath: (one) => one, sightOf: () => sight },
     { vmid: 100, path, cause },
   );
 }
@@ -45,7 +51,7 @@ test('a volume stays while anything else names it', () => {
     assert.equal(kept({ 100: own, 101: other }, 'destroyed'), 'guest 101 uses it', other);
 });
 
-test('the same name on another node is the same file only on a shared storage', () => {
+test('the same name on another node is the same file on a shared storage, whatever that node sees', () => {
   const texts = { 101: `scsi0: ${volume(0)}\n` };
   assert.equal(kept(texts, 'destroyed', { node: 'pve2' }), null);
   assert.equal(
@@ -54,11 +60,27 @@ test('the same name on another node is the same file only on a shared storage', 
   );
 });
 
+test('on a storage that is not marked as shared, a volume goes only when the other node has one of its own', () => {
+  const seen = (sight: Sight, text = `scsi0: ${volume(0)}\n`): string | null =>
+    kept({ 101: text }, 'freed', { node: 'pve2', sight, storages: 'dir: other\n\tpath /mnt/other\n' });
+  const [same, away] = [{ kind: 'same' }, { kind: 'unasked', why: 'it is off' }] as const;
+  assert.equal(seen({ kind: 'apart' }), null);
+  assert.equal(seen(same), 'guest 101 on pve2 uses it (both nodes have this folder)');
+  assert.equal(seen({ kind: 'missing' }), 'guest 101 on pve2 may use it (pve2 has no such file of its own)');
+  assert.equal(seen(away), 'guest 101 on pve2 may use it (it is off)');
+  assert.equal(seen(away, `scsi0: ${volume(0)}/101/vm-101-disk-0.qcow2\n`), 'guest 101 on pve2 may use it (it is off)');
+  assert.equal(seen(away, `scsi0: ${volume(1)}\n`), null);
+  // The other node has the folder at another path.
+  const elsewhere = 'scsi0: other:100/vm-100-disk-0.raw\n';
+  assert.equal(seen(same, elsewhere), 'guest 101 on pve2 uses it (both nodes have this folder)');
+  assert.equal(seen(away, elsewhere), null);
+});
+
 test('a guest of a removed node keeps a volume, also against a newer guest with its number', () => {
   assert.equal(
     kept({ 100: `scsi0: ${volume(0)}\n` }, 'destroyed', { isArchived: true }),
-    'guest 100 uses it. Guest 100 belongs to the removed node pve1: "pvecm restore-files pve1" brings its file back, ' +
-      'and "rm /etc/pve/priv/ringmaster/removed/pve1/qemu-server/100.conf" discards it',
+    'guest 100 uses it. Guest 100 belongs to the removed node pve1: "pvecm restore-files pve1" brings its file back. ' +
+      'If pve1 no longer runs it and nobody needs its disks, "rm /etc/pve/priv/ringmaster/removed/pve1/qemu-server/100.conf" discards it',
   );
 });
 
@@ -136,7 +158,11 @@ test('a disk of a snapshot is not rolled back while another guest has it', () =>
       conf: readGuest(text),
       node: 'pve1',
     }));
-    return whyNotAlone({ node: 'pve1', guests, storages: readStorages(''), realPath: (path) => path }, PATH, 100);
+    return whyNotAlone(
+      { node: 'pve1', guests, storages: readStorages(''), realPath: (path) => path, sightOf: () => assert.fail() },
+      PATH,
+      100,
+    );
   };
   const own = `[one]\nscsi0: ${volume(0)}\n`;
   assert.equal(why(own), null);

@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planAllocation } from '../../agent/changes/storage/volumes.ts';
 import { formatAnswer, type Style } from '../../agent/cli/pvesh-output.ts';
-import { nextIdRange } from '../../agent/cli/pvesh-paths.ts';
 
 const ROWS = [
   { node: 'no', mem: 1536, uptime: 694_805, level: '' },
@@ -41,15 +40,6 @@ test('documents have sorted keys, and YAML keeps texts texts', () => {
     `---\n- level: ''\n  mem: 1536\n  node: "no"\n  uptime: 694805\n- level: "10"\n  node: "a: b"\n`,
   );
   assert.deepEqual([shown({}, 100), shown({ format: 'yaml' }, 100)], ['100\n', '--- 100\n']);
-});
-
-test('next-id of datacenter.cfg sets the range, and a wrong one is refused', () => {
-  assert.deepEqual(nextIdRange(''), { ok: true, value: { lower: 100, upper: 1_000_000 } });
-  assert.deepEqual(nextIdRange('keyboard: de\nnext-id: upper=300,lower=200\n'), {
-    ok: true,
-    value: { lower: 200, upper: 300 },
-  });
-  for (const wrong of ['lower=5', 'lowr=200', '200']) assert.equal(nextIdRange(`next-id: ${wrong}`).ok, false, wrong);
 });
 
 test('pvesm alloc reads sizes and formats as Proxmox VE does, and takes no name that leaves its folder', () => {

@@ -1,5 +1,6 @@
 /** The history of a file in /etc/pve, as this node has kept it (pmxcfs/history). */
 import { diffIndices } from 'node-diff3';
+import { changeGuest } from '../../guests/conf/guest-conf.ts';
 import {
   historyFolder,
   recentVersions,
@@ -10,7 +11,8 @@ import {
 import type { FormerVersion, StoredVersion } from '../../pmxcfs/history/version.ts';
 import { historyRule, type HistoryRule } from '../../tree/history-rule.ts';
 import type { Node } from '../../node/node.ts';
-import { makeFoldersAbove, unless } from '../../node/tree/tree-files.ts';
+import { fromBase64, makeFoldersAbove, toBase64, unless } from '../../node/tree/tree-files.ts';
+import { lockIn, lockRefusal } from './locked-guests.ts';
 
 export interface ChangedLines {
   readonly removed: readonly string[];
@@ -58,11 +60,30 @@ export async function fileHistory({ tree, paths }: TreeOfNode, path: string): Pr
 export const fileVersion = ({ paths }: Pick<TreeOfNode, 'paths'>, id: string): Promise<StoredVersion | null> =>
   versionWith(historyFolder(paths.tree), id);
 
-/** Writes the contents of a former version to the file. What the file has now becomes a former version itself. */
-export async function restoreVersion({ tree }: Pick<Node, 'tree'>, path: string, contents: string): Promise<void> {
+/**
+ * Writes the contents of a former version to the file. What the file has now becomes a former version itself. A guest's `lock:` belongs
+ * to an operation, so it stays as it is now. Resolves to sentences for the person.
+ */
+export async function restoreVersion(
+  { tree }: Pick<Node, 'tree'>,
+  path: string,
+  contents: string,
+  { skipLock = false } = {},
+): Promise<string[]> {
   const present = await unless('ENOENT', null, () => tree.read(path));
+  const [now, then] = [lockIn(path, present), lockIn(path, contents)];
+  if (now !== null && !skipLock) throw new Error(lockRefusal(now));
+  const restored =
+    now?.word === then?.word
+      ? contents
+      : toBase64(changeGuest(fromBase64(contents), new Map([['lock', now?.word ?? null]])));
   await makeFoldersAbove(tree, path);
-  await tree.write(path, contents, { contents: present });
+  await tree.write(path, restored, { contents: present });
+  if (now !== null)
+    return [
+      `--skiplock has skipped the lock of ${now.guest} (${now.word}). It stays locked, and that operation may fail or undo this.`,
+    ];
+  return then === null ? [] : [`The line "lock: ${then.word}" of that version was left out: its operation has ended.`];
 }
 
 /** Texts above this size are not compared, because that takes too long. */

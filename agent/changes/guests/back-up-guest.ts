@@ -2,6 +2,7 @@
 import { basename, join } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
 import { compressor, type Compression } from '../../guests/backup/compression.ts';
+import { noteOfNumber } from '../../guests/backup/whose-backup.ts';
 import { archiveEnding, backupStem, readBackupName } from '../../guests/conf/backup-names.ts';
 import { readRetention, type Retention } from '../../guests/conf/retention.ts';
 import { aboutSize } from '../../guests/conf/sizes.ts';
@@ -86,6 +87,7 @@ async function backUp(
     watcher,
   );
   const { folder, retention } = await procedure.step('check', (say) => placeOf(ports, request, say));
+  await noteOfNumber(ports, vmid, { kind: 'backed-up' });
   const stem = join(folder, backupStem(kind, vmid, clock.now()));
   const path = `${stem}${archiveEnding(kind, request.compress)}`;
   const [partial, own] = [`${stem}.dat`, `${stem}.tmp`];
@@ -132,7 +134,7 @@ async function backUp(
   const { size } = await factsOf(path);
   const made = readBackupName(basename(path));
   const removed = await procedure.step('prune', (say) =>
-    made === null ? [] : pruneBackups(ports, folder, made, retention, say),
+    made === null ? [] : pruneBackups(ports, guest, { folder, made, retention }, say),
   );
   await reach('backup-end');
   return { path, size, removed };

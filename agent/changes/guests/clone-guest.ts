@@ -1,6 +1,7 @@
 /** Clones a guest of this node (qm clone, pct clone). A clone for another node is made here, and then migrates. */
 import { randomBytes } from 'node:crypto';
 import { guestFile } from '../../firewall/conf/index.ts';
+import { noteOfNumber } from '../../guests/backup/whose-backup.ts';
 import { clonedOptions, sharedAddresses } from '../../guests/conf/cloned-conf.ts';
 import { containerSettings } from '../../guests/conf/container-settings.ts';
 import { changeGuest, newGuest, readGuest, type GuestConf } from '../../guests/conf/guest-conf.ts';
@@ -58,7 +59,7 @@ export function cloneGuest(
   request: CloneRequest,
   watcher: Watcher,
 ): Promise<MadeGuest> {
-  return withNumber(ports.tree, request.newid, (vmid) => {
+  return withNumber(self, request.newid, (vmid) => {
     const title = `Clone ${nameOf(named)} to ${nameOf({ kind: named.kind, vmid })}`;
     return throughGate(
       ports,
@@ -171,6 +172,7 @@ async function putClone(cloning: Cloning, number: HeldNumber, options: ReadonlyM
     const raw = source.conf.raw.map(([key, value]) => `${key}: ${value}\n`);
     const text = [newGuest(await cloneDisks(cloning, options)), ...raw].join('');
     if (kind === 'container') notes.push(...(await giveIdentity(place, text)));
+    await noteOfNumber(ports, vmid, { kind: 'made' });
     // The rules come first, so that no clone exists without them.
     if (rules !== null) {
       await makeFoldersAbove(tree, guestFile(vmid));

@@ -1,5 +1,7 @@
 /** Creates a virtual machine or a container on this node, with its disks. */
 import { randomBytes } from 'node:crypto';
+import { nextNumber } from '../../conf/guest-numbers.ts';
+import { noteOfNumber } from '../../guests/backup/whose-backup.ts';
 import { withHashedPassword } from '../../guests/cloud-init/password.ts';
 import { newGuest, readGuest } from '../../guests/conf/guest-conf.ts';
 import { ownersOf } from '../../guests/conf/id-map.ts';
@@ -8,11 +10,10 @@ import { putNewGuest } from '../../guests/gate/edit-guest.ts';
 import { newThroughGate, NumberTaken } from '../../guests/gate/gate.ts';
 import type { HeldNumber } from '../../guests/gate/held-guest.ts';
 import { storagesOf, type GuestKind } from '../../guests/guest-files.ts';
-import { allGuests } from '../../guests/guests.ts';
 import { nameOf, startGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { takenNumbers } from '../../guests/taken-numbers.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
-import type { Node, TreeAccess } from '../../node/node.ts';
-import { ARCHIVE } from '../../rollout/news/removed-nodes.ts';
+import type { Node } from '../../node/node.ts';
 import { checkOptions, nodeFacts } from './check-options.ts';
 import { fillRoot, findTemplate } from './new-container.ts';
 import { makeDisks, makingDisks, type DiskPlace } from './new-disks.ts';
@@ -48,23 +49,16 @@ const HIGHEST = 999_999_999;
 /** Numbers below 100 are Proxmox VE's own. */
 export const isGuestNumber = (vmid: number): boolean => Number.isInteger(vmid) && vmid >= LOWEST && vmid <= HIGHEST;
 
-/** Leaves out the numbers of removed nodes' guests, whose disks may still be on a shared storage. */
-export async function nextNumber(tree: TreeAccess): Promise<number> {
-  const taken = new Set([...(await allGuests(tree)), ...(await allGuests(tree, ARCHIVE))].map(({ vmid }) => vmid));
-  for (let vmid = LOWEST; ; vmid++) if (!taken.has(vmid)) return vmid;
-}
-
 /** `wanted`: null for the next free number. When another command takes that one first, `make` gets the one after it. */
-export async function withNumber<T>(
-  tree: TreeAccess,
-  wanted: number | null,
-  make: (vmid: number) => Promise<T>,
-): Promise<T> {
+export async function withNumber<T>(self: Node, wanted: number | null, make: (vmid: number) => Promise<T>): Promise<T> {
+  if (wanted !== null) return make(wanted);
   for (;;) {
+    const free = nextNumber(await takenNumbers(self));
+    if (!free.ok) throw new Error(free.error);
     try {
-      return await make(wanted ?? (await nextNumber(tree)));
+      return await make(free.value);
     } catch (error) {
-      if (wanted !== null || !(error instanceof NumberTaken)) throw error;
+      if (!(error instanceof NumberTaken)) throw error;
     }
   }
 }
@@ -73,7 +67,7 @@ export async function withNumber<T>(
 export function createGuest(self: Node, ports: GuestPorts, guest: NewGuest, watcher: Watcher): Promise<MadeGuest> {
   const { by, kind, options } = guest;
   const name = options['name'] ?? options['hostname'];
-  return withNumber(ports.tree, guest.vmid, (vmid) => {
+  return withNumber(self, guest.vmid, (vmid) => {
     const title = `Create ${nameOf({ kind, vmid })}${name === undefined ? '' : ` (${name})`}`;
     return newThroughGate(ports, { kind, vmid }, { operation: 'create', title, by }, watcher, (number, watched) =>
       create(self, ports, number, guest, watched),
@@ -135,6 +129,7 @@ async function create(
             fillRoot(place, newGuest(written), { archive: template, isNew: true, keys, password }),
           )),
         );
+      await noteOfNumber(ports, vmid, { kind: 'made' });
       return newGuest(written);
     }),
   );

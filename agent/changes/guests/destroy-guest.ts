@@ -1,5 +1,6 @@
 /** Destroys a guest of this node, with its disks. */
 import { dirname, join } from 'node:path';
+import { noteOfNumber } from '../../guests/backup/whose-backup.ts';
 import { refuseUsedBases } from '../../guests/base-images.ts';
 import { withoutGuest } from '../../guests/conf/backup-jobs.ts';
 import { isCloudInitDrive } from '../../guests/conf/cloud-init.ts';
@@ -86,6 +87,8 @@ async function destroy(
     return deleteVolumes(ports, { vmid, paths, cause: 'destroyed' }, say, () => readAgain(tree, guest));
   });
   await procedure.step('file', async () => {
+    // The next guest with this number may be one whose file a person writes.
+    await noteOfNumber(ports, vmid, { kind: 'destroyed' });
     await removeGuestFile(tree, guest);
     await unless('ENOENT', undefined, () => tree.remove(`firewall/${vmid}.fw`));
     await publishGuests(tree, node, withGuest(vmid, null));

@@ -39,7 +39,10 @@ export async function asTemplate(ports: GuestPorts, guest: HeldGuest): Promise<H
   if (conf.snapshots.length > 0) throw new Error(`unable to create template, because ${name} contains snapshots`);
   if (haGuest(vmid) !== null)
     throw new Error(`Pacemaker manages ${name} (HA), and a template never starts: "pvecm ha remove ${vmid}" ends that`);
-  const view = await deletionView(ports);
+  const view = await deletionView(
+    ports,
+    bases.map(({ path }) => path),
+  );
   for (const { basePath, path, slot } of bases) {
     const shared = whyNotAlone(view, path, vmid);
     if (shared !== null) throw new Error(`${slot}: ${shared}`);

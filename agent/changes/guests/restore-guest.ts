@@ -1,5 +1,6 @@
 /** Restores a backup as a guest of this node (qmrestore, pct restore). */
 import { basename } from 'node:path';
+import { noteOfNumber } from '../../guests/backup/whose-backup.ts';
 import { refuseUsedBases, volumesOf } from '../../guests/base-images.ts';
 import { readBackupName } from '../../guests/conf/backup-names.ts';
 import { readGuest } from '../../guests/conf/guest-conf.ts';
@@ -38,7 +39,7 @@ export function restoreGuest(
 ): Promise<MadeGuest> {
   const { archive, by, force = false } = request;
   const kind = kindOf(archive);
-  return withNumber(ports.tree, request.vmid, (vmid) => {
+  return withNumber(self, request.vmid, (vmid) => {
     const title = `Restore ${nameOf({ kind, vmid })} from ${basename(archive)}`;
     const task = { operation: 'restore', title, by, replaces: force && request.vmid !== null } as const;
     return newThroughGate(ports, { kind, vmid }, task, watcher, (number, watched) =>
@@ -108,6 +109,13 @@ async function putInPlace(unpacking: Unpacking, number: HeldNumber): Promise<{ m
         ...over.kept.map((volume) => `${volume} stays: the backup has not replaced it`),
       );
       [firewall, replaced] = [unpacked.firewall, over.replaced];
+      const backup = readBackupName(basename(unpacking.path));
+      // A guest that returns under its number goes on with its own backups.
+      await noteOfNumber(
+        ports,
+        vmid,
+        backup?.vmid === vmid ? { kind: 'restored', backupMs: backup.atMs } : { kind: 'made' },
+      );
       return over.text;
     }),
   );

@@ -73,7 +73,7 @@ async function wholeSnapshot(ports: GuestPorts, guest: GuestFile, name: string):
   const refusal = whyUnreadable(guest, []) ?? ports.runners.vm.whyNot();
   if (refusal !== null) throw new Error(refusal);
   const paths = await snapshotPaths(ports, found.value);
-  const view = await deletionView(ports);
+  const view = await deletionView(ports, paths);
   for (const path of paths) {
     const shared = whyNotAlone(view, path, guest.vmid, ', and would lose its data: nothing was rolled back');
     if (shared !== null) throw new Error(shared);

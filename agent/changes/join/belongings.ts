@@ -2,13 +2,17 @@
  * Takes the guests and files of a new node into the cluster. A join replaces the node's tree by that of the cluster; afterwards
  * the node writes its own files back where their paths are free. A guest whose number is taken gets a free one.
  */
+import { guestOfPath, nextNumber, type GuestNumbers } from '../../conf/guest-numbers.ts';
 import { guestFile, guestOfFile } from '../../firewall/conf/paths.ts';
+import { noteOfNumber, recordOfNumber } from '../../guests/backup/whose-backup.ts';
 import { readGuest, type GuestConf } from '../../guests/conf/guest-conf.ts';
 import { namedVolumes } from '../../guests/conf/named-volumes.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
-import { GUEST_FOLDERS } from '../../guests/guests.ts';
-import type { TreeAccess } from '../../node/node.ts';
-import { errnoOf, makeFolder } from '../../node/tree/tree-files.ts';
+import { allGuests } from '../../guests/guests.ts';
+import { numbersOfVolumes, takenNumbers } from '../../guests/taken-numbers.ts';
+import type { Node, TreeAccess } from '../../node/node.ts';
+import { errnoOf, fromBase64, makeFoldersAbove, readOrNull } from '../../node/tree/tree-files.ts';
+import { ARCHIVE } from '../../rollout/news/removed-nodes.ts';
 
 export interface OwnFile {
   /** Relative to the mount. */
@@ -27,6 +31,8 @@ export interface ArrivalPlan {
 export interface Taken {
   /** Numbers of its guests. */
   readonly vmids: ReadonlySet<number>;
+  /** For a guest that needs another number. */
+  readonly numbers: Pick<GuestNumbers, 'range' | 'taken'>;
   /** Does it have a file with this path? */
   has(path: string): boolean;
 }
@@ -34,10 +40,6 @@ export interface Taken {
 /** Files that stay behind: the cluster has its own, or they describe the node's life before the join. */
 const LEFT_BEHIND =
   /^(?:corosync\.conf(?:\.|$)|ringmaster(?:\/|$)|priv\/(?:ringmaster|lock)(?:\/|$)|priv\/(?:authorized_keys|known_hosts)$)/;
-/** Proxmox VE gives guests numbers from 100 on (qm(1)). */
-const FIRST_VMID = 100;
-
-const guestPattern = new RegExp(`^nodes/[^/]+/(${GUEST_FOLDERS.join('|')})/([1-9][0-9]*)\\.conf$`);
 
 /** Decides where each file goes. Pure. */
 export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan {
@@ -46,8 +48,8 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
   const sentences: string[] = [];
   const own = paths.filter((path) => !LEFT_BEHIND.test(path));
   const guests = own.flatMap((path) => {
-    const [, type, vmid] = guestPattern.exec(path) ?? [];
-    return type === undefined ? [] : [{ path, vmid: Number(vmid) }];
+    const vmid = guestOfPath(path);
+    return vmid === null ? [] : [{ path, vmid }];
   });
   // Guests that keep their number come first, so that none of them loses it to another one.
   const keeping = guests.filter(({ vmid }) => !vmids.has(vmid));
@@ -58,8 +60,14 @@ export function planArrival(paths: readonly string[], taken: Taken): ArrivalPlan
     sentences.push(`guest ${vmid} comes along`);
   }
   for (const { path, vmid } of guests.filter((one) => !keeping.includes(one))) {
-    let free = FIRST_VMID;
-    while (vmids.has(free)) free += 1;
+    const inRange = nextNumber(taken.numbers, vmids);
+    // A range that is wrong or full must not cost the guest.
+    const next = inRange.ok ? inRange : nextNumber({ ...taken.numbers, range: '' }, vmids);
+    if (!next.ok) {
+      sentences.push(`${path} stays in the copy of the old tree: ${next.error}`);
+      continue;
+    }
+    const free = next.value;
     vmids.add(free);
     numbers.set(vmid, free);
     moves.push({ from: path, to: path.replace(/[0-9]+\.conf$/, `${free}.conf`) });
@@ -99,60 +107,107 @@ export async function readBelongings(tree: TreeAccess): Promise<OwnFile[]> {
   return files;
 }
 
-/** Looks up what the cluster has. */
-export async function takenIn(tree: TreeAccess): Promise<Taken> {
-  const paths = await filePaths(tree);
-  const vmids = paths.flatMap((path) => guestPattern.exec(path)?.[2] ?? []);
-  const all = new Set(paths);
-  return { vmids: new Set(vmids.map(Number)), has: (path) => all.has(path) };
-}
-
 /**
  * Returns a shared disk that both this guest and the cluster's guest of the same number use, or null. That happens when HA has recovered
  * the guest of a dead node, and the node joins again with its old file. With a new number, two guests would write to that disk.
  */
 async function diskInUse(tree: TreeAccess, { contents, path }: OwnFile): Promise<string | null> {
-  const vmid = guestPattern.exec(path)?.[2];
-  const other = vmid === undefined ? null : await findGuest(tree, Number(vmid));
+  const vmid = guestOfPath(path);
+  const other = vmid === null ? null : await findGuest(tree, vmid);
   if (other === null) return null;
   const shared = (await storagesOf(tree)).filter(({ isShared }) => isShared);
   const sharedDisks = (conf: GuestConf): string[] =>
     namedVolumes(conf, other.kind)
       .filter(({ isCdrom, volume }) => !isCdrom && shared.some(({ id }) => volume.startsWith(`${id}:`)))
       .map(({ volume }) => volume);
-  const own = sharedDisks(readGuest(Buffer.from(contents, 'base64').toString()));
+  const own = sharedDisks(readGuest(fromBase64(contents)));
   return sharedDisks(other.conf).find((volume) => own.includes(volume)) ?? null;
 }
 
-/**
- * Writes the files into the cluster's tree. Returns a sentence for each that could not be written, because another node took
- * its path or number at the same moment. Such files stay in the copy of the old tree.
- */
-export async function bringBelongings(tree: TreeAccess, files: readonly OwnFile[]): Promise<string[]> {
-  const said: string[] = [];
-  const paths: string[] = [];
-  for (const file of files) {
+/** What a new node tells a member about its guests. */
+export interface NewcomerGuests {
+  readonly files: readonly OwnFile[];
+  /** These have a volume or a backup on it. */
+  readonly numbers: readonly number[];
+}
+
+/** The preview and the join both decide here. */
+async function arrivalIn(self: Node, paths: readonly string[], guests: NewcomerGuests): Promise<ArrivalPlan> {
+  const { tree } = self;
+  const staying = new Map<string, string>();
+  for (const file of guests.files) {
     const disk = await diskInUse(tree, file);
-    if (disk === null) paths.push(file.path);
-    else said.push(`${file.path} stays in the copy of the old tree: a guest of the cluster uses its disk ${disk}`);
-  }
-  const { moves, sentences } = planArrival(paths, await takenIn(tree));
-  said.push(...sentences);
-  for (const { from, to } of moves) {
-    const contents = files.find(({ path }) => path === from)?.contents ?? '';
-    try {
-      await makeParents(tree, to);
-      if (!(await tree.changeIf([{ path: to, contents: null }], { path: to, contents }))) throw new Error('EEXIST');
-    } catch (error) {
-      said.push(
-        `${from} stays in the copy of the old tree: ${errnoOf(error) === 'EEXIST' ? 'it was taken meanwhile' : String(error)}`,
+    if (disk !== null)
+      staying.set(
+        file.path,
+        `${file.path} stays in the copy of the old tree: a guest of the cluster uses its disk ${disk}`,
       );
+  }
+  const coming = paths.filter((path) => !staying.has(path));
+  const all = new Set(await filePaths(tree));
+  const vmids = new Set([...all].flatMap((path) => guestOfPath(path) ?? []));
+  // The search of all storages takes time, and only a guest whose number is taken needs it.
+  const needsNumber = coming.some((path) => vmids.has(guestOfPath(path) ?? 0));
+  const { range, taken } = needsNumber ? await takenNumbers(self) : { range: '', taken: [] };
+  const own = [
+    ...guests.numbers,
+    ...paths.flatMap((path) => guestOfFile(path) ?? []),
+    ...guests.files.flatMap(({ contents, path }) =>
+      numbersOfVolumes(readGuest(fromBase64(contents)), path.includes('/qemu-server/') ? 'vm' : 'container'),
+    ),
+  ];
+  const numbers = { range, taken: [...taken, ...own] };
+  const { moves, sentences } = planArrival(coming, { vmids, numbers, has: (path) => all.has(path) });
+  return { moves, sentences: [...staying.values(), ...sentences] };
+}
+
+export const previewArrival = async (
+  member: Node,
+  paths: readonly string[],
+  guests: NewcomerGuests = { files: [], numbers: [] },
+): Promise<readonly string[]> => (await arrivalIn(member, paths, guests)).sentences;
+
+/**
+ * Writes the files into the cluster's tree. Returns the sentences of the plan, and one for each file that could not be written, because
+ * another node took its path or number at the same moment. Such files stay in the copy of the old tree.
+ */
+export async function bringBelongings(self: Node, files: readonly OwnFile[]): Promise<string[]> {
+  const paths = files.map(({ path }) => path);
+  const guests = { files: files.filter(({ path }) => guestOfPath(path) !== null), numbers: [] };
+  const { moves, sentences } = await arrivalIn(self, paths, guests);
+  let said = [...sentences];
+  for (const { from, to } of moves) {
+    const [former, vmid] = [guestOfPath(from), guestOfPath(to)];
+    try {
+      if (!(await putNew(self.tree, to, files.find(({ path }) => path === from)?.contents ?? '')))
+        throw new Error('EEXIST');
+    } catch (error) {
+      const why = errnoOf(error) === 'EEXIST' ? 'it was taken meanwhile' : String(error);
+      said = said.filter((sentence) => !sentence.startsWith(`guest ${former} comes along`));
+      said.push(`${from} stays in the copy of the old tree: ${why}`);
+      continue;
     }
+    if (vmid === null) continue;
+    // Without the record, the guest's file in each archive still tells the backups apart.
+    await noteArrival(self, files, vmid, former === vmid).catch(() => undefined);
   }
   return said;
 }
 
-async function makeParents(tree: TreeAccess, path: string): Promise<void> {
-  const names = path.split('/').slice(0, -1);
-  for (let depth = 1; depth <= names.length; depth += 1) await makeFolder(tree, names.slice(0, depth).join('/'));
+async function putNew(tree: TreeAccess, path: string, contents: string): Promise<boolean> {
+  await makeFoldersAbove(tree, path);
+  return tree.changeIf([{ path, contents: null }], { path, contents });
+}
+
+/** Keeps the guest from pruning the backups of a guest that has had its number, in the cluster or on this node. */
+async function noteArrival(self: Node, files: readonly OwnFile[], vmid: number, keepsNumber: boolean): Promise<void> {
+  const { hostname, tree } = self;
+  const archived = (await allGuests(tree, ARCHIVE)).filter((guest) => guest.vmid === vmid);
+  // The cluster's record is that of this guest, whose node returns.
+  if (keepsNumber && archived.some(({ node }) => node === hostname)) return;
+  const path = recordOfNumber(vmid);
+  const own = files.find((file) => file.path === path);
+  if (!keepsNumber || archived.length > 0 || (await readOrNull(tree, path)) !== null)
+    await noteOfNumber(self, vmid, { kind: 'made' });
+  else if (own !== undefined) await putNew(tree, path, own.contents);
 }

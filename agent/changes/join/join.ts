@@ -149,7 +149,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
     });
     if (node.ssh !== null) await procedure.step('trust', (say) => introduce(node, say));
     await procedure.step('arrival', async (say) => {
-      for (const words of await bringBelongings(node.tree, own)) say(words);
+      for (const words of await bringBelongings(node, own)) say(words);
     });
     node.files.endJoin();
     node.log('notice', `${node.hostname} joined the cluster ${ticket.clusterName} as node ${ticket.nodeId}`);

@@ -208,9 +208,11 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
     return fail(
       `guest ${running.map(([vmid]) => vmid).join(', ')} runs: shut it down before the join, and start it afterwards`,
     );
-  const renumbered = 'A guest whose number the cluster has already gets a free one.';
+  // This node does not know the cluster's guests yet.
+  const renumbered =
+    'A guest whose number the cluster has already gets a free one, or stays behind if the cluster’s guest uses its shared disk.';
   return comeAlong
-    ? warn(`guest ${found} comes along. ${renumbered}`)
+    ? warn(`it holds guest ${found}, which the join takes along. ${renumbered}`)
     : fail(
         `it holds guest ${found}. Add --with-guests to take them along. ${renumbered} Or back them up with vzdump, and restore them after the join.`,
       );

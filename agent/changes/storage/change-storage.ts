@@ -11,7 +11,7 @@ import { throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { oneStepTask } from '../guests/one-step-task.ts';
 import { refuseWithoutRoot } from '../guests/prepare-node.ts';
-import { checkShared, clusterNodes, prepareStorage } from './check-shared.ts';
+import { checkShared, checkUnshared, clusterNodes, prepareStorage } from './check-shared.ts';
 import { planChange, type PlannedChange, type StorageChange } from './plan-change.ts';
 
 const FILE = 'storage.cfg';
@@ -69,7 +69,7 @@ async function plan(self: Node, change: StorageChange): Promise<PlannedChange & 
   return { ...planned.value, contents };
 }
 
-/** Activates a new storage here, as Proxmox VE does, and proves it shared when the change says that more nodes share it. */
+/** Activates a new storage here, as Proxmox VE does, and tests which nodes share it when the change says so anew. */
 async function tryOut(self: Node, change: StorageChange, storage: Storage, say: Say): Promise<SharedProof | null> {
   const { id, isDisabled, isShared, makesFolder, path } = storage;
   if (isDisabled || path === null) return null;
@@ -80,7 +80,12 @@ async function tryOut(self: Node, change: StorageChange, storage: Storage, say: 
     await prepareStorage(self, storage, say);
     if (makesFolder) await onStorage(id, 'exec mkdir -p -- "$1"', [path], ANSWERS_WITHIN_MS);
   }
-  if (!isShared || !isClaimed) return null;
+  if (!isClaimed) return null;
+  if (!isShared) {
+    const common = await checkUnshared(self, { ...storage, path });
+    if (common !== null) say(common);
+    return null;
+  }
   const proof = await checkShared(self, { ...storage, path });
   if (proof.verdict === 'refuted')
     throw new Error(`${proof.sentence}. Mount it there first, or leave such nodes out. Nothing was changed`);

@@ -4,7 +4,7 @@ import type { FolderStorage, Storage } from '../../guests/conf/storage-conf.ts';
 import { mounts } from '../../guests/mounts.ts';
 import { canMountNfs } from '../../guests/programs.ts';
 import { activate, nfsSource } from '../../guests/storage.ts';
-import { proveShared, reasonOf, type ProofPorts } from '../../guests/storages/prove-shared.ts';
+import { proveShared, reasonOf, whyShared, type ProofPorts } from '../../guests/storages/prove-shared.ts';
 import type { SharedProof } from '../../guests/storages/schemas.ts';
 import { namesInFolder } from '../../guests/storages/storage-files.ts';
 import type { Node } from '../../node/node.ts';
@@ -36,6 +36,17 @@ export async function prepareStorage({ packages }: Node, storage: Storage, say: 
       await installByApt(packages, { names: ['nfs-common'], what: 'the client for NFS' }, say, null);
   }
   await activate(storage);
+}
+
+/** A sentence when nodes have the folder of a storage in common that is not marked as shared; otherwise null. */
+export function checkUnshared(self: Node, storage: FolderStorage): Promise<string | null> {
+  const members = self.engine.status()?.members ?? [];
+  const nodes = clusterNodes(self).filter(
+    (node) =>
+      (storage.nodes.length === 0 || storage.nodes.includes(node)) &&
+      (node === self.hostname || members.some(({ name, state }) => name === node && state === 'member')),
+  );
+  return whyShared(proofPorts(self), storage, nodes);
 }
 
 /** This node must have activated the storage. `mounts`: the other nodes mount it first. */

@@ -1,20 +1,31 @@
 /** The only module that deletes volumes and backups of guests. It logs each file. A lint rule keeps others from it. */
 import { basename, dirname, join } from 'node:path';
+import { readFileOrNull } from '../../os/durable-file.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
+import { backupsOfOthers } from '../backup/whose-backup.ts';
 import { backupStem, readBackupName, type BackupName } from '../conf/backup-names.ts';
-import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
+import { listed } from '../conf/lines.ts';
 import { superseded, type Retention } from '../conf/retention.ts';
-import { locateVolume } from '../conf/storage-conf.ts';
-import { storagesOf, volumeUsers, type GuestFile } from '../guest-files.ts';
+import { storagesOf, volumeUsers, type GuestFile, type VolumeUser } from '../guest-files.ts';
 import { backingFile, isWithin, mounts } from '../mounts.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { silentFolders } from '../storage.ts';
-import { exists, findFile, namesInFolder, realPaths, removeIfEmpty } from '../storages/storage-files.ts';
-import { whyKeep, type Cause, type DeletionView } from './may-delete.ts';
+import { sightOf } from '../storages/prove-shared.ts';
+import { exists, findFile, namesInFolder, realPath, realPaths, removeIfEmpty } from '../storages/storage-files.ts';
+import {
+  hasSay,
+  namesakesOf,
+  pathsNamedBy,
+  whyKeep,
+  type Cause,
+  type DeletionView,
+  type Namesake,
+  type Sight,
+} from './may-delete.ts';
 
-export type DeletionPorts = Pick<GuestPorts, 'log' | 'node' | 'tree'>;
+export type DeletionPorts = Pick<GuestPorts, 'log' | 'node' | 'peers' | 'present' | 'tree'>;
 
 const BECAUSE: Readonly<Record<Cause, string>> = {
   destroyed: 'its guest is destroyed',
@@ -25,22 +36,56 @@ const BECAUSE: Readonly<Record<Cause, string>> = {
   freed: 'a person has freed it',
 };
 
-/** `more`: paths that the caller will ask about, and that no guest may name. */
+/** Asks the other nodes about `paths`, which the caller is to delete or change. `counts`: the guests that the caller considers. */
 export async function deletionView(
-  { node, tree }: DeletionPorts,
-  more: readonly string[] = [],
+  ports: DeletionPorts,
+  paths: readonly string[],
+  counts: (guest: VolumeUser) => boolean = () => true,
 ): Promise<DeletionView & { isSilent(path: string): boolean }> {
+  const { node, tree } = ports;
   const storages = await storagesOf(tree);
   const silent = await silentFolders(storages);
   const isSilent = (path: string): boolean => silent.some((folder) => isWithin(path, folder));
-  const guests = await volumeUsers(tree);
-  const named = guests
-    .flatMap(({ conf, kind }) => [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)])
-    .flatMap(({ volume }) => locateVolume(storages, volume) ?? [])
-    .flatMap(({ base, path }) => (base === null ? [path] : [base, path]));
-  const disks = [...new Set([...named, ...more])].filter((path) => /\/[0-9]+\/[^/]+/.test(path) && !isSilent(path));
+  const guests = (await volumeUsers(tree)).filter(counts);
+  const named = guests.flatMap((guest) => pathsNamedBy(guest, storages));
+  const disks = [...new Set([...named, ...paths])].filter((path) => /\/[0-9]+\/[^/]+/.test(path) && !isSilent(path));
   const real = new Map((await realPaths(disks)).map((path, index) => [disks[index], path]));
-  return { node, storages, guests, isSilent, realPath: (path) => real.get(path) ?? path };
+  const files = { node, storages, guests, isSilent, realPath: (path: string) => real.get(path) ?? path };
+  const keyOf = (one: Namesake): string => [one.node, one.path, one.theirs].join('\0');
+  const namesakes = paths
+    .filter((path) => !isSilent(path))
+    .flatMap((path) => guests.flatMap((guest) => namesakesOf(files, guest, path)));
+  const distinct = new Map(namesakes.map((one) => [keyOf(one), one]));
+  const sights = new Map<string, Sight>();
+  // One question at a time for each node, because sshd refuses many logins at once.
+  await Promise.all(
+    [...Map.groupBy(distinct.values(), (one) => one.node).values()].map(async (ofNode) => {
+      for (const one of ofNode) sights.set(keyOf(one), await askAbout(ports, one));
+    }),
+  );
+  return {
+    ...files,
+    sightOf: (one) => sights.get(keyOf(one)) ?? { kind: 'unasked', why: `${one.node} was not asked` },
+  };
+}
+
+async function askAbout(ports: DeletionPorts, { node, path, theirs }: Namesake): Promise<Sight> {
+  const sight: Sight = ports.present().has(node)
+    ? await sightOf(ports, path, node, theirs)
+    : { kind: 'unasked', why: `${node} cannot be asked whether it has this folder too` };
+  return sight.kind === 'unasked' && (await isOnSystemDisk(path)) ? { kind: 'apart' } : sight;
+}
+
+const LOCAL_FOLDER = '/var/lib/vz';
+
+/** The usual folder of `local` is this node's alone while it lies on the node's system disk, and NFS does not export it. */
+async function isOnSystemDisk(path: string): Promise<boolean> {
+  const real = await realPath(path);
+  const isMountedBelow = mounts().some(({ at }) => isWithin(at, LOCAL_FOLDER) && isWithin(real, at));
+  // exportfs(8) keeps the table of exports here. Each line begins with a folder.
+  const exported = (readFileOrNull('/var/lib/nfs/etab')?.toString('utf8') ?? '').match(/^\/\S*/gm) ?? [];
+  const isExported = exported.some((folder) => folder === '/' || isWithin(real, folder));
+  return isWithin(real, LOCAL_FOLDER) && !isMountedBelow && !isExported;
 }
 
 /**
@@ -54,7 +99,7 @@ export async function deleteVolumes(
   recheck: () => Promise<unknown> = () => Promise.resolve(),
 ): Promise<string[]> {
   if (paths.length === 0) return [];
-  const view = await deletionView(ports, paths);
+  const view = await deletionView(ports, paths, (guest) => hasSay(guest, { cause, vmid }));
   const silent = paths.find(view.isSilent);
   // These two are repeated after a failure. After a success nothing would remember the disk.
   if (silent !== undefined && (cause === 'destroyed' || cause === 'migrated'))
@@ -100,22 +145,28 @@ export const deleteArrival = async (folder: string): Promise<void> => {
   if (await exists(folder)) await removeWhole(folder);
 };
 
-/** Deletes the older backups of a guest that `made` supersedes. Protected ones stay, and do not count. Returns their paths. */
+/**
+ * Deletes the older backups of a guest that `made` supersedes, and returns their paths. Protected ones stay and do not count, like
+ * those of another guest with its number.
+ */
 export async function pruneBackups(
-  { log }: Pick<GuestPorts, 'log'>,
-  folder: string,
-  made: BackupName,
-  retention: Retention,
+  ports: Pick<GuestPorts, 'clock' | 'log' | 'tree'>,
+  guest: Pick<GuestFile, 'conf' | 'vmid'>,
+  { folder, made, retention }: { readonly folder: string; readonly made: BackupName; readonly retention: Retention },
   say: Say,
 ): Promise<string[]> {
+  if (retention === null) return [];
   const names = await namesInFolder(folder);
   const isProtected = ({ name }: BackupName): boolean => names.includes(`${name}.protected`);
-  const others = names
+  const numbered = names
     .flatMap((name) => readBackupName(name) ?? [])
     .filter((one) => one.kind === made.kind && one.vmid === made.vmid && one.name !== made.name && !isProtected(one));
-  if (retention !== null)
-    for (const { name } of others.filter(({ atMs }) => atMs > made.atMs))
-      say(`${join(folder, name)} stays: it is dated after this backup, so a clock was wrong`);
+  const strangers = await backupsOfOthers(ports, guest, folder, numbered);
+  for (const [why, group] of Map.groupBy(strangers, ([, reason]) => reason))
+    say(`${listed(group.map(([{ name }]) => name))} ${group.length === 1 ? 'stays' : 'stay'} in ${folder}: ${why}`);
+  const others = numbered.filter((one) => !strangers.has(one));
+  for (const { name } of others.filter(({ atMs }) => atMs > made.atMs))
+    say(`${join(folder, name)} stays: it is dated after this backup, so a clock was wrong`);
   const old = superseded(others, isProtected(made) ? null : made, made.atMs, retention).map(({ name }) =>
     join(folder, name),
   );
@@ -123,7 +174,7 @@ export async function pruneBackups(
     for (const file of [path, `${path}.notes`, path.replace(/\.(?:vma|tar|tgz)[.a-z0-9]*$/, '.log')]) {
       if (!names.includes(basename(file))) continue;
       await runProgram('rm', ['-f', '--', file], { timeoutMs: DISK_JOB_MS });
-      log('notice', `${file} was deleted: the rules for old backups do not keep it`);
+      ports.log('notice', `${file} was deleted: the rules for old backups do not keep it`);
     }
     say(`${path} was removed`);
   }

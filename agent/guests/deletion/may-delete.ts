@@ -18,6 +18,18 @@ export type Cause = 'destroyed' | 'removed' | 'restored' | 'migrated' | 'unfinis
 
 type User = Pick<VolumeUser, 'conf' | 'isArchived' | 'kind' | 'node' | 'path' | 'text' | 'vmid'>;
 
+/** What another node has at a path that one of its guests names. */
+export type Sight =
+  /** Our file, a file of its own, or none. */
+  { readonly kind: 'same' | 'apart' | 'missing' } | { readonly kind: 'unasked'; readonly why: string };
+
+/** A guest of another node names a file like our `path`, and storage.cfg does not say that both are one. */
+export interface Namesake {
+  readonly path: string;
+  readonly node: string;
+  readonly theirs: string;
+}
+
 export interface DeletionView {
   readonly node: string;
   /** Those of all nodes, also of removed ones. */
@@ -25,6 +37,7 @@ export interface DeletionView {
   readonly storages: readonly Storage[];
   /** The path without links. */
   realPath(path: string): string;
+  sightOf(namesake: Namesake): Sight;
 }
 
 export interface Deletion {
@@ -42,11 +55,13 @@ export function whyKeep(view: DeletionView, { cause, path, vmid }: Deletion): st
   // A migration copies every volume in the guest's folder, whatever its name.
   const isOwn = cause === 'migrated' ? basename(dirname(path)) === String(vmid) : isOwnDisk(path, vmid);
   if (!isOwn && cause !== 'freed') return `it is not a disk of guest ${vmid}`;
-  // The guest's own file names the volume until its end, and the copy on the other node by the same name.
-  const others = view.guests.filter((guest) => isOther(guest, vmid) || (cause !== 'destroyed' && cause !== 'migrated'));
-  const users = usersOf({ ...view, guests: others }, path);
-  return users.length === 0 ? null : `guest ${numbersOf(users)} uses it${wayOut(users)}`;
+  const uses = usesOf({ ...view, guests: view.guests.filter((guest) => hasSay(guest, { cause, vmid })) }, path);
+  return uses.length === 0 ? null : usesInWords(uses, 'it');
 }
+
+/** The guest's own file names the volume until its end, and the copy on the other node by the same name. */
+export const hasSay = (guest: User, { cause, vmid }: Pick<Deletion, 'cause' | 'vmid'>): boolean =>
+  isOther(guest, vmid) || (cause !== 'destroyed' && cause !== 'migrated');
 
 /** A guest of a removed node is another guest, also when a newer one has its number. */
 const isOther = (guest: User, vmid: number): boolean => guest.vmid !== vmid || guest.isArchived === true;
@@ -59,33 +74,74 @@ export const wayOut = (users: readonly User[]): string =>
     .filter(({ isArchived }) => isArchived)
     .map(
       ({ node, path, vmid }) =>
-        `. Guest ${vmid} belongs to the removed node ${node}: "pvecm restore-files ${quote(node)}" brings its file back, ` +
-        `and "rm ${quote(`/etc/pve/${path}`)}" discards it`,
+        `. Guest ${vmid} belongs to the removed node ${node}: "pvecm restore-files ${quote(node)}" brings its file back. ` +
+        `If ${node} no longer runs it and nobody needs its disks, "rm ${quote(`/etc/pve/${path}`)}" discards it`,
     )
     .join('');
 
-/** The guests that need this file or folder of this node: as a disk, in a snapshot, or as the base of a linked clone. */
-export function usersOf({ guests, node, realPath, storages }: DeletionView, path: string): User[] {
-  const real = realPath(path);
-  const isShared = storages.some((one) => one.isShared && one.path !== null && isWithin(path, one.path));
-  return guests.filter(({ conf, kind, node: owner, text }) => {
-    // On a storage of each node, the same name means another file there.
-    if (owner !== node && !isShared) return false;
-    const volumes = [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)].flatMap(
-      ({ volume }) => locateVolume(storages, volume) ?? [],
-    );
-    const isClone = volumes.some(({ base }) => base !== null && realPath(base) === real);
-    // Lines that we do not understand may name it too.
-    const isInText =
-      (conf.unread.length > 0 || conf.raw.length > 0 || conf.options.has('args')) && text.includes(basename(path));
-    return isClone || isInText || volumes.some((one) => isWithin(realPath(one.path), real));
+type Files = Omit<DeletionView, 'sightOf'>;
+
+/** The paths that a guest names: as a disk, in a snapshot, or as the base of a linked clone. */
+export const pathsNamedBy = ({ conf, kind }: User, storages: readonly Storage[]): string[] =>
+  [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)]
+    .flatMap(({ volume }) => locateVolume(storages, volume) ?? [])
+    .flatMap(({ base, path }) => (base === null ? [path] : [base, path]));
+
+/** The guest would use this file or folder if it ran on this node. */
+function names({ realPath, storages }: Files, guest: User, path: string): boolean {
+  const { conf, text } = guest;
+  // Lines that we do not understand may name it too.
+  const isInText =
+    (conf.unread.length > 0 || conf.raw.length > 0 || conf.options.has('args')) && text.includes(basename(path));
+  return isInText || pathsNamedBy(guest, storages).some((one) => isWithin(realPath(one), realPath(path)));
+}
+
+const isMarkedShared = ({ storages }: Files, path: string): boolean =>
+  storages.some((one) => one.isShared && one.path !== null && isWithin(path, one.path));
+
+/** Only the other node can tell whether these are our file. It may have our folder at another path too. */
+export function namesakesOf(view: Files, guest: User, path: string): Namesake[] {
+  const { node } = guest;
+  if (node === view.node) return [];
+  if (names(view, guest, path)) return isMarkedShared(view, path) ? [] : [{ path, node, theirs: path }];
+  const alike = pathsNamedBy(guest, view.storages).filter((one) => basename(one) === basename(path));
+  return [...new Set(alike)].map((theirs) => ({ path, node, theirs }));
+}
+
+interface Use {
+  readonly user: User;
+  /** Null when storage.cfg says that the guest uses the file. */
+  readonly sight: Sight | null;
+}
+
+/** The guests of all nodes that need this file or folder of this node, or are not proven to have one of their own. */
+function usesOf(view: DeletionView, path: string): Use[] {
+  return view.guests.flatMap((user): Use[] => {
+    const namesakes = namesakesOf(view, user, path);
+    if (namesakes.length === 0) return names(view, user, path) ? [{ user, sight: null }] : [];
+    const sight = namesakes
+      .map((namesake) => ({ ...namesake, seen: view.sightOf(namesake) }))
+      .find(({ seen, theirs }) => seen.kind === 'same' || (seen.kind !== 'apart' && theirs === path))?.seen;
+    return sight === undefined ? [] : [{ user, sight }];
   });
+}
+
+function usesInWords(uses: readonly Use[], what: string, consequence = ''): string {
+  const certain = uses.filter(({ sight }) => sight === null).map(({ user }) => user);
+  const elsewhere = uses.flatMap(({ sight, user: { node, vmid } }) => {
+    if (sight === null) return [];
+    if (sight.kind === 'same') return [`guest ${vmid} on ${node} uses ${what} (both nodes have this folder)`];
+    const why = sight.kind === 'unasked' ? sight.why : `${node} has no such file of its own`;
+    return [`guest ${vmid} on ${node} may use ${what} (${why})`];
+  });
+  const clauses = [...(certain.length === 0 ? [] : [`guest ${numbersOf(certain)} uses ${what}`]), ...elsewhere];
+  return `${listed(clauses)}${consequence}${wayOut(uses.map(({ user }) => user))}`;
 }
 
 /** Why guest `vmid` may not rename this disk or roll it back; null when no other guest uses it. */
 export function whyNotAlone(view: DeletionView, path: string, vmid: number, consequence = ''): string | null {
-  const others = usersOf(view, path).filter((user) => isOther(user, vmid));
-  return others.length === 0 ? null : `guest ${numbersOf(others)} uses ${path} too${consequence}${wayOut(others)}`;
+  const uses = usesOf(view, path).filter(({ user }) => isOther(user, vmid));
+  return uses.length === 0 ? null : usesInWords(uses, `${path} too`, consequence);
 }
 
 /** Why nothing may be deleted by the word of these files; null when it may. A line that cannot be read may have been a protection. */
@@ -107,7 +163,7 @@ export function whyKeepSnapshots({ conf, kind, vmid }: Pick<GuestFile, 'conf' | 
   if (kind !== 'vm' || conf.snapshots.length === 0 || conf.options.get('lock') === 'destroyed') return null;
   return (
     `can't remove VM ${vmid} - it has snapshots: ${conf.snapshots.join(', ')}. ` +
-    `"qm delsnapshot ${vmid} NAME" deletes one, and "qm destroy ${vmid} --with-snapshots" deletes them with the machine`
+    `"qm delsnapshot ${vmid} NAME" deletes one. If you need none of them, "qm destroy ${vmid} --with-snapshots" deletes them with the machine`
   );
 }
 

@@ -3,12 +3,14 @@
  * from an old copy of its disk. The nodes need only a shell, so older agents take part too.
  */
 import { randomUUID } from 'node:crypto';
+import { basename, dirname } from 'node:path';
 import { tryProgram, type Ran } from '../../os/run-program.ts';
-import { messageOf } from '../../result.ts';
+import { err, messageOf, ok, type Result } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
 import { namedVolumes } from '../conf/named-volumes.ts';
 import { locateVolume, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
+import type { Sight } from '../deletion/may-delete.ts';
 import type { GuestFile } from '../guest-files.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { limited } from './limited-script.ts';
@@ -19,6 +21,7 @@ export type ProofPorts = Pick<GuestPorts, 'node' | 'peers'>;
 const SCRIPT_MS = 10_000;
 const SSH_MS = 10_000;
 const NOT_SEEN = 3;
+const NO_FILE = 4;
 
 /** The file is empty, so a full disk takes it too. Its random name is the proof. */
 const WRITE = `[ -z "$3" ] || mountpoint -q -- "$3" || { echo "nothing is mounted at $3" >&2; exit 1; }
@@ -26,10 +29,12 @@ const WRITE = `[ -z "$3" ] || mountpoint -q -- "$3" || { echo "nothing is mounte
 exec touch -- "$1/$2"`;
 /** NFS may remember for a moment that a new folder was missing. */
 const LOOK = `for pause in 0 0.5 1; do sleep $pause; [ ! -e "$1/$2" ] || exit 0; done; exit ${NOT_SEEN}`;
+/** A node that lacks the file may have lost its mount, or may not have got the file with its guest. */
+const LOOK_BESIDE = `(${LOOK}) && exit; [ -e "$1/$3" ] && exit ${NOT_SEEN}; exit ${NO_FILE}`;
 const REMOVE = 'exec rm -f -- "$1/$2"';
 
 /** Runs a command here, or on another node through SSH. Never rejects: the reason is in `stderr`. */
-async function runOnNode(ports: ProofPorts, node: string, command: readonly string[]): Promise<Ran> {
+export async function runOnNode(ports: ProofPorts, node: string, command: readonly string[]): Promise<Ran> {
   const [[program = '', ...args], options] = [command, { timeoutMs: SCRIPT_MS + SSH_MS }];
   try {
     if (node === ports.node) return await tryProgram(program, args, options);
@@ -41,27 +46,73 @@ async function runOnNode(ports: ProofPorts, node: string, command: readonly stri
 
 export const reasonOf = ({ stderr }: Ran): string => stderr.trim().split('\n').at(-1) || 'the storage does not answer';
 
+/** One node writes a file to the storage, and the others look for it. The error is a clause. */
+async function lookOn(
+  ports: ProofPorts,
+  { makesFolder, mountPoint, nfs, path }: FolderStorage,
+  writer: string,
+  others: readonly string[],
+): Promise<Result<{ readonly node: string; readonly ran: Ran }[], string>> {
+  const args = [path, `.shared-${randomUUID()}`, nfs === null ? (mountPoint ?? '') : path, makesFolder ? '1' : '0'];
+  const run = (node: string, script: string): Promise<Ran> => runOnNode(ports, node, limited(script, args, SCRIPT_MS));
+  const written = await run(writer, WRITE);
+  if (written.code !== 0) return err(`${writer} cannot write to ${path}: ${reasonOf(written)}`);
+  const looks = await Promise.all(others.map(async (node) => ({ node, ran: await run(node, LOOK) })));
+  await run(writer, REMOVE);
+  return ok(looks);
+}
+
+/** Says which nodes have the folder of a storage in common, although it is not marked so; null when none was seen to. */
+export async function whyShared(
+  ports: ProofPorts,
+  storage: FolderStorage,
+  nodes: readonly string[],
+): Promise<string | null> {
+  const { id, path } = storage;
+  const [writer, ...others] = nodes;
+  if (writer === undefined || others.length === 0) return null;
+  const looks = await lookOn(ports, { ...storage, makesFolder: false }, writer, others);
+  const seeing = looks.ok ? looks.value.flatMap(({ node, ran }) => (ran.code === 0 ? [node] : [])) : [];
+  if (seeing.length === 0) return null;
+  const only = seeing.length === others.length ? '' : ` --nodes ${[writer, ...seeing].join(',')}`;
+  return (
+    `the storage ${id} is not marked as shared, but ${seeing.join(', ')} ${seeing.length === 1 ? 'sees' : 'see'} a file that ` +
+    `${writer} wrote to ${path}. Its guests can neither migrate nor fail over until "pvesm set ${id} --shared 1${only}" marks it`
+  );
+}
+
+/** Is a file of this node the one that another node has at the path `theirs`? */
+export async function sightOf(ports: ProofPorts, path: string, node: string, theirs: string): Promise<Sight> {
+  const mark = `.shared-${randomUUID()}`;
+  const run = (on: string, script: string, file: string, ...more: string[]): Promise<Ran> =>
+    runOnNode(ports, on, limited(script, [dirname(file), mark, ...more], SCRIPT_MS));
+  const written = await run(ports.node, WRITE, path, '', '0');
+  if (written.code !== 0) return { kind: 'unasked', why: reasonOf(written) };
+  const look = await run(node, LOOK_BESIDE, theirs, basename(theirs));
+  await run(ports.node, REMOVE, path);
+  if (look.code === 0) return { kind: 'same' };
+  if (look.code === NOT_SEEN) return { kind: 'apart' };
+  return look.code === NO_FILE ? { kind: 'missing' } : { kind: 'unasked', why: reasonOf(look) };
+}
+
 /** `nodes` must have mounted the storage. The first of them writes. */
 export async function proveShared(
   ports: ProofPorts,
   storage: FolderStorage,
   nodes: readonly string[],
 ): Promise<SharedProof> {
-  const { id, makesFolder, mountPoint, nfs, path } = storage;
+  const { id, path } = storage;
   const [writer, ...others] = nodes;
   if (writer === undefined || others.length === 0)
     return { verdict: 'open', sentence: `the storage ${id} is not proven to be shared: that takes two nodes` };
-  const args = [path, `.shared-${randomUUID()}`, nfs === null ? (mountPoint ?? '') : path, makesFolder ? '1' : '0'];
-  const run = (node: string, script: string): Promise<Ran> => runOnNode(ports, node, limited(script, args, SCRIPT_MS));
   const open = (why: string): SharedProof => ({
     verdict: 'open',
     sentence: `the storage ${id} is not proven to be shared: ${why}`,
   });
 
-  const written = await run(writer, WRITE);
-  if (written.code !== 0) return open(`${writer} cannot write to ${path}: ${reasonOf(written)}`);
-  const looks = await Promise.all(others.map(async (node) => ({ node, ran: await run(node, LOOK) })));
-  await run(writer, REMOVE);
+  const looked = await lookOn(ports, storage, writer, others);
+  if (!looked.ok) return open(looked.error);
+  const looks = looked.value;
 
   const seeing = (names: readonly string[], verb: readonly [string, string]): string =>
     `${names.join(', ')} ${verb[names.length === 1 ? 0 : 1]} a file that ${writer} wrote to ${path}`;

@@ -14,6 +14,7 @@ import { SEVERITIES } from '../../../agent/health/finding.ts';
 import { MAX_POINTS, type LinkSeries } from '../../../agent/health/link-history/series.ts';
 import { visibleText } from '../../../agent/visible-text.ts';
 import { z } from 'zod';
+import type { GuestNumbers } from '../../../agent/conf/guest-numbers.ts';
 import { readReport, type HostReport } from '../../../agent/probe/report.ts';
 import { parseTask } from '../../../agent/node/task-log/task.ts';
 import type { EventEntry, GuestMaterial, GuestReport, NodeReport, Step, Task } from '../../../agent/rpc/api.ts';
@@ -262,6 +263,8 @@ const linkSeries = z.object({ meanUs: points, peakUs: points, loss: points, retr
 
 export const parseLinkSeries = (given: unknown): LinkSeries => linkSeries.parse(given);
 export const parseGuests = (given: unknown): GuestReport[] => z.array(guestReport.loose()).parse(sanitized(given));
+const guestNumbers = z.object({ taken: z.array(z.number()), range: z.string(), unseen: z.array(z.string()) });
+export const parseNumbers = (given: unknown): GuestNumbers => guestNumbers.parse(sanitized(given));
 export const parseDetails = (given: unknown): GuestDetails => guestDetails.parse(sanitized(given));
 export function parseMaterial(given: unknown): GuestMaterial {
   const { volumes, ...rest } = material.parse(sanitized(given));

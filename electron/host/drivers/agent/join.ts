@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { leadJoin, type Findings } from '../../../../agent/changes/join/lead-join.ts';
 import type { NewPlace } from '../../../../agent/changes/join/new-node.ts';
+import { guestOfPath } from '../../../../agent/conf/guest-numbers.ts';
 import type { AddNodeRequest, Check, NodeReport } from '../../../../agent/rpc/api.ts';
 import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
@@ -165,12 +166,22 @@ export async function newcomersChecks(
     newcomers.map(async ({ agent, request: { name } }) => {
       const [checks, arrival] = await Promise.all([
         agent.preflightJoin({ clusterName: engine.clusterName, memberAddresses, withGuests: true }),
-        agent.belongings().then((paths) => (paths.length === 0 ? [] : member.planArrival(paths))),
+        arrivalOf(agent, member),
       ]);
       return checks.map((check) => ofHost(withArrival(check, arrival), isNamed ? name : null));
     }),
   );
   return found.flat();
+}
+
+/** Says what becomes of the guests and files of a new node. The disks of a guest decide whether it comes along. */
+async function arrivalOf(agent: AgentClient, member: AgentClient): Promise<readonly string[]> {
+  const paths = await agent.belongings();
+  if (paths.length === 0) return [];
+  const ofGuests = paths.filter((path) => guestOfPath(path) !== null);
+  const files = await Promise.all(ofGuests.map(async (path) => ({ path, contents: await agent.read(path) })));
+  const numbers = files.length > 0 && agent.can('takenNumbers') ? (await agent.takenNumbers()).taken : [];
+  return member.planArrival(paths, { files, numbers });
 }
 
 /** Asks a member to check the cluster and to choose the places of the hosts. */

@@ -1,6 +1,8 @@
 /** Creates, clones and restores guests through the agent of their node. */
+import { nextNumber, type GuestNumbers } from '../../../../agent/conf/guest-numbers.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { words } from '../../../words/index.ts';
+import type { AgentClient } from '../../agent/client.ts';
 import type { GuestRequest } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Running } from '../../operations.ts';
@@ -11,8 +13,14 @@ import { refuseOlderAgent, throughAgent } from './through-agent.ts';
 
 type Cloning = Extract<Making, { readonly kind: 'clone' }>;
 
-/** The numbers that running operations will give to their guests. Until then no node knows that they are taken. */
-const promised = new Set<string>();
+/** The numbers that running operations will give to their guests, by cluster. Until then no node knows that they are taken. */
+const promisedIn = new Map<string, Set<number>>();
+
+/** An older agent tells only the numbers of the guests that exist. */
+const numbersOn = async (agent: AgentClient): Promise<Pick<GuestNumbers, 'range' | 'taken'>> =>
+  agent.can('takenNumbers')
+    ? agent.takenNumbers()
+    : { range: '', taken: (await agent.guests([])).map((one) => one.vmid) };
 
 /** Returns the id of the operation, whose `guests` has the number of the new guest. */
 export async function makeGuest(context: DriverContext, id: string, request: Making): Promise<string> {
@@ -24,9 +32,13 @@ export async function makeGuest(context: DriverContext, id: string, request: Mak
   const targetId = hostOfNode(fleet, id, target, name).id;
   if (kind === 'clone' || (kind === 'create' && 'ciuser' in request.options))
     for (const one of [hostId, targetId]) refuseOlderAgent(fleet.host(one));
-  const taken = new Set((await agentOn(fleet, hostId).guests([])).map((one) => one.vmid));
-  let vmid = 100;
-  while (taken.has(vmid) || promised.has(`${id}/${vmid}`)) vmid += 1;
+  const promised = promisedIn.get(id) ?? new Set();
+  promisedIn.set(id, promised);
+  // An operation may end during the search, after the agent has read the tree.
+  const earlier = [...promised];
+  const free = nextNumber(await numbersOn(agentOn(fleet, hostId)), [...earlier, ...promised]);
+  if (!free.ok) throw new Error(free.error);
+  const vmid = free.value;
   const work = async (running: Running): Promise<void> => {
     await throughAgent(context, running, hostId, 'new', makingRequest(request, vmid));
     if (kind !== 'clone') return;
@@ -48,9 +60,9 @@ export async function makeGuest(context: DriverContext, id: string, request: Mak
       locks: [`${id}/guest/${vmid}`],
       ...placeOfOperation(fleet, id, { doing: kind, vmids: [vmid] }),
     },
-    (running) => work(running).finally(() => promised.delete(`${id}/${vmid}`)),
+    (running) => work(running).finally(() => promised.delete(vmid)),
   );
-  promised.add(`${id}/${vmid}`);
+  promised.add(vmid);
   return operation;
 }
 

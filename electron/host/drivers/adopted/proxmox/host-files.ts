@@ -1,4 +1,5 @@
 /** The files of /etc/pve on a host of Proxmox VE, over SSH. */
+import { refuseLocked } from '../../../../../agent/changes/edit-files/locked-guests.ts';
 import { inOrder, pageOf } from '../../../../../agent/tree/folder-order.ts';
 import { words } from '../../../../words/index.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -13,12 +14,20 @@ export function proxmoxFiles(fleet: Fleet, hostId: string): HostFiles {
   const node = proxmoxNode(host);
   if (node === null) throw new Error(words.notConnected(host.entry.name));
   const locking = (path: string): proxmox.ProxmoxNode => nodeOfGuest(fleet, hostId, path) ?? node;
+  const tree = {
+    list: (path: string) => proxmox.listFiles(node, path),
+    read: (path: string) => proxmox.readFile(node, path),
+  };
+  const unlocked = async (path: string): Promise<proxmox.ProxmoxNode> => {
+    await refuseLocked(tree, node.name, path);
+    return locking(path);
+  };
   return {
     listPage: async (path, query) => pageOf((await proxmox.listFiles(node, path)).sort(inOrder), query),
     read: (path) => proxmox.readFile(node, path),
-    writeFile: (path, contents, seen) => proxmox.writeFile(locking(path), path, contents, seen),
-    removeFile: (path, seen) => proxmox.removeFile(locking(path), path, seen),
-    renameFile: (from, to) => proxmox.renameFile(locking(from), from, to),
+    writeFile: async (path, contents, seen) => proxmox.writeFile(await unlocked(path), path, contents, seen),
+    removeFile: async (path, seen) => proxmox.removeFile(await unlocked(path), path, seen),
+    renameFile: async (from, to) => proxmox.renameFile(await unlocked(from), from, to),
     makeFolder: (path) => proxmox.makeFolder(node, path),
     fileHistory: async () => ({ rule: 'proxmox', versions: [] }),
   };
