@@ -11,6 +11,7 @@ import { thawAbandoned } from '../guests/frozen-guests.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { resumeMigrations } from '../guests/migration/resume-migrations.ts';
 import { GuestCare } from '../guests/service/look-after-guests.ts';
+import { UnreadableFiles } from '../guests/service/report-unreadable.ts';
 import { shutDownGuests } from '../guests/service/shut-down.ts';
 import { haGuests } from '../guests/ha/ha-guests.ts';
 import { installResourceAgent } from '../guests/ha/resource-agent.ts';
@@ -33,6 +34,7 @@ import type { GuestPorts } from '../guests/start/start-guest.ts';
 const EVERY_MS = 1_000;
 /** Backups start at whole minutes, so this is often enough. */
 const BACKUPS_MS = 20_000;
+const FILES_MS = 5_000;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const [verb, option] = args;
@@ -84,11 +86,13 @@ async function serve(
     isBetweenClusters: () => joinDisk(layout).read() !== null || readLeftCluster(layout) !== null,
     showWaiting: (sentence) => notice.show(sentence === null ? null : `${layout.hostname}: ${sentence}`),
   });
+  const unreadable = new UnreadableFiles(ports);
   tree.watch(
     {
       changed: (path) => {
         care.noteChange(path);
         firewalls.noteChange(path);
+        unreadable.noteChange(path);
       },
       statusChanged: () => undefined,
     },
@@ -102,6 +106,7 @@ async function serve(
     repeat('mounts', ports, releaseAbandonedFiles),
     repeat('moves', ports, () => resumeMigrations(ports)),
     repeat('backups', ports, backupSchedule(ports, layout.home), BACKUPS_MS),
+    repeat('files', ports, () => unreadable.look(), FILES_MS),
   ];
   await new Promise<void>((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => resolve());

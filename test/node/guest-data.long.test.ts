@@ -6,6 +6,7 @@ import assert from 'node:assert/strict';
 import {
   closeSync,
   existsSync,
+  mkdirSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -16,6 +17,8 @@ import {
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import fc from 'fast-check';
+import { HostApp } from '../../electron/host/app.ts';
+import type { LabStatus } from '../../electron/lab/lab.ts';
 import { GuestNodes, whyNoGuests } from './guest-nodes.ts';
 import { until } from './lab-nodes.ts';
 
@@ -157,7 +160,8 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
     return disks.map((disk) => ({ ...disk, mark: markOf(disk) }));
   }
 
-  before(() => lab.formed({ nodes: 2 }));
+  let formed: LabStatus;
+  before(async () => void (formed = await lab.formed({ nodes: 2 })));
   after(() => lab.remove());
 
   for (let seed = 1; seed <= Number(process.env['GUEST_SEEDS'] ?? 1); seed++)
@@ -229,5 +233,137 @@ describe('the data of guests', { skip: whyNoGuests }, () => {
     await restore.ended;
     await until('the former file', 30_000, () => config() === was);
     assert.equal(markOf(disk).trim(), 'precious');
+  });
+
+  test('the next free number has no disk and no backup on any node', () => {
+    lab.run('pve1', 'echo "next-id: lower=300" > /etc/pve/datacenter.cfg');
+    lab.run('pve2', `qm create 300 --memory 16 --scsi0 ${NEW} && vzdump 300 && qm destroy 300`);
+    lab.run('pve2', "pvesm alloc local 301 '' 1M && qm create 303 --memory 16 && qm destroy 303");
+    lab.run('pve1', "pvesm alloc local 302 '' 1M && mkdir /var/lib/vz/images/303");
+    for (const node of ['pve1', 'pve2']) assert.equal(lab.run(node, 'pvesh get /cluster/nextid'), '303\n');
+  });
+
+  test('the app takes that number too, and leaves the file of a locked guest alone', async () => {
+    const { identityFile, knownHostsFile, nodes, user } = formed;
+    const [settingsDirectory, bundleDirectory] = [join(lab.directory, 'settings'), join(lab.directory, 'no-bundle')];
+    const app = new HostApp({ settingsDirectory, knownHostsFile, lab: null, bundleDirectory, shell: 'browser' });
+    try {
+      for (const { address, name, port } of nodes) await app.api.addHost({ name, address, port, user, identityFile });
+      const { clusterId, id: hostId } = await until('both agents', 60_000, () => {
+        const { hosts } = app.snapshot();
+        return hosts.every(({ agent, clusterId: id }) => agent.kind === 'running' && id !== null)
+          ? (hosts[0] ?? null)
+          : null;
+      });
+      const request = {
+        kind: 'create',
+        node: 'pve1',
+        guest: 'vm',
+        name: 'web',
+        options: {},
+        storage: null,
+        start: false,
+      } as const;
+      await Promise.all([1, 2].map(() => app.api.changeGuests(clusterId ?? '', request)));
+      await until('both guests', 60_000, () => app.snapshot().operations.every(({ state }) => state !== 'running'));
+      assert.equal(lab.run('pve1', 'cd /etc/pve/qemu-server && echo 30?.conf'), '303.conf 304.conf\n');
+      lab.run('pve1', 'echo "lock: backup" >> /etc/pve/qemu-server/303.conf');
+      const refusal = /VM 303 is locked \(backup\)/;
+      await assert.rejects(app.api.renameFile(hostId, 'nodes/pve1/qemu-server', 'elsewhere'), refusal);
+      const restore = `pvecm history --restore $(pvecm history qemu-server/303.conf | sed -n '2s/ .*//p')`;
+      assert.match(lab.on('pve1', `sleep 2; ${restore}`).err, refusal);
+      assert.match(lab.run('pve1', `${restore} --skiplock 2>&1`), /has skipped the lock/);
+    } finally {
+      app.close();
+    }
+  });
+
+  test('pruning takes the backups of the guest, and none of an earlier guest with its number', () => {
+    const backups = (vmid: number): string[] =>
+      readdirSync(onHost('pve1', 'var/lib/vz/dump'))
+        .filter((name) => name.includes(`-${vmid}-`))
+        .sort();
+    // The name of a backup has whole seconds.
+    const backUp = (vmid: number): string =>
+      lab.run('pve1', `sleep 1; vzdump ${vmid} --compress zstd --prune-backups keep-last=1`);
+    const makeVm = (): string => lab.run('pve1', `qm create 310 --memory 16 --scsi0 ${NEW}`);
+    for (const [vmid, tool, make] of [
+      [310, 'qm', makeVm],
+      [311, 'pct', () => lab.makeContainer('pve1', 311)],
+    ] as const) {
+      make();
+      backUp(vmid);
+      const [earlier] = backups(vmid);
+      lab.run('pve1', `${tool} destroy ${vmid}`);
+      make();
+      assert.match(backUp(vmid), new RegExp(`${earlier} stays in .*: an earlier guest had this number`));
+      const [, first] = backups(vmid);
+      assert.match(backUp(vmid), new RegExp(`${first} was removed`));
+      const [, second] = backups(vmid);
+      lab.run('pve1', `${tool} destroy ${vmid}`);
+      lab.run(
+        'pve1',
+        tool === 'qm' ? `qmrestore local:backup/${earlier} 310` : `pct restore 311 local:backup/${earlier}`,
+      );
+      assert.match(backUp(vmid), new RegExp(`${earlier} was removed`));
+      assert.equal(backups(vmid)[0], second);
+    }
+    // Earlier releases have kept no record.
+    lab.run('pve1', 'rm /etc/pve/ringmaster/numbers/310.json');
+    const [other, own] = backups(310);
+    assert.match(backUp(310), new RegExp(`${other} stays in .* has another id\n.*${own} was removed`));
+  });
+
+  test('a fault in jobs.cfg is in the check-up and in the log of tasks', async () => {
+    lab.run(
+      'pve1',
+      "printf 'vzdump: nightly\\n\\tschedule 2020-01-01\\n\\tall 1\\nstorage nas\\n' > /etc/pve/jobs.cfg",
+    );
+    lab.run('pve1', 'echo cipassword hunter2 >> /etc/pve/qemu-server/902.conf');
+    const { out } = lab.on('pve1', 'pvecm doctor');
+    assert.match(out, /Warning: \/etc\/pve\/jobs.cfg has a fault.\n.*Line 4 \("storage nas"\) cannot be read/);
+    assert.match(out, /nodes\/pve1\/qemu-server\/902.conf has a fault/);
+    assert.doesNotMatch(out, /hunter2/);
+    await until('the failed task', 20_000, () => /jobs.cfg[^]*line 4/.test(lab.run('pve1', 'pvecm log failed')));
+    lab.run('pve1', 'rm /etc/pve/jobs.cfg');
+  });
+
+  test('a folder that both nodes have is named, and loses no disk of the other node, also after its removal', async () => {
+    const common = join(lab.directory, 'common');
+    mkdirSync(common);
+    const mount = `mkdir -p /run/base /var/lib/common && mount --bind / /run/base && mount --bind '/run/base${common}' /var/lib/common`;
+    for (const node of ['pve1', 'pve2']) lab.run(node, `${mount} && umount /run/base`);
+    assert.doesNotMatch(lab.run('pve1', 'pvesm add dir own --path /var/lib/own'), /shared/);
+    assert.match(
+      lab.run('pve1', 'pvesm add dir common --path /var/lib/common'),
+      /not marked as shared, but pve2 sees .*"pvesm set common --shared 1"/,
+    );
+    const volumes = ['common', 'own', 'local'].map((id) => `${id}:320/vm-320-disk-0.raw`);
+    const [shared = '', own = '', local = ''] = volumes;
+    const alloc = (id: string): string => `pvesm alloc ${id} 320 vm-320-disk-0.raw 1M`;
+    lab.run('pve2', ['common', 'own', 'local'].map(alloc).join(' && '));
+    lab.run('pve2', `qm create 320 --memory 16 ${volumes.map((one, index) => `--scsi${index} ${one}`).join(' ')}`);
+    assert.match(lab.on('pve1', `pvesm free ${shared}`).err, /stays: guest 320 on pve2 uses it/);
+    assert.match(lab.run('pve1', `${alloc('own')} && pvesm free ${own}`), /Removed volume/);
+
+    lab.good('kill', 'pve2');
+    await until('the loss of pve2', 30_000, () => lab.status('pve1')?.quorum.totalVotes === 1);
+    lab.run('pve1', 'pvecm delnode pve2 --off --yes');
+    await lab.shows(
+      'pve1',
+      'ls /etc/pve/priv/ringmaster/removed/pve2/qemu-server | grep -x 320.conf',
+      '320.conf\n',
+      30_000,
+    );
+    assert.match(lab.on('pve1', 'pvesh get /cluster/nextid --vmid 320').err, /archive of the removed node pve2/);
+    assert.match(
+      lab.run(
+        'pve1',
+        `${alloc('local')} && qm create 320 --scsi0 ${local} && qm destroy 320 --destroy-unreferenced-disks 2>&1`,
+      ),
+      /common.*stays: guest 320 on pve2 may use it/,
+    );
+    assert.deepEqual(readdirSync(join(common, 'images/320')), ['vm-320-disk-0.raw']);
+    assert.ok(!existsSync(pathOf({ node: 'pve1', volume: local })));
   });
 });

@@ -94,6 +94,8 @@ export interface Examination extends Pick<LinkEnd, 'name' | 'nodeId' | 'runsForS
   readonly treeHang: string | null;
   /** Of the whole cluster. */
   readonly guests: number;
+  /** The files of /etc/pve in which our services on it find a fault. `faults` are clauses. */
+  readonly unreadable: readonly { readonly path: string; readonly faults: readonly string[] }[];
   /** What datacenter.cfg says of migrations, or why that is wrong. */
   readonly migration: Result<MigrationSetting, string>;
   readonly proxmox: ProxmoxFacts | null;

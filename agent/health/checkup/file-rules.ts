@@ -1,5 +1,6 @@
-/** Rules for corosync.conf and the key. The live view compares those of hosts without our agent by itself. */
+/** Rules for corosync.conf, the key and the files of /etc/pve. The live view compares those of hosts without our agent by itself. */
 import { listed } from '../../conf/named-node.ts';
+import { quote } from '../../shell-word.ts';
 import { differingFiles, firstLineNotIn } from '../cluster/conf-rules.ts';
 import { differingKeys } from '../cluster/keys.ts';
 import { finding } from '../finding.ts';
@@ -55,4 +56,22 @@ const notRunning: CheckupRule = (facts) => {
   ];
 };
 
-export const FILE_RULES = [keysDiffer, filesDiffer, notRunning];
+/** All nodes read the files of the cluster, and one finding stands for them. */
+const unreadable: CheckupRule = ({ examined }) => {
+  const all = examined.flatMap(({ name, unreadable: own }) => own.map((file) => ({ ...file, name })));
+  return [...Map.groupBy(all, ({ path }) => path)].flatMap(([path, [first]]) =>
+    first === undefined
+      ? []
+      : finding('unreadable-file', 'warning', `/etc/pve/${path} has ${verbFor(first.faults, 'a fault', 'faults')}.`, {
+          evidence: first.faults
+            .slice(0, MAX_EVIDENCE)
+            .map((fault) => ({ node: first.name, text: `${fault.replace(/^./, (letter) => letter.toUpperCase())}.` })),
+          remedy: {
+            text: 'Correct the file. Its history has the former versions.',
+            command: `pvecm history ${quote(path)}`,
+          },
+        }),
+  );
+};
+
+export const FILE_RULES = [keysDiffer, filesDiffer, notRunning, unreadable];

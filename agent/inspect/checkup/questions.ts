@@ -3,6 +3,7 @@
  * each has a time limit of its own. Pure.
  */
 import { familyOf } from '../../conf/address.ts';
+import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
 import type { ListedNode } from '../../health/checkup/facts.ts';
 import { ADDRESSES, hangScript, KEY_DIGEST } from '../../health/readers/machine-questions.ts';
 import type { Question } from '../../health/readers/sections.ts';
@@ -103,6 +104,17 @@ printf '\\f'; grep '^migration' datacenter.cfg
 printf '\\f'; grep -cE '^(vm|ct):' ha/resources.cfg
 exit 0`;
 
+/** The files that our services on this node read. The passwords in them stay on the node. */
+const FILES = `cd "$RINGMASTER_ROOT/etc/pve" 2>/dev/null && stat -f . >/dev/null 2>&1 || exit 0
+set -- ${CLUSTER_FILES.join(' ')} local/host.fw
+for guest in local/qemu-server/*.conf local/lxc/*.conf; do
+  name=\${guest##*/}
+  set -- "$@" "$guest" "firewall/\${name%.conf}.fw"
+done
+grep -asH '' "$@" | sed -E 's/^([^:]*:[[:space:]]*(cipassword|password|http_proxy)[[:space:]]*:?).*/\\1 hidden/'
+grep -asH '^[[:space:]]*pool:' user.cfg
+exit 0`;
+
 const PROXMOX = `command -v pveversion >/dev/null || [ -e /var/lib/pve-cluster/config.db ] || exit 0
 echo proxmox
 ! pidof watchdog-mux >/dev/null || echo watchdog`;
@@ -150,6 +162,7 @@ export function questionsFor(subject: Subject): Question[] {
     // These come last, and in this order: a question that hangs in /etc/pve is a request that waits there.
     'tree-waits': TREE_WAITS,
     tree: TREE,
+    files: hasAgent ? FILES : ':',
     'proxmox-ha': hasAgent ? ':' : "! grep -qsE '^(vm|ct):' /etc/pve/ha/resources.cfg || ha-manager status",
   };
   return Object.entries(commands).map(([name, command]) => ({ name, command }));

@@ -3,6 +3,7 @@ import { readMigration } from '../../conf/datacenter.ts';
 import { bundledTimers, cmapOf, effectiveTimers, model, parse } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { differingSettings, readBackTotem } from '../../engine/read-back.ts';
+import { faultsOfFile, fileBehind } from '../../guests/conf/unreadable-files.ts';
 import type { Examination, Unchecked } from '../../health/checkup/facts.ts';
 import { readKeyDigest } from '../../health/readers/machine-questions.ts';
 import { knetLinks, missedSchedules, readCmap } from '../../health/readers/read-cmap.ts';
@@ -26,6 +27,7 @@ const CHECKS: Readonly<Record<string, readonly [check: string, program: string]>
   'disk-times': ['the speed of the disk', 'sync'],
   pacemaker: ['fencing', 'cibadmin'],
   tree: ['the files in /etc/pve', 'stat'],
+  files: ['faults of files in /etc/pve', 'grep'],
   'proxmox-ha': ['fencing', 'ha-manager'],
 };
 
@@ -102,6 +104,7 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
     diskWait: readDiskWait(text('disk-before'), text('disk-after'), flushes, QUESTION_S * 1000),
     treeHang: treeHangOf(answers),
     guests: Number(guests.trim()) || 0,
+    unreadable: readUnreadable(text('files'), node.name),
     migration: readMigration(tree[2] ?? ''),
     proxmox,
     pacemaker,
@@ -109,6 +112,18 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
     watchdog: watchdogOf(sbd, proxmox),
     unchecked,
   };
+}
+
+/** Each line of the answer begins with the path of its file and a colon. `local` is the link to the node's folder. */
+function readUnreadable(answer: string, node: string): Examination['unreadable'] {
+  const texts = new Map<string, string>();
+  for (const [, typed = '', line] of answer.matchAll(/(?<=^|\n)([\w./-]+):([^\n]*)/g)) {
+    const path = typed.replace(/^local\//, `nodes/${node}/`);
+    texts.set(path, `${texts.get(path) ?? ''}${line}\n`);
+  }
+  return [...texts]
+    .map(([path, text]) => ({ path, faults: faultsOfFile(path, text, texts.get(fileBehind(path) ?? '') ?? '') }))
+    .filter(({ faults }) => faults.length > 0);
 }
 
 function treeHangOf(answers: NodeAnswers['answers']): string | null {

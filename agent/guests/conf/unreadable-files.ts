@@ -1,0 +1,69 @@
+/** Finds what the services of a node cannot read in the files of the tree, for the check-up and the log of tasks. Pure. */
+import { DATACENTER_FILE, datacenterValue } from '../../conf/datacenter.ts';
+import { guestOfPath, nextIdRange } from '../../conf/guest-numbers.ts';
+import { CLUSTER_FILE, diagnoseFirewall, kindOfFile } from '../../firewall/conf/index.ts';
+import { guestsOfPool, readJobs } from './backup-jobs.ts';
+import { readCalendarEvent } from './calendar-event.ts';
+import { readGuest } from './guest-conf.ts';
+import { linesOf, listed } from './lines.ts';
+import { readSections } from './sections.ts';
+import { readStorages } from './storage-conf.ts';
+
+/** Every node reads these. It also reads its host.fw, and the file and the firewall of each of its guests. */
+export const CLUSTER_FILES = ['jobs.cfg', 'storage.cfg', DATACENTER_FILE, CLUSTER_FILE];
+
+/** The file whose text the reader of this one needs too; null without one. */
+export const fileBehind = (path: string): string | null =>
+  path.endsWith('.fw') ? CLUSTER_FILE : path === 'jobs.cfg' ? 'user.cfg' : null;
+
+/** A clause for each fault, with its consequence. `behind`: the text of `fileBehind(path)`. */
+export function faultsOfFile(path: string, text: string, behind: string): string[] {
+  if (path === 'jobs.cfg') return jobFaults(text, behind);
+  if (path === 'storage.cfg') return storageFaults(text);
+  if (path === DATACENTER_FILE) return datacenterFaults(text);
+  if (path.endsWith('.fw')) {
+    const wrong = diagnoseFirewall(text, { file: kindOfFile(path), cluster: behind }).find(
+      ({ severity }) => severity === 'error',
+    );
+    return wrong === undefined
+      ? []
+      : [`line ${wrong.line} keeps the file from taking effect: ${wrong.message.replace(/\.$/, '')}`];
+  }
+  // A line may hold a password, and findings go into the report for support.
+  const lines = guestOfPath(path) === null ? [] : readGuest(text).unread.map((line) => line.replace(/ \(.*/s, ''));
+  return lines.length === 0 ? [] : [`${listed(lines)} cannot be read, so nothing of this guest is deleted or cloned`];
+}
+
+function jobFaults(text: string, userCfg: string): string[] {
+  const { unread } = readSections(text);
+  const ofJobs = readJobs(text).flatMap(({ fault, id, isEnabled, options, schedule }) => {
+    const [event, pool] = [readCalendarEvent(schedule), options.get('pool')];
+    const noPool = pool !== undefined && guestsOfPool(userCfg, pool) === null ? `user.cfg has no pool ${pool}` : null;
+    const why = fault ?? (event.ok ? noPool : event.error);
+    return why === null || !isEnabled ? [] : [`the job ${id} makes no backup: ${why}`];
+  });
+  return [...(unread === null ? [] : [`${unread} cannot be read, so no job removes a backup`]), ...ofJobs];
+}
+
+function storageFaults(text: string): string[] {
+  const { unread } = readSections(text);
+  return [
+    ...(unread === null ? [] : [`${unread} cannot be read, so no disk and no backup is deleted`]),
+    ...readStorages(text).flatMap(({ fault, id, isDisabled }) =>
+      fault === null || isDisabled ? [] : [`the storage ${id} cannot be used: ${fault}`],
+    ),
+  ];
+}
+
+/** The check-up has a finding of its own for `migration:`. */
+function datacenterFaults(text: string): string[] {
+  const range = nextIdRange(datacenterValue(text, 'next-id') ?? '');
+  // Only the number: the address of a proxy may hold a password.
+  const lines = linesOf(text).flatMap((line, index) =>
+    /^\s*(?:#|$|[\w-]+\s*:)/.test(line) ? [] : [`line ${index + 1}`],
+  );
+  return [
+    ...(lines.length === 0 ? [] : [`${listed(lines)} cannot be read, and has no effect`]),
+    ...(range.ok ? [] : [`no number is chosen for a new guest: ${range.error}`]),
+  ];
+}
