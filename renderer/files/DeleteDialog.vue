@@ -115,7 +115,10 @@ const remove = (): Promise<boolean> =>
           <template v-if="guests.length > SHOWN">{{ texts.andMore(guests.length - SHOWN) }}</template>
           {{ texts.cannotStartWithoutConfigurationDisks(guests.length === 1 ? 'its' : 'their') }}
         </Banner>
-        <Banner v-if="loss.noHistory !== null" tone="warn">{{ texts.itCannotBeBroughtBack(loss.noHistory) }}</Banner>
+        <p v-if="loss.noHistory === NO_HISTORY.proxmox" class="muted">{{ loss.noHistory }} {{ texts.copyIsKept }}</p>
+        <Banner v-else-if="loss.noHistory !== null" tone="warn">{{
+          texts.itCannotBeBroughtBack(loss.noHistory)
+        }}</Banner>
         <Banner v-else-if="secrets.length > 0" tone="warn">
           {{ texts.withKeysOrPasswordsCannot(count(secrets.length, 'file')) }}
         </Banner>

@@ -89,6 +89,10 @@ describe('files of a Proxmox VE cluster', { skip: whyNoLab, timeout: 240_000 }, 
     assert.deepEqual(await files.removeFile(node, 'a/new/plan', digest('two')), changed('three'));
     assert.equal(await read('a/new/plan'), 'three');
     assert.deepEqual(await files.removeFile(node, 'a/new/plan', digest('three')), DONE);
+    assert.equal(
+      nodes.run('pve1', 'cd /var/lib/pve-cluster/backup && stat -c %a a-new-plan-* && cat a-new-plan-*'),
+      '600\nthree',
+    );
     assert.deepEqual(await files.removeFile(node, 'a/new/plan', digest('three')), changed(null));
     assert.deepEqual(await files.writeFile(node, 'a/new/plan', base64('mine'), digest('three')), changed(null));
     assert.deepEqual(await namesIn('a/new'), []);

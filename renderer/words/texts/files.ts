@@ -21,6 +21,7 @@ export const texts = {
   cannotStartWithoutConfigurationDisks: (value: Shown) =>
     `cannot start without ${value} configuration. The disks stay.`,
   itCannotBeBroughtBack: (noHistory: Shown) => `${noHistory} It cannot be brought back.`,
+  copyIsKept: 'A copy of each file stays in /var/lib/pve-cluster/backup on the node that deletes it.',
   withKeysOrPasswordsCannot: (count: Shown) =>
     `${count} with keys or passwords cannot be brought back: no history is kept of them.`,
   historyCanBringBack: (value: Shown) => `The history can bring ${value} back.`,

@@ -12,9 +12,19 @@ export type FileChange =
    * contents.
    */
   | { readonly kind: 'write'; readonly path: string; readonly seen: string | null; readonly digest: string }
-  | { readonly kind: 'remove'; readonly path: string; readonly seen: string }
+  /** `keepsCopy`: in BACKUPS. Without room for it the file stays. */
+  | { readonly kind: 'remove'; readonly path: string; readonly seen: string; readonly keepsCopy?: true }
   | { readonly kind: 'remove-folder' | 'make-folder'; readonly path: string }
   | { readonly kind: 'rename'; readonly path: string; readonly to: string };
+
+/** Proxmox VE keeps the copies of its database here (cfs_backup_database in PVE/Cluster.pm). */
+export const BACKUPS = '/var/lib/pve-cluster/backup';
+
+/** A script that copies a file of /etc/pve, readable only by root, and says where to. The name has the end of the path. */
+export const keepCopy = (path: string): string => `mkdir -p ${BACKUPS} || exit 1
+copy=$(mktemp ${BACKUPS}/${path.replaceAll(/[^\w.]/g, '-').slice(-200)}-$(date +%s).XXXXXX) || exit 1
+limited 10 cat ${quote(`/etc/pve/${path}`)} > "$copy" && durable "$copy" || exit 1
+echo "The file as it was is $copy on $(uname -n)."`;
 
 /**
  * Its last line is one of: `done`, `changed` (the file is not the one that was seen), `unmounted`, `cut` (the contents did not
@@ -103,6 +113,7 @@ fi`,
   remove: `
 lock
 is_seen || end changed
+[ -z "$copying" ] || try eval "$copying"
 try rm -f "$path"`,
   'remove-folder': 'try rmdir "$path"',
   'make-folder': 'try mkdir -p "${path%/*}"; try mkdir "$path"',
@@ -125,6 +136,7 @@ export function fileScript(change: FileChange, unique: string): string {
     to: change.kind === 'rename' ? `./${change.to}` : '',
     seen: 'seen' in change ? (change.seen ?? '') : '',
     wanted: change.kind === 'write' ? change.digest : '',
+    copying: change.kind === 'remove' && change.keepsCopy === true ? keepCopy(change.path) : '',
     unique,
   };
   const settings = Object.entries(given).map(([name, value]) => `${name}=${quote(value)}`);

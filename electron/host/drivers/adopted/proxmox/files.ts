@@ -72,7 +72,7 @@ export function writeFile(node: ProxmoxNode, path: string, base64: string, seen:
 export const removeFile = (node: ProxmoxNode, path: string, seen: SeenFile): Promise<FileOutcome> =>
   seen === null
     ? outcomeOf(node, { kind: 'remove-folder', path })
-    : ifSeen(node, path, seen, { kind: 'remove', path, seen });
+    : ifSeen(node, path, seen, { kind: 'remove', path, seen, keepsCopy: true });
 
 /** Never replaces anything. */
 export async function renameFile(node: ProxmoxNode, path: string, to: string): Promise<FileOutcome> {
