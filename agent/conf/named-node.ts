@@ -7,9 +7,9 @@ interface NamedNode {
   readonly addresses: readonly { readonly address: string }[];
 }
 
-/** `wanted`: the node's name or its id. */
+/** `wanted`: the node's name or its id. A name of digits wins over the id of another node. */
 export function nodeNamed<T extends NamedNode>(nodes: readonly T[], wanted: string): Result<T, string> {
-  const found = nodes.find(({ name, nodeId }) => name === wanted || String(nodeId) === wanted);
+  const found = nodes.find(({ name }) => name === wanted) ?? nodes.find(({ nodeId }) => String(nodeId) === wanted);
   if (found !== undefined) return ok(found);
   const atAddress = nodes.find(({ addresses }) => addresses.some(({ address }) => address === wanted));
   const names = nodes.map(nameOrId);
@@ -19,6 +19,12 @@ export function nodeNamed<T extends NamedNode>(nodes: readonly T[], wanted: stri
 
 /** A word that `nodeNamed` finds the node by. */
 export const nameOrId = ({ name, nodeId }: Pick<NamedNode, 'name' | 'nodeId'>): string => name ?? String(nodeId);
+
+/** Proxmox VE takes `ring0_addr` for the name of an entry without one (parse_conf in PVE/Corosync.pm). */
+export const proxmoxName = (node: {
+  readonly name: string | null;
+  readonly addresses: readonly { readonly link: number; readonly address: string }[];
+}): string | null => node.name ?? node.addresses.find(({ link }) => link === 0)?.address ?? null;
 
 /** A sentence that offers the name which `wanted` matches without regard to case or domain, or else lists all names. */
 export function offerOf(names: readonly string[], wanted: string): string {

@@ -52,8 +52,13 @@ export const adopted = {
     `rrp_mode takes effect when Corosync has restarted on ${listed(names)}: Corosync 2 reads it only at its start.`,
   couldNotReturn: (names: string, count: number) =>
     `${names} ${count === 1 ? 'is' : 'are'} not in the ring, and could not return after this change: Corosync ends where its corosync.conf is older than that of the others. Start ${count === 1 ? 'it' : 'them'} first, or remove what never comes back from the cluster.`,
-  wouldStrand: (names: readonly string[], commands: string) =>
-    `${listed(names)} ${isOrAre(names)} not in the ring either, and could not return after this removal: Corosync ends where its corosync.conf is older than that of the others. Start what is to stay first. If none of them ever comes back, run this on a node: ${commands}`,
+  /** `commands`: null where one of these nodes answers. */
+  wouldStrand: (names: readonly string[], commands: string | null) =>
+    `${listed(names)} ${isOrAre(names)} not in the ring either, and could not return after this removal: Corosync ends where its corosync.conf is older than that of the others. ${
+      commands === null
+        ? 'Not all of them are off: bring those that answer back into the ring first.'
+        : `Start what is to stay first. If all of them are switched off for good, run this on a node: ${commands}`
+    }`,
   bringBack: (name: string) => `Bring ${name} back into the cluster`,
   nothingToCleanUp: (cluster: string) => `The app cleans up only after nodes of Proxmox VE, and ${cluster} has none.`,
   isNotStranded: 'This node is not stranded with an old corosync.conf now. Nothing was changed.',
@@ -219,7 +224,7 @@ export const adopted = {
   pvecmRefuses: (why: string) => `pvecm refuses: ${why}`,
   proxmoxAdds: (name: string) => `Add ${name} with pvecm`,
   listedButAbsent: (name: string, why: string, command: string) =>
-    `pvecm has added ${name}, but it does not take part: ${why}. Look at "journalctl -u corosync -u pve-cluster" there. To take it out again, power it off and run on a member: ${command}`,
+    `pvecm has added ${name}, but it does not take part: ${why}. Look at "journalctl -u corosync -u pve-cluster" there. To take it out again, make sure that it is switched off, and run on a member: ${command}`,
   checkPacemakerOn: (name: string) => `Check that Pacemaker uses ${name}`,
   notInPacemaker: (name: string) => `Pacemaker does not list ${name} as online`,
   joinedWithoutPacemaker: (name: string, why: string) =>
@@ -237,7 +242,7 @@ export const adopted = {
   waitUntilGone: (name: string) => `Wait until the others no longer see ${name}`,
   pacemakerForgets: (name: string) => `Remove ${name} from Pacemaker`,
   staysAsLost: (command: string, why: string) =>
-    `Pacemaker still lists it as lost. Run on any node: ${command} (${why})`,
+    `Pacemaker still lists it as lost (${why}). Make sure that Pacemaker no longer runs there, and run on another node: ${command}`,
   putFilesAside: (name: string) => `Rename the cluster’s files on ${name}`,
   removeFilesByHand: (name: string) => `${name} is unreachable: remove /etc/corosync/corosync.conf and authkey there`,
   endInRemoved: 'their names end in .removed',
@@ -249,11 +254,9 @@ export const adopted = {
   runsOutsideRing: (name: string) =>
     `${name} is not in the ring, but it answers over SSH: it is not off. Power it off, and make sure that it never starts again as it is.`,
   qdeviceBeforeRemoval: (host: string, name: string, word: string) =>
-    `The cluster has a QDevice on ${host}, which Proxmox VE wants removed first, while all nodes are on. Start ${name}, run "pvecm qdevice remove", power ${name} off, and remove it then. If ${name} can never start again, run "pvecm delnode ${word}" on another node, and "pvecm qdevice remove" after it.`,
-  guestsStayBehind: (name: string, guests: readonly string[], move: string, remove: string) => {
-    const [of, them] = guests.length === 1 ? ['guest', 'it'] : ['guests', 'them'];
-    return `The configuration of ${of} ${listed(guests)} stays in /etc/pve/nodes/${name}. To run ${them} on another node, if the disks are there: "${move}". To delete what is left of ${name}, with the configuration of guests that were not migrated: "${remove}".`;
-  },
+    `The cluster has a QDevice on ${host}, which Proxmox VE wants removed first, while all nodes are on. Start ${name}, run "pvecm qdevice remove", power ${name} off, and remove it then. If ${name} is off and can never start again, run "pvecm delnode ${word}" on another node, and "pvecm qdevice remove" after it.`,
+  guestsStayBehind: (name: string, guests: readonly string[]) =>
+    `The configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} stays in /etc/pve/nodes/${name}. After the removal, Topology says which guest another node can take, and how.`,
   wasOffAlready: (name: string) => `${name} was off already`,
   proxmoxRemoves: (name: string) => `Remove ${name} with pvecm`,
   checkNotListed: (name: string) => `Check that the cluster no longer lists ${name}`,

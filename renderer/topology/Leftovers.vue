@@ -42,7 +42,7 @@ const byHand = computed(() => shown.value?.leftovers.filter(({ cleaning }) => cl
 async function open(name: string): Promise<void> {
   if (!(await look())) return;
   shown.value = removed.value.find((one) => one.name === name) ?? null;
-  ticked.value = offered.value.map(({ id }) => id);
+  ticked.value = offered.value.flatMap(({ id, isCertain }) => (isCertain ? id : []));
 }
 
 const cleanUp = async (name: string): Promise<void> =>
@@ -51,7 +51,7 @@ const cleanUp = async (name: string): Promise<void> =>
 
 <template>
   <Banner v-for="{ name } in removed" :key="name" tone="warn" data-testid="leftovers">
-    <p>{{ name }} is no node any more, but has left things behind.</p>
+    <p>{{ name }} is not a member, but traces of it are left.</p>
     <Button class="open" size="s" :busy="looking.busy.value" @click="open(name)">Clean up…</Button>
   </Banner>
   <p v-if="looking.error.value !== null" class="muted small-text">
@@ -70,13 +70,15 @@ const cleanUp = async (name: string): Promise<void> =>
     @close="shown = null"
   >
     <p class="muted">
-      Proxmox VE takes a removed node out of corosync.conf only. No guest's file or disk is deleted here.
+      Proxmox VE takes a removed node out of corosync.conf only. No guest's file or disk is deleted here. Each file is
+      first copied to /var/lib/pve-cluster/backup. Only what certainly belongs to {{ shown.name }} is ticked.
     </p>
-    <label v-for="{ cleaning, command, id, text } in offered" :key="id" class="choice">
+    <label v-for="{ cleaning, command, goes, id, text } in offered" :key="id" class="choice">
       <input v-model="ticked" type="checkbox" :value="id" />
       <span class="fills">
         <span class="line">{{ text }}</span>
         <span class="line muted small-text">{{ cleaning }}</span>
+        <code v-if="goes.length > 0" class="goes mono breaks">{{ goes.join('\n') }}</code>
         <code v-if="command !== null" class="line mono muted breaks">{{ command }}</code>
       </span>
     </label>
@@ -105,6 +107,14 @@ const cleanUp = async (name: string): Promise<void> =>
 .choice input {
   flex: none;
   margin-top: 3px;
+}
+
+.goes {
+  display: block;
+  margin: var(--gap-1) 0;
+  padding-left: var(--gap-2);
+  border-left: 2px solid var(--bad);
+  white-space: pre-wrap;
 }
 
 .line {

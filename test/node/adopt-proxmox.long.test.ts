@@ -220,7 +220,10 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     assert.match(plan?.warnings[0] ?? '', /guest 100 stays in \/etc\/pve\/nodes\/pve3/);
     const removal = await on.ended((await on.app.api.removeNodes(on.cluster.id, [3], false)).operation);
     assert.equal(removal.state, 'done', JSON.stringify(removal, null, 1));
-    assert.match(JSON.stringify(removal), /mv \/etc\/pve\/nodes\/pve3\/qemu-server\/\*\.conf/);
+    assert.match(
+      JSON.stringify(removal),
+      /Make sure first that pve3 is switched off.*mv \/etc\/pve\/nodes\/pve3\/qemu-server\/100\.conf/,
+    );
     const logs = await Promise.all(NAMES.map((name) => hosts.on(name, 'cat /root/pvecm.log')));
     assert.match(logs.map(({ stdout }) => stdout).join(''), /delnode pve3/);
     await until('a tree without pve3', 10_000, () => !tree.includes('pve3'));

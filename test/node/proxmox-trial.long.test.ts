@@ -322,14 +322,21 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     await until('pve3 without quorum', 20_000, () => !hasQuorum('pve3') && on.ringOf(2));
     const smaller = removeNode(on.onDisk('pve1'), 3);
     assert.ok(smaller.ok);
-    const next = setConfigVersion(smaller.value, 99);
-    const [theirs, ours] = ['pve3', 'laptop'].map((name) => `ssh-rsa AAAA${name.repeat(9)} root@${name}\n`);
+    // Proxmox VE takes the address for the name of this member, and its folder has the name of its host.
+    const next = setConfigVersion(smaller.value, 99).replace(/ *name: pve2\n/, '');
+    await hosts.run('pve3', `ssh-keygen -q -t ed25519 -N '' -C root@pve3 -f /root/.ssh/id_own`);
+    const theirs = `${(await hosts.run('pve3', 'cat /root/.ssh/id_own.pub')).trim()}\n`;
+    const hostKey = await hosts.run('pve3', 'cat /etc/ssh/ssh_host_ed25519_key.pub');
+    const ours = `ssh-rsa AAAA${'admin'.repeat(9)} root@pve3.other.example\n`;
     const stay = ['pve1', 'pve2'];
     for (const name of stay) {
       writeFileSync(hosts.path(name, LOCAL_CONF), next);
       write(name, 'priv/authorized_keys', `${theirs}${ours}`);
       write(name, 'storage.cfg', 'dir: fast\n\tnodes pve1,pve3\n');
+      write(name, 'jobs.cfg', 'vzdump: nightly\n\tnode pve3\n');
+      write(name, 'nodes/pve2/pve-ssl.pem', 'certificate');
       write(name, 'nodes/pve3/pve-ssl.pem', 'certificate');
+      write(name, 'nodes/pve3/ssh_known_hosts', `pve3 ${hostKey}`);
       write(name, 'nodes/pve3/lxc/100.conf', 'hostname: mail\n');
       script(
         name,
@@ -347,18 +354,28 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     await hosts.run('pve3', 'echo enabled > /root/unit; service corosync start');
     await until('a removed host', 30_000, () => on.app.snapshot().hosts.some(({ leftCluster }) => leftCluster));
 
-    const offered = async (): Promise<string[]> =>
+    const left = async () =>
       (await on.app.api.leftovers(on.cluster.id)).flatMap(({ leftovers, name }) =>
-        leftovers.map(({ cleaning, id }) => `${name} ${id}${cleaning === null ? ' by hand' : ''}`),
+        leftovers.map((one) => ({ ...one, name })),
       );
+    const offered = async (): Promise<string[]> =>
+      (await left()).map(
+        ({ cleaning, id, isCertain, name }) =>
+          `${name} ${id}${cleaning === null ? ' by hand' : isCertain ? '' : ' unticked'}`,
+      );
+    const said = async (): Promise<string> =>
+      (await left()).map(({ command, text }) => `${text} ${command}`).join('\n');
     const cleanUp = async (name: string, ...ids: string[]): Promise<string | null> =>
       (await on.ended((await on.app.api.cleanUp(on.cluster.id, name, ids)).operation)).error;
-    const all = ['corosync', 'priv/authorized_keys', 'storage.cfg fast'];
+    const [, fingerprint] = (await hosts.run('pve3', 'ssh-keygen -lf /root/.ssh/id_own.pub')).split(' ');
+    const all = ['corosync', `priv/authorized_keys ${fingerprint}`, 'storage.cfg fast'];
     assert.deepEqual(
       await offered(),
-      [...all, 'folder by hand'].map((id) => `pve3 ${id}`),
+      [...all, 'jobs.cfg nightly by hand', 'folder by hand'].map((id) => `pve3 ${id}`),
     );
+    assert.match(await said(), /^(?![^]*mv )[^]*A host named pve3 is switched on/);
     assert.match((await cleanUp('pve2', 'folder')) ?? '', /pve2 is no former node/);
+    assert.match((await cleanUp('pve3', 'priv/authorized_keys SHA256:other')) ?? '', /has changed since it was shown/);
     assert.match((await cleanUp('pve3', ...all, 'folder')) ?? '', /^Nothing was changed\..*lxc\/100\.conf/);
     assert.equal(await cleanUp('pve3', ...all), null);
     assert.equal((await hosts.on('pve3', 'pidof corosync')).stdout, '');
@@ -366,9 +383,22 @@ CREATE TABLE IF NOT EXISTS tree (inode INTEGER PRIMARY KEY NOT NULL, version INT
     const asked = stay.find((name) => read(name, 'priv/authorized_keys') === ours) ?? assert.fail('the key is there');
     assert.equal(read(asked, 'storage.cfg'), 'dir: fast\n\tnodes pve1\n');
     assert.equal(read(asked, 'nodes/pve3/lxc/100.conf'), 'hostname: mail\n');
+    const copy = async (name: string): Promise<string> =>
+      (await hosts.run(asked, `cat /var/lib/pve-cluster/backup/${name}-*`)).trim();
+    assert.equal(await copy('priv-authorized_keys'), `${theirs}${ours}`.trim());
+    assert.match(await copy('storage.cfg'), /pve1,pve3/);
+
+    // pvecm(1), "Separate a Node Without Reinstalling".
+    await hosts.run('pve3', 'rm /etc/pve/corosync.conf && rm -r /etc/corosync/*');
+    await until('a host of its own', 30_000, () => !on.app.snapshot().hosts.some(({ leftCluster }) => leftCluster));
+    assert.match(await said(), /^pve3 was separated(?![^]*(mv |mask|einstall))[^]*has its own copies/);
+
     write(asked, 'nodes/pve3/lxc/100.conf', null);
+    assert.deepEqual((await left()).at(-1)?.goes, ['pve-ssl.pem', 'ssh_known_hosts']);
     assert.equal(await cleanUp('pve3', 'folder'), null);
     assert.match(await hosts.run(asked, 'tar -tzf /var/lib/pve-cluster/backup/node-pve3-*'), /pve-ssl\.pem/);
+    assert.deepEqual(await offered(), ['pve3 corosync by hand', 'pve3 jobs.cfg nightly by hand']);
+    write(asked, 'jobs.cfg', null);
     assert.deepEqual(await offered(), []);
   });
 });

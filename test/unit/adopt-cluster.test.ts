@@ -374,6 +374,10 @@ describe('a node of Proxmox VE that is off', () => {
 
   test('is stranded only with an older file of the same cluster, which still lists it', () => {
     assert.deepEqual(stranded(conf, newer), ['db3']);
+    const nameless = (text: string): string =>
+      text.replace(/name: db3(\s+)([^}]*)ring0_addr: \S+/, '$2ring0_addr: db3');
+    assert.doesNotMatch(nameless(conf), /name: db3/);
+    assert.deepEqual(stranded(nameless(conf), nameless(newer)), ['db3']);
     assert.deepEqual(stranded(newer, newer), []);
     assert.deepEqual(stranded(newer, conf), []);
     assert.deepEqual(stranded(setValue(conf, 'totem', 'cluster_name', 'other'), newer), []);
@@ -393,5 +397,8 @@ describe('a node of Proxmox VE that is off', () => {
     };
     assert.equal(refusal('3'), null);
     assert.match(refusal('23') ?? '', /^db2 is not in the ring either.*pvecm delnode db3; pvecm delnode db2$/);
+    const status = asReport(facts('db1', { ...proxmox(conf), quorum: without('23') })).engine ?? assert.fail();
+    const whileOn = whyNotRemoved({ nodes: [{ nodeId: 2 }], status, present: conf }, 3, 'db3');
+    assert.match(whileOn ?? '', /Not all of them are off: [^:]*$/);
   });
 });

@@ -125,12 +125,9 @@ describe('the members’ addresses, as a new host sees them', () => {
   });
 });
 
-test('guests of a removed node are named, with the commands that move and remove their configuration', () => {
-  const guests = readGuests('qemu-server/100.conf\nlxc/101.conf\n');
-  const words = guestsLeft(guests, 'pve3', 'pve1') ?? '';
-  assert.match(words, /guests 100 and 101 stays? in \/etc\/pve\/nodes\/pve3/);
-  assert.ok(words.includes('mv /etc/pve/nodes/pve3/qemu-server/*.conf /etc/pve/nodes/pve1/qemu-server/'), words);
-  assert.ok(words.includes('mv /etc/pve/nodes/pve3/lxc/*.conf /etc/pve/nodes/pve1/lxc/'), words);
-  assert.ok(words.includes('rm -r /etc/pve/nodes/pve3'), words);
-  assert.equal(guestsLeft([], 'pve3', 'pve1'), null);
+test('the plan of a removal names the guests that stay, and prints no command while the node is a member', () => {
+  const words = guestsLeft(readGuests('qemu-server/100.conf\nlxc/101.conf\n'), 'pve3') ?? '';
+  assert.match(words, /guests 100 and 101 stays in \/etc\/pve\/nodes\/pve3/);
+  assert.doesNotMatch(words, /\b(mv|rm) /);
+  assert.equal(guestsLeft([], 'pve3'), null);
 });

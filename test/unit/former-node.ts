@@ -6,6 +6,8 @@ export const keyOf = (name: string): string => `ssh-rsa AAAAB3NzaC1yc2EAAAADAQAB
 export const FORMER_NODE: FormerNode = {
   name: 'pve4',
   members: ['pve1', 'pve2', 'pve3'],
+  unplaced: [],
+  wasNode: true,
   files: new Map([
     [
       'priv/authorized_keys',
@@ -17,8 +19,10 @@ export const FORMER_NODE: FormerNode = {
     ['jobs.cfg', 'vzdump: nightly\n\tnode pve4\n\tall 1\n'],
     ['replication.cfg', 'local: 100-0\n\ttarget pve4\n\nlocal: 100-1\n\ttarget pve2\n'],
   ]),
-  folder: { guestFiles: [], hostKeys: '' },
+  folder: { files: ['lrm_status', 'pve-ssl.key', 'pve-ssl.pem'], guests: new Map(), hostKeys: '' },
   keysInUse: `${keyOf('pve1')} root@pve1\n`,
+  ownKeys: `${keyOf('pve4')} root@pve4\n`,
   silent: [],
+  isOn: true,
   corosync: 'runs',
 };

@@ -6,9 +6,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import type { HostView, OperationView } from '../../electron/host/api.ts';
-import { guestsLeft } from '../../electron/host/drivers/adopted/proxmox/remove-node.ts';
+import { leftoversOf } from '../../electron/host/drivers/adopted/proxmox/leftovers.ts';
 import { removalSteps } from '../../agent/changes/remove/remove-node.ts';
 import { runbook } from '../../renderer/operation/runbook.ts';
+import { FORMER_NODE } from './former-node.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ringmaster-runbook-'));
 after(() => rmSync(folder, { recursive: true, force: true }));
@@ -133,8 +134,9 @@ test('the commands in steps and advice take each name as one word', () => {
   for (const name of NAMES) {
     const [look] = removalSteps([{ name, address: name }], 'corosync').filter(({ id }) => id === 'look');
     assert.deepEqual(run(look?.command ?? ''), [['pvecm', 'delnode', ...name.split('\n'), '--dry-run']]);
-    const advice = guestsLeft([{ kind: 'lxc', id: 100 }], name, name) ?? '';
-    const command = /are there: "([^]*)"\. To delete/.exec(advice)?.[1] ?? assert.fail(advice);
-    assert.equal(run(command)[0]?.[0], 'mv');
+    const folder = { files: [], guests: new Map([['lxc/100.conf', '']]), hostKeys: '' };
+    const { command } = leftoversOf({ ...FORMER_NODE, name, members: [name], folder, isOn: false }).at(-1) ?? {};
+    const path = `/etc/pve/nodes/${name}/lxc/100.conf`.split('\n');
+    assert.deepEqual(run(command ?? ''), [['mv', ...path, ...path]]);
   }
 });

@@ -3,6 +3,7 @@
  * the ring (cmap_sync_activate in exec/cmap.c), and pmxcfs gets the new file only through that ring.
  */
 import { model, parse } from '../../conf/index.ts';
+import { proxmoxName } from '../../conf/named-node.ts';
 import type { Inspection } from './facts.ts';
 import { versionOf } from './inspected.ts';
 
@@ -38,11 +39,11 @@ export function strandedOf<T extends Seen>(nodes: readonly T[]): Stranded<T>[] {
     if (manager !== 'proxmox' || conf === null || quorum?.quorate === true) return [];
     const own = model(parse(conf));
     const name = hostname.split('.')[0];
-    const nodeId = nodelist.find((one) => one.name === name)?.nodeId ?? null;
+    const nodeId = nodelist.find((one) => proxmoxName(one) === name)?.nodeId ?? null;
     const version = own.totem.configVersion ?? 0;
     const isSameNode =
       own.totem.clusterName === totem.clusterName &&
-      own.nodelist.some((one) => one.name === name && one.nodeId === nodeId);
+      own.nodelist.some((one) => proxmoxName(one) === name && one.nodeId === nodeId);
     // A removed node must never come back (pvecm(1), "Remove a Cluster Node").
     if (nodeId === null || !isSameNode || version >= clusterVersion) return [];
     if (source.facts.quorum?.members.some((one) => one.nodeId === nodeId) === true) return [];

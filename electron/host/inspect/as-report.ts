@@ -1,6 +1,7 @@
 /** A host without an agent, as the report that its agent would give: so every screen shows it as any other. Pure. */
 import { model, parse } from '../../../agent/conf/index.ts';
 import type { CorosyncConf } from '../../../agent/conf/index.ts';
+import { proxmoxName } from '../../../agent/conf/named-node.ts';
 import type {
   EngineState,
   EngineStatus,
@@ -94,7 +95,7 @@ function listedAs(conf: CorosyncConf, { hostname, addresses }: AdoptedFacts): nu
   const own = new Set(addresses.map(({ address }) => address));
   const found =
     conf.nodelist.find((node) => node.addresses.some(({ address }) => own.has(address))) ??
-    conf.nodelist.find(({ name }) => name === hostname);
+    conf.nodelist.find((node) => proxmoxName(node) === hostname);
   return found?.nodeId ?? null;
 }
 

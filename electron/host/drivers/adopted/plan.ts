@@ -9,6 +9,7 @@ import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.t
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse, type Machine } from '../../../../agent/conf/index.ts';
+import { proxmoxName } from '../../../../agent/conf/named-node.ts';
 import { startupSettings } from '../../../../agent/engine/startup-settings.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { quote } from '../../../../agent/shell-word.ts';
@@ -84,8 +85,10 @@ function whyNotOnProxmox({ present }: PlanSurvey, { nodes, text }: ApplyPlan): s
   // `qdevice setup` and `qdevice remove` of Proxmox VE do more than change the file (PVE/CLI/pvecm.pm).
   const hosts = [old, next].map(({ quorum }) => quorum.device?.host ?? null);
   if (hosts[0] !== hosts[1]) return words.qdeviceByPvecm(quote(hosts[1] ?? hosts[0] ?? ''));
-  const before = new Map(old.nodelist.map(({ name, nodeId }) => [nodeId, name]));
-  const renamed = next.nodelist.find(({ name, nodeId }) => before.has(nodeId) && before.get(nodeId) !== name);
+  const before = new Map(old.nodelist.map((node) => [node.nodeId, proxmoxName(node)]));
+  const renamed = next.nodelist.find(
+    (node) => before.has(node.nodeId) && before.get(node.nodeId) !== proxmoxName(node),
+  );
   return renamed === undefined ? null : words.keepsHostName(before.get(renamed.nodeId) ?? `${renamed.nodeId}`);
 }
 

@@ -1,28 +1,36 @@
 /** Asks a cluster of Proxmox VE what is left of its former nodes, and cleans up what a person has chosen. */
-import { model, parse } from '../../../../../agent/conf/index.ts';
 import { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
+import { quote } from '../../../../../agent/shell-word.ts';
 import { words } from '../../../../words/index.ts';
 import { sanitized } from '../../../agent/received.ts';
-import type { RemovedNode } from '../../../api.ts';
+import type { Leftover, RemovedNode } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
+import { runOn } from '../../../inspect/ask-members.ts';
+import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import type { DriverContext } from '../../driver.ts';
 import { digestOf, surveyCluster, type SurveyedNode } from '../survey.ts';
 import type { Watch } from '../watch.ts';
+import { BACKUPS, keepCopy } from './file-script.ts';
+import { hasConfOf, hostKeysOf, keysIn, nodesNamedIn, proxmoxMembers, withoutDomain } from './former-nodes.ts';
 import { namesIn, proxmoxFiles, readText } from './host-files.ts';
-import { GUEST_FOLDERS, leftoversOf, NAMING_FILES, type FormerNode, type FoundLeftover } from './leftovers.ts';
+import { GUEST_FOLDERS, KNOWN_HOSTS, leftoversOf, NAMING_FILES } from './leftovers.ts';
+import type { FormerNode, FoundLeftover } from './leftovers.ts';
+import { filesIn } from './may-stop.ts';
 
 const ASK_MS = 15_000;
 const CLEAN_MS = 120_000;
 const OWN_KEYS =
   'for one in /root/.ssh/*.pub /etc/ssh/ssh_host_*.pub; do [ ! -e "$one" ] || cat "$one" || exit 1; done';
+/** The copy of a folder is what remains to show that its name was a node's. */
+const COPIES = `ls ${BACKUPS} 2>/dev/null; exit 0`;
 
 interface Found {
   readonly name: string;
   readonly leftovers: readonly FoundLeftover[];
   /** A member with quorum. */
   readonly member: SurveyedNode;
-  /** The former node itself, when it is a host that answers. */
+  /** The former node itself, when it answers and still has the cluster's file. */
   readonly own: SurveyedNode | undefined;
 }
 
@@ -30,61 +38,100 @@ interface Found {
 async function findLeftovers(fleet: Fleet, clusterId: string): Promise<Found[]> {
   const { nodes } = await surveyCluster(fleet, clusterId);
   const removed = new Set(fleet.hosts().flatMap(({ id, leftCluster }) => (leftCluster ? [id] : [])));
-  const member = nodes.find(({ facts, link }) => !removed.has(link.id) && facts.quorum?.quorate === true);
+  const staying = nodes.filter(({ link }) => !removed.has(link.id));
+  const member = staying.find(({ facts }) => facts.quorum?.quorate === true);
   if (member === undefined) throw new Error(words.noQuorumForTree);
   const hostId = member.link.id;
-  const members = model(parse(await readText(fleet, hostId, 'corosync.conf'))).nodelist.flatMap(
-    ({ name }) => name ?? [],
-  );
-  if (!members.includes(member.name)) throw new Error(words.treeUnread(member.name));
+  const conf = await readText(fleet, hostId, 'corosync.conf');
   const folders = await namesIn(fleet, hostId, 'nodes');
-  const names = [...new Set([...folders, ...nodes.map(({ name }) => name)])].filter((name) => !members.includes(name));
-  if (names.length === 0) return [];
+  const members = proxmoxMembers(conf, folders, new Map(staying.map(({ facts, nodeId }) => [nodeId, facts.hostname])));
+  if (!members.some(({ nodeId }) => nodeId === member.nodeId)) throw new Error(words.treeUnread(member.name));
   const files = new Map(
     await Promise.all(NAMING_FILES.map(async (path) => [path, await readText(fleet, hostId, path)] as const)),
   );
-  const keys = await Promise.all(
-    members.map(
-      async (name) =>
-        (await nodes
-          .find((one) => one.name === name)
-          ?.host.shell(OWN_KEYS, ASK_MS)
-          .catch(() => null)) ?? null,
-    ),
+  const askMembers = (script: string): Promise<(string | null)[]> =>
+    Promise.all(
+      members.map(async ({ nodeId }) => {
+        const host = staying.find((one) => one.nodeId === nodeId)?.host;
+        return (await host?.shell(script, ASK_MS).catch(() => null)) ?? null;
+      }),
+    );
+  const copies = [...(await askMembers(COPIES)).join('\n').matchAll(/^node-(.+)-\d+\.tar\.gz$/gm)];
+  const wereNodes = [...folders, ...nodes.map(hostOf), ...copies.flatMap(([, name]) => name ?? [])];
+  const names = [...new Set([...wereNodes, ...nodesNamedIn(files)])].filter(
+    (name) => !members.some((one) => one.names.includes(name)),
   );
+  if (names.length === 0) return [];
+  const keys = await askMembers(OWN_KEYS);
   const common = {
-    members,
+    members: members.map(({ name }) => name),
+    unplaced: members.flatMap(({ isUnplaced, name }) => (isUnplaced ? name : [])),
     files,
     keysInUse: keys.join('\n'),
-    silent: members.filter((_name, index) => keys[index] === null),
-  };
-  const folderOf = async (name: string): Promise<FormerNode['folder']> => {
-    const below = async (kind: string) =>
-      (await namesIn(fleet, hostId, `nodes/${name}/${kind}`)).map((file) => `${kind}/${file}`);
-    const guestFiles = (await Promise.all(GUEST_FOLDERS.map(below))).flat();
-    return { guestFiles, hostKeys: await readText(fleet, hostId, `nodes/${name}/ssh_known_hosts`) };
+    silent: members.flatMap(({ name }, index) => (keys[index] === null ? name : [])),
   };
   return Promise.all(
     names.sort().map(async (name) => {
-      const own = nodes.find((one) => one.name === name);
-      const folder = folders.includes(name) ? await folderOf(name) : null;
-      return {
-        name,
-        member,
-        own,
-        leftovers: leftoversOf({ ...common, name, folder, corosync: await corosyncOn(own) }),
-      };
+      const own = nodes.find((one) => hostOf(one) === name);
+      const folder = folders.includes(name) ? await folderOf(member, name) : null;
+      const hostKeys = hostKeysOf(name, files.get(KNOWN_HOSTS) ?? '', folder?.hostKeys ?? '');
+      const machine = await machineOf(fleet, { conf, hostKeys, name, own });
+      const leftovers = leftoversOf({ ...common, ...machine, name, folder, wasNode: wereNodes.includes(name) });
+      return { name, member, own, leftovers };
     }),
   );
 }
 
-async function corosyncOn(node: SurveyedNode | undefined): Promise<FormerNode['corosync']> {
-  if (node === undefined) return 'unknown';
-  const { quorum, running } = node.facts;
+const hostOf = ({ facts }: SurveyedNode): string => withoutDomain(facts.hostname);
+
+async function folderOf({ host }: SurveyedNode, name: string): Promise<FormerNode['folder']> {
+  // A snapshot's section follows the guest's own options, and is not needed.
+  const script = `cd ${quote(`/etc/pve/nodes/${name}`)} && echo . && printf '\\f.\\n' && limited 10 find . ! -type d || exit 1
+for file in ssh_known_hosts ${GUEST_FOLDERS.map((kind) => `${kind}/*.conf`).join(' ')}; do
+  [ ! -f "$file" ] || { printf '\\f%s\\n' "$file" && limited 5 sed '/^\\[/,$d' "$file"; } || exit 1
+done; printf '\\fend\\n.'`;
+  const texts = filesIn(await host.shell(script, CLEAN_MS));
+  const files = (texts.get('.') ?? '').split('\n').flatMap((line) => (line === '' ? [] : line.slice('./'.length)));
+  const ofGuests = files.sort().filter((file) => GUEST_FOLDERS.some((kind) => file.startsWith(`${kind}/`)));
+  const guests = new Map(ofGuests.map((file) => [file, texts.get(file) ?? '']));
+  return { files, guests, hostKeys: texts.get('ssh_known_hosts') ?? '' };
+}
+
+type Machine = Pick<FormerNode, 'corosync' | 'isOn' | 'ownKeys'>;
+
+/** A separated node is in no cluster, or in another one, which may have a node of the same name. Its host key tells them apart. */
+async function machineOf(
+  fleet: Fleet,
+  { conf, hostKeys, name, own }: Pick<Found, 'name' | 'own'> & { conf: string; hostKeys: readonly string[] },
+): Promise<Machine> {
+  const hosts = fleet
+    .hosts()
+    .map(({ id }) => fleet.host(id))
+    .filter((host) => (own === undefined ? withoutDomain(host.adopted?.hostname ?? '') === name : host === own.link));
+  let isOn = false;
+  for (const host of hosts) {
+    const { ssh } = host;
+    if (ssh === null) continue;
+    const ask = (script: string): Promise<string> => runOn({ name, ssh }, script, ASK_MS).catch(() => '');
+    const ownKeys = await ask(OWN_KEYS);
+    const facts = own?.facts ?? (await host.inspect().catch(() => null));
+    if (facts !== null && (own !== undefined || keysIn(ownKeys).some((key) => hostKeys.includes(key))))
+      return { isOn: true, ownKeys, corosync: await corosyncOn(conf, facts, ask) };
+    isOn ||= hostKeys.length === 0 || ownKeys === '' || facts === null;
+  }
+  return { isOn: isOn || own !== undefined, ownKeys: '', corosync: 'unknown' };
+}
+
+async function corosyncOn(
+  conf: string,
+  facts: AdoptedFacts,
+  ask: (script: string) => Promise<string>,
+): Promise<FormerNode['corosync']> {
+  const hasConf = hasConfOf(conf, facts);
+  if (hasConf !== true) return hasConf === null ? 'unknown' : 'separated';
+  const { quorum, running } = facts;
   if (running.corosync) return quorum === null ? 'unknown' : quorum.quorate ? 'quorate' : 'runs';
-  const unit = await node.host
-    .shell('limited 10 systemctl is-enabled corosync 2>/dev/null; exit 0', ASK_MS)
-    .catch(() => '');
+  const unit = (await ask('limited 10 systemctl is-enabled corosync 2>/dev/null; exit 0')).trim();
   return unit === '' ? 'unknown' : unit === 'masked' ? 'masked' : 'starts-at-boot';
 }
 
@@ -93,7 +140,7 @@ export async function removedNodes(fleet: Fleet, clusterId: string): Promise<Rem
   return sanitized(
     found.map(({ leftovers, name }) => ({
       name,
-      leftovers: leftovers.map(({ cleaning, command, id, text }) => ({ cleaning, command, id, text })),
+      leftovers: leftovers.map(({ how: _how, ...shown }) => shown),
     })),
   );
 }
@@ -128,14 +175,19 @@ async function cleanChosen(
   const found = (await findLeftovers(fleet, clusterId)).find((one) => one.name === name);
   if (found === undefined) throw new Error(`${name} is no former node of this cluster. Nothing was changed.`);
   const chosen = found.leftovers.filter(({ id }) => ids.includes(id));
+  if (chosen.length < new Set(ids).size)
+    throw new Error(`What is left of ${name} has changed since it was shown. Nothing was changed: look again.`);
   const kept = chosen.find(({ how }) => how === null);
-  if (kept !== undefined) throw new Error(`Nothing was changed. ${kept.text} ${kept.command ?? ''}`.trim());
+  if (kept !== undefined) throw new Error(`Nothing was changed. ${sentenceOf(kept)}`);
   const procedure = new Procedure(
-    chosen.map(({ cleaning, command, id }) => ({
-      id,
-      title: `${id}: ${cleaning?.replace(/\.(?: .*)?$/, '')}`,
-      command,
-    })),
+    [
+      ...chosen.map(({ cleaning, command, id }) => ({
+        id,
+        title: `${id}: ${cleaning?.replace(/\.(?: .*)?$/, '')}`,
+        command,
+      })),
+      { id: 'left', title: `Look for what is left of ${name}`, command: null },
+    ],
     { signal, onStep: (step) => onStep({ ...step, where: step.id === 'corosync' ? name : found.member.name }) },
   );
   try {
@@ -144,23 +196,37 @@ async function cleanChosen(
         const said = await carryOut(fleet, found, how);
         if (said !== '') say(said);
       });
+    await procedure.step('left', async (say) => {
+      const left = (await findLeftovers(fleet, clusterId)).find((one) => one.name === name)?.leftovers ?? [];
+      const still = left.find(({ id }) => ids.includes(id));
+      if (still !== undefined) throw new Error(`This is still there: ${still.text}`);
+      // The page shows no note on the node's Corosync when nothing else is left, so it is said here once more.
+      const note = found.leftovers.filter(({ how, id }) => id === 'corosync' && how === null && left.length === 0);
+      for (const one of [...note, ...left]) say(sanitized(sentenceOf(one)));
+    });
   } finally {
     procedure.end();
   }
-  const still = (await findLeftovers(fleet, clusterId))
-    .find((one) => one.name === name)
-    ?.leftovers.find(({ id }) => ids.includes(id));
-  if (still !== undefined) throw new Error(`This is still there: ${still.text}`);
 }
+
+const sentenceOf = ({ cleaning, command, text }: Leftover): string =>
+  cleaning === null ? `${text} ${command ?? ''}`.trim() : text;
 
 async function carryOut(fleet: Fleet, { member, name, own }: Found, how: FoundLeftover['how']): Promise<string> {
   if (how === null) return '';
-  if (how.kind !== 'rewrite') {
+  if (how.kind !== 'remove-lines') {
     const node = how.kind === 'on-member' ? member : own;
     if (node === undefined) throw new Error(words.notConnected(name));
     return node.host.shell(how.script, CLEAN_MS);
   }
-  const { after, before, path } = how;
+  const { lines, path } = how;
+  // Another key of the same file may have gone in the step before.
+  const before = await readText(fleet, member.link.id, path);
+  const after = before
+    .split('\n')
+    .filter((line) => !lines.includes(line))
+    .join('\n');
+  const copied = await member.host.shell(keepCopy(path), ASK_MS);
   const outcome = await proxmoxFiles(fleet, member.link.id).writeFile(
     path,
     Buffer.from(after).toString('base64'),
@@ -168,7 +234,7 @@ async function carryOut(fleet: Fleet, { member, name, own }: Found, how: FoundLe
   );
   if (outcome.kind === 'changed') throw new Error(words.firewallFileHasChanged(path));
   if (outcome.kind === 'refused') throw new Error(words.firewallFileRefused(path, outcome.errno));
-  return '';
+  return copied;
 }
 
 /** Sentences on what is left of a node that was just removed. Never rejects: the removal has succeeded. */
@@ -176,12 +242,10 @@ export const leftoverWords = (fleet: Fleet, clusterId: string, name: string): Pr
   removedNodes(fleet, clusterId).then(
     (all) => {
       const { leftovers = [] } = all.find((one) => one.name === name) ?? {};
-      const sentences = leftovers.map(({ cleaning, command, text }) =>
-        cleaning === null ? `${text} ${command ?? ''}`.trim() : text,
-      );
+      const sentences = leftovers.map(sentenceOf);
       const canClean = leftovers.some(({ cleaning }) => cleaning !== null);
       if (leftovers.length === 0)
-        return [`/etc/pve has no folder of ${name}. Keep the node off: it still has the old corosync.conf.`];
+        return [`/etc/pve has nothing of ${name}. Keep the node off until it is reinstalled or separated.`];
       return canClean ? [...sentences, 'The page Topology offers to clean up.'] : sentences;
     },
     (error: unknown) => [`It is not known what is left of ${name}: ${messageOf(error)}`],

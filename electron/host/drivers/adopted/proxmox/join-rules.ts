@@ -3,6 +3,7 @@
  * in PVE/API2/ClusterConfig.pm, `verify_conf` in PVE/Corosync.pm, `qdevice` in PVE/CLI/pvecm.pm, and pvecm(1).
  */
 import { model, parse } from '../../../../../agent/conf/index.ts';
+import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { words } from '../../../../words/index.ts';
 import type { Check } from '../../../api.ts';
@@ -40,7 +41,7 @@ export function checkNewcomer(conf: string, { name, version, runsCorosync, guest
     made('proxmox', words.isProxmox, null, `Proxmox VE ${version}.`),
     made('guests', words.holdsNoGuests, guests === 0 ? null : words.hasGuests(name, guests), words.noGuestThere),
     // Over SSH, pvecm runs with --force: the new host would then take the place of a node with the same name.
-    ...failed('name', words.nameIsFree, nodelist.some((node) => node.name === name) ? words.nameTaken(name) : null),
+    ...failed('name', words.nameIsFree, nodelist.map(proxmoxName).includes(name) ? words.nameTaken(name) : null),
     ...failed('key', words.hasNoOldKey, hasKey ? words.hasOldKey(name) : null),
     ...failed('running', words.runsNoCorosync, runsCorosync ? words.stopCorosyncFirst(name) : null),
     ...failed('links', words.linksAreWhole, whyLinksRefused(conf)),

@@ -2,10 +2,14 @@
  * Finds what `pvecm delnode` leaves of a node, and how each thing is cleaned up. It changes corosync.conf and nothing else: pvecm(1),
  * "Cleanup Steps After Node Removal". Pure.
  */
+import { createHash } from 'node:crypto';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { readSections, type Section } from '../../../../../agent/guests/conf/sections.ts';
+import { nodesWithDisks } from '../../../../../agent/guests/own-storages.ts';
 import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
 import type { Leftover } from '../../../api.ts';
+import { BACKUPS, keepCopy } from './file-script.ts';
+import { cronNodes, entriesOf, hostKeysOf, keysIn, nameIn, withoutDomain } from './former-nodes.ts';
 
 export const KEYS = 'priv/authorized_keys';
 export const KNOWN_HOSTS = 'priv/known_hosts';
@@ -28,21 +32,36 @@ export const GUEST_FOLDERS = ['qemu-server', 'lxc', 'openvz'];
 export interface FormerNode {
   readonly name: string;
   readonly members: readonly string[];
+  /** The members whose folder is not known. */
+  readonly unplaced: readonly string[];
+  /** It has a folder, had one, or is a host with the cluster's file. Otherwise only lists and jobs name it. */
+  readonly wasNode: boolean;
   /** The texts of NAMING_FILES; '' where there is no such file. */
   readonly files: ReadonlyMap<string, string>;
-  /** Null when its folder is gone. `guestFiles`: paths below it. `hostKeys`: the text of its ssh_known_hosts. */
-  readonly folder: { readonly guestFiles: readonly string[]; readonly hostKeys: string } | null;
+  /** Null when its folder is gone. */
+  readonly folder: {
+    /** The paths of all files below it. */
+    readonly files: readonly string[];
+    /** The texts of those in GUEST_FOLDERS, by their paths. */
+    readonly guests: ReadonlyMap<string, string>;
+    /** The text of its ssh_known_hosts. */
+    readonly hostKeys: string;
+  } | null;
   /** The public keys of root and of sshd on the members that have answered. A renamed or copied node has those of another name. */
   readonly keysInUse: string;
+  /** The same of the former node; '' when it has not told them. */
+  readonly ownKeys: string;
   /** The members that have not told their keys. */
   readonly silent: readonly string[];
-  /** `unknown`: the app does not reach the node. `quorate`: it is a cluster of its own. */
-  readonly corosync: 'runs' | 'starts-at-boot' | 'quorate' | 'masked' | 'unknown';
+  /** A host answers that is this node, or has its name and cannot be told from it. */
+  readonly isOn: boolean;
+  /** `quorate`: with the old file. `separated`: it has no corosync.conf of this cluster any more. */
+  readonly corosync: 'runs' | 'starts-at-boot' | 'quorate' | 'masked' | 'separated' | 'unknown';
 }
 
 export type Cleaning =
   | { readonly kind: 'on-member' | 'on-former-node'; readonly script: string }
-  | { readonly kind: 'rewrite'; readonly path: string; readonly before: string; readonly after: string };
+  | { readonly kind: 'remove-lines'; readonly path: string; readonly lines: readonly string[] };
 
 export interface FoundLeftover extends Leftover {
   readonly how: Cleaning | null;
@@ -53,28 +72,37 @@ const byHand = (id: string, text: string, command: string | null = null): FoundL
   text,
   command,
   cleaning: null,
+  goes: [],
+  isCertain: false,
   how: null,
 });
 
-const byTool = (id: string, text: string, cleaning: string, words: readonly string[]): FoundLeftover => ({
-  id,
-  text,
-  cleaning,
+const byTool = (
+  { wasNode }: FormerNode,
+  path: string,
+  said: Pick<Leftover, 'cleaning' | 'goes' | 'id' | 'text'>,
+  words: readonly string[],
+): FoundLeftover => ({
+  ...said,
+  isCertain: wasNode,
   command: quoteAll(words),
-  how: { kind: 'on-member', script: `limited 60 ${quoteAll(words)} </dev/null 2>&1` },
+  how: { kind: 'on-member', script: `${keepCopy(path)}\nlimited 60 ${quoteAll(words)} </dev/null 2>&1` },
 });
 
-/** The folder comes last: it is by the folder that a former node is found. */
 export function leftoversOf(node: FormerNode): FoundLeftover[] {
-  const inCluster = [
-    ...rootKey(node),
-    ...hostKey(node),
-    ...inLists(node),
-    ...jobs(node),
-    ...ceph(node),
-    ...folder(node),
-  ];
-  return [...corosync(node), ...inCluster];
+  const { corosync: state, name, unplaced, wasNode } = node;
+  if (unplaced.length > 0)
+    return [
+      byHand(
+        'unplaced',
+        `corosync.conf has no name for ${listed(unplaced)}, so ${name} may be a member. Add that host to this app, or give its entry its name. Until then nothing is offered.`,
+      ),
+    ];
+  const keys = wasNode ? [...rootKeys(node), ...hostKeys(node)] : [];
+  const inCluster = [...keys, ...inLists(node), ...jobs(node), ...ceph(node), ...folder(node)];
+  // The app cannot see the end of these two, so alone they would be shown for ever.
+  const isNote = state === 'unknown' || state === 'separated';
+  return isNote && (!wasNode || inCluster.length === 0) ? inCluster : [...corosync(node), ...inCluster];
 }
 
 /** pve-cluster.service wants corosync.service, so it would start a unit that is only disabled. */
@@ -82,90 +110,116 @@ const MASK = 'systemctl mask --now corosync';
 
 function corosync({ corosync: state, name }: FormerNode): FoundLeftover[] {
   if (state === 'masked') return [];
-  const reinstall = 'Reinstall it before you use it again.';
+  // pvecm(1), "Separate a Node Without Reinstalling".
+  if (state === 'separated')
+    return [
+      byHand(
+        'corosync',
+        `${name} was separated: it has no corosync.conf of this cluster. Make sure that it uses no storage of the cluster, because locks do not work between the two.`,
+      ),
+    ];
   if (state === 'unknown')
     return [
       byHand(
         'corosync',
-        `This app does not reach ${name}. Unless it was reinstalled, it starts Corosync with the old corosync.conf and the cluster's key at every boot. Keep it off, or run this there:`,
+        `This app cannot see what ${name} does. If it was neither reinstalled nor separated as pvecm(1) describes, it starts Corosync with the old corosync.conf at every boot. Then keep it off, or run this there:`,
         MASK,
       ),
     ];
+  const again = 'Before you use it again, reinstall it, or separate it as pvecm(1) describes.';
   if (state === 'quorate')
     return [
       byHand(
         'corosync',
-        `${name} runs Corosync with the old corosync.conf and has a quorum of its own, so it may start guests that the cluster runs too. Shut it down. ${reinstall}`,
+        `${name} runs Corosync with the old corosync.conf and has a quorum of its own, so it may start guests that the cluster runs too. Shut it down. ${again}`,
       ),
     ];
   const does = state === 'runs' ? 'still runs Corosync' : 'starts Corosync at its next boot,';
   return [
     {
       id: 'corosync',
-      text: `${name} ${does} with the old corosync.conf and the cluster's key. It never learns of its removal. ${reinstall}`,
+      text: `${name} ${does} with the old corosync.conf and the cluster's key. It never learns of its removal. ${again}`,
       cleaning: 'Stop Corosync there for good. Its /etc/pve stays read-only, so no guest starts.',
+      goes: [],
+      isCertain: true,
       command: MASK,
       how: { kind: 'on-former-node', script: `limited 60 ${MASK} 2>&1` },
     },
   ];
 }
 
-/** Every public key in base64 begins with the length of its type's name (RFC 4253, 6.6). */
-const keysIn = (text: string): string[] => text.match(/(?<=\s)AAAA[\w+/=]{20,}/g) ?? [];
+/** As ssh-keygen -l prints it. */
+const fingerprintOf = (key: string): string =>
+  `SHA256:${createHash('sha256').update(Buffer.from(key, 'base64')).digest('base64').replace(/=+$/, '')}`;
 
-function withoutKeys(
+/** One leftover for each key, so that a person can keep one and remove another. */
+function keysOfNode(
   { files, keysInUse, silent }: FormerNode,
   path: string,
-  isOfNode: (line: string) => boolean,
-  text: string,
+  isOfNode: (line: string, key: string) => boolean,
+  about: (key: string) => Pick<Leftover, 'isCertain' | 'text'>,
 ): FoundLeftover[] {
-  const before = files.get(path) ?? '';
-  const used = new Set(keysIn(keysInUse));
-  const lines = before.split(/(?<=\n)/);
-  const kept = lines.filter(
-    (line) => line.startsWith('#') || !isOfNode(line) || keysIn(line).some((key) => used.has(key)),
-  );
-  const count = lines.length - kept.length;
-  if (count === 0) return [];
-  if (silent.length > 0)
-    return [
-      byHand(
-        path,
+  const used = keysIn(keysInUse);
+  const keyOf = (line: string): string => keysIn(line)[0] ?? '';
+  // A marker such as @revoked is a person's decision (sshd(8)).
+  const lines = (files.get(path) ?? '')
+    .split('\n')
+    .filter((line) => !/^\s*[#@]/.test(line) && keyOf(line) !== '')
+    .filter((line) => isOfNode(line, keyOf(line)) && !used.includes(keyOf(line)));
+  return [...Map.groupBy(lines, keyOf)].map(([key, goes]) => {
+    const [id, { isCertain, text }] = [`${path} ${fingerprintOf(key)}`, about(key)];
+    if (silent.length > 0)
+      return byHand(
+        id,
         `${text} The app removes it only when it has seen that ${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not use the same key.`,
-      ),
-    ];
-  const cleaning = `Remove ${count === 1 ? 'that line' : `those ${count} lines`}.`;
-  return [{ id: path, text, cleaning, command: null, how: { kind: 'rewrite', path, before, after: kept.join('') } }];
+      );
+    const cleaning = `Remove ${goes.length === 1 ? 'this line' : `these ${goes.length} lines`}.`;
+    return { id, text, cleaning, goes, isCertain, command: null, how: { kind: 'remove-lines', path, lines: goes } };
+  });
 }
 
-/** ssh-keygen(1) writes user and host into the key's comment. */
-const rootKey = (node: FormerNode): FoundLeftover[] =>
-  withoutKeys(
+/** ssh-keygen(1) writes user and host into the key's comment. Any other machine may have the same name. */
+const hostIn = (line: string): string => /\sroot@(\S+)\s*$/.exec(line)?.[1] ?? '';
+
+function rootKeys(node: FormerNode): FoundLeftover[] {
+  const { keysInUse, members, name, ownKeys } = node;
+  const own = keysIn(ownKeys);
+  const domains = keysInUse
+    .split('\n')
+    .map(hostIn)
+    .flatMap((host) => (members.includes(withoutDomain(host)) ? host.slice(withoutDomain(host).length) : []));
+  const hosts = ['', ...domains].map((domain) => name + domain);
+  return keysOfNode(
     node,
     KEYS,
-    (line) => /\sroot@([^\s.]+)\S*\s*$/.exec(line)?.[1] === node.name,
-    `The key root@${node.name} is in /etc/pve/${KEYS}: whoever has that machine or its disk can log in to every node.`,
+    (line, key) => (own.includes(key) ? withoutDomain(hostIn(line)) === name : hosts.includes(hostIn(line))),
+    (key) => ({
+      isCertain: own.includes(key),
+      text: own.includes(key)
+        ? `The key of root on ${name} is in /etc/pve/${KEYS}: whoever has that machine or its disk can log in to every node.`
+        : `A key in /etc/pve/${KEYS} names ${name} in its comment, and can log in to every node. It may belong to another machine of that name.`,
+    }),
   );
+}
 
 /** The lines for the node's address, and hashed ones, are found by their key. */
-function hostKey(node: FormerNode): FoundLeftover[] {
-  const named = (node.files.get(KNOWN_HOSTS) ?? '')
-    .split('\n')
-    .filter((line) => line.split(/\s/)[0]?.split(',').includes(node.name.toLowerCase()));
-  const keys = new Set(keysIn([...named, node.folder?.hostKeys ?? ''].join('\n')));
-  return withoutKeys(
+function hostKeys(node: FormerNode): FoundLeftover[] {
+  const ownFile = node.folder?.hostKeys ?? '';
+  const keys = hostKeysOf(node.name, node.files.get(KNOWN_HOSTS) ?? '', ownFile);
+  const own = keysIn(`${ownFile}\n${node.ownKeys}`);
+  return keysOfNode(
     node,
     KNOWN_HOSTS,
-    (line) => keysIn(line).some((key) => keys.has(key)),
-    `The host key of ${node.name} is in /etc/pve/${KNOWN_HOSTS}: SSH would refuse a new node of that name or address.`,
+    (_line, key) => keys.includes(key),
+    (key) => ({
+      isCertain: own.includes(key),
+      text: `A host key for ${node.name} is in /etc/pve/${KNOWN_HOSTS}: SSH would refuse a new node of that name or address.${own.includes(key) ? '' : ' It may belong to another machine of that name.'}`,
+    }),
   );
 }
 
 const sectionsOf = ({ files }: FormerNode, path: string): readonly Section[] =>
   readSections(files.get(path) ?? '').sections;
-
-/** An entry of HA may have a priority: `pve1:2`. */
-const nameIn = (entry: string): string => entry.split(':')[0] ?? '';
 
 const LISTS = [
   { path: 'ha/groups.cfg', what: 'HA group', set: ({ id }: Section) => ['ha-manager', 'groupset', id] },
@@ -176,30 +230,33 @@ const LISTS = [
 const inLists = (node: FormerNode): FoundLeftover[] =>
   LISTS.flatMap(({ path, set, what }) =>
     sectionsOf(node, path).flatMap((section) => {
-      const entries = section.options.get('nodes')?.split(/[\s,;]+/) ?? [];
+      const entries = entriesOf(section.options.get('nodes'));
       if (!entries.map(nameIn).includes(node.name)) return [];
       // ha-manager refuses a rule with any node that the cluster lacks (assert_valid_nodes_param in PVE/API2/HA/Rules.pm).
-      const stays = (name: string): boolean =>
-        path === 'ha/rules.cfg' ? node.members.includes(name) : name !== node.name;
-      const rest = entries.filter((entry) => stays(nameIn(entry)));
+      const stays = (entry: string): boolean =>
+        path === 'ha/rules.cfg' ? node.members.includes(nameIn(entry)) : nameIn(entry) !== node.name;
+      const rest = entries.filter(stays);
       const [id, subject] = [`${path} ${section.id}`, `The ${what} "${section.id}"`];
       // An empty list would mean all nodes, or be refused.
       if (rest.length === 0)
         return byHand(
           id,
-          `${subject} has no other node than ${node.name}. Give it one in Proxmox VE, or remove it there.`,
+          `${subject} has no other node than ${node.name}. Give it one in Proxmox VE. If no guest needs it, remove it there.`,
         );
-      const cleaning = `Keep only ${listed(rest.map(nameIn))} in its list.`;
-      return byTool(id, `${subject} lists ${node.name}.`, cleaning, [...set(section), '--nodes', rest.join()]);
+      const said = {
+        id,
+        text: `${subject} lists ${node.name}.`,
+        cleaning: `Keep only ${listed(rest.map(nameIn))} in its list.`,
+        goes: entries.filter((entry) => !stays(entry)),
+      };
+      return byTool(node, path, said, [...set(section), '--nodes', rest.join()]);
     }),
   );
 
 function jobs(node: FormerNode): FoundLeftover[] {
   const { files, name } = node;
-  const never = `runs only on ${name}, so it makes no backup any more. Choose another node for it in Proxmox VE, or remove it there.`;
-  const inCron = (files.get('vzdump.cron') ?? '')
-    .split('\n')
-    .some((line) => /^[^#]*--node (\S+)/.exec(line)?.[1] === name);
+  const never = `runs only on ${name}, so it makes no backup any more. Choose another node for it in Proxmox VE. If its guests are gone, remove it there.`;
+  const inCron = cronNodes(files.get('vzdump.cron') ?? '').includes(name);
   return [
     ...sectionsOf(node, 'jobs.cfg')
       .filter(({ options }) => options.get('node') === name)
@@ -207,53 +264,95 @@ function jobs(node: FormerNode): FoundLeftover[] {
     ...(inCron ? [byHand('vzdump.cron', `A job in /etc/pve/vzdump.cron ${never}`)] : []),
     ...sectionsOf(node, 'replication.cfg')
       .filter(({ options }) => options.get('target') === name)
-      .map(({ id }) =>
+      .map(({ id, options, type }) => {
+        const said = {
+          id: `replication.cfg ${id}`,
+          text: `The replication job ${id} has ${name} as its target, and fails.`,
+          cleaning: 'Remove the job. Its volumes and snapshots stay.',
+          goes: [`${type}: ${id}`, ...[...options].map((option) => `  ${option.join(' ')}`)],
+        };
         // Without --force the job would wait for its target, to delete the volumes there (pvesr(1)).
-        byTool(
-          `replication.cfg ${id}`,
-          `The replication job ${id} has ${name} as its target, and fails.`,
-          'Remove the job. Its volumes and snapshots stay.',
-          ['pvesr', 'delete', id, '--force', '1'],
-        ),
-      ),
+        return byTool(node, 'replication.cfg', said, ['pvesr', 'delete', id, '--force', '1']);
+      }),
   ];
 }
 
+/** A metadata server may have any name, and its section says `host` (createmds in PVE/API2/Ceph/MDS.pm). A monitor's does not. */
 const ceph = ({ files, name }: FormerNode): FoundLeftover[] =>
-  [...(files.get('ceph.conf') ?? '').matchAll(/^\s*\[(?:mon|mds)\.(.+)\]/gm)].some(([, host]) => host === name)
-    ? [byHand('ceph.conf', `/etc/pve/ceph.conf has a service on ${name}. Remove it as pveceph(1) describes.`)]
-    : [];
+  (files.get('ceph.conf') ?? '').split(/^(?=[ \t]*\[)/m).flatMap((section) => {
+    const [, service, id] = /^\s*\[((?:mon|mds|mgr|osd)\.([^\]]+))\]/.exec(section) ?? [];
+    const host = /^\s*host\s*=\s*([^\s#;]+)/m.exec(section)?.[1] ?? id ?? '';
+    return service !== undefined && withoutDomain(host) === name
+      ? byHand(
+          `ceph.conf ${service}`,
+          `/etc/pve/ceph.conf has the service ${service} on ${name}. If Ceph is healthy without it, remove it as pveceph(1) describes.`,
+        )
+      : [];
+  });
 
-/** Gives the guests of these folders to another node: pmxcfs(8), "Recovery". */
-export const moveCommand = (kinds: readonly string[], from: string, to: string): string =>
-  [...new Set(kinds)]
-    .map((kind) => `mv ${quote(`/etc/pve/nodes/${from}`)}/${kind}/*.conf ${quote(`/etc/pve/nodes/${to}/${kind}/`)}`)
-    .join(' && ');
-
-/** Proxmox VE keeps the copies of its database here (cfs_backup_database in PVE/Cluster.pm). */
-const BACKUPS = '/var/lib/pve-cluster/backup';
-
-function folder({ folder: found, members, name }: FormerNode): FoundLeftover[] {
-  if (found === null) return [];
+/** pmxcfs(8), "Recovering/Moving Guests from Failed Nodes": only from a node that is off, and only with shared disks. */
+function guestsOf(node: FormerNode, guests: ReadonlyMap<string, string>): FoundLeftover[] {
+  const { corosync: state, isOn, name } = node;
   const path = `/etc/pve/nodes/${name}`;
-  if (found.guestFiles.length > 0) {
-    const kinds = found.guestFiles.map((file) => file.split('/')[0] ?? '');
-    const shown = found.guestFiles.slice(0, 8).join(', ') + (found.guestFiles.length > 8 ? ' and more' : '');
-    const text = `${path} has files of guests, so the folder stays: ${shown}. If their disks are on shared storage, this gives them to ${members[0]}:`;
-    return [byHand('folder', text, moveCommand(kinds, name, members[0] ?? ''))];
-  }
+  const stays = `${path} has files of guests, so the folder stays: ${listed([...guests.keys()])}.`;
+  if (state === 'separated')
+    return [
+      byHand(
+        'folder',
+        `${stays} ${name} has its own copies of them, and may run these guests. Give them to no member. If they are to stay on ${name}, delete their files in this cluster, and none of their disks.`,
+      ),
+    ];
+  if (isOn)
+    return [
+      byHand(
+        'folder',
+        `${stays} A host named ${name} is switched on, and may still run them. A second start would destroy their disks. Switch it off before you give them to a member.`,
+      ),
+    ];
+  const confs = [...guests].filter(([file]) => /^[^/]+\/\d+\.conf$/.test(file));
+  const byHome = Map.groupBy(confs, ([file, text]) => {
+    const kind = file.startsWith('qemu-server/') ? 'vm' : 'container';
+    return nodesWithDisks(text, kind, node.files.get('storage.cfg') ?? '', node.members)[0] ?? null;
+  });
+  return [
+    byHand('folder', stays),
+    ...[...byHome].map(([home, found]) => {
+      const files = found.map(([file]) => file);
+      if (home === null)
+        return byHand(
+          'local guests',
+          `No member shares all disks of ${listed(files)}. Restore such a guest from a backup, or from its replica as pvesr(1) describes.`,
+        );
+      const moves = files.map((file) => quoteAll(['mv', `${path}/${file}`, `/etc/pve/nodes/${home}/${file}`]));
+      return byHand(
+        `guests for ${home}`,
+        `Make sure first that ${name} is switched off and stays off, not only out of reach: a guest that runs twice destroys its disks. Then this gives ${listed(files)} to ${home}:`,
+        moves.join(' && '),
+      );
+    }),
+  ];
+}
+
+function folder(node: FormerNode): FoundLeftover[] {
+  const { folder: found, name } = node;
+  if (found === null) return [];
+  if (found.guests.size > 0) return guestsOf(node, found.guests);
+  const path = `/etc/pve/nodes/${name}`;
   // rmdir(1) fails for a folder that has got a guest's file meanwhile, and after it none can arrive.
   const script = `cd ${quote(path)} && mkdir -p ${BACKUPS} || exit 1
 copy=${BACKUPS}/${quote(`node-${name}`)}-$(date +%s).tar.gz
-(umask 077; limited 30 tar -czf "$copy" . 2>&1) || exit 1
+(umask 077; limited 30 tar -czf "$copy" . 2>&1) && durable "$copy" || exit 1
 for one in ${GUEST_FOLDERS.join(' ')}; do [ ! -e $one ] || limited 10 rmdir $one 2>&1 || exit 1; done
 cd / && limited 30 rm -r ${quote(path)} 2>&1 && echo "Its copy is $copy on $(uname -n)."`;
   return [
     {
       id: 'folder',
-      text: `${path} has its certificates and settings, and no guest.`,
-      cleaning: `Remove the folder, and keep a copy in ${BACKUPS}.`,
-      command: `rm -r ${quote(path)}`,
+      text: `${path} belongs to no member, and has no guest.`,
+      cleaning: found.files.length === 0 ? 'Remove the empty folder.' : 'Remove the folder with these files.',
+      goes: found.files,
+      isCertain: true,
+      // The bare command would keep no copy, and would not stop at a guest's file.
+      command: null,
       how: { kind: 'on-member', script },
     },
   ];

@@ -1,9 +1,10 @@
 /**
  * Removes a node from a cluster of Proxmox VE with its own pvecm. The node must be off (pvecm(1), "Remove a Cluster Node"). The
- * configuration of its guests stays in /etc/pve: the plan and the result name these guests, with the commands that move or
- * remove them (pmxcfs(8), "Recovery").
+ * configuration of its guests stays in /etc/pve: the plan names these guests, and leftovers.ts says afterwards what can be done
+ * with them.
  */
 import { model, parse } from '../../../../../agent/conf/index.ts';
+import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { Procedure } from '../../../../../agent/procedure.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import { words } from '../../../../words/index.ts';
@@ -14,7 +15,6 @@ import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode 
 import { until, firstMissing } from '../wait.ts';
 import type { Watch } from '../watch.ts';
 import { leftoverWords } from './clean-up.ts';
-import { moveCommand } from './leftovers.ts';
 import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 
@@ -29,19 +29,28 @@ interface Guest {
 
 /** Why this node cannot be removed now; null when it can. */
 export function whyNotRemoved(
-  { nodes, status, present }: Pick<Survey, 'nodes' | 'status' | 'present'>,
+  {
+    nodes,
+    status,
+    present,
+  }: Pick<Survey, 'status' | 'present'> & { readonly nodes: readonly Pick<SurveyedNode, 'nodeId'>[] },
   nodeId: number,
   name: string,
 ): string | null {
   const seen = status.members.find((one) => one.nodeId === nodeId);
   if (seen?.state === 'member') return words.powerOffFirst(name);
   if (nodes.some((node) => node.nodeId === nodeId)) return words.runsOutsideRing(name);
-  const others = absentOf({ status }).flatMap((one) => (one.nodeId === nodeId ? [] : [one.name]));
+  const { nodelist, quorum } = model(parse(present));
+  const away = absentOf({ status }).filter((one) => one.nodeId !== nodeId);
+  const others = away.map(
+    (one) => nodelist.filter((node) => node.nodeId === one.nodeId).map(proxmoxName)[0] ?? one.name,
+  );
   if (others.length > 0) {
+    const isAnyOn = away.some((one) => nodes.some((node) => node.nodeId === one.nodeId));
     const commands = [name, ...others].map((one) => `pvecm delnode ${quote(one)}`);
-    return words.wouldStrand(others, commands.join('; '));
+    return words.wouldStrand(others, isAnyOn ? null : commands.join('; '));
   }
-  const { device } = model(parse(present)).quorum;
+  const { device } = quorum;
   // `pvecm qdevice remove` refuses while a node is off (PVE/CLI/pvecm.pm).
   return device === null ? null : words.qdeviceBeforeRemoval(device.host, name, quote(name));
 }
@@ -59,20 +68,14 @@ export const readGuests = (output: string): Guest[] =>
     return kind === 'qemu-server' || kind === 'lxc' ? [{ kind, id: Number(id) }] : [];
   });
 
-/** Names the guests that stay behind, and the commands that move or remove them. Null when there are none. */
-export function guestsLeft(guests: readonly Guest[], name: string, to: string): string | null {
+/** Names the guests that stay behind. Null when there are none. */
+export function guestsLeft(guests: readonly Guest[], name: string): string | null {
   if (guests.length === 0) return null;
-  const folder = quote(`/etc/pve/nodes/${name}`);
-  const move = moveCommand(
-    guests.map(({ kind }) => kind),
-    name,
-    to,
-  );
   const ids = guests
     .map(({ id }) => id)
     .sort((a, b) => a - b)
     .map(String);
-  return words.guestsStayBehind(name, ids, move, `rm -r ${folder}`);
+  return words.guestsStayBehind(name, ids);
 }
 
 /** Says what the removal would do. Rejects with why it cannot be done. Changes nothing. */
@@ -85,7 +88,7 @@ export async function planProxmoxRemoval(survey: Survey, nodeId: number, name: s
   const { totalVotes, expectedVotes, quorum } = survey.status.quorum;
   const votes = survey.status.members.find((one) => one.nodeId === nodeId)?.votes ?? 0;
   const expected = expectedVotes - votes;
-  const left = guestsLeft(guests, name, first.name);
+  const left = guestsLeft(guests, name);
   return {
     nodeId,
     name,
@@ -107,7 +110,7 @@ export function whyStillThere(
   name: string,
 ): string | null {
   if (treeConf === null || treeConf === '') return words.treeUnread(asked);
-  if (model(parse(treeConf)).nodelist.some((node) => node.name === name)) return words.stillLists(name);
+  if (model(parse(treeConf)).nodelist.map(proxmoxName).includes(name)) return words.stillLists(name);
   return Number(cmap.get('totem.config_version')) === versionOf(treeConf) ? null : words.notLoadedOn(asked);
 }
 
