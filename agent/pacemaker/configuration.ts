@@ -151,3 +151,6 @@ export function nameOfResource(primitive: Primitive): string {
     ? `service:${primitive.agent.slice('systemd:'.length)}`
     : primitive.agent;
 }
+
+/** crm_node --remove takes a number for an id (remove_node in tools/crm_node.c), so a name of digits would mean another node. */
+export const removalWord = <Id>(name: string, id: Id): string | Id => (/^\d+$/.test(name) ? id : name);

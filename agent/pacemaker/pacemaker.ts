@@ -5,7 +5,7 @@ import { readFileOrNull } from '../os/durable-file.ts';
 import { CONFIGURATION_FILE } from '../os/pacemaker-note.ts';
 import type { Services } from '../os/services.ts';
 import { messageOf } from '../result.ts';
-import { isDevice, readConfiguration, type Configuration } from './configuration.ts';
+import { isDevice, readConfiguration, removalWord, type Configuration } from './configuration.ts';
 import { readMonitor, type SeenState } from './monitor.ts';
 import { runTool, runToolWell } from './run-command.ts';
 import { allIn, escaped, readXml, valueOf } from './xml.ts';
@@ -147,7 +147,10 @@ export async function forgetNode(name: string, configuration: Configuration): Pr
   for (const { id, kind, nodes } of configuration.rules)
     if (kind === 'prefer' && nodes.includes(name)) await removeFromConfiguration('constraints', 'rsc_location', id);
   await removeDeviceOf(name, configuration);
-  await runToolWell('crm_node', ['--force', '--remove', name]);
+  const nodes = readXml(await runToolWell('cibadmin', ['--query', '--scope', 'nodes']), "Pacemaker's nodes");
+  const known = allIn(nodes, 'node').find((one) => valueOf(one, 'uname') === name);
+  const word = removalWord(name, known === undefined ? null : valueOf(known, 'id'));
+  if (word !== null) await runToolWell('crm_node', ['--force', '--remove', word]);
 }
 
 /**

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../agent/os/wait.ts';
 import { NODE_SHELL } from '../../electron/host/inspect/node-shell.ts';
+import { forgetCommand } from '../../electron/host/drivers/adopted/pacemaker/remove-node.ts';
 import { PACEMAKER_STOP_S, STOP_SHELL } from '../../electron/host/drivers/adopted/pacemaker/stop-shell.ts';
 import type { HostApp } from '../../electron/host/app.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
@@ -179,6 +180,16 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
       await host.run(`rm ${tools}`);
       assert.equal(ha?.canDisarm, true);
     }
+  });
+
+  test('a former node whose name is the id of a member is forgotten, and the member stays', async () => {
+    const nodes = async (): Promise<string[]> =>
+      (await hp1.attempt('cibadmin --query --scope nodes')).stdout.match(/(?<=uname=")[^"]+/g)?.sort() ?? [];
+    assert.ok(await until(async () => (await nodes()).length === 2, 30_000, 200));
+    await hp1.run(`cibadmin --create --scope nodes --xml-text '<node id="99" uname="${hp2.number}"/>'`);
+    await hp1.run(forgetCommand(`nodelist {\nnode {\nname: ${hp2.number}\nnodeid: 99\n}\n}\n`, 99));
+    await until(async () => (await nodes()).length === 2, 10_000, 200);
+    assert.deepEqual(await nodes(), [hp1.name, hp2.name]);
   });
 
   test('a removal stops Corosync only after Pacemaker has ended', async () => {

@@ -12,7 +12,8 @@ import { storeDevices, tryDevices } from '../../agent/changes/ha/set-up-fencing.
 import { readFencing } from '../../agent/changes/ha/typed-fencing.ts';
 import { lengthenWait, setWait } from '../../agent/changes/ha/watchdog-wait.ts';
 import { until } from '../../agent/os/wait.ts';
-import { askDevice, fenceParameters } from '../../agent/pacemaker/fencing/ask-device.ts';
+import { askDevice, deviceTrier, fenceParameters } from '../../agent/pacemaker/fencing/ask-device.ts';
+import { fencingOfNewNode } from '../../agent/pacemaker/fencing/node-devices.ts';
 import { fencingTimes } from '../../agent/pacemaker/fencing/times.ts';
 import { presentConfiguration, putIntoConfiguration } from '../../agent/pacemaker/pacemaker.ts';
 import { runToolWell } from '../../agent/pacemaker/run-command.ts';
@@ -97,6 +98,19 @@ function suite(): void {
       await assert.rejects(tried(`ip=127.0.0.11${plugs}`), /pve1 and pve2 have the same device/);
   });
 
+  void test('a device that names a new node counts only when it answers, and not with the machine of a member', async () => {
+    const verdict = async (list: string, more: Readonly<Record<string, string>> = {}): Promise<string> => {
+      const options = new Map(Object.entries({ ...login, ip: '127.0.0.12', pcmk_host_list: list, ...more }));
+      const primitives = [{ id: 'bmc', agent: 'stonith:fence_ipmilan', options, meta: new Map(), group: null }];
+      const configuration = { properties: new Map(), primitives, rules: [] };
+      const found = await fencingOfNewNode(configuration, 'pve2', ['pve1'], deviceTrier(['pve1']));
+      return found.kind === 'none' ? found.faults.join() : found.kind;
+    };
+    assert.equal(await verdict('pve2'), 'present');
+    assert.match(await verdict('pve2', { password: 'wrong' }), /^bmc: the device that fences pve2 does not answer/);
+    for (const list of ['pve1 pve2', '']) assert.match(await verdict(list), /^bmc switches the same machine/);
+  });
+
   void test('a controller for each node is accepted, and the stored options switch the right machine off', async () => {
     await storeDevices(await tried('pve1:ip=127.0.0.11 pve2:ip=127.0.0.12'));
     // Pacemaker 3.0.1 adds plug and nodename (make_args in lib/fencing/st_actions.c).
@@ -162,5 +176,5 @@ else
       killSignal: 'SIGKILL',
     });
     assert.equal(status, 0, stdout + stderr);
-    assert.match(stdout, /^# pass 7$/m);
+    assert.match(stdout, /^# pass 8$/m);
   });

@@ -6,8 +6,7 @@ import type { Node } from '../../node/node.ts';
 import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';
 import { within } from '../../os/wait.ts';
 import { fencingKind } from '../../pacemaker/configuration.ts';
-import { askDevice } from '../../pacemaker/fencing/ask-device.ts';
-import { judgeDevice } from '../../pacemaker/fencing/judge-device.ts';
+import { deviceTrier } from '../../pacemaker/fencing/ask-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { lookAtPacemaker, storedConfiguration } from '../../pacemaker/pacemaker.ts';
 import { fullSentence } from '../../procedure.ts';
@@ -76,10 +75,7 @@ function factsOf({ files, hostname, tree }: Asking, status: EngineStatus): Facts
     ]),
     ha: once(() => haFacts(status)),
     sbd: once(ownSbd),
-    tryDevice: async (device) => {
-      const answer = await askDevice(device.agent, device.node, device.options);
-      return judgeDevice({ ...device, answer, ownController: null }, names);
-    },
+    tryDevice: deviceTrier(names),
   };
 }
 

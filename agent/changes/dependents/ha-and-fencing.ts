@@ -2,10 +2,10 @@
 import { deviceOf, model, parse } from '../../conf/index.ts';
 import { listed, nameOrId } from '../../conf/named-node.ts';
 import { fencingKind, guestOf, isDevice, isTrue, nameOfResource } from '../../pacemaker/configuration.ts';
-import { devicesOf, newDeviceFor, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
+import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
 import { restartRisk } from '../../pacemaker/fencing/quorum-risk.ts';
 import { judgeSelfFencing, whyNotBeside } from '../../pacemaker/fencing/self-fencing.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { quote, quoteAll } from '../../shell-word.ts';
 import type { ChangeKind, ShapeChange } from './change.ts';
 import { follows, refuses, unconcernedBy, warns } from './dependent.ts';
 import type { Answering, Dependent, Facts, HaFacts, Said } from './dependent.ts';
@@ -64,10 +64,13 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   if (seen === null) return silent(facts);
   const names = nodes.map(({ name }) => name);
   const unclean = seen.nodes.find(({ name, state }) => names.includes(name) && state === 'unclean');
-  if (unclean !== undefined && isActing(ha))
-    return refuses(
-      `Pacemaker has not fenced ${unclean.name} yet. Wait for that. If its device cannot do it, switch ${unclean.name} off and type "stonith_admin --confirm ${unclean.name}".`,
-    );
+  if (unclean !== undefined && isActing(ha)) {
+    const { name } = unclean;
+    const wayOut = nodes.some((one) => one.name === name && one.state === 'member')
+      ? 'It is in the ring, so it is on and may run its guests: start Pacemaker there, or switch it off.'
+      : `If its device cannot do it, make sure that ${name} is switched off, not only out of reach: its guests start elsewhere at once. Then type "stonith_admin --confirm ${quote(name)}".`;
+    return refuses(`Pacemaker has not fenced ${name} yet. Wait for that. ${wayOut}`);
+  }
   const bound = seen.resources.find(({ onlyOn }) => onlyOn?.every((node) => names.includes(node)) === true);
   if (bound !== undefined)
     return refuses(
@@ -90,7 +93,8 @@ async function removal({ after, nodes }: ShapeChange<'remove'>, ha: Ha, facts: F
   if (voters >= 3 || (voters === 2 && deviceOf(after) !== null)) return moves;
   // A node that is away has no vote to lose, so its removal makes nothing worse.
   const isWorse = nodes.some(({ state }) => state === 'member');
-  const wayOut = 'Add another node first, or a witness: pvecm qdevice setup ADDRESS --force.';
+  const wayOut =
+    'Add another node first. Or, if the removal follows at once, a witness: pvecm qdevice setup ADDRESS --force.';
   return [...moves, ...tooFewVotes({ ...ha, isPaused: ha.isPaused || !isWorse }, `Without ${listed(names)}`, wayOut)];
 }
 
@@ -167,13 +171,16 @@ export const HA: Dependent = {
 };
 
 async function deviceOfNewNode(name: string, ha: Ha, facts: Facts): Promise<Said[]> {
-  if (devicesOf(ha.configuration, name).length > 0) return follows(`A present device fences ${name}.`);
-  const device = newDeviceFor(ha.configuration, name);
-  const tried = device === null ? null : await facts.tryDevice(device);
-  if (device !== null && tried?.ok === true)
-    return follows(`${name} gets a device ${device.agent}, as the others have.`);
-  const agent = device?.agent ?? ha.configuration.primitives.find(isDevice)?.agent.replace('stonith:', '');
-  const lack = `${name} needs a fence device of its own${tried?.ok === false ? `: ${tried.error}` : ''}.`;
+  const members = facts.status.members.flatMap((one) => one.name ?? []);
+  const fencing = await fencingOfNewNode(ha.configuration, name, members, (device) => facts.tryDevice(device));
+  if (fencing.kind === 'new') return follows(`${name} gets a device ${fencing.device.agent}, as the others have.`);
+  const faults = fencing.faults.join('; ');
+  if (fencing.kind === 'present') {
+    const works = `The device ${fencing.id} answers for ${name}.`;
+    return faults === '' ? follows(works) : warns(`${works} Pacemaker may try another one first: ${faults}.`);
+  }
+  const agent = ha.configuration.primitives.find(isDevice)?.agent.replace('stonith:', '');
+  const lack = `${name} needs a fence device of its own${faults === '' ? '' : `: ${faults}`}.`;
   const give = `"pvecm ha add --fence ${agent} ${name}:OPTION=VALUE"`;
   return isActing(ha)
     ? refuses(

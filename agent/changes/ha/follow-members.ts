@@ -9,9 +9,9 @@ import { engineStatus } from '../../node/wait-for.ts';
 import type { EngineKind } from '../../os/engine-preference.ts';
 import { until } from '../../os/wait.ts';
 import { fencingKind, isTrue, type Configuration } from '../../pacemaker/configuration.ts';
-import { askDevice } from '../../pacemaker/fencing/ask-device.ts';
+import { askDevice, deviceTrier } from '../../pacemaker/fencing/ask-device.ts';
 import { layered } from '../../pacemaker/fencing/device-options.ts';
-import { devicesOf, newDeviceFor, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
+import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
 import type { HaNode } from '../../pacemaker/ha-state.ts';
 import { handOver } from '../../pacemaker/hand-over.ts';
 import { forgetNode, lookAtPacemaker, removeDeviceOf, renameInRules, setProperty } from '../../pacemaker/pacemaker.ts';
@@ -86,13 +86,12 @@ async function admitToHa(self: Node, name: string, say: Say): Promise<boolean> {
   if (seen === null) return false;
   const { configuration } = seen;
   const kind = fencingKind(configuration);
-  if (kind === 'devices' && devicesOf(configuration, name).length === 0) {
-    const device = newDeviceFor(configuration, name);
-    if (device === null || (await askDevice(device.agent, name, device.options)).power !== 'on')
-      throw new Error(`${name} has no fence device`);
-    await useDevices([device]);
+  const members = (await engineStatus(self))?.members.flatMap((one) => one.name ?? []) ?? [];
+  if (kind === 'devices') {
+    const fencing = await fencingOfNewNode(configuration, name, members, deviceTrier(members));
+    if (fencing.kind === 'none') throw new Error([`${name} has no fence device`, ...fencing.faults].join(': '));
+    if (fencing.kind === 'new') await useDevices([fencing.device]);
   }
-  await engineStatus(self);
   await untilReached(self, name);
   await withNodes(self, say, async (reached) => {
     const { part } = nodeIn(reached, name);

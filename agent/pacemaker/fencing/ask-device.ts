@@ -4,7 +4,8 @@ import { messageOf } from '../../result.ts';
 import { runTool } from '../run-command.ts';
 import { readParameters, withoutSecrets, type FenceParameter } from './agent-parameters.ts';
 import { splitPlug, whyNotOptions } from './device-options.ts';
-import type { DeviceAnswer, Plug } from './judge-device.ts';
+import { judgeDevice, type DeviceAnswer, type Plug } from './judge-device.ts';
+import type { TryDevice } from './node-devices.ts';
 
 const FOLDER = '/usr/sbin';
 /** Parts of Pacemaker itself, which fence nothing on their own. */
@@ -69,6 +70,14 @@ export async function askDevice(
     return silent(messageOf(error));
   }
 }
+
+/** `nodes`: the names of all nodes, none of which the device may mean instead. */
+export const deviceTrier =
+  (nodes: readonly string[]): TryDevice =>
+  async (device) => {
+    const answer = await askDevice(device.agent, device.node, device.options);
+    return judgeDevice({ ...device, answer, ownController: null }, nodes);
+  };
 
 /** The option that names the plug; null for a device that controls a single machine. */
 async function plugOptionOf(agent: string): Promise<string | null> {

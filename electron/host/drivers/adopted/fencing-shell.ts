@@ -9,9 +9,11 @@
 /**
  * Prints what a tool of Pacemaker answers, which is nothing for a value that is not set. Fails when it gives no answer: the tools end
  * with 102 without a connection (crm_exit_t in include/crm/common/results.h), and timeout(1) with 124 or 137.
+ * Pacemaker 2.0 prints a sentence where the resources would be (list_raw in tools/crm_resource.c); later ones print it as an error.
  */
 export const ASK_PACEMAKER_SHELL = `
-ask_pacemaker() { limited 8 "$@" 2>/dev/null; case $? in 102 | 124 | 137) return 1 ;; esac; }`;
+ask_pacemaker() { limited 8 "$@" 2>/dev/null; case $? in 102 | 124 | 137) return 1 ;; esac; }
+pacemaker_resources() { listed=$(ask_pacemaker crm_resource --list-raw) && echo "$listed" | sed '/^NO resources configured$/d'; }`;
 
 export const FENCING_SHELL = `${ASK_PACEMAKER_SHELL}
 maintenance() { ask_pacemaker crm_attribute --type crm_config --name maintenance-mode --query --quiet; }

@@ -10,7 +10,7 @@ export async function askPacemakerFencing(node: SurveyedNode): Promise<Fencing |
 silent() { echo 'Pacemaker does not answer'; exit 1; }
 limited 8 cibadmin --query --scope crm_config >/dev/null 2>&1 || silent
 property() { value=$(ask_pacemaker crm_attribute --type crm_config --name "$1" --query --quiet) || silent; echo "$1=$value"; }
-resources=$(ask_pacemaker crm_resource --list-raw) || silent
+resources=$(pacemaker_resources) || silent
 echo "resources=$(printf %s "$resources" | grep -c .)"
 property maintenance-mode
 property stonith-enabled

@@ -3,7 +3,8 @@
  * load a file without it, on trial.
  */
 import { hostname } from 'node:os';
-import { removeNode } from '../../../../../agent/conf/index.ts';
+import { model, parse, removeNode } from '../../../../../agent/conf/index.ts';
+import { removalWord } from '../../../../../agent/pacemaker/configuration.ts';
 import { Procedure, type Say } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
@@ -43,6 +44,7 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
   const hasPacemaker = staying.some(({ facts }) => facts.running.pacemaker);
   const sketch: Pick<ApplyPlan, 'method'> = { method: 'reload' };
   const where = staying[0]?.name ?? '';
+  const forgetting = forgetCommand(survey.present, nodeId);
   const own = new Set(['stop', 'clear', 'undo']);
   const procedure = new Procedure(
     [
@@ -50,9 +52,7 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
       { id: 'gone', title: words.waitUntilGone(name), command: 'corosync-quorumtool -l' },
       ...trialSteps(survey, { ...first, ...sketch }),
       { id: 'keep', title: words.confirmEverywhere, command: null },
-      ...(hasPacemaker
-        ? [{ id: 'forget', title: words.pacemakerForgets(name), command: `crm_node -R ${quote(name)} --force` }]
-        : []),
+      ...(hasPacemaker ? [{ id: 'forget', title: words.pacemakerForgets(name), command: forgetting }] : []),
       {
         id: 'clear',
         title: words.putFilesAside(name),
@@ -85,7 +85,7 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
     const back = stopped && leaving !== null ? await startAgain(leaving, procedure) : '';
     throw new Error(`${reason}${/[.!?]$/.test(reason) ? '' : '.'}${back}`, { cause: error });
   }
-  if (hasPacemaker) await procedure.step('forget', (say) => forget(staying, name, say));
+  if (hasPacemaker) await procedure.step('forget', (say) => forget(staying, nodeId, forgetting, say));
   await procedure.step('clear', async (say) => {
     if (leaving === null) return say(words.removeFilesByHand(name));
     await leaving.host.shell(
@@ -97,13 +97,18 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
   await Promise.all(survey.nodes.map(({ link }) => link.inspect().catch(() => null)));
 }
 
+/** Without a name in corosync.conf Pacemaker uses the host's, which only its id leads to. */
+export function forgetCommand(conf: string, nodeId: number): string {
+  const name = model(parse(conf)).nodelist.find((node) => node.nodeId === nodeId)?.name ?? null;
+  return `crm_node -R ${quote(String(name === null ? nodeId : removalWord(name, nodeId)))} --force`;
+}
+
 /** Without this it stays in Pacemaker's list as lost. The others have the change from the one that is told. */
-async function forget(staying: readonly SurveyedNode[], name: string, say: Say): Promise<void> {
-  const command = `crm_node -R ${quote(name)} --force`;
+async function forget(staying: readonly SurveyedNode[], nodeId: number, command: string, say: Say): Promise<void> {
   // crm_node only sends the request.
   const script = `limited 30 ${command} 2>&1 || exit
 for _ in 1 2 3 4 5; do
-  nodes=$(limited 10 cibadmin --query --scope nodes) && ! echo "$nodes" | grep -qF ${quote(`uname="${name}"`)} && exit 0
+  nodes=$(limited 10 cibadmin --query --scope nodes) && ! echo "$nodes" | grep -q '<node.* id="${nodeId}"' && exit 0
   sleep 1
 done
 echo 'it is still in the configuration'; exit 1`;

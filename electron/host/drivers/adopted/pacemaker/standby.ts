@@ -57,7 +57,7 @@ other=
 partition=$(ask_pacemaker crm_node --partition) || silent
 for one in $partition; do [ "$one" = "$node" ] || is_on "$one" standby || other=$one; done
 if [ -z "$other" ]; then
-  resources=$(ask_pacemaker crm_resource --list-raw) || silent
+  resources=$(pacemaker_resources) || silent
   [ -z "$resources" ] || { echo ${ALONE}; exit 0; }
 fi
 attribute "$node" ringmaster-standby --update on 2>&1 && attribute "$node" standby --update on 2>&1`;
