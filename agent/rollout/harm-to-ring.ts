@@ -112,5 +112,5 @@ function wayOut(status: EngineStatus): string {
   if (away.length === 0) return '';
   const them = away.length === 1 ? 'it' : 'them together';
   const command = `pvecm delnode ${quoteAll(away)}${quorum.quorate && !mayGoOnElsewhere(status) ? '' : ' --off'}`;
-  return `. If ${listed(away)} will not come back, remove ${them}: ${command}`;
+  return `. If ${listed(away)} ${away.length === 1 ? 'is' : 'are'} switched off and will not come back, remove ${them}: ${command}`;
 }

@@ -36,6 +36,9 @@ export const health = {
   untilEnoughReturn: ' until enough nodes return',
   untilReturn: (missing: number) =>
     missing === 1 ? ' until one more node returns' : ` until ${missing} more nodes return`,
+  otherIsOn:
+    ', because the other node may go on alone. It is switched on: repair the network between the two, or its engine',
+  absentAreOn: 'Not all of them are off: repair the network between the nodes, or their engines',
   otherMayGoOn: ', because the other node may go on alone. If it is switched off, run "pvecm expected 1"',
   untilAllPresent: ' until all nodes have been present at once (wait_for_all)',
   untilEngineGrants: ' until the engine grants quorum',

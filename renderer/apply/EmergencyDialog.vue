@@ -44,11 +44,15 @@ const names = (list: readonly { readonly name: string }[]): string => list.map((
 const votes = ref(String(Math.max(1, cluster.quorum.totalVotes)));
 const confirmed = computed(() => typed.value === cluster.name);
 const absent = computed(() => cluster.members.filter(({ state }) => state === 'absent'));
+/** These would get quorum too, in a ring of their own. */
+const apart = computed(() => absent.value.filter(({ runningVersion }) => runningVersion !== null));
 const goneNames = computed(() => nameList(cluster.members.filter(({ nodeId }) => gone.value.includes(nodeId))));
 const isReady = computed(
   () =>
     confirmed.value &&
-    { votes: /^[1-9][0-9]*$/.test(votes.value), nodes: gone.value.length > 0, file: true }[way.value],
+    { votes: /^[1-9][0-9]*$/.test(votes.value) && apart.value.length === 0, nodes: gone.value.length > 0, file: true }[
+      way.value
+    ],
 );
 const action = computed(
   () =>
@@ -110,11 +114,13 @@ async function act(): Promise<void> {
             <span>
               <strong>{{ texts.expectFewerVotes }}</strong>
               <span class="muted">
-                {{ texts.runsPvecmExpected(votes, names(reachable)) }}
+                {{
+                  apart.length > 0 ? texts.runsApart(names(apart)) : texts.runsPvecmExpected(votes, names(reachable))
+                }}
               </span>
             </span>
           </label>
-          <div v-if="way === 'votes'" class="details">
+          <div v-if="way === 'votes' && apart.length === 0" class="details">
             <TextField v-model="votes" :label="texts.expectedVotes" />
           </div>
           <template v-if="cluster.capabilities.removeWithoutQuorum && absent.length > 0">

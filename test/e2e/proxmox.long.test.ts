@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { finding } from '../../agent/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../electron/host/api.ts';
 import { leftoversOf } from '../../electron/host/drivers/adopted/proxmox/leftovers.ts';
-import { FORMER_NODE } from '../unit/former-node.ts';
+import { FORMER_NODE, keyOf } from '../unit/former-node.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot, withCapabilities } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';
@@ -169,9 +169,28 @@ test('what a former node has left is listed, and only the ticked things are clea
   await dialog.getByText('The backup job "nightly" runs only on pve4').waitFor();
   await view.screenshot('proxmox-leftovers-dialog');
   await page.emulateMedia({ colorScheme: 'light' });
-  for (const name of [/HA /, /storage/, /replication/, /host key/])
+  await dialog.getByText(`${keyOf('pve4')} root@pve4`).waitFor();
+  assert.equal(await dialog.getByRole('checkbox', { name: /host key/ }).isChecked(), false);
+  for (const name of [/HA /, /storage/, /replication/])
     for (const box of await dialog.getByRole('checkbox', { name }).all()) await box.uncheck();
   await view.screenshot('proxmox-leftovers-light');
   await page.getByTestId('clean-up').click();
-  assert.deepEqual(await cleaned.promise, ['pve4', 'corosync', 'priv/authorized_keys', 'folder']);
+  assert.deepEqual(
+    (await cleaned.promise).map((id) => id.split(' ')[0]),
+    ['pve4', 'corosync', 'priv/authorized_keys', 'folder'],
+  );
+});
+
+test('fewer votes are not offered while an engine runs outside the ring', async () => {
+  const { page } = view;
+  served.show(inventedSnapshot([{ name: 'virt', nodes: 2, apart: [2] }], 0));
+  await page.evaluate("location.hash = '#/configuration'");
+  await page.getByTestId('break-glass').click();
+  await page.getByTestId('emergency-name').fill('virt');
+  await page.getByText('both parts could get quorum').waitFor();
+  await view.screenshot('break-glass-apart');
+  assert.ok(await page.getByTestId('emergency-go').isDisabled());
+  served.show(inventedSnapshot([{ name: 'virt', nodes: 2, off: [2] }], 0));
+  await page.getByText('Runs "pvecm expected 1" on pve1.').waitFor();
+  assert.ok(await page.getByTestId('emergency-go').isEnabled());
 });

@@ -88,6 +88,28 @@ describe('the health of a cluster', () => {
     assert.equal(health(5, 3), 'read-only 0: Read-only until one more node returns.');
     assert.equal(health(3, 0, true), 'notice 1: A link is down: the cluster survives one more failure.');
   });
+  test('advises no fewer votes while this app reaches the absent node', () => {
+    const headline = (engine: 'corosync' | 'totem', ssh: boolean): string => {
+      const node = { votes: 1, trouble: null, maintenanceMs: null, ifItFailed: null };
+      const other = { ...node, nodeId: 1, state: 'absent', down: { sinceMs: null, why: '', ssh } } as const;
+      return healthOf({
+        engine,
+        live: true,
+        readOnly: true,
+        hasFiles: true,
+        linkDown: false,
+        hostname: 'pve2',
+        engineState: { kind: 'operational' },
+        members: [other, { ...node, nodeId: 2, state: 'member', down: null }],
+        quorum: { ...quorumOf([1, 1]), totalVotes: 1, quorum: 1, flags: ['2Node'], quorate: engine === 'corosync' },
+        whyReadOnly: '1 of 2 votes is here. If the absent nodes are really off: pvecm expected 1',
+      }).headline;
+    };
+    for (const engine of ['corosync', 'totem'] as const) {
+      assert.match(headline(engine, false), /pvecm expected 1/);
+      assert.match(headline(engine, true), /^(?!.*expected).*repair the network/);
+    }
+  });
   test('gives no alarm for a node in standby, and one for the next that is down', () => {
     assert.equal(health(3, 1, false, 1), 'notice 0: 1 node in standby: one failure makes the cluster read-only.');
     assert.equal(health(5, 2, false, 1), 'degraded 0: Degraded: one more failure makes the cluster read-only.');

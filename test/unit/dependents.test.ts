@@ -12,6 +12,7 @@ import { changeLink, newConf, removeNode, setNodeKey, setValue, withDevice } fro
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { modelOf } from '../../agent/node/conf-write.ts';
+import type { PublishedLock } from '../../agent/guests/published-guests.ts';
 import { readConfiguration } from '../../agent/pacemaker/configuration.ts';
 import type { HaNode, HaResource } from '../../agent/pacemaker/ha-state.ts';
 import { deviceXml, guestXml } from '../../agent/pacemaker/written.ts';
@@ -45,10 +46,14 @@ interface Cluster {
     readonly optionsOf?: (node: string) => Record<string, string>;
     readonly isPaused?: boolean;
     readonly isSilent?: boolean;
+    /** A device for a node that is no member. */
+    readonly deviceFor?: string;
     readonly states?: Readonly<Record<string, HaNode['state']>>;
     readonly guest?: Partial<HaResource>;
   };
   readonly deviceFails?: boolean;
+  /** The operations that have noted their locks. */
+  readonly locks?: PublishedLock[];
 }
 
 function statusOf(conf: string): EngineStatus {
@@ -77,7 +82,9 @@ function statusOf(conf: string): EngineStatus {
 
 function pacemakerOf(names: readonly string[], ha: NonNullable<Cluster['ha']>) {
   const { guest = {}, isPaused = false, optionsOf = () => ({}), states = {} } = ha;
-  const devices = names.map((node) => deviceXml({ node, agent: 'fence_x', options: optionsOf(node) }));
+  const devices = [...names, ...(ha.deviceFor === undefined ? [] : [ha.deviceFor])].map((node) =>
+    deviceXml({ node, agent: 'fence_x', options: optionsOf(node) }),
+  );
   const configuration = readConfiguration(`<cib><configuration><crm_config><cluster_property_set>
     <nvpair name="maintenance-mode" value="${isPaused}"/></cluster_property_set></crm_config>
     <resources>${devices.join('')}${guestXml({ kind: 'vm', vmid: 100, downS: 60 })}</resources></configuration></cib>`);
@@ -106,6 +113,7 @@ function factsOf({
   firewallOn = [],
   guests = {},
   ha,
+  locks = [],
   metrics,
 }: Cluster): Facts {
   const status = statusOf(conf);
@@ -121,7 +129,7 @@ function factsOf({
         const [node = '', vmid] = path.split('/');
         return { node, vmid: Number(vmid), kind: 'vm', path, text, conf: readGuest(text) };
       }),
-    published: async () => ({ format: 1, epoch: 1, guests: {} }),
+    published: async () => ({ format: 1, epoch: 1, guests: {}, locks }),
     nodes: async () =>
       names.map((name, index) => ({
         nodeId: index + 1,
@@ -180,7 +188,12 @@ void describe('a new name for a node', () => {
       await ask({ guests: { 'pve2/100': 'lock: backup' } }, RENAME),
       /guests refuses: .*Wait.*qm unlock 100/,
     );
-    assert.match(await ask({ guests: { 'pve1/101': 'lock: migrate' } }, RENAME), /guests refuses/);
+    const locks = [{ vmid: 100, word: 'backup', process: '1' }];
+    for (const cluster of [
+      { guests: { 'pve2/100': 'lock: backup' }, locks },
+      { guests: { 'pve1/101': 'lock: migrate' } },
+    ])
+      assert.match(await ask(cluster, RENAME), /guests refuses: .*Wait for the end of that operation\.$/m);
     assert.doesNotMatch(await ask({ guests: { 'pve1/101': 'lock: backup' } }, RENAME), /refuses/);
   });
 
@@ -224,6 +237,15 @@ void describe('a join under HA', () => {
     assert.match(await ask({ ha: { optionsOf: ownAddress, isPaused: true } }, JOIN), /^fence-devices warns/m);
   });
 
+  void test('asks a device whose list names the node already', async () => {
+    const ha = { optionsOf: ownAddress, deviceFor: 'pve4' };
+    assert.match(await ask({ ha }, JOIN), /^fence-devices follows: The device fence-pve4 answers for pve4/m);
+    assert.match(
+      await ask({ ha, deviceFails: true }, JOIN),
+      /^fence-devices refuses: .*fence-pve4: the device has no/m,
+    );
+  });
+
   void test('HA is not ready while a member has no device or no Pacemaker', () => {
     const failed = (count: number): string[] =>
       checkMembers(statusOf(confOf(count)), pacemakerOf(['pve1', 'pve2', 'pve3'], {}))
@@ -236,6 +258,12 @@ void describe('a join under HA', () => {
 
 void describe('a removal', () => {
   const four = { conf: confOf(4), guests: { 'pve2/100': '' } };
+
+  void test('offers to confirm a fencing only for a node that is not in the ring', async () => {
+    const cluster = { ...four, ha: { states: { pve2: 'unclean' } } } as const;
+    assert.match(await ask(cluster, removal(4, 'absent', 'pve2')), /sure that pve2 is switched off.*--confirm pve2/);
+    assert.match(await ask(cluster, removal(4, 'member', 'pve2')), /^ha refuses: (?!.*--confirm).*It is in the ring/m);
+  });
 
   void test('says where the guests go', async () => {
     assert.match(await ask(four, removal(4, 'absent', 'pve2')), /guest 100\. "pvecm restore-files pve2"/);

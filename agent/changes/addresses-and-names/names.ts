@@ -57,7 +57,7 @@ function planNode(
   const left = filesOf(to);
   if (left.length > 0) {
     return err(
-      `/etc/pve/nodes/${to} has ${counted(left.length, 'file')} of a former node (${left.slice(0, 3).join(', ')}). Migrate or remove them first.`,
+      `/etc/pve/nodes/${to} has ${counted(left.length, 'file')} of a former node (${left.slice(0, 3).join(', ')}). If that node is off for good, move what you still need to a member's folder, and remove the rest.`,
     );
   }
   const renamed = setNodeKey(present, nodeId, 'name', to);

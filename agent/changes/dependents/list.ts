@@ -30,9 +30,14 @@ async function guestsOfRenamed({ from, to }: ShapeChange<'rename-node'>, facts: 
     return lock === 'migrate' || (node === from && /^(backup|clone|create|disk|rollback|snapshot)/.test(lock ?? ''));
   });
   if (locked !== undefined) {
-    const unlock = `${locked.kind === 'vm' ? 'qm' : 'pct'} unlock ${locked.vmid}`;
+    const { conf, kind, node, vmid } = locked;
+    const waits = `Guest ${vmid} is locked (${conf.options.get('lock')}). Wait for the end of that operation.`;
+    // A noted lock has a process, or ends by itself. So does that of a migration, and an absent node may still work.
+    const isNoted = (await facts.published(node)).locks?.some((one) => one.vmid === vmid) === true;
+    const isAway = facts.status.members.some(({ name, state }) => name === node && state !== 'member');
+    if (isNoted || isAway || conf.options.get('lock') === 'migrate') return refuses(waits);
     return refuses(
-      `Guest ${locked.vmid} is locked (${locked.conf.options.get('lock')}). Wait for the end of that operation. If none runs, type "${unlock}".`,
+      `${waits} If "pvecm log" shows that none runs, type "${kind === 'vm' ? 'qm' : 'pct'} unlock ${vmid}" on ${node}.`,
     );
   }
   const { length } = await guestsOn(facts, from);

@@ -47,7 +47,7 @@ export async function regainQuorum(
     const name = nodes.find(({ nodeId }) => addressesOf(nodeId).includes(alive.address))?.name ?? alive.address;
     throw new Error(
       `${name} still answers (${alive.to} at ${alive.address}), and the cluster has no quorum without it: both could go on by ` +
-        'themselves. Power it off, or add --off when you know that its cluster engine does not run: ' +
+        'themselves. Make sure that neither its cluster engine nor a guest runs there. Power it off, or add --off if you know that: ' +
         `pvecm delnode ${quoteAll(names)} --off`,
     );
   }

@@ -39,7 +39,7 @@ export function withWitness(
     const { length } = status.members;
     return err(
       `${length} nodes need no witness: more than half of them decide without one. With it they would stop when the witness and one node are lost. ` +
-        '"pvecm qdevice setup --force" sets it up all the same.',
+        'If a node is about to leave or join, "pvecm qdevice setup --force" sets it up all the same.',
     );
   }
   return ok(withDevice(present, host));

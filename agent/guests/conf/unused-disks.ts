@@ -108,7 +108,9 @@ export function withKeptDisks(
     const parts = new Map(wanted.parts);
     if (has.has('efitype')) parts.set('efitype', has.get('efitype') ?? '');
     kept.set(slot, diskValue({ parts }, first, volume, size));
-    notes.push(`${slot} keeps ${volume}, which is such a disk. For an empty one, "--delete ${slot}" comes first`);
+    notes.push(
+      `${slot} keeps ${volume}, which is such a disk. If you want an empty one, "--delete ${slot}" comes first`,
+    );
   }
   return { options: kept, notes };
 }

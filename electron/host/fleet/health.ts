@@ -81,8 +81,15 @@ function machineWords(members: HealthFacts['members']): string | null {
 const awayWords = (changing: number, away: number): string =>
   changing > 0 ? words.nodesChanging(changing) : words.nodesInStandby(away);
 
-const whyFilesHalt = ({ whyReadOnly = null }: HealthFacts): string =>
-  whyReadOnly === null ? words.untilSynchronized : words.because(whyReadOnly);
+/** A node cannot see that, so it advises to expect fewer votes. Then both parts would write. */
+const isAbsentOn = (members: HealthFacts['members']): boolean =>
+  members.some(({ down, state }) => state === 'absent' && down?.ssh === true);
+
+function whyFilesHalt({ members, whyReadOnly = null }: HealthFacts): string {
+  if (whyReadOnly === null) return words.untilSynchronized;
+  const advice = /If the absent nodes are really off.*/;
+  return words.because(isAbsentOn(members) ? whyReadOnly.replace(advice, words.absentAreOn) : whyReadOnly);
+}
 
 /** Continues the sentence "Read-only"; null while the cluster has quorum. */
 function whyHalted({ engine, engineState, hostname, quorum, members }: HealthFacts): string | null {
@@ -95,7 +102,7 @@ function whyHalted({ engine, engineState, hostname, quorum, members }: HealthFac
     return missing === null ? words.untilEnoughReturn : words.untilReturn(missing);
   }
   if (quorum.flags.includes('2Node') && engine === 'totem') {
-    return words.otherMayGoOn;
+    return isAbsentOn(members) ? words.otherIsOn : words.otherMayGoOn;
   }
   return quorum.flags.includes('WaitForAll') ? words.untilAllPresent : words.untilEngineGrants;
 }

@@ -24,6 +24,8 @@ export const texts = {
   expectFewerVotes: 'Expect fewer votes',
   runsPvecmExpected: (votes: Shown, names: Shown) =>
     `Runs "pvecm expected ${votes}" on ${names}. Quorum returns, and /etc/pve becomes writable. Nothing restarts, and absent nodes stay in the cluster.`,
+  runsApart: (names: Shown) =>
+    `Not possible now: the engine runs on ${names}, outside this ring, and both parts could get quorum. Repair the network, or switch one part off.`,
   expectedVotes: 'Expected votes',
   removeNodesThatNeverComeBack: 'Remove the nodes that never come back',
   othersGoOnAlone:
