@@ -17,7 +17,7 @@ const HELLO_AT_END_MS = 10;
 /** Between two looks at the port of a running engine, and how many there are. The engine drops packets of strangers. */
 const ENGINE_PORT_MS = 50;
 const ENGINE_PORT_LOOKS = 15;
-/** They begin when the host was heard of, which then watches the port; at the latest after this time. */
+/** A host that was not heard of gets them after this time. It may not watch the port yet, so they can only prove it open. */
 const ENGINE_PORT_FROM_MS = 400;
 /** Between two packets of a certain size, and how often each size is sent. */
 const SIZE_MS = 15;
@@ -88,17 +88,20 @@ interface Path {
   largestSent: number;
   /** Counts the parts of reports that were published. */
   turn: number;
-  /** The time at which the other host was first heard of, and the number of the next packet to it then. */
-  heardAt: number | null;
+  /** The number of the next packet to the other host when that was first heard. */
   heardFrom: number | null;
   /** All packets before this number had arrived or were lost while the other host still counted. */
   sureEnd: number;
+  /** Packets to the port of the other's engine, since the other is known to watch it, and before that. */
   engineLooks: number;
+  blindLooks: number;
 }
 
 /** The state of another host, as its own packets or reports of others tell it. */
 interface Other {
   aliveAt: number;
+  /** The time at which it was first heard of. It watches the port of its engine before it sends anything. */
+  readonly knownAt: number;
   /** The time at which this host first heard that the other had sent everything. */
   doneAt: number | null;
 }
@@ -148,10 +151,10 @@ export class Measurement {
       roundTrips: new RoundTrips(),
       largestSent: 0,
       turn: 0,
-      heardAt: null,
       heardFrom: null,
       sureEnd: 0,
       engineLooks: 0,
+      blindLooks: 0,
       headers: to.addresses.some((one) => one.link === link && one.address.includes(':')) ? 48 : 28,
     }));
   }
@@ -212,8 +215,8 @@ export class Measurement {
   }
 
   #hearOf(host: number, isDone: boolean, { ms }: Moment): void {
-    const doneAt = this.#others.get(host)?.doneAt ?? (isDone ? ms : null);
-    this.#others.set(host, { aliveAt: ms, doneAt });
+    const { doneAt = null, knownAt = ms } = this.#others.get(host) ?? {};
+    this.#others.set(host, { aliveAt: ms, knownAt, doneAt: doneAt ?? (isDone ? ms : null) });
   }
 
   /** Milliseconds until there may be something to send. */
@@ -262,11 +265,19 @@ export class Measurement {
       const size = SIZES[this.#sizes % SIZES.length] ?? 0;
       for (const path of this.#paths) yield* this.#packet(path, clock, { size });
     }
+    // After the last number the other host may have stopped counting.
+    if (this.#next >= packetsOf(plan)) return;
     for (const path of this.#paths.filter((one) => this.#looksAtEnginePort(one))) {
-      const since = path.heardAt === null ? age - ENGINE_PORT_FROM_MS : Math.min(age, now.ms - path.heardAt);
+      const other = this.#others.get(path.to.id);
+      const since = other === undefined ? age - ENGINE_PORT_FROM_MS : Math.min(age, now.ms - other.knownAt);
       const end = since < 0 ? 0 : by(since, ENGINE_PORT_MS, ENGINE_PORT_LOOKS);
-      for (; path.engineLooks < end; path.engineLooks += 1) yield* this.#packet(path, clock, { port: 'engine' });
+      const looks = this.#looksOf(path);
+      for (; path[looks] < end; path[looks] += 1) yield* this.#packet(path, clock, { port: 'engine' });
     }
+  }
+
+  #looksOf({ to }: Path): 'blindLooks' | 'engineLooks' {
+    return this.#others.has(to.id) ? 'engineLooks' : 'blindLooks';
   }
 
   #noteTurn(now: Moment): void {
@@ -284,7 +295,7 @@ export class Measurement {
 
   /** All packets but the counted ones. */
   get #hasSentOthers(): boolean {
-    const isPending = (path: Path): boolean => this.#looksAtEnginePort(path) && path.engineLooks < ENGINE_PORT_LOOKS;
+    const isPending = (path: Path): boolean => this.#looksAtEnginePort(path) && path[this.#looksOf(path)] < ENGINE_PORT_LOOKS;
     return this.#sizes >= SIZES.length * SIZE_ROUNDS && !this.#paths.some(isPending);
   }
 
@@ -303,7 +314,6 @@ export class Measurement {
     if (packet === null || path === undefined) return;
     if (isComing(packet)) return void this.#coming.set(packet.from, now.ms);
     const total = packetsOf(this.#options.plan);
-    path.heardAt ??= now.ms;
     path.heardFrom ??= this.#next;
     if (packet.sent <= total) {
       const before = this.#moments.findLast(({ wallMs }) => wallMs <= now.wallMs - UNDER_WAY_MS);

@@ -54,7 +54,7 @@ const heard = z.object({
   knownSent: z.optional(whole),
   /** This host has waited until everything that the other sends had arrived or was lost. */
   hasAll: z.optional(z.boolean()),
-  /** How many packets this host has sent to the port of the other's engine. */
+  /** How many packets this host has sent to the port of the other's engine while the other was known to watch it. */
   engineLooks: z.optional(whole),
 });
 

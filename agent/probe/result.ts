@@ -41,7 +41,7 @@ export function resultOf(plan: ProbePlan, reports: readonly HostReport[]): Probe
         latency: (worth.kind === 'late' ? undisturbed(back, there) : back?.latency) ?? null,
         largest: known && hasAll && back.sent > 0 ? { sent: back.sent, arrived: there.largest } : null,
         multicast: known ? multicastOf(there, isOld ? there.expected : counted, lostHere) : null,
-        reachesEngine: atPort === null || !hasLooked ? null : atPort > 0,
+        reachesEngine: atPort === null || (atPort === 0 && !hasLooked) ? null : atPort > 0,
         engineHears: there?.engineHears ?? null,
       };
     }),

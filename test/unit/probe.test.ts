@@ -142,6 +142,27 @@ describe('a network test', () => {
       /^UDP port 5405, which the cluster uses, is blocked from pve1 to pve2/,
     );
   });
+
+  test('calls the port of an engine blocked only by packets that were sent while its host watched it', () => {
+    const hosts = planOf(3).hosts.map((host) => ({
+      ...host,
+      addresses: host.addresses.map((one) => ({ ...one, enginePort: host.id === 1 ? null : 5405 })),
+    }));
+    // pve1 joins, and stands still for a moment. pve2 begins the test meanwhile, and pve3 is slow to start.
+    const busy = (pauseMs: number, lateMs: number): VirtualNetwork => ({
+      plan: { hosts, leader: 1, centre: 1, gatherMs: 5_000 },
+      isHeldUp: (host, ms) => host === 1 && ms > 0 && ms < pauseMs,
+      startsMs: (host) => (host === 3 ? lateMs : 0),
+    });
+    const rules = (network: VirtualNetwork): string[] => found(network).map(([rule]) => rule);
+    assert.deepEqual(found(busy(1_200, 1_400)), []);
+    const blocked: VirtualNetwork['way'] = (_from, to) => ({ loses: ({ port }) => to === 3 && port === 'engine' });
+    assert.deepEqual(rules({ ...busy(1_200, 1_400), way: blocked }), ['engine-port']);
+    for (const pauseMs of [0, 600, 1_200, 2_500])
+      for (const lateMs of [700, 1_100, 1_500, 1_900, 2_700, 3_400])
+        assert.ok(!rules(busy(pauseMs, lateMs)).includes('engine-port'), `${pauseMs} ms, ${lateMs} ms`);
+  });
+
   test('counts nothing as lost that was sent before a host was there', () => {
     const late = runTest({ plan: { leader: 1 }, startsMs: (host) => (host === 3 ? 1_400 : 0) });
     assert.deepEqual(late.problems, []);
