@@ -1,16 +1,18 @@
 /** Reads datacenter.cfg(5) of Proxmox VE: one `key: value` in each line. */
 import { err, ok, type Result } from '../result.ts';
 import { isIpv6, networkOf, plainAddress } from './address.ts';
+import { linesOf, withoutComment } from './saved-lines.ts';
 
 export const DATACENTER_FILE = 'datacenter.cfg';
 
-/** The last line of a key counts, as in parse_config of PVE::JSONSchema. Null without such a line. */
-export const datacenterValue = (text: string, key: string): string | null =>
-  text
-    .split('\n')
-    .findLast((line) => line.startsWith(`${key}:`))
-    ?.slice(key.length + 1)
-    .trim() ?? null;
+/** A line may be indented, and the last one of a key counts, as in parse_config of PVE::JSONSchema. Null without such a line. */
+export function datacenterValue(text: string, key: string): string | null {
+  const values = linesOf(text).flatMap((line) => {
+    const [, found, value = ''] = /^\s*([^\s:]+)\s*:(.*)$/.exec(line) ?? [];
+    return found === key ? [withoutComment(value).trim()] : [];
+  });
+  return values.at(-1) ?? null;
+}
 
 export interface MigrationSetting {
   /** The network for guests' data, as a CIDR; null when none was chosen. */
@@ -19,14 +21,22 @@ export interface MigrationSetting {
   readonly isInsecure: boolean;
 }
 
-/** Reads `migration: [type=]secure|insecure[,network=CIDR]`, and the older `migration_unsecure`. The error is a sentence. */
-export function readMigration(text: string): Result<MigrationSetting, string> {
-  const value = datacenterValue(text, 'migration') ?? '';
-  const refused = (why: string) => err(`"migration: ${value}" in /etc/pve/${DATACENTER_FILE} is wrong: ${why}`);
+/** Reads `migration:`, and the older `migration_unsecure`. The error is a sentence. */
+export const readMigration = (text: string): Result<MigrationSetting, string> =>
+  readTransfer(text, 'migration', /^(?:1|on|yes|true)$/i.test(datacenterValue(text, 'migration_unsecure') ?? ''));
+
+/** Reads `replication:`. Where it names no network, that of `migration:` is used (datacenter.cfg(5)). */
+export const readReplication = (text: string): Result<MigrationSetting, string> =>
+  readTransfer(text, 'replication', false);
+
+/** Reads `NAME: [type=]secure|insecure[,network=CIDR]`. */
+function readTransfer(text: string, name: string, isInsecure: boolean): Result<MigrationSetting, string> {
+  const value = datacenterValue(text, name) ?? '';
+  const refused = (why: string) => err(`"${name}: ${value}" in /etc/pve/${DATACENTER_FILE} is wrong: ${why}`);
   const parts = new Map<string, string>();
   for (const part of value.split(',').map((one) => one.trim())) {
     if (part === '') continue;
-    const [, key = 'type', word = ''] = /^(?:([^=]*)=)?(.*)$/s.exec(part) ?? [];
+    const [, key = 'type', word = ''] = /^(?:([^=]*?)\s*=\s*)?(.*)$/s.exec(part) ?? [];
     if (key !== 'type' && key !== 'network') return refused(`it takes type and network, not "${key}"`);
     if (parts.has(key)) return refused(`it has ${key} twice`);
     parts.set(key, word);
@@ -35,8 +45,7 @@ export function readMigration(text: string): Result<MigrationSetting, string> {
   if (type !== undefined && type !== 'secure' && type !== 'insecure')
     return refused(`the type is secure or insecure, not "${type}"`);
   if (network !== null && !isCidr(network)) return refused('write the network as a CIDR, such as 10.1.2.0/24');
-  const wasUnsecure = /^(?:1|on|yes|true)$/i.test(datacenterValue(text, 'migration_unsecure') ?? '');
-  return ok({ network, isInsecure: type === undefined ? wasUnsecure : type === 'insecure' });
+  return ok({ network, isInsecure: type === undefined ? isInsecure : type === 'insecure' });
 }
 
 /** Rejects spellings like `10.1/16` and `010.0.0.0/8`, which programs read differently. */

@@ -1,7 +1,7 @@
 /** Tests the order in which another node's addresses are tried, the greeting, and `migration:` of datacenter.cfg. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isInNetwork, readMigration } from '../../agent/conf/datacenter.ts';
+import { datacenterValue, isInNetwork, readMigration } from '../../agent/conf/datacenter.ts';
 import { newConf } from '../../agent/conf/index.ts';
 import type { EngineStatus, LinkStatus } from '../../agent/engine/engine.ts';
 import { ABILITIES, ownGreeting, readGreeting } from '../../agent/node/peers/greeting.ts';
@@ -53,9 +53,18 @@ test('the migration setting is read in all its forms', () => {
     ['migration: insecure\nmigration: network=10.1.2.7/24', '10.1.2.7/24', false],
     ['migration_unsecure: 1\nmigration: network=10.1.2.0/24', '10.1.2.0/24', true],
     ['migration_unsecure: 1\nmigration: secure', null, false],
+    ['keyboard: de\n  migration: secure,network=10.1.2.0/24\n', '10.1.2.0/24', false],
+    ['\uFEFFmigration: network=10.1.2.0/24', '10.1.2.0/24', false],
+    ['keyboard: de\r\tmigration : insecure, network = 10.1.2.0/24 # the fast one\r', '10.1.2.0/24', true],
+    ['  # migration: insecure\n', null, false],
   ] as const;
   for (const [text, network, isInsecure] of cases)
     assert.deepEqual(readMigration(text), { ok: true, value: { network, isInsecure } }, text);
+});
+
+test('every key of datacenter.cfg may be indented, and have a comment behind it', () => {
+  const text = 'keyboard: de\r\n\tnext-id: lower=200 # ours\r\n#next-id: lower=300\r\nnext-idea: 1\r\n';
+  assert.equal(datacenterValue(text, 'next-id'), 'lower=200');
 });
 
 test('a wrong migration setting is refused, and never taken for none', () => {

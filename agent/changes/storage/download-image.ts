@@ -1,5 +1,6 @@
 /** Downloads an image into a storage of this node: from a URL, or one of the usual images by its name. */
-import { linesOf, quoted } from '../../guests/conf/lines.ts';
+import { DATACENTER_FILE, datacenterValue } from '../../conf/datacenter.ts';
+import { quoted } from '../../guests/conf/lines.ts';
 import { contentOf, usableStorage } from '../../guests/conf/storage-conf.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
 import { activate } from '../../guests/storage.ts';
@@ -67,7 +68,7 @@ export async function downloadImage(
           `"pvesm set ${id} --content ${[...taken, content].join(',')}" changes that`,
       );
     await activate(storage.value);
-    const proxy = proxyIn((await readOrNull(self.tree, 'datacenter.cfg')) ?? '');
+    const proxy = proxyIn((await readOrNull(self.tree, DATACENTER_FILE)) ?? '');
     const settings = { proxy, verifiesCertificates, signal: watcher.signal, silenceMs: SILENCE_MS };
     const done = await downloadFile(storage.value, { content, filename, ...(await locate(settings)) }, settings, say);
     say(`the volume is ${done.volid}`);
@@ -107,7 +108,7 @@ function checked({ algorithm, sum }: Checksum): Checksum {
 
 /** datacenter.cfg(5): "http_proxy: http://username:password@host:port/". */
 function proxyIn(text: string): string | null {
-  const [proxy] = linesOf(text).flatMap((line) => /^\s*http_proxy\s*:\s*(\S+)/.exec(line)?.[1] ?? []);
-  if (proxy === undefined || (/^https?:\/\//.test(proxy) && URL.canParse(proxy))) return proxy ?? null;
+  const [proxy = null] = /^\S+/.exec(datacenterValue(text, 'http_proxy') ?? '') ?? [];
+  if (proxy === null || (/^https?:\/\//.test(proxy) && URL.canParse(proxy))) return proxy;
   throw new Error('http_proxy in datacenter.cfg is not of the form http://host:port');
 }
