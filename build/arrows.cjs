@@ -128,6 +128,8 @@ module.exports = {
           '^agent/guests/own-storages\\.ts$',
           // The page of a guest of Proxmox VE is read from the same files.
           '^agent/guests/details/(addresses|describe-guest)\\.ts$',
+          // The trial of a firewall on Proxmox VE needs the servers of its storages.
+          '^agent/guests/conf/storage-conf\\.ts$',
           // The schemas of what a node reports.
           '^agent/guests/report-schemas\\.ts$',
           // The schemas of storages, and the script that stores uploads and downloads.

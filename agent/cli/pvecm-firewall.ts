@@ -9,11 +9,11 @@ import { CLUSTER_FILE, hostFile } from '../changes/firewall/firewall-part.ts';
 import { storedFirewall, type FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { planOfNode } from '../changes/firewall/plan-of-node.ts';
-import { firewallState } from '../changes/firewall/read-state.ts';
+import { firewallState, openFirewallChange } from '../changes/firewall/read-state.ts';
 import type { FirewallState, FirewallText, GuestFirewall, NodeFirewall } from '../changes/firewall/state.ts';
 import type { Diagnostic } from '../conf/index.ts';
 import { diagnoseFirewall, guestFile, guestOfFile, kindOfFile } from '../firewall/conf/index.ts';
-import { shadowedGiven } from '../firewall/rules/shadowed-given.ts';
+import { blockedByFiles, shadowedGiven, type BlockedFlow } from '../firewall/rules/shadowed-given.ts';
 import { usualSurroundings } from '../firewall/rules/surroundings.ts';
 import { finding } from '../firewall/conf/finding.ts';
 import { rulesInForce, type RuleInForce } from '../firewall/rules/in-force.ts';
@@ -118,9 +118,11 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
         { files: changed, author: authorOf(node), confirmWithinMs: confirmWithin * 1000 },
         context.watcher(options),
       );
+      const { warnings = [] } = (await openFirewallChange(node, trial())) ?? {};
+      for (const warning of warnings) complain(`warning: ${visibleLine(warning)}\n`);
       answer(
         options,
-        { outcome: 'on-trial', confirmWithin, files: changed.map(({ path }) => path) },
+        { outcome: 'on-trial', confirmWithin, files: changed.map(({ path }) => path), warnings },
         `Every node has the new rules. Connect to a node anew, and run "pvecm firewall confirm" there within ${confirmWithin} s, or every node rolls back.\n`,
       );
     });
@@ -167,12 +169,27 @@ type Problem = Diagnostic & { readonly path: string };
 async function problemsOf(node: Node, texts: readonly Text[]): Promise<Problem[]> {
   const cluster = texts.find(({ path }) => path === CLUSTER_FILE)?.text ?? (await presentCluster(node));
   const sshPorts = await sshdPorts();
+  // A file can be checked on a node that is in no cluster, too.
+  const blocked = await blockedServices(node, cluster, texts).catch(() => []);
   return texts.flatMap(({ path, text }) => {
     const file = kindOfFile(path);
     const texts = { cluster, host: file === 'host.fw' ? text : '' };
+    const ours = { node: /^nodes\/([^/]+)/.exec(path)?.[1] ?? null, blocked };
     const shadowing =
-      file === 'guest.fw' ? [] : shadowedGiven({ texts, file, around: usualSurroundings({ sshPorts }) });
+      file === 'guest.fw' ? [] : shadowedGiven({ texts, file, ours, around: usualSurroundings({ sshPorts }) });
     return [...diagnoseFirewall(text, { file, cluster, sshPorts }), ...shadowing].map((one) => ({ path, ...one }));
+  });
+}
+
+/** The flows to storages, within Ceph and to fence devices that these files would block, beside the other files of the tree. */
+async function blockedServices(node: Node, cluster: string, texts: readonly Text[]): Promise<BlockedFlow[]> {
+  if (node.engine.status() === null) return [];
+  const { flows = [], nodes } = await firewallState(node, () => null, surroundingsFinder(nodeLayout(), node.tree));
+  const all = [...texts, ...(await presentTexts(node))];
+  return blockedByFiles(flows, (name) => {
+    const around = nodes.find((one) => one.node === name)?.surroundings;
+    const host = all.find(({ path }) => path === hostFile(name))?.text ?? '';
+    return around === undefined ? null : { texts: { cluster, host }, around, isOurs: true };
   });
 }
 

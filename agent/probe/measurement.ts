@@ -295,7 +295,8 @@ export class Measurement {
 
   /** All packets but the counted ones. */
   get #hasSentOthers(): boolean {
-    const isPending = (path: Path): boolean => this.#looksAtEnginePort(path) && path[this.#looksOf(path)] < ENGINE_PORT_LOOKS;
+    const isPending = (path: Path): boolean =>
+      this.#looksAtEnginePort(path) && path[this.#looksOf(path)] < ENGINE_PORT_LOOKS;
     return this.#sizes >= SIZES.length * SIZE_ROUNDS && !this.#paths.some(isPending);
   }
 

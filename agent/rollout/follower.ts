@@ -27,7 +27,7 @@ const REST_MS = 2_000;
 const SOON_MS = { steering: 1, following: 25 };
 const FEW_NODES = 5;
 
-export type Said = Pick<Answer, 'state' | 'detail'>;
+export type Said = Pick<Answer, 'state' | 'detail' | 'warnings'>;
 
 /** The present state, as this node sees it. */
 export interface Look extends Seen {

@@ -140,6 +140,8 @@ const answer = z.object({
   /** `back`: it runs what it ran before the rollout. */
   state: z.enum(['done', 'failed', 'back']),
   detail: z.string(),
+  /** Sentences for the person who confirms the change. */
+  warnings: z.optional(z.array(z.string())),
 });
 
 export type Answer = z.infer<typeof answer>;

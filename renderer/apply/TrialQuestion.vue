@@ -65,6 +65,7 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
       <div class="words fills">
         <p class="question" role="alert"><slot name="question" /></p>
         <p class="muted"><slot name="otherwise" /></p>
+        <slot name="warnings" />
       </div>
       <div class="answers">
         <Button :busy="ending" data-testid="trial-back" @click="end(texts.couldNotRollBack, rollBack)">{{

@@ -201,8 +201,11 @@ useRegularLook(async () => {
 const sshPorts = computed(() =>
   [...new Set(state.value?.nodes.flatMap(({ surroundings }) => surroundings?.sshPorts ?? []))].join(),
 );
-// On Proxmox VE the file of any node may let the others in, or shut them out.
-watch(names, (all) => onProxmox && all.forEach((name) => files.open(fileOfNode(name))), { immediate: true });
+// The file of any node may let a needed flow through, or block it.
+const hasFlows = computed(() => onProxmox || (state.value?.flows ?? []).length > 0);
+watch([names, hasFlows], ([all, has]) => has && all.forEach((name) => files.open(fileOfNode(name))), {
+  immediate: true,
+});
 /** Keeps its identity while the nodes say the same, for the same reason. */
 const network = computed<Pick<FirewallState, 'flows' | 'nodes'>>((before) => {
   const now = { flows: state.value?.flows ?? [], nodes: state.value?.nodes ?? [] };

@@ -21,9 +21,24 @@ const PHASES = { check: texts.isChecked, load: texts.isLoaded, undo: texts.isRol
   >
     <template #question>{{ texts.everyNodeHasNewRules(cluster.name) }}</template>
     <template #otherwise>{{ texts.keepOrDoNothing }}</template>
+    <template v-if="open.warnings?.length" #warnings>
+      <ul class="warnings" tabindex="0" :aria-label="texts.trial" data-testid="trial-warnings">
+        <li v-for="warning in open.warnings" :key="warning">{{ warning }}</li>
+      </ul>
+    </template>
     <template v-if="open.phase !== 'confirm'" #progress>
       {{ texts.firewallOf(cluster.name, PHASES[open.phase]) }}
       <span class="muted">{{ texts.startedByOn(open.author, open.leader) }}</span>
     </template>
   </TrialQuestion>
 </template>
+
+<style scoped>
+.warnings {
+  max-height: 7.5em;
+  margin: var(--gap-2) 0 0;
+  padding-left: var(--gap-4);
+  list-style: disc;
+  overflow-y: auto;
+}
+</style>

@@ -37,14 +37,15 @@ export function givenWarnings(
   cluster: ClusterView,
   { flows = [], nodes }: Pick<FirewallState, 'flows' | 'nodes'>,
 ): Diagnostic[] {
+  const isOurs = cluster.capabilities.firewall !== 'pve-firewall';
   const blocked = blockedByFiles(flows, (name) => {
     const around = (tellingNode(nodes, name) ?? tellingNode(nodes, null))?.surroundings;
-    return around === undefined ? null : { texts: textsOf(name), around };
+    return around === undefined ? null : { texts: textsOf(name), around, isOurs };
   });
   return shadowedGiven({
     texts: textsOf(node),
     file: node === null ? 'cluster.fw' : 'host.fw',
     around: surroundingsOf(cluster, tellingNode(nodes, node)),
-    proxmox: cluster.capabilities.firewall === 'pve-firewall' ? { node, blocked } : undefined,
+    ...(isOurs ? { ours: { node, blocked } } : { proxmox: { node, blocked } }),
   });
 }

@@ -98,3 +98,32 @@ test('SSH that is open although a rule names one address is shown, and one click
   assert.match(await stored(), /-source 192\.168\.1\.7\nIN SSH\(DROP\) # from all others\n$/);
   assert.deepEqual(complaints, []);
 });
+
+test('a rule that blocks a storage gets a fix, and the trial names the connections that could not be opened again', async () => {
+  const { page, complaints } = view;
+  const at = (id: string) => page.getByTestId(id);
+  const { firewall } = served.api;
+  const [from, to] = [
+    { node: 'pve1', address: '10.0.1.1' },
+    { node: null, address: '10.0.1.9' },
+  ];
+  const flows = [{ purpose: 'the storage nas', from, to, protocol: 'tcp', port: 2049, service: 'storage' } as const];
+  served.api.firewall = async (id) => ({ ...(await firewall(id)), flows });
+  served.files.write(FILE, '[OPTIONS]\nenable: 1\n[RULES]\nIN DROP -p tcp -dport 9100\n');
+  await page.reload();
+  await at('firewall-rules-tab').click();
+  await at('policy_out').selectOption('DROP');
+  await at('problems').getByText('The policy blocks what the cluster needs.').waitFor();
+  await view.screenshot('firewall-blocks-storage');
+  await at('problems').getByRole('button', { name: 'Let it through' }).click();
+  await at('problems').getByText('No problems found').waitFor();
+  await at('firewall-apply').click();
+  await at('firewall-go').click();
+  await at('trial-warnings').getByText('node_exporter (tcp port 9100) from 10.0.0.50 to pve2').waitFor();
+  await view.screenshot('firewall-open-connections');
+  assert.deepEqual(await accessibilityProblems(page), []);
+  await at('trial-keep').click();
+  await at('trial-bar').waitFor({ state: 'detached' });
+  assert.match(await stored(), /OUT ACCEPT -dest 10\.0\.1\.9 -p tcp -dport 2049 # the storage nas/);
+  assert.deepEqual(complaints, []);
+});

@@ -23,6 +23,10 @@ type FirewallCalls = Pick<BackendApi, 'firewall' | 'applyFirewall' | 'confirmFir
 
 /** The address from which an administrator has logged in. */
 export const LOGGED_IN_FROM = '10.10.10.250';
+const CUT_CONNECTIONS = ['pve1', 'pve2', 'pve3'].map(
+  (node) =>
+    `Open now, but could not be opened again: node_exporter (tcp port 9100) from 10.0.0.50 to ${node}, by line 6 of cluster.fw.`,
+);
 const CLUSTER_FILE = 'firewall/cluster.fw';
 const GUEST_FILE = 'firewall/102.fw';
 const GUEST = {
@@ -105,6 +109,7 @@ export function inventedFirewall(
         paths: wanted.map(({ path }) => path),
         phase: 'confirm',
         remainingMs: confirmWithinMs,
+        ...(wanted.some(({ text }) => text?.includes('DROP -p tcp -dport 9100')) && { warnings: CUT_CONNECTIONS }),
       });
       const present = snapshot();
       const operation: OperationView = {

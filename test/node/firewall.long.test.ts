@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { answerText, mayStop } from '../../agent/may-stop/may-stop.ts';
+import { CONFIGURATION_FILE } from '../../agent/os/pacemaker-note.ts';
 import type { FirewallState, ReachAnswer } from '../../agent/rpc/api.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { HostApp } from '../../electron/host/app.ts';
@@ -18,7 +19,7 @@ import { namespacePath, nodeNamespace } from '../../electron/lab/namespace/netwo
 import { openLab } from '../../electron/lab/open.ts';
 import { labPaths, readState, type LabState } from '../../electron/lab/state.ts';
 import { factsOf } from '../../renderer/may-stop/facts-of.ts';
-import { answerOn, sendFrom, type SentPacket } from './firewall/packets.ts';
+import { answerOn, holdFrom, sendFrom, type SentPacket } from './firewall/packets.ts';
 import { LabNodes, until, whyNoLab, type Outcome } from './lab-nodes.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;
@@ -86,6 +87,118 @@ describe('the firewall of a cluster', { skip: whyNoLab }, () => {
     assert.match(out + err, /no new flow begins for SSH \(tcp port \d+\) from pve3 to pve1/);
     assert.match(err, /Every node has its old rules again/);
     assert.doesNotMatch(lab.run('pve1', RULES), /cluster\.fw line/);
+  });
+
+  describe('beside Ceph, a storage and a fence device', () => {
+    // Ceph has two networks of its own. spare1 is the storage's server, the fence device, and a monitoring host.
+    const [front, back] = ['10.231.1', '10.231.2'];
+    const NAS = `${front}.9`;
+    const stops: (() => void)[] = [];
+    const BEFORE = '[OPTIONS]\nenable: 1\npolicy_in: ACCEPT';
+    const CEPH = `IN Ceph(ACCEPT) -source ${front}.0/24,${back}.0/24`;
+    const file = (...lines: string[]): string => `[OPTIONS]\nenable: 1\n[RULES]\n${lines.join('\n')}`;
+    const apply = (text: string, command = 'apply --confirm-within 600'): Outcome => {
+      write(text, '/root/cluster.fw');
+      return lab.on('pve1', `pvecm firewall ${command} /root/cluster.fw`);
+    };
+    const refusal = (...lines: string[]): string => {
+      const { code, err, out } = apply(file(...lines));
+      assert.equal(code, 1, out + err);
+      assert.match(err, /Nothing was changed/);
+      return err.slice(err.indexOf('these files block'));
+    };
+    const addresses = (verb: string): void =>
+      [...NODES, 'spare1'].forEach((node, index) => {
+        const last = node === 'spare1' ? 9 : index + 1;
+        lab.run(node, [front, back].map((one) => `ip address ${verb} ${one}.${last}/24 dev eth0`).join(' && '));
+      });
+    /** New connections like those that stay open during the tests. */
+    const HELD = [
+      ['pve1', { source: `${back}.1`, target: `${back}.2`, port: 6803 }],
+      ['pve3', { source: `${front}.3`, target: NAS, port: 2049 }],
+      ['spare1', { source: NAS, target: `${front}.2`, port: 9100 }],
+      ['pve3', { source: `${front}.3`, target: NAS, port: 5432 }],
+      ['spare1', { source: NAS, target: `${front}.2`, port: 51_820, protocol: 'udp' }],
+    ] as const;
+
+    before(async () => {
+      write(BEFORE);
+      await allHave(/hook input priority filter; policy accept/);
+      addresses('add');
+      stops.push(await answerOn(networkOf('pve2'), [3300, 6800, 6803, 9100, 51_820]));
+      stops.push(await answerOn(networkOf('spare1'), [2049, 5432]));
+      for (const [node, packet] of HELD) stops.push(await holdFrom(networkOf(node), { protocol: 'tcp', ...packet }));
+      write(
+        `[global]\n  public network = ${front}.1/24 ; front\n\tcluster_network=${back}.0/24\n mon host = ${front}.1 ${front}.2`,
+        '/etc/pve/ceph.conf',
+      );
+      write(`pbs: backups\n\tserver ${NAS}\n\nnfs: nas\n\tserver ${NAS}\n\texport /x`, '/etc/pve/storage.cfg');
+      await until('the new addresses of all nodes', 30_000, () =>
+        /cluster network.* between pve1, pve2 and pve3/.test(apply(file(), 'check').out),
+      );
+    });
+    after(() => {
+      for (const stop of stops) stop();
+      lab.run('pve1', 'rm -f /etc/pve/ceph.conf /etc/pve/storage.cfg');
+      addresses('delete');
+    });
+
+    test('files that block one of their flows are refused, and the lines that are named let it through', () => {
+      const all = refusal();
+      assert.match(all, /Ceph on its cluster network \(tcp port 6800 to 7568\).* by policy_in/);
+      assert.ok(all.includes(`"IN ACCEPT -source ${back}.1,${back}.2,${back}.3 -p tcp -dport 6800:7568"`), all);
+      assert.doesNotMatch(refusal(`IN Ceph(ACCEPT) -source ${front}.0/24`), /public network|monitors/);
+      assert.match(refusal('IN DROP -p tcp -dport 6803', CEPH), /cluster network \(tcp port 6803\) from pve1 to pve2/);
+      assert.match(
+        refusal(CEPH, 'OUT DROP -i eth0 -p tcp -dport 8007'),
+        /the storage backups \(tcp port 8007\) from pve/,
+      );
+      const device = `<cib><configuration><resources><primitive id="bmc" class="stonith" type="fence_ipmilan">
+        <instance_attributes><nvpair name="ip" value="${NAS}"/><nvpair name="pcmk_host_list" value="pve2"/></instance_attributes>
+        </primitive></resources></configuration></cib>`;
+      write(device, CONFIGURATION_FILE);
+      try {
+        assert.match(refusal(CEPH, `OUT DROP -dest ${NAS} -p udp`), /the fence device bmc \(udp port 623\) from pve1/);
+      } finally {
+        lab.run('pve1', `rm ${CONFIGURATION_FILE}`);
+      }
+    });
+
+    test('a rule that only a new connection shows is rolled back', () => {
+      const { code, err } = apply(file(CEPH, 'OUT DROP -p tcp -sport 1024:65535 -dport 2049'));
+      assert.equal(code, 1);
+      assert.match(err, /no new flow begins for the storage nas \(tcp port 2049\).*old rules again/);
+    });
+
+    test('exactly those open connections are named that the kernel would not open again', async () => {
+      const { code, err, out } = apply(file(CEPH, 'OUT REJECT -i eth0 -p tcp -dport 5432'));
+      try {
+        assert.equal(code, 0, out + err);
+        assert.match(out + err, /new flows begin for .*the storage nas.*Ceph on its cluster network/);
+        assert.match(err, /may be needed later: .*cluster network \(tcp port 7301 to 7568\)/);
+        const named = [...err.matchAll(/^warning: Open now, but could not be opened again: .*? port (\d+)\)/gm)];
+        const closed: number[] = [];
+        for (const [node, packet] of HELD) {
+          const [outcome] = await sendFrom(networkOf(node), [{ protocol: 'tcp', ...packet }]);
+          if (outcome !== 'ACCEPT') closed.push(packet.port);
+        }
+        assert.deepEqual(closed, [9100, 5432, 51_820]);
+        assert.deepEqual(named.map(([, port]) => Number(port)).sort(), closed.sort(), err);
+        assert.ok(err.includes(`(tcp port 9100) from ${NAS} to pve2, by policy_in.`), err);
+        assert.ok(err.includes(`(tcp port 5432) from pve3 to ${NAS}, by line 5 of cluster.fw.`), err);
+        assert.equal(firewall('pve2').change?.warnings?.filter((one) => one.startsWith('Open now')).length, 3);
+      } finally {
+        lab.on('pve1', 'pvecm firewall undo');
+      }
+    });
+
+    test('a file that somebody writes is not followed when it blocks Ceph', async () => {
+      write(file());
+      await until('the refusal of all', 30_000, () =>
+        firewall().nodes.every(({ refusal: why }) => why?.reason.includes('Ceph on its cluster network')),
+      );
+      await allHave(/hook input priority filter; policy accept/);
+    });
   });
 
   test('the answer of "reaches" is what the kernel does', async () => {

@@ -140,6 +140,62 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
     assert.ok(everywhere(null));
   });
 
+  test('files are held against Ceph, replication, a storage and a fence device, and against open connections', async () => {
+    const [pve1, pve2] = [hosts.address('pve1'), hosts.address('pve2')];
+    const files = {
+      'ceph.conf': `[global]\n\t public_network = ${pve1}/24\n\t cluster network = 10.231.2.0/24 # back\n\t mon_host = ${pve1}\n`,
+      'storage.cfg': 'pbs: backups\n\tserver 10.231.2.9\n',
+      'datacenter.cfg': '  replication: secure,network=10.231.2.0/24\nfencing: both\n',
+      'ha/fence.cfg': 'device bmc fence_ipmilan ip=10.231.2.8\nconnect bmc node=pve2 lanplus\n',
+    };
+    const addresses = (verb: string): Promise<unknown> =>
+      Promise.all(NAMES.map((name, at) => hosts.run(name, `ip address ${verb} 10.231.2.${at + 1}/24 dev eth0`)));
+    const perl = (script: string): string => `perl -MIO::Socket::INET -e '${script}'`;
+    const connect = `$s = IO::Socket::INET->new(PeerAddr => "${pve2}:9100", Timeout => 3)`;
+    const apart = (script: string): string => `setsid ${perl(`${script}; sleep 240`)} </dev/null >/dev/null 2>&1 &`;
+    await addresses('add');
+    for (const name of NAMES) for (const [file, text] of Object.entries(files)) write(name, file, text);
+    try {
+      await hosts.run('pve2', apart('$s = IO::Socket::INET->new(LocalPort => 9100, Listen => 5); $c = $s->accept'));
+      await hosts.run('pve3', apart(`sleep 1 until ${connect} or $tries++ > 9`));
+      await until('the new addresses', 60_000, () =>
+        on.app
+          .snapshot()
+          .hosts.every(({ report }) => report?.addresses.some(({ address }) => address.startsWith('10.231.2.'))),
+      );
+      const { error } = await apply(
+        rules(`IN Ceph(ACCEPT) -source ${pve1}/24`, 'OUT DROP -i eth0 -dest 10.231.2.8-10.231.2.9'),
+      );
+      for (const flow of [
+        /^These files block replication \(tcp port 22\)/,
+        /Ceph on its cluster network \(tcp port 6800 to 7568\) between pve1, pve2 and pve3/,
+        /the storage backups \(tcp port 8007\) from pve1, pve2 and pve3 to 10\.231\.2\.9/,
+        /the fence device bmc \(udp port 623\) from pve1 and pve3 to 10\.231\.2\.8/,
+      ])
+        assert.match(error ?? '', flow);
+      assert.doesNotMatch(error ?? '', /public network|monitors/);
+      assert.ok(everywhere(null));
+
+      const allowed = ['22', '3300', '6789', '6800:7568'].map((port) => `IN ACCEPT -p tcp -dport ${port}`);
+      const operation = await onTrial(rules(...allowed, 'IN DROP -p tcp -dport 9100'));
+      assert.match(
+        JSON.stringify(on.endedOperation(operation)),
+        /New flows begin for [^"]*Ceph on its cluster network/,
+      );
+      assert.deepEqual(on.cluster.firewallChange?.warnings, [
+        'Open now, but could not be opened again: perl (tcp port 9100) from pve3 to pve2, by line 8 of cluster.fw.',
+      ]);
+      const reopened = (): Promise<string> => hosts.run('pve3', perl(`print((${connect}) ? "open" : "closed")`));
+      assert.equal(await reopened(), 'closed');
+      await on.app.api.undoFirewall(on.cluster.id);
+      await isOver();
+      assert.equal(await reopened(), 'open');
+    } finally {
+      for (const name of NAMES) for (const file of Object.keys(files)) write(name, file, null);
+      await addresses('delete');
+    }
+  });
+
   test('rules under which only the running flows go on are rolled back, and Corosync notices nothing', async () => {
     const logs = (): Promise<string[]> =>
       Promise.all(NAMES.map((name) => hosts.run(name, 'grep -c . /var/log/corosync/corosync.log')));

@@ -3,7 +3,9 @@
  * Proxmox VE follow pvesm(1) and datacenter.cfg(5), and the lines of ha-manager follow src/PVE/API2/HA/Status.pm.
  */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { newConf, setValue } from '../../agent/conf/index.ts';
@@ -109,6 +111,31 @@ test('a node that does not answer and a check that cannot be made are named', ()
   assert.equal(checkup.verdict, 'incomplete');
   assert.equal(uncheckedWords(checkup)[0], 'Everything on db4: it is off.');
   assert.ok(uncheckedWords(checkup).includes('On db1 and db2, large packets: ping is not installed.'));
+});
+
+test('the files of /etc/pve are read as people type and save them', (context) => {
+  const root = mkdtempSync(join(tmpdir(), 'ringmaster-checkup-'));
+  context.after(() => rmSync(root, { recursive: true }));
+  mkdirSync(join(root, 'etc/pve'), { recursive: true });
+  const files = {
+    'corosync.conf': CONF,
+    'storage.cfg': '\uFEFF iscsi : san\r\n  portal 10.50.0.9:3260 # old\r\n  password secret\r\n',
+    'ceph.conf': '[global]\n  public-network = 10.243.114.1/24 ; front\n#cluster network = 10.1.0.0/24\n',
+    'datacenter.cfg': 'keyboard: de\r  migration: secure,network=10.50.0.0/24\r',
+  };
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(root, 'etc/pve', name), text);
+  const node = { nodeId: 1, name: 'pve1', addresses: [] };
+  const question = questionsFor({ node, members: [], hasAgent: false, usesCorosync: true }).find(
+    ({ name }) => name === 'tree',
+  );
+  const tree = execFileSync('sh', ['-c', question?.command ?? ''], {
+    env: { ...process.env, RINGMASTER_ROOT: root },
+    encoding: 'utf8',
+  });
+  assert.doesNotMatch(tree, /secret/);
+  const checkup = checked(proxmox({}, { tree }));
+  assert.match(foundIn(checkup, 'storage', 'warning'), /also the storage san \(10.50.0.9\) and Ceph/);
+  assert.match(foundIn(checkup, 'migration', 'warning'), /also the migration network 10.50.0.0\/24/);
 });
 
 test('storage and migration share the card of the ring through a VLAN on its bridge', () => {

@@ -77,6 +77,40 @@ describe('the flows between nodes of Proxmox VE', () => {
     );
   });
 
+  test('include the network of replication', () => {
+    const words = (datacenter: string): string => flowWords(blocked(rules(), { datacenter }).map(({ flow }) => flow));
+    assert.equal(words(' replication: network=10.0.9.0/24'), 'replication (tcp port 22) between pve1, pve2 and pve3');
+    assert.match(
+      words('replication: insecure\nmigration: network=10.0.9.0/24'),
+      /replication \(tcp port 60000 to 60050\)/,
+    );
+    assert.equal(words('replication: insecure'), '');
+  });
+
+  test('meet other given rules on a node with the nftables firewall', () => {
+    const conf = setValue(CONF, 'totem', 'transport', 'udpu');
+    const toPve2 = (cluster: string, ofPve2: string): string[] => [
+      ...new Set(
+        blocked(cluster, { conf, ofPve2 }).flatMap(({ flow, refusals }) =>
+          refusals.some(({ node }) => node === 'pve2') ? flow.purpose : [],
+        ),
+      ),
+    ];
+    const nftables = '[OPTIONS]\nnftables: 1\n';
+    assert.deepEqual(toPve2(rules('IN DROP'), ''), [LINK_0, LINK_1, SSH, API]);
+    assert.deepEqual(toPve2(rules('IN DROP'), nftables), []);
+    assert.deepEqual(toPve2(NO_WAY_OUT, nftables), [LINK_0, LINK_1, SSH, API]);
+    const passes = (port: number): boolean => {
+      const [from, to] = [
+        { node: null, address: '10.0.7.1' },
+        { node: 'pve2', address: '10.0.7.2' },
+      ];
+      const files = { texts: { cluster: rules(), host: nftables }, around };
+      return blockedByFiles([{ purpose: 'a link', from, to, protocol: 'udp', port }], () => files).length === 0;
+    };
+    assert.deepEqual([5404, 5405, 5412, 5413].map(passes), [false, true, true, false]);
+  });
+
   test('are blocked by the file of one node', () => {
     const found = blocked(rules(), { ofPve2: '[RULES]\nIN SSH(REJECT)\n' });
     assert.equal(flowWords(found.map(({ flow }) => flow)), `${SSH} (tcp port 22) from pve1 and pve3 to pve2`);

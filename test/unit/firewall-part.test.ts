@@ -86,6 +86,12 @@ class TestNode {
       ring: () => this.ring,
       nameOf: (node) => `pve${node}`,
       hasProgram: async () => this.isInstalled,
+      judge: async ({ cluster }) => ({
+        refusal: cluster.includes('2049') ? 'these files block the storage nas' : null,
+        warnings: [],
+        flows: [],
+        names: [],
+      }),
       beginProof: async () => async () =>
         this.kernel.includes('7777') ? err('no new flow begins') : ok('new flows begin'),
       confsChanging: () => undefined,
@@ -241,6 +247,33 @@ describe('a firewall on trial', () => {
     assert.deepEqual(node.undone, ['a']);
     assert.match(await node.part.rollBack('pve3 is gone'), /old rules/);
     assert.ok(node.has(80));
+  });
+});
+
+describe('files that block a storage', () => {
+  test('are refused before they are loaded', async () => {
+    const node = new TestNode();
+    node.record({ change: { kind: 'firewall', files: [{ path: FILE, before: null, after: rules(2049) }] } });
+    await assert.rejects(node.carryOut(0), /block the storage nas/);
+    assert.equal(node.kernel, '');
+  });
+
+  test('are not followed when somebody writes them, also after a new start of pmxcfs', async () => {
+    const node = await onTrial();
+    node.record(ended('reverted'));
+    await node.pass(2);
+    node.tree.set(FILE, rules(2049));
+    await node.pass(2);
+    node.startProcess();
+    await node.pass(80);
+    assert.deepEqual([node.has(80), node.stored.refused?.refusal.reason], [true, 'these files block the storage nas']);
+  });
+
+  test('are followed by a node that finds them when it joins', async () => {
+    const node = new TestNode();
+    node.tree.set(FILE, rules(2049));
+    await node.pass(20);
+    assert.ok(node.has(2049) && node.stored.trial === null);
   });
 });
 

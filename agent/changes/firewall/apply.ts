@@ -4,7 +4,7 @@ import type { Node } from '../../node/node.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import { steered } from '../../rollout/decide.ts';
 import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
-import { isOpen, stageOf, type Rollout, type Stage } from '../../rollout/record.ts';
+import { isOpen, stageOf, type NodeFacts, type Rollout, type Stage } from '../../rollout/record.ts';
 import { newRollout, requestRollback, runRollout, untilRolledBack } from '../../rollout/run-rollout.ts';
 import { allFacts, changeRecord, lastRollout, readRecord } from '../../rollout/store.ts';
 import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
@@ -18,6 +18,11 @@ import type { FirewallRequest } from './state.ts';
 type FirewallRollout = Rollout & { readonly change: FirewallChange };
 export const isOfFirewall = (one: Rollout | null): one is FirewallRollout => one?.change.kind === 'firewall';
 
+/** What the nodes have said of the change with this id, for the person who confirms it. */
+export const warningsOf = (id: string, facts: ReadonlyMap<number, NodeFacts>): string[] => [
+  ...new Set([...facts.values()].flatMap(({ answer }) => (answer?.id === id ? (answer.warnings ?? []) : []))),
+];
+
 /** A node may have to install nftables first. */
 const CHECK_MS = 180_000;
 const LOAD_MS = 15_000;
@@ -27,7 +32,8 @@ const STEPS: readonly PlannedStep[] = [
   { id: 'begin', title: 'Check that nobody else is changing the cluster', command: 'pvecm firewall status' },
   {
     id: 'check',
-    title: 'Ask every node whether it could have these rules, and install nftables where it is missing',
+    title:
+      'Ask every node whether it could have these rules and still reach its storages and fence devices, and install nftables where it is missing',
     command: 'nft -c -f -',
   },
   {

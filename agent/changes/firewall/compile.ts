@@ -9,6 +9,7 @@ import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 import { ownCommand } from '../../os/program.ts';
 import { outputOf, startProgram } from '../../os/run-program.ts';
 import { ok, type Result } from '../../result.ts';
+import type { Judged, JudgeRequest } from './judge-on-node.ts';
 
 export type Around = Omit<Surroundings, 'loggedIn'>;
 
@@ -40,7 +41,8 @@ export function compileApart(): Compile {
   const known = new Map<string, Promise<Result<Compiled, Mistake>>>();
   return (texts, around) => {
     const request = JSON.stringify({ texts, around });
-    const found = known.get(request) ?? ask(request);
+    const found =
+      known.get(request) ?? ask<Result<Compiled, Mistake>>(request, 'the rules of the firewall could not be made');
     known.delete(request);
     known.set(request, found);
     for (const old of [...known.keys()].slice(0, -MAX_KNOWN)) known.delete(old);
@@ -49,12 +51,16 @@ export function compileApart(): Compile {
   };
 }
 
-async function ask(request: string): Promise<Result<Compiled, Mistake>> {
+/** Rejects when it cannot be found out. */
+export const judgeApart = (judge: JudgeRequest): Promise<Judged> =>
+  ask(JSON.stringify({ judge }), 'the files could not be held against storages, fence devices and open connections');
+
+async function ask<Answer>(request: string, failure: string): Promise<Answer> {
   const [program = '', ...args] = ownCommand(COMPILE_COMMAND);
   const started = startProgram(program, args, { input: request, timeoutMs: ANSWER_MS, inheritsEnv: true });
   // pmxcfs has a high priority, for the token of the ring.
   if (started.child.pid !== undefined) setPriority(started.child.pid, 10);
   const { bytes, code } = await outputOf(started);
-  if (code === 0) return JSON.parse(bytes.toString('utf8')) as Result<Compiled, Mistake>;
-  throw new Error(`the rules of the firewall could not be made: the process ended with code ${code ?? 'unknown'}`);
+  if (code === 0) return JSON.parse(bytes.toString('utf8')) as Answer;
+  throw new Error(`${failure}: the process ended with code ${code ?? 'unknown'}`);
 }

@@ -61,14 +61,14 @@ export class SurroundingsFinder {
   async find(): Promise<Result<Omit<Surroundings, 'loggedIn'>, string>> {
     const parts = (await this.#ports.confs()).map(partsOf);
     const names = [...new Set(parts.flatMap(({ nodes }) => nodes))];
-    const nodes = await Promise.all(names.map((name) => this.#resolve(name)));
+    const nodes = await Promise.all(names.map((name) => this.resolve(name)));
     const unknown = names.find((_, index) => nodes[index]?.length === 0);
     if (unknown !== undefined)
       return err(`the address of the node ${unknown} cannot be found: check /etc/hosts or DNS`);
-    const witnesses = await Promise.all(parts.flatMap((one) => one.witnesses).map((name) => this.#resolve(name)));
+    const witnesses = await Promise.all(parts.flatMap((one) => one.witnesses).map((name) => this.resolve(name)));
     const known = nodes.flat();
     const migration = (await this.#ports.migrationAddresses?.()) ?? [];
-    const former = await Promise.all(((await this.#ports.removedAddresses?.()) ?? []).map((one) => this.#resolve(one)));
+    const former = await Promise.all(((await this.#ports.removedAddresses?.()) ?? []).map((one) => this.resolve(one)));
     const removed = [...new Set(former.flat())].filter((address) => !known.includes(address));
     return ok({
       nodes: known.toSorted(),
@@ -86,7 +86,8 @@ export class SurroundingsFinder {
     });
   }
 
-  async #resolve(name: string): Promise<readonly string[]> {
+  /** Empty for a name that has never had an address. */
+  async resolve(name: string): Promise<readonly string[]> {
     if (readRange(name) !== null) return [name];
     const now = this.#ports.monotonic();
     const known = this.#names.get(name);

@@ -5,6 +5,7 @@
 import { CLUSTER_FILE, guestOfFile, hostFile } from '../../firewall/conf/paths.ts';
 import type { FirewallTexts } from '../../firewall/rules/plan.ts';
 import type { NetworkAddress } from '../../os/network-addresses.ts';
+import { fullSentence } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { patienceMs } from '../../rollout/decide.ts';
 import type { Look, Part, Said } from '../../rollout/follower.ts';
@@ -12,6 +13,7 @@ import type { FirewallChange } from '../../rollout/kinds/firewall-change.ts';
 import { isOpen, type NodeFacts, type Rollout, type Stage } from '../../rollout/record.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
+import type { Judged } from './judge-on-node.ts';
 import type { FlowProof } from './new-flows.ts';
 import { isSame, refusedWords, type NodeRules } from './node-rules.ts';
 
@@ -27,8 +29,10 @@ export interface FirewallPartPorts {
   nameOf(node: number): string;
   /** Starts to install nftables unless it is there. Returns false until it is installed. Rejects with a sentence. */
   hasProgram(): Promise<boolean>;
-  /** Tries the flows that this node needs, under the rules that it has now. */
-  beginProof(): Promise<FlowProof>;
+  /** Holds these files against this node's storages, fence devices and open connections. Rejects with a sentence. */
+  judge(texts: FirewallTexts): Promise<Judged>;
+  /** Tries the flows of the ring and these others, under the rules that the node has now. */
+  beginProof(services: Pick<Judged, 'flows' | 'names'>): Promise<FlowProof>;
   /** Passes on every corosync.conf of an open change, because nodes may soon have other addresses. */
   confsChanging(texts: readonly string[]): void;
   /** Milliseconds of a clock that never goes back. */
@@ -47,6 +51,9 @@ const AGAIN_MS = 60_000;
 /** Wait this long before a person is asked to confirm: the bundled engine notices a lost node within this time. */
 const FIRST_POLL_MS = 2_000;
 
+const INSTALLING = 'nftables is being installed on this node';
+const NOTHING_FOUND: Judged = { refusal: null, warnings: [], flows: [], names: [] };
+
 export class FirewallPart implements Part {
   readonly #ports: FirewallPartPorts;
   /** Makes the clock and the follower wait for each other, so that only one of them changes the rules. */
@@ -56,6 +63,9 @@ export class FirewallPart implements Part {
   #said = '';
   /** Of the rules on trial. A process that has started during the trial has none. */
   #proof: FlowProof | null = null;
+  #warnings: readonly string[] = [];
+  /** This process has seen the tree with the files that the node runs, so other files were written since. */
+  #hasLooked = false;
   /** The last view of the follower while no change is open. */
   #resting: Pick<Look, 'rollout' | 'treeWritable'> | null = null;
 
@@ -156,12 +166,21 @@ export class FirewallPart implements Part {
   async #check(rollout: Rollout): Promise<Said | null> {
     const { hasProgram, rules } = this.#ports;
     const texts = await this.#textsWith(rollout.change as FirewallChange);
-    if ((await rules.switchesOn(texts)) && !(await hasProgram())) return null;
+    const isOn = await rules.switchesOn(texts);
+    if (isOn && !(await hasProgram())) return null;
     const refused = await rules.whyNot(texts);
     if (refused !== null) return { state: 'failed', detail: refusedWords(refused) };
     const ofNodes = (rollout.change as FirewallChange).files.some(({ path }) => guestOfFile(path) === null);
-    this.#proof = ofNodes ? await this.#ports.beginProof() : null;
+    const judged = ofNodes && isOn ? await this.#judge(texts) : NOTHING_FOUND;
+    if (judged.refusal !== null) return { state: 'failed', detail: judged.refusal };
+    this.#warnings = judged.warnings;
+    this.#proof = ofNodes ? await this.#ports.beginProof(judged) : null;
     return { state: 'done', detail: 'it can have these rules' };
+  }
+
+  /** A failure of the check itself must not keep a node from its rules, so it is only said. */
+  #judge(texts: FirewallTexts): Promise<Judged> {
+    return this.#ports.judge(texts).catch((error: unknown) => ({ ...NOTHING_FOUND, warnings: [fullSentence(error)] }));
   }
 
   async #load(rollout: Rollout, forMs: number): Promise<Said | null> {
@@ -187,7 +206,8 @@ export class FirewallPart implements Part {
     if (forMs < FIRST_POLL_MS) return null;
     if (this.#proof === null) return { state: 'done', detail: `${loaded}; it has tried no flows` };
     const proven = await this.#proof();
-    return proven.ok ? { state: 'done', detail: proven.value } : { state: 'failed', detail: proven.error };
+    if (!proven.ok) return { state: 'failed', detail: proven.error };
+    return { state: 'done', detail: proven.value, ...(this.#warnings.length > 0 && { warnings: [...this.#warnings] }) };
   }
 
   rollBack(why: string): Promise<string> {
@@ -231,6 +251,7 @@ export class FirewallPart implements Part {
     const { hasProgram, log, monotonic, ring, rules } = this.#ports;
     const texts = await this.#textsWith(null);
     if (isSame(texts, (rules.trial ?? rules.stored).texts)) {
+      this.#hasLooked = true;
       if (rules.trial === null) rules.forgetRefusal();
       return;
     }
@@ -242,7 +263,7 @@ export class FirewallPart implements Part {
     try {
       if (isOn && !(await hasProgram())) {
         this.#triesAgainAt = 0;
-        return rules.refuse(texts, { path: null, line: null, reason: 'nftables is being installed on this node' });
+        return rules.refuse(texts, { path: null, line: null, reason: INSTALLING });
       }
     } catch (error) {
       return rules.refuse(texts, { path: null, line: null, reason: messageOf(error) });
@@ -250,8 +271,15 @@ export class FirewallPart implements Part {
     const wrong = await rules.whyNot(texts);
     if (wrong !== null) rules.refuse(texts, wrong);
     else if (isOn) {
+      const judged = await this.#judge(texts);
+      // A node that joins, or was off, finds files that the others run. To refuse those would leave its ports open.
+      const isFound = !this.#hasLooked && !(isRefused && refused.refusal.reason !== INSTALLING);
+      if (judged.refusal !== null && !isFound)
+        return rules.refuse(texts, { path: null, line: null, reason: judged.refusal });
+      for (const warning of [...(judged.refusal === null ? [] : [judged.refusal]), ...judged.warnings])
+        log('warning', `the firewall of /etc/pve: ${warning}`);
       rules.forgetRefusal();
-      this.#proof = await this.#ports.beginProof();
+      this.#proof = await this.#ports.beginProof(isFound ? NOTHING_FOUND : judged);
       await rules.try(texts, { id: null, from: null, ring: [...ring()] }, WATCH_MS);
       log('notice', 'this node has the firewall of /etc/pve');
     } else {

@@ -1,13 +1,44 @@
-/** Tests firewall rules with new connections to the other nodes and the witness. Connection tracking lets old ones pass. */
+/** Tests firewall rules with new connections to the other nodes, the witness and the servers that the node needs. Connection tracking lets old ones pass. */
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
-import { machineScript, readMachine } from '../../conf/index.ts';
+import { DATACENTER_FILE } from '../../conf/datacenter.ts';
+import { machineScript, readMachine, withPrefixes } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
+import type { MemberStatus } from '../../engine/engine.ts';
 import { flowWords, lostNames, namesOfFlows, ownFlows, type Flow, type FlowFacts } from '../../firewall/rules/flows.ts';
+import { CEPH_FILE } from '../../firewall/rules/service-flows.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { readOrNull } from '../../node/tree/tree-files.ts';
 import { knock } from '../../os/knock.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { withinOr } from '../../os/wait.ts';
 import { err, ok, type Result } from '../../result.ts';
+import { allFacts } from '../../rollout/store.ts';
+
+/** What the tree says of the flows that the nodes need. It passes to another process as JSON. */
+export interface FlowSources {
+  readonly datacenter: string;
+  readonly storage: string;
+  /** Null without the file. */
+  readonly ceph: string | null;
+  /** All addresses of each node. */
+  readonly addresses: readonly (readonly [node: string, addresses: readonly string[]])[];
+}
+
+export const nameOfMember = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;
+
+export async function flowSources(tree: TreeAccess, members: readonly MemberStatus[]): Promise<FlowSources> {
+  const facts = await allFacts(tree);
+  return {
+    datacenter: (await readOrNull(tree, DATACENTER_FILE)) ?? '',
+    storage: (await readOrNull(tree, 'storage.cfg')) ?? '',
+    ceph: await readOrNull(tree, CEPH_FILE),
+    addresses: members.map((member) => [
+      nameOfMember(member),
+      withPrefixes(facts.get(member.nodeId)?.interfaces ?? []).map(({ address }) => address),
+    ]),
+  };
+}
 
 /** Tries again all that worked before. Gives a clause on what was seen, or on what works no more. */
 export type FlowProof = () => Promise<Result<string, string>>;
@@ -32,16 +63,19 @@ async function reachesRing({ from, to }: Flow, withinMs: number): Promise<boolea
   return withinOr(answer, withinMs, false).finally(() => socket.close());
 }
 
-async function failing(flows: readonly Flow[], withinMs: number): Promise<Flow[]> {
-  const begins = async (flow: Flow): Promise<boolean> =>
-    flow.protocol === 'udp'
-      ? reachesRing(flow, withinMs)
-      : (await knock(flow.to.address, flow.port, withinMs)) === 'open';
+/** `opened` collects the flows whose port was seen open. A closed port of Ceph answers too: not every node has a daemon. */
+async function failing(flows: readonly Flow[], withinMs: number, opened: Set<Flow>): Promise<Flow[]> {
+  const begins = async (flow: Flow): Promise<boolean> => {
+    if (flow.protocol === 'udp') return reachesRing(flow, withinMs);
+    const answer = await knock(flow.to.address, flow.port, withinMs);
+    if (answer === 'open') opened.add(flow);
+    return answer === 'open' || (answer === 'refused' && flow.service === 'ceph' && !opened.has(flow));
+  };
   const begun = await Promise.all(flows.map(begins));
   return flows.filter((_flow, index) => begun[index] !== true);
 }
 
-async function resolve(names: readonly string[]): Promise<FlowFacts['resolved']> {
+export async function resolveNames(names: readonly string[]): Promise<FlowFacts['resolved']> {
   if (names.length === 0) return [];
   const printed = await runProgram('sh', ['-c', machineScript(names)], { timeoutMs: RESOLVE_MS, inheritsEnv: true });
   return readMachine(printed).resolved ?? [];
@@ -52,27 +86,30 @@ interface Cluster extends Omit<FlowFacts, 'resolved'> {
   /** The names of the nodes in the ring. */
   readonly ring: readonly string[];
   readonly sshPorts: readonly number[];
+  /** This node's flows to storages, Ceph and fence devices, and the names of those servers. */
+  readonly services: { readonly flows: readonly Flow[]; readonly names: readonly string[] };
 }
 
 /** To be called under the old rules: a link that is down already is not held against the new ones. */
-export async function beginProof({ ring, self, sshPorts, ...facts }: Cluster): Promise<FlowProof> {
-  const names = namesOfFlows(facts.conf);
-  const resolved = await resolve(names);
-  const flows = ownFlows({ ...facts, resolved }, sshPorts).filter(
+export async function beginProof({ ring, self, services, sshPorts, ...facts }: Cluster): Promise<FlowProof> {
+  const names = [...new Set([...namesOfFlows(facts.conf), ...services.names])];
+  const resolved = await resolveNames(names);
+  const flows = [...ownFlows({ ...facts, resolved }, sshPorts), ...services.flows].filter(
     ({ from, protocol, to }) =>
       from.node === self && protocol !== 'sctp' && (to.node === null || ring.includes(to.node)),
   );
-  const dead = await failing(await failing(flows, BEFORE_MS), BEFORE_MS);
+  const opened = new Set<Flow>();
+  const dead = await failing(await failing(flows, BEFORE_MS, opened), BEFORE_MS, opened);
   const working = flows.filter((flow) => !dead.includes(flow));
   return async () => {
     let blocked = working;
-    for (const withinMs of AFTER_MS) blocked = await failing(blocked, withinMs);
+    for (const withinMs of AFTER_MS) blocked = await failing(blocked, withinMs, opened);
     if (blocked.length > 0) return err(`with these rules no new flow begins for ${flowWords(blocked)}`);
-    const once = async (): Promise<string[]> => lostNames(resolved, await resolve(names));
+    const once = async (): Promise<string[]> => lostNames(resolved, await resolveNames(names));
     const lost = (await once()).length === 0 ? [] : await once();
     if (lost.length > 0)
       return err(
-        `with these rules it gets no address for ${listed(lost)}, which the ring needs at its next start: let DNS out, or use /etc/hosts`,
+        `with these rules it gets no address for ${listed(lost)}, which it needs at its next start: let DNS out, or use /etc/hosts`,
       );
     const purposes = listed([...new Set(working.map(({ purpose }) => purpose))]);
     const seen = working.length === 0 ? 'it had no flow to try' : `new flows begin for ${purposes}`;

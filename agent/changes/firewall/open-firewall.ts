@@ -1,7 +1,6 @@
 /** The firewall of the node that this process runs on. */
 import { existsSync } from 'node:fs';
 import { DATACENTER_FILE, isInNetwork, readMigration } from '../../conf/datacenter.ts';
-import { withPrefixes } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { witnessedClusters } from '../../engine/witness/server.ts';
 import { bootId } from '../../os/boot-id.ts';
@@ -20,12 +19,12 @@ import type { TreeAccess } from '../../node/node.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
 import { nodePackages } from '../../node/packages/node-packages.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
-import { compileApart } from './compile.ts';
+import { compileApart, judgeApart } from './compile.ts';
 import { SurroundingsFinder } from './find-surroundings.ts';
 import { FirewallPart, type FirewallPartPorts } from './firewall-part.ts';
 import { storedFirewall, forgetRules, rulesDisk } from './stored-rules.ts';
 import { nftKernel, noKernel } from './kernel.ts';
-import { beginProof } from './new-flows.ts';
+import { beginProof, flowSources, nameOfMember } from './new-flows.ts';
 import { NodeRules } from './node-rules.ts';
 import { startTimeIn } from './new-way-in.ts';
 import { sshSessions } from './ssh-sessions.ts';
@@ -96,6 +95,10 @@ export function openFirewall(layout: NodeLayout, { idle, log, self, status, tree
     },
     self.name,
   );
+  const ownName = (): string =>
+    status()
+      .members.filter(({ local }) => local)
+      .map(nameOfMember)[0] ?? self.name;
   const part = new FirewallPart({
     log,
     rules,
@@ -105,18 +108,24 @@ export function openFirewall(layout: NodeLayout, { idle, log, self, status, tree
     ring: () => status().members.flatMap(({ nodeId, state }) => (state === 'member' ? [nodeId] : [])),
     nameOf: (node) => status().members.find(({ nodeId }) => nodeId === node)?.name ?? `node ${node}`,
     monotonic: () => performance.now(),
-    beginProof: async () => {
-      const [{ members }, facts] = [status(), await allFacts(tree)];
-      const addressesOf = (node: number): string[] =>
-        withPrefixes(facts.get(node)?.interfaces ?? []).map(({ address }) => address);
-      const named = members.map((one) => ({ ...one, name: one.name ?? `node ${one.nodeId}` }));
+    judge: async (after) => {
+      const around = await surroundings.find();
+      if (!around.ok) throw new Error(around.error);
+      const { loggedIn, texts: before } = rules.stored;
+      const sources = await flowSources(tree, status().members);
+      return judgeApart({ self: ownName(), sources, before, after, around: { ...around.value, loggedIn } });
+    },
+    beginProof: async (services) => {
+      const { members } = status();
+      const { addresses, datacenter } = await flowSources(tree, members);
       return beginProof({
         conf: localConf(layout).read() ?? '',
-        datacenter: (await readOrNull(tree, DATACENTER_FILE)) ?? '',
-        addresses: new Map(named.map(({ name, nodeId }) => [name, addressesOf(nodeId)])),
-        self: named.find(({ local }) => local)?.name ?? self.name,
-        ring: named.flatMap(({ name, state }) => (state === 'member' ? [name] : [])),
+        datacenter,
+        addresses: new Map(addresses),
+        self: ownName(),
+        ring: members.filter(({ state }) => state === 'member').map(nameOfMember),
         sshPorts: rules.around.sshPorts,
+        services,
       });
     },
     hasProgram: nftInstaller(layout, log),

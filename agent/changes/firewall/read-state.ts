@@ -1,12 +1,15 @@
 /** The firewall of all nodes, as they tell it in the tree. */
 import type { EngineStatus } from '../../engine/engine.ts';
+import { flowsForEditor, type Flow } from '../../firewall/rules/flows.ts';
 import { isOpen, stageOf, type NodeFacts, type Rollout } from '../../rollout/record.ts';
 import { allFacts, lastRollout } from '../../rollout/store.ts';
 import type { Node } from '../../node/node.ts';
 import { engineStatus } from '../../node/wait-for.ts';
-import { isOfFirewall } from './apply.ts';
+import { isOfFirewall, warningsOf } from './apply.ts';
 import type { Around } from './compile.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
+import { ownServiceFlows } from './judge-on-node.ts';
+import { flowSources, nameOfMember } from './new-flows.ts';
 import { trialLeftMs, type FirewallTrial } from './stored-rules.ts';
 import { guestFirewalls } from './of-guests.ts';
 import type { FirewallState, NodeFirewall, OpenFirewallChange } from './state.ts';
@@ -22,15 +25,33 @@ export async function firewallState(
   const status = await engineStatus(node);
   const [facts, rollout] = [await allFacts(node.tree), await lastRollout(node.tree)];
   const ended = isOfFirewall(rollout) ? rollout.outcome : null;
+  // Without them the editor warns of less. The trial asks again.
+  const flows =
+    surroundings === undefined || here === null
+      ? null
+      : await blockableFlows(node.tree, status?.members ?? [], here, surroundings).catch(() => null);
   return {
     nodes: (status?.members ?? []).map((member) => nodeFirewall(member, facts.get(member.nodeId), here)),
     guests: await guestFirewalls(node),
-    change: openChange(rollout, trial(), node.clock),
+    change: openChange(rollout, facts, trial(), node.clock),
+    ...(flows !== null && { flows }),
     lastChange:
       rollout === null || ended === null
         ? null
         : { id: rollout.id, outcome: ended.kind, reason: ended.reason, by: ended.by },
   };
+}
+
+async function blockableFlows(
+  tree: Node['tree'],
+  members: EngineStatus['members'],
+  { sshPorts }: Around,
+  surroundings: SurroundingsFinder,
+): Promise<Flow[]> {
+  const resolve = (names: readonly string[]) =>
+    Promise.all(names.map(async (name) => ({ name, addresses: await surroundings.resolve(name) })));
+  const { flows } = await ownServiceFlows(await flowSources(tree, members), sshPorts, resolve);
+  return flowsForEditor(flows, members.map(nameOfMember));
 }
 
 function nodeFirewall(
@@ -61,15 +82,21 @@ const PHASES: Readonly<Partial<Record<string, OpenFirewallChange['phase']>>> = {
 export const openFirewallChange = async (
   { clock, tree }: Pick<Node, 'clock' | 'tree'>,
   trial: FirewallTrial | null,
-): Promise<OpenFirewallChange | null> => openChange(await lastRollout(tree).catch(() => null), trial, clock);
+): Promise<OpenFirewallChange | null> => {
+  const rollout = await lastRollout(tree).catch(() => null);
+  if (!isOfFirewall(rollout) || !isOpen(rollout)) return null;
+  return openChange(rollout, await allFacts(tree).catch(() => new Map<number, NodeFacts>()), trial, clock);
+};
 
 function openChange(
   rollout: Rollout | null,
+  facts: ReadonlyMap<number, NodeFacts>,
   trial: FirewallTrial | null,
   clock: Node['clock'],
 ): OpenFirewallChange | null {
   if (!isOfFirewall(rollout) || !isOpen(rollout)) return null;
   const { author, change, id, startedMs, startedOn, undo } = rollout;
+  const warnings = warningsOf(id, facts);
   return {
     id,
     author,
@@ -78,5 +105,6 @@ function openChange(
     paths: change.files.map(({ path }) => path),
     phase: undo === null ? (PHASES[stageOf(rollout).name] ?? 'load') : 'undo',
     remainingMs: trial?.id === id ? trialLeftMs(trial, clock) : null,
+    ...(warnings.length > 0 && { warnings }),
   };
 }

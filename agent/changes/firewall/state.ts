@@ -45,6 +45,8 @@ export interface OpenFirewallChange {
   readonly phase: 'check' | 'load' | 'confirm' | 'undo';
   /** Milliseconds until this node rolls back by its own clock; null where nothing is on trial. */
   readonly remainingMs: number | null;
+  /** What the person should know before confirming, such as open connections that could not be opened again. Missing without any. */
+  readonly warnings?: readonly string[] | undefined;
 }
 
 /** How the last change ended. */
@@ -72,7 +74,7 @@ export interface GuestFirewall {
 }
 
 export interface FirewallState {
-  /** On Proxmox VE: the flows that the nodes need, which a rule may block there. */
+  /** The flows that the nodes need, and that a rule may block. Missing from older agents. */
   readonly flows?: readonly Flow[];
   readonly nodes: readonly NodeFirewall[];
   /** Missing where the agent is older, and on Proxmox VE. */

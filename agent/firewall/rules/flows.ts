@@ -3,20 +3,22 @@
  * so the flows that run today prove nothing about those after the next boot.
  */
 import { familyOf } from '../../conf/address.ts';
-import { isInNetwork, readMigration, type MigrationSetting } from '../../conf/datacenter.ts';
+import { isInNetwork, readMigration, readReplication, type MigrationSetting } from '../../conf/datacenter.ts';
 import { bundledLinks, cmapOf, model, namesToResolve, parse } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
 
 export interface FlowEnd {
-  /** Null for the witness. */
+  /** Null for a machine outside of the cluster, such as the witness. */
   readonly node: string | null;
   readonly address: string;
+  /** The node's interface for this flow; missing where that is not known. */
+  readonly iface?: string;
 }
 
 export interface Flow {
   /** In the words of a sentence: `link 1 of the ring`, `SSH`. */
   readonly purpose: string;
-  readonly from: FlowEnd & { readonly node: string };
+  readonly from: FlowEnd;
   readonly to: FlowEnd;
   readonly protocol: 'sctp' | 'tcp' | 'udp';
   readonly port: number;
@@ -24,6 +26,12 @@ export interface Flow {
   readonly lastPort?: number;
   /** Both ends send from this port to this port, as knet does. Each then takes the other's packets for answers. */
   readonly isMutual?: true;
+  /** The port of the sender, for a connection that is open. */
+  readonly fromPort?: number;
+  /** Missing for what the nodes need to be a cluster, which our own nodes always let through. */
+  readonly service?: 'ceph' | 'storage' | 'fencing' | 'replication';
+  /** No file says which port of the range it needs. */
+  readonly isUnsure?: true;
 }
 
 export interface FlowFacts {
@@ -36,12 +44,12 @@ export interface FlowFacts {
   readonly addresses: ReadonlyMap<string, readonly string[]>;
 }
 
-type NodeEnd = Flow['from'];
+export type NodeEnd = FlowEnd & { readonly node: string };
 
-const between = (ends: readonly NodeEnd[], about: Omit<Flow, 'from' | 'to'>): Flow[] =>
+export const between = (ends: readonly NodeEnd[], about: Omit<Flow, 'from' | 'to'>): Flow[] =>
   ends.flatMap((from) => ends.filter(({ node }) => node !== from.node).map((to) => ({ ...about, from, to })));
 
-const addressOf = ({ resolved }: FlowFacts, word: string): string[] =>
+export const addressOf = ({ resolved }: Pick<FlowFacts, 'resolved'>, word: string): string[] =>
   familyOf(word) === null ? (resolved.find(({ name }) => name === word)?.addresses.slice(0, 1) ?? []) : [word];
 
 function linksOf(facts: FlowFacts): { link: number; ends: NodeEnd[]; flows: Flow[] }[] {
@@ -84,14 +92,31 @@ function migrationOf({ datacenter }: FlowFacts): MigrationSetting {
   return setting.ok ? setting.value : { network: null, isInsecure: false };
 }
 
-/** Each node's address in the network of `migration:`; null when datacenter.cfg names none. */
-function migrationEnds(facts: FlowFacts): NodeEnd[] | null {
-  const { network } = migrationOf(facts);
+/** Each node's address in the network of `migration:`, or in another one; null when datacenter.cfg names none. */
+function migrationEnds(facts: FlowFacts, network = migrationOf(facts).network): NodeEnd[] | null {
   if (network === null) return null;
   return [...facts.addresses].flatMap(([node, all]) => {
     const address = all.find((one) => isInNetwork(one, network));
     return address === undefined ? [] : [{ node, address }];
   });
+}
+
+/** The ports of an insecure migration or replication (next_migrate_port in PVE/Tools.pm). */
+const INSECURE_PORTS = { port: 60_000, lastPort: 60_050 };
+const REPLICATION = { purpose: 'replication', protocol: 'tcp', service: 'replication' } as const;
+
+/** Without a network of its own, replication goes the way of migration. */
+export function replicationFlows(facts: FlowFacts, sshPorts: readonly number[]): Flow[] {
+  const setting = readReplication(facts.datacenter);
+  const ends = migrationEnds(facts, setting.ok ? setting.value.network : null) ?? [];
+  return sshPorts.flatMap((port) => between(ends, { ...REPLICATION, port }));
+}
+
+function insecureReplication(facts: FlowFacts, named: readonly NodeEnd[]): Flow[] {
+  const setting = readReplication(facts.datacenter);
+  if (!setting.ok || !setting.value.isInsecure) return [];
+  const ends = migrationEnds(facts, setting.value.network) ?? migrationEnds(facts) ?? named;
+  return between(ends, { ...REPLICATION, ...INSECURE_PORTS });
 }
 
 /** Our nodes reach each other by SSH on every link, and migrate through SSH. */
@@ -103,10 +128,7 @@ export const ownFlows = (facts: FlowFacts, sshPorts: readonly number[]): Flow[] 
   ]),
 ];
 
-/**
- * `named`: the address of each node's name, which Proxmox VE uses for SSH and for its API (get_ssh_info in PVE/SSHInfo.pm). An
- * insecure migration takes a port of its own (next_migrate_port in PVE/Tools.pm).
- */
+/** `named`: the address of each node's name, which Proxmox VE uses for SSH and for its API (get_ssh_info in PVE/SSHInfo.pm). */
 export function proxmoxFlows(facts: FlowFacts, named: readonly NodeEnd[]): Flow[] {
   const migrating = migrationEnds(facts);
   const { isInsecure } = migrationOf(facts);
@@ -115,9 +137,19 @@ export function proxmoxFlows(facts: FlowFacts, named: readonly NodeEnd[]): Flow[
     ...ringAndWitness(facts),
     ...between(named, { purpose: migrating === null ? 'SSH with migration' : 'SSH', protocol: 'tcp', port: 22 }),
     ...between(migrating ?? [], { ...migration, port: 22 }),
-    ...(isInsecure ? between(migrating ?? named, { ...migration, port: 60_000, lastPort: 60_050 }) : []),
+    ...(isInsecure ? between(migrating ?? named, { ...migration, ...INSECURE_PORTS }) : []),
+    ...replicationFlows(facts, [22]),
+    ...insecureReplication(facts, named),
     ...between(named, { purpose: 'the API of Proxmox VE', protocol: 'tcp', port: 8006 }),
   ];
+}
+
+/** The editor judges the flows at every keystroke, and their number grows with the square of the nodes. */
+const MAX_SHOWN_NODES = 5;
+
+export function flowsForEditor(flows: readonly Flow[], nodes: readonly string[]): Flow[] {
+  const first = new Set<string | null>([null, ...nodes.slice(0, MAX_SHOWN_NODES)]);
+  return flows.filter(({ from, isUnsure, to }) => isUnsure !== true && (first.has(from.node) || first.has(to.node)));
 }
 
 /** What becomes of the first packet of a flow. Null stands for not known. */
@@ -137,7 +169,7 @@ export function blockedFlows(flows: readonly Flow[], passageOf: (flow: Flow) => 
     if (!isBlocked(forth)) return false;
     if (flow.isMutual !== true || flow.to.node === null) return true;
     // One direction is enough, and so is leave to send for both. Link 1 of Proxmox VE lives by the latter: no given rule has its port.
-    const back = passageOf({ ...flow, from: { ...flow.to, node: flow.to.node }, to: flow.from });
+    const back = passageOf({ ...flow, from: flow.to, to: flow.from });
     return isBlocked(back) && (forth.leaves === false || back.leaves === false);
   });
 }
@@ -155,10 +187,11 @@ export function flowWords(flows: readonly Flow[]): string {
   const kinds = Map.groupBy(
     flows,
     ({ lastPort, port, protocol, purpose }) =>
-      `${purpose} (${protocol} port ${port}${lastPort === undefined ? '' : ` to ${lastPort}`})`,
+      `${purpose} (${protocol} port ${port}${lastPort === undefined || lastPort === port ? '' : ` to ${lastPort}`})`,
   );
   const ways = [...kinds].map(([kind, all]) => {
-    const [from, to] = [names(all.map((one) => one.from.node)), names(all.map((one) => one.to.node ?? one.to.address))];
+    const at = (end: 'from' | 'to'): string => names(all.map((one) => one[end].node ?? one[end].address));
+    const [from, to] = [at('from'), at('to')];
     return { kind, way: from === to ? `between ${from}` : `from ${from} to ${to}` };
   });
   return [...Map.groupBy(ways, ({ way }) => way)]

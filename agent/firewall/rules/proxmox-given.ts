@@ -1,6 +1,6 @@
 /**
  * Puts the given rules of Proxmox VE in place of ours. Source: enable_host_firewall and the chains PVEFW-Drop and PVEFW-Reject in
- * src/PVE/Firewall.pm of pve-firewall, December 2025.
+ * src/PVE/Firewall.pm of pve-firewall, December 2025; for its nftables firewall, resources/proxmox-firewall.nft of proxmox-firewall, May 2026.
  */
 import {
   aliasOf,
@@ -12,6 +12,7 @@ import {
   readRange,
   TCP,
   UDP,
+  type AddressMatch,
   type Match,
 } from '../conf/index.ts';
 import { given, IGMP, NEIGHBOURS, port, traffic } from './given.ts';
@@ -33,6 +34,40 @@ const CRITICAL_ICMP = [
 ];
 const WAYS = ['in', 'out'] as const;
 
+const NFTABLES_ICMP = [
+  ...[3, 4, 11].map((icmpType) => traffic(ICMP, { icmpType })),
+  ...[1, 2, 3, 4].map((icmpType) => traffic(ICMPV6, { icmpType })),
+];
+const NOISE = [
+  [traffic(UDP, { toPorts: [port(135), { first: 137, last: 139 }, port(445)] }), 'REJECT'],
+  [traffic(TCP, { toPorts: [135, 139, 445].map(port) }), 'REJECT'],
+  [traffic(UDP, { toPorts: [port(1900)] }), 'DROP'],
+] as const;
+
+/**
+ * The chains default-in and default-out, which come before the rules of the files. They let the ports of all links in, and nothing but
+ * ICMP out. The set `blacklist` has no rule there.
+ */
+const givenByNftables = (management: AddressMatch): Match[] => [
+  ...WAYS.flatMap((way) =>
+    NFTABLES_ICMP.map((one) => given(way, 'Proxmox VE never refuses the ICMP that a network needs.', { traffic: one })),
+  ),
+  given('in', 'Proxmox VE lets IGMP through, for multicast.', { traffic: traffic(IGMP) }),
+  ...SERVICES.filter(({ goesOut }) => goesOut).map((service) => fromManagement(service, management)),
+  given('in', 'Proxmox VE lets the traffic of the cluster in.', {
+    traffic: traffic(UDP, { toPorts: [{ first: 5405, last: 5412 }] }),
+  }),
+  ...NOISE.map(([one, action]) =>
+    given('in', 'Proxmox VE refuses SMB and UPnP before all rules.', { traffic: one }, action),
+  ),
+];
+
+const fromManagement = ({ name, ports }: (typeof SERVICES)[number], management: AddressMatch): Match =>
+  given('in', `Proxmox VE lets the network of the nodes, and the set "management", reach ${name}.`, {
+    traffic: traffic(TCP, { toPorts: [ports] }),
+    source: management,
+  });
+
 /** `plan`: what our own nodes would make of `texts`. */
 export function asOnProxmox(plan: FirewallPlan, texts: FirewallTexts): FirewallPlan {
   const names = namesOf(parseFirewall(texts.cluster), plan.around);
@@ -40,23 +75,27 @@ export function asOnProxmox(plan: FirewallPlan, texts: FirewallTexts): FirewallP
   const management = membersOf(names, 'management') ?? local;
   const nodes = { within: plan.around.nodes.flatMap((address) => readRange(address) ?? []), except: [] };
   const hasNdp = optionIn(parseFirewall(texts.host), 'ndp') !== '0';
-  const first: Match[] = [
-    ...WAYS.flatMap((way) =>
-      (hasNdp ? NEIGHBOUR_TYPES[way] : []).map((icmpType) =>
-        given(way, NEIGHBOURS, { traffic: traffic(ICMPV6, { icmpType }) }),
-      ),
+  const neighbours = WAYS.flatMap((way) =>
+    (hasNdp ? NEIGHBOUR_TYPES[way] : []).map((icmpType) =>
+      given(way, NEIGHBOURS, { traffic: traffic(ICMPV6, { icmpType }) }),
     ),
+  );
+  const written = plan.matches.filter(({ why }) => why === undefined);
+  if (optionIn(parseFirewall(texts.host), 'nftables') === '1')
+    return {
+      ...plan,
+      matches: [...givenByNftables(management), ...neighbours, ...written],
+      givenLast: 0,
+      onProxmox: true,
+    };
+  const first: Match[] = [
+    ...neighbours,
     // The blacklist is the only given rule of ours that refuses.
     ...plan.matches.filter(({ action, why }) => why !== undefined && action === 'DROP'),
     ...WAYS.map((way) => given(way, 'Proxmox VE lets IGMP through, for multicast.', { traffic: traffic(IGMP) })),
   ];
   const last: Match[] = [
-    ...SERVICES.map(({ name, ports }) =>
-      given('in', `Proxmox VE lets the network of the nodes, and the set "management", reach ${name}.`, {
-        traffic: traffic(TCP, { toPorts: [ports] }),
-        source: management,
-      }),
-    ),
+    ...SERVICES.map((service) => fromManagement(service, management)),
     given('in', 'Proxmox VE lets the traffic of the cluster in.', { traffic: RING, source: nodes }),
     ...SERVICES.filter(({ goesOut }) => goesOut).map(({ name, ports }) =>
       given('out', `Proxmox VE lets a node reach ${name} in the network of the nodes.`, {
@@ -71,6 +110,5 @@ export function asOnProxmox(plan: FirewallPlan, texts: FirewallTexts): FirewallP
       ),
     ),
   ];
-  const written = plan.matches.filter(({ why }) => why === undefined);
   return { ...plan, matches: [...first, ...written, ...last], givenLast: last.length, onProxmox: true };
 }

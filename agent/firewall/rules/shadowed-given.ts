@@ -1,4 +1,4 @@
-/** Finds the lines that take the effect from a given rule, and the flows between nodes of Proxmox VE that the files block. */
+/** Finds the lines that take the effect from a given rule, and the flows that the files block. */
 import type { TextEdit } from '../../conf/edits.ts';
 import { listed } from '../../conf/named-node.ts';
 import type { Diagnostic } from '../../conf/rules/report.ts';
@@ -22,8 +22,10 @@ import { draftPlan, namesOf, type FirewallPlan, type FirewallTexts } from './pla
 import { asOnProxmox } from './proxmox-given.ts';
 import type { Surroundings } from './surroundings.ts';
 
-/** The files of a node of Proxmox VE, and its surroundings; null where one of them is not known. */
-export type FilesOf = (node: string) => { readonly texts: FirewallTexts; readonly around: Surroundings } | null;
+/** The files of a node, and its surroundings; null where one of them is not known. Without `isOurs` it runs Proxmox VE. */
+export type FilesOf = (
+  node: string,
+) => { readonly texts: FirewallTexts; readonly around: Surroundings; readonly isOurs?: boolean } | null;
 
 interface Refusal {
   readonly node: string;
@@ -40,20 +42,34 @@ export interface BlockedFlow {
 /** Null where the files do not tell what the node does. */
 function planOf(node: ReturnType<FilesOf>): FirewallPlan | 'off' | null {
   if (node === null) return null;
-  const { around, texts } = node;
+  const { around, isOurs = false, texts } = node;
   const [cluster, host] = [parseFirewall(texts.cluster), parseFirewall(texts.host)];
   if (!isOnIn(cluster, host)) return 'off';
+  if (isOurs) return draftPlan(texts, around);
   const rules = [...host.rules, ...cluster.rules, ...cluster.groups.flatMap((group) => group.rules)];
   const usesSdn = rules.some(({ isOn, options }) => isOn && [...options.values()].some(({ text }) => isSdnSet(text)));
   return usesSdn ? null : asOnProxmox(draftPlan(texts, around), texts);
 }
 
-/** The flows that the files block for certain. A rule for one interface leaves the answer open, because a card has several names. */
-export function blockedByFiles(flows: readonly Flow[], filesOf: FilesOf): BlockedFlow[] {
-  const plans = new Map([...new Set(flows.map(({ from }) => from.node))].map((node) => [node, planOf(filesOf(node))]));
+export type PlanOf = (node: string) => ReturnType<typeof planOf>;
+
+/** Plans each node once. */
+export function plansOf(filesOf: FilesOf): PlanOf {
+  const plans = new Map<string, ReturnType<PlanOf>>();
+  return (node) => {
+    if (!plans.has(node)) plans.set(node, planOf(filesOf(node)));
+    return plans.get(node) ?? null;
+  };
+}
+
+/** The flows that the files block for certain. A rule for one interface leaves the answer open, unless the flow names its own. */
+export const blockedByFiles = (flows: readonly Flow[], filesOf: FilesOf): BlockedFlow[] =>
+  blockedByPlans(flows, plansOf(filesOf));
+
+export function blockedByPlans(flows: readonly Flow[], plans: PlanOf): BlockedFlow[] {
   const ask = (flow: Flow, direction: 'in' | 'out'): Refusal | 'passes' | 'unknown' => {
-    const { node } = direction === 'in' ? flow.to : flow.from;
-    const plan = node === null ? 'off' : (plans.get(node) ?? null);
+    const { iface, node } = direction === 'in' ? flow.to : flow.from;
+    const plan = node === null ? 'off' : plans(node);
     if (node === null || plan === 'off') return 'passes';
     if (plan === null) return 'unknown';
     const { action, by, unless } = wouldPass(plan.matches, plan.policy[direction], {
@@ -63,6 +79,8 @@ export function blockedByFiles(flows: readonly Flow[], filesOf: FilesOf): Blocke
       protocol: readProtocol(flow.protocol) ?? 0,
       port: flow.port,
       icmpType: null,
+      iface,
+      ...(flow.fromPort !== undefined && { fromPort: flow.fromPort }),
       ...(flow.isMutual === true && { fromPort: flow.port }),
     });
     if (unless !== null) return 'unknown';
@@ -75,12 +93,15 @@ export function blockedByFiles(flows: readonly Flow[], filesOf: FilesOf): Blocke
   );
 }
 
+/** The set `blacklist` is the only given rule that refuses all traffic. */
+const isBlacklist = ({ traffic }: Match): boolean => traffic === null;
+
 /** `line 5 of cluster.fw and policy_out` */
 export function blockersOf(blocked: readonly BlockedFlow[]): string {
   const places = blocked.flatMap(({ refusals }) =>
     refusals.map(({ by, direction, node }) => {
       if (by === null) return `policy_${direction}`;
-      if (by.why !== undefined) return 'the set "blacklist"';
+      if (by.why !== undefined) return isBlacklist(by) ? 'the set "blacklist"' : 'a given rule';
       return `line ${by.line} of ${by.file}${by.file === 'host.fw' ? ` of ${node}` : ''}`;
     }),
   );
@@ -92,8 +113,16 @@ export interface EditedFile {
   /** The file whose lines get the warnings. */
   readonly file: 'cluster.fw' | 'host.fw';
   readonly around: Surroundings;
-  /** Missing on our own nodes, where no line comes before the rules for the cluster. `node`: the owner of a host.fw. */
-  readonly proxmox?: { readonly node: string | null; readonly blocked: readonly BlockedFlow[] } | undefined;
+  /** On Proxmox VE, where the lines come before the rules for the cluster. */
+  readonly proxmox?: Blocked | undefined;
+  /** On our own nodes, where they can block only storages, replication and fence devices. */
+  readonly ours?: Blocked | undefined;
+}
+
+interface Blocked {
+  /** The owner of a host.fw. */
+  readonly node: string | null;
+  readonly blocked: readonly BlockedFlow[];
 }
 
 export function shadowedGiven(edited: EditedFile): Diagnostic[] {
@@ -114,7 +143,7 @@ function shadows({ around, proxmox, texts }: EditedFile, ruleOf: RuleOf): Diagno
   const draft = draftPlan(texts, around);
   const { givenLast, matches } = proxmox === undefined ? draft : asOnProxmox(draft, texts);
   const written = matches.filter(({ why }) => why === undefined);
-  const given = matches.slice(-givenLast).flatMap((match): Match[] => {
+  const given = matches.slice(matches.length - givenLast).flatMap((match): Match[] => {
     const { source, target, traffic } = match;
     const ports = traffic?.toPorts ?? null;
     if (traffic === null || ports === null || [source, target].some((side) => side?.within.length === 0)) return [];
@@ -145,16 +174,17 @@ function shadows({ around, proxmox, texts }: EditedFile, ruleOf: RuleOf): Diagno
   });
 }
 
-function cuts({ file, proxmox }: EditedFile, own: FirewallFile, ruleOf: RuleOf): Diagnostic[] {
+function cuts({ file, ours, proxmox }: EditedFile, own: FirewallFile, ruleOf: RuleOf): Diagnostic[] {
+  const found = proxmox ?? ours;
   const placeOf = ({ by, direction, node }: Refusal) => {
-    if (file === 'host.fw')
-      return by !== null && by.why === undefined && node === proxmox?.node ? ruleOf(by) : undefined;
+    if (file === 'host.fw') return by !== null && by.why === undefined && node === found?.node ? ruleOf(by) : undefined;
+    if (by?.why !== undefined && !isBlacklist(by)) return undefined;
     if (by?.why !== undefined) return own.sets.findLast(({ name }) => name.text.toLowerCase() === 'blacklist')?.name;
     if (by !== null) return ruleOf(by);
     const option = (name: string) => own.options.findLast(({ key }) => key.text === name)?.key;
     return option(`policy_${direction}`) ?? option('enable');
   };
-  const placed = (proxmox?.blocked ?? []).flatMap(({ flow, refusals }) =>
+  const placed = (found?.blocked ?? []).flatMap(({ flow, refusals }) =>
     refusals.flatMap((refusal) => {
       const at = placeOf(refusal);
       return at === undefined ? [] : [{ at, flow, ...refusal }];
@@ -162,23 +192,33 @@ function cuts({ file, proxmox }: EditedFile, own: FirewallFile, ruleOf: RuleOf):
   );
   return [...Map.groupBy(placed, ({ at }) => at)].map(([at, all]) => {
     const by = all[0]?.by ?? null;
+    const isOfServices = all.every(({ flow }) => flow.service !== undefined);
     const [subject, order] =
       by === null
         ? ['The policy', 'No rule lets it through.']
         : by.why === undefined
-          ? ['This rule', 'It comes before the given rules of Proxmox VE.']
+          ? [
+              'This rule',
+              `It comes before ${isOfServices ? 'every rule that lets this through' : 'the given rules of Proxmox VE'}.`,
+            ]
           : ['This set', 'It comes before all rules.'];
     const why = `It blocks ${flowWords(all.map(({ flow }) => flow))}. ${order} Open connections go on, so this may show only after a boot.`;
     const edit = by?.why === undefined ? inserting(own, by === null ? null : at.line, allowing(all)) : null;
     return {
-      ...finding('warning', 'cuts-nodes', at, `${subject} cuts the nodes off.`, why),
-      fix: edit === null ? null : { title: 'Let the nodes through', edits: [edit] },
+      ...finding(
+        'warning',
+        'cuts-nodes',
+        at,
+        `${subject} ${isOfServices ? 'blocks what the cluster needs' : 'cuts the nodes off'}.`,
+        why,
+      ),
+      fix: edit === null ? null : { title: isOfServices ? 'Let it through' : 'Let the nodes through', edits: [edit] },
     };
   });
 }
 
 /** One line for each direction, port and family: Proxmox VE skips a line that mixes families. */
-function allowing(blocked: readonly { readonly flow: Flow; readonly direction: Direction }[]): string[] {
+export function allowing(blocked: readonly { readonly flow: Flow; readonly direction: Direction }[]): string[] {
   const peerOf = ({ direction, flow }: (typeof blocked)[number]): string =>
     (direction === 'in' ? flow.from : flow.to).address;
   const kinds = Map.groupBy(blocked, (one) =>

@@ -93,15 +93,16 @@ before=$(written)
 [ -z "$RINGMASTER_ROOT" ] && [ "$(${hangScript('/etc/pve')})" = yes ] && [ "$before" = "$(written)" ] && echo yes
 exit 0`;
 
-/** The kernel caches files, but passes statfs(2) on to pmxcfs. The parts are separated by form feeds. */
+/** The kernel caches files, but passes statfs(2) on to pmxcfs. The parts are separated by form feeds. A line may be indented. */
 const TREE = `cd "$RINGMASTER_ROOT/etc/pve" 2>/dev/null && stat -f . >/dev/null 2>&1 || exit 0
 exec 2>/dev/null
+lines() { tr '\\r' '\\n' < "$1" | LC_ALL=C grep -aE "^[^#;a-z]*($2)"; }
 ${WITHOUT_KEY} corosync.conf
 printf '\\f'; ls nodes/*/qemu-server nodes/*/lxc | grep -c '^[0-9]*\\.conf$'
-printf '\\f'; grep -E '^[a-z]+:|^[[:space:]]+(server|portal|monhost|disable)' storage.cfg
-printf '\\f'; grep -E '^[[:space:]]*(public|cluster)[_ ]network' ceph.conf
-printf '\\f'; grep '^migration' datacenter.cfg
-printf '\\f'; grep -cE '^(vm|ct):' ha/resources.cfg
+printf '\\f'; lines storage.cfg '[a-z][a-z0-9-]*[[:space:]]*:|server|portal|monhost|disable'
+printf '\\f'; lines ceph.conf '[[].*][[:space:]]*$|(public|cluster)[[:space:]_-]+network'
+printf '\\f'; lines datacenter.cfg migration
+printf '\\f'; lines ha/resources.cfg '(vm|ct):' | grep -c .
 exit 0`;
 
 /** The files that our services on this node read. The passwords in them stay on the node. */

@@ -1,4 +1,7 @@
 /** Reads the answers of a check-up about Pacemaker, Proxmox VE and their watchdogs. Pure. */
+import { readCephConf } from '../../conf/ceph.ts';
+import { storageServers } from '../../firewall/rules/service-flows.ts';
+import { readStorages } from '../../guests/conf/storage-conf.ts';
 import type { PacemakerFacts, ProxmoxFacts, Watchdog } from '../../health/checkup/facts.ts';
 import { fencingOption, isTrue, readConfiguration, watchdogWaitOf } from '../../pacemaker/configuration.ts';
 import type { Sbd } from '../../pacemaker/fencing/sbd.ts';
@@ -30,7 +33,8 @@ export function readPacemaker(text: string): PacemakerFacts | null {
 export function readProxmox(machine: string, tree: readonly string[], haStatus: string): ProxmoxFacts | null {
   if (!machine.includes('proxmox')) return null;
   const [storage = '', ceph = '', , resources = ''] = tree;
-  const networks = [...ceph.matchAll(/=(.*)$/gm)].flatMap(([, list = '']) => list.trim().split(/[\s,]+/));
+  const { cluster, public: front } = readCephConf(ceph);
+  const networks = [...front.networks, ...cluster.networks];
   return {
     haResources: Number(resources.trim()) || 0,
     hasWatchdog: machine.includes('watchdog'),
@@ -41,18 +45,14 @@ export function readProxmox(machine: string, tree: readonly string[], haStatus: 
 
 /** A backup server is left out, because guests do not keep their disks there. */
 const serversIn = (text: string): ProxmoxFacts['storages'] =>
-  text.split(/^(?=[a-z]+:)/m).flatMap((section) => {
-    const [, type, id] = /^([a-z]+):\s*(\S+)/.exec(section) ?? [];
-    if (id === undefined || type === 'pbs' || /^\s+disable(\s+1)?\s*$/m.test(section)) return [];
-    const servers =
-      /^\s+(?:server|portal|monhost)\s+(.+)$/m
-        .exec(section)?.[1]
-        ?.trim()
-        .split(/[\s,;]+/) ?? [];
-    return servers.map((server) => ({ name: `the storage ${id}`, address: withoutPort(server) }));
-  });
-
-const withoutPort = (server: string): string => /^\[(.*)\]/.exec(server)?.[1] ?? server.replace(/^([^:]*):\d+$/, '$1');
+  readStorages(text)
+    .filter(({ isDisabled, type }) => !isDisabled && type !== 'pbs')
+    .flatMap((storage) =>
+      [...new Set(storageServers(storage).map(({ host }) => host))].map((address) => ({
+        name: `the storage ${storage.id}`,
+        address,
+      })),
+    );
 
 /** The watchdog that resets this node while the ring stands still; null when none does. */
 export function watchdogOf(sbd: Sbd | null, proxmox: ProxmoxFacts | null): Watchdog | null {

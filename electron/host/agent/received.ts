@@ -201,6 +201,7 @@ const report = z.looseObject({
       startedMs: time,
       paths: z.array(sentence).max(1000),
       phase: z.enum(['check', 'load', 'confirm', 'undo']),
+      warnings: z.array(sentence).max(20_000).optional(),
       remainingMs: duration.nullable(),
     })
     .nullable()

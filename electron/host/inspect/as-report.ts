@@ -206,8 +206,15 @@ export function openApply({ trial, uptime }: AdoptedFacts): OpenApply | null {
 /** A trial of the firewall on this host, until the rules are kept or the old ones are back. */
 function openFirewallChange({ trial, uptime }: AdoptedFacts): OpenFirewallChange | null {
   if (trial?.meta.firewall === undefined || trial.decided === 'confirmed') return null;
-  const { id, author, leader, startedMs, firewall } = trial.meta;
-  const change = { id, author, leader, startedMs, paths: firewall.map(({ path }) => path) };
+  const { id, author, leader, startedMs, firewall, warnings = [] } = trial.meta;
+  const change = {
+    id,
+    author,
+    leader,
+    startedMs,
+    paths: firewall.map(({ path }) => path),
+    ...(warnings.length > 0 && { warnings }),
+  };
   if (trial.decided === 'open') {
     const remainingMs = Math.max(0, trial.deadline - uptime) * 1000;
     return { ...change, phase: trial.phase === 'effect' ? 'load' : 'confirm', remainingMs };

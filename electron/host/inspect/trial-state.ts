@@ -19,6 +19,8 @@ const meta = z.object({
   firewall: z
     .array(z.object({ path: z.string(), before: z.string().nullable(), after: z.string().nullable() }))
     .optional(),
+  /** Sentences for the person who confirms it. */
+  warnings: z.array(z.string()).optional(),
 });
 
 export type TrialMeta = z.infer<typeof meta>;

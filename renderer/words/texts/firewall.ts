@@ -147,7 +147,7 @@ export const texts = {
   now: 'Now',
   yourEdit: 'Your edit',
   trialOnProxmox:
-    'Proxmox VE loads the rules within about ten seconds. Then this computer logs in to every node anew, and the nodes begin new flows to each other. If one of them fails, the old rules return at once.',
+    'Proxmox VE loads the rules within about ten seconds. Then this computer logs in to every node anew, and the nodes begin new flows to each other and to their storages. If one of them fails, the old rules return at once.',
 
   // The trial.
   trial: 'Trial of the firewall',

@@ -1,7 +1,7 @@
 /**
  * Sends packets inside network namespaces and reports what happened to them. As a program it does so in the namespace in which
  * it was started: `packets.ts answer PORTS` answers on these ports until it is killed, and `packets.ts send PACKETS` prints the
- * outcomes as JSON.
+ * outcomes as JSON. `packets.ts hold PACKET` keeps a connection open.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -42,6 +42,27 @@ export async function sendFrom(namespace: string, packets: readonly SentPacket[]
   return JSON.parse(await text(child.stdout)) as PacketOutcome[];
 }
 
+/** Opens a connection, and keeps it open until the returned function is called. */
+export async function holdFrom(namespace: string, packet: SentPacket): Promise<() => void> {
+  const child = inNamespace(namespace, ['hold', JSON.stringify(packet)]);
+  if (child.stdout === null) throw new Error('no output');
+  await once(child.stdout, 'data', { signal: AbortSignal.timeout(30_000) });
+  return () => void child.kill();
+}
+
+const MAX_HELD_MS = 600_000;
+
+async function hold({ port, protocol, source, target }: SentPacket): Promise<void> {
+  setTimeout(() => process.exit(0), MAX_HELD_MS);
+  if (protocol === 'tcp') await once(connect({ host: target, port, localAddress: source }), 'connect');
+  else {
+    const socket = createSocket('udp4').bind(0, source);
+    setInterval(() => socket.send('?', port, target), ANSWER_MS);
+    await once(socket, 'message');
+  }
+  process.stdout.write('open\n');
+}
+
 const outcomeOf = ({ port, protocol, source, target }: SentPacket): Promise<PacketOutcome> =>
   new Promise((resolve) => {
     setTimeout(() => resolve('DROP'), ANSWER_MS).unref();
@@ -57,7 +78,7 @@ const outcomeOf = ({ port, protocol, source, target }: SentPacket): Promise<Pack
 
 async function answer(ports: readonly number[]): Promise<void> {
   for (const port of ports) {
-    const server = createServer((socket) => socket.on('error', () => undefined).end());
+    const server = createServer((socket) => socket.on('error', () => undefined).resume());
     await once(server.listen(port, '::'), 'listening');
     for (const family of ['udp4', 'udp6'] as const) {
       const socket = createSocket({ type: family, ipv6Only: family === 'udp6' });
@@ -71,6 +92,7 @@ async function answer(ports: readonly number[]): Promise<void> {
 if (process.argv[1] === program) {
   const [, , order, given = '[]'] = process.argv;
   if (order === 'answer') await answer(JSON.parse(given) as number[]);
+  else if (order === 'hold') await hold(JSON.parse(given) as SentPacket);
   else {
     const outcomes = await Promise.all((JSON.parse(given) as SentPacket[]).map(outcomeOf));
     process.stdout.write(JSON.stringify(outcomes), () => process.exit(0));

@@ -3,17 +3,26 @@ import { DATACENTER_FILE } from '../../../../../agent/conf/datacenter.ts';
 import { machineScript, readMachine } from '../../../../../agent/conf/index.ts';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { CLUSTER_FILE, hostFile } from '../../../../../agent/firewall/conf/index.ts';
+import { FENCE_FILE, proxmoxFenceDevices } from '../../../../../agent/firewall/rules/fence-devices.ts';
 import {
   blockedFlows,
   flowWords,
-  keyOf,
   lostNames,
   namesOfFlows,
   proxmoxFlows,
   type Flow,
   type FlowFacts,
 } from '../../../../../agent/firewall/rules/flows.ts';
-import { blockedByFiles, blockersOf, type BlockedFlow } from '../../../../../agent/firewall/rules/shadowed-given.ts';
+import { blockedWords, byAge, judgeFiles, type Verdict } from '../../../../../agent/firewall/rules/judge-files.ts';
+import { seeFlows } from '../../../../../agent/firewall/rules/open-connections.ts';
+import {
+  CEPH_FILE,
+  namesOfServers,
+  serviceFlows,
+  unresolvedServers,
+} from '../../../../../agent/firewall/rules/service-flows.ts';
+import { blockedByFiles, type BlockedFlow, type FilesOf } from '../../../../../agent/firewall/rules/shadowed-given.ts';
+import { readStorages } from '../../../../../agent/guests/conf/storage-conf.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { machinesOf } from '../../../fleet/machines.ts';
 import type { Survey, SurveyedNode } from '../survey.ts';
@@ -26,18 +35,28 @@ export type ReadText = (path: string) => Promise<string>;
 
 export interface ClusterFlows {
   readonly flows: readonly Flow[];
+  /** The names of nodes, of the witness and of servers. */
+  readonly names: readonly string[];
   /** The flows that these files block for certain. */
   blockedBy(read: ReadText): Promise<BlockedFlow[]>;
+  /** Asks these nodes for their routes and open connections, and holds the new files against all flows. */
+  judge(nodes: readonly SurveyedNode[], before: ReadText, after: ReadText): Promise<Verdict>;
 }
+
+const ASK_MS = 30_000;
 
 export async function flowsOf(fleet: Fleet, clusterId: string, conf: string, read: ReadText): Promise<ClusterFlows> {
   const { members } = fleet.cluster(clusterId);
-  const names = namesOfFlows(conf);
-  const [listing, datacenter, machines] = await Promise.all([
+  const [listing, datacenter, storage, ceph, fence] = await Promise.all([
     read('.members'),
     read(DATACENTER_FILE),
-    names.length === 0 ? [] : machinesOf(fleet, clusterId, names),
+    read('storage.cfg'),
+    read(CEPH_FILE),
+    read(FENCE_FILE),
   ]);
+  const services = { storages: readStorages(storage), ceph, fenceDevices: proxmoxFenceDevices(fence, datacenter) };
+  const names = [...new Set([...namesOfFlows(conf), ...namesOfServers(services)])];
+  const machines = names.length === 0 ? [] : await machinesOf(fleet, clusterId, names);
   const own = new Map(
     members.map(({ hostId, name }) => [name, hostId === null ? [] : (fleet.host(hostId).report?.addresses ?? [])]),
   );
@@ -51,36 +70,43 @@ export async function flowsOf(fleet: Fleet, clusterId: string, conf: string, rea
     const address = namedAddressOf(name, listing);
     return address === null ? [] : [{ node: name, address }];
   });
-  const flows = proxmoxFlows(facts, named);
-  const nodes = [...new Set(flows.flatMap(({ from, protocol }) => (protocol === 'tcp' ? [] : [from.address])))];
-  const blockedBy = async (textOf: ReadText): Promise<BlockedFlow[]> => {
+  const ofNodes = proxmoxFlows(facts, named);
+  const flows = [...ofNodes, ...serviceFlows(facts, services)];
+  const nodes = [...new Set(ofNodes.flatMap(({ from, protocol }) => (protocol === 'tcp' ? [] : [from.address])))];
+  const filesOf = async (textOf: ReadText): Promise<FilesOf> => {
     const cluster = await textOf(CLUSTER_FILE);
     const hosts = new Map(
       await Promise.all(members.map(async ({ name }) => [name, await textOf(hostFile(name))] as const)),
     );
-    return blockedByFiles(flows, (node) => {
+    return (node) => {
       const localNetwork = localNetworkOf(node, listing, [...(own.get(node) ?? []), ...[...own.values()].flat()]);
       // A node that is off has no address in .members. It has no flows that the local network decides either.
       const isUnknown = localNetwork.length === 0 && namedAddressOf(node, listing) !== null;
       const texts = { cluster, host: hosts.get(node) ?? '' };
       return isUnknown ? null : { texts, around: surroundingsOf({ nodes, localNetwork }) };
-    });
+    };
   };
-  return { flows, blockedBy };
-}
-
-export const blockedWords = (blocked: readonly BlockedFlow[]): string =>
-  `${flowWords(blocked.map(({ flow }) => flow))}, by ${blockersOf(blocked)}`;
-
-/** Splits what is blocked now into that which the change brings, and that which was blocked before it. */
-export function byAge(
-  now: readonly BlockedFlow[],
-  before: readonly BlockedFlow[],
-): { readonly added: BlockedFlow[]; readonly old: BlockedFlow[] } {
-  const known = new Set(before.map(({ flow }) => keyOf(flow)));
   return {
-    added: now.filter(({ flow }) => !known.has(keyOf(flow))),
-    old: now.filter(({ flow }) => known.has(keyOf(flow))),
+    flows,
+    names,
+    blockedBy: async (textOf) =>
+      blockedByFiles(
+        flows.filter(({ isUnsure }) => isUnsure !== true),
+        await filesOf(textOf),
+      ),
+    judge: async (present, before, after) => {
+      const asked = present.map(({ host, name }) => ({
+        name,
+        run: (script: string, input: string) => host.shell(script, ASK_MS, input),
+      }));
+      const files = { before: await filesOf(before), after: await filesOf(after) };
+      const verdict = judgeFiles(
+        await seeFlows(asked, flows, facts),
+        present.map(({ name }) => name),
+        files,
+      );
+      return { ...verdict, warnings: [...verdict.warnings, ...unresolvedServers(facts, services)] };
+    },
   };
 }
 
@@ -104,8 +130,7 @@ const resolve = async ({ host }: SurveyedNode, names: readonly string[]): Promis
  */
 export async function beginProof(
   nodes: readonly SurveyedNode[],
-  all: readonly Flow[],
-  conf: string,
+  { flows: all, names }: Pick<ClusterFlows, 'flows' | 'names'>,
 ): Promise<() => Promise<string[]>> {
   const isHere = (node: string | null): boolean => node === null || nodes.some(({ name }) => name === node);
   const present = all.filter(({ from, to }) => isHere(from.node) && isHere(to.node));
@@ -121,7 +146,6 @@ export async function beginProof(
     }
     return blocked;
   };
-  const names = namesOfFlows(conf);
   const resolved = await Promise.all(nodes.map((node) => resolve(node, names)));
   const dead = new Set(await tryAll(before, flows, PROBE_S.slice(0, 2)));
   return async () => {
@@ -141,7 +165,7 @@ export async function beginProof(
         const lost = (await once()).length === 0 ? [] : await once();
         if (lost.length > 0)
           throw new Error(
-            `With the new rules ${node.name} gets no address for ${listed(lost)}, which Corosync needs at its next start. Let DNS out, or use /etc/hosts.`,
+            `With the new rules ${node.name} gets no address for ${listed(lost)}, which it needs at its next start. Let DNS out, or use /etc/hosts.`,
           );
       }),
     );
@@ -177,7 +201,7 @@ export async function holdAgainstFirewall(
   if ((await read(CLUSTER_FILE)) === '') return [];
   const blockedWith = async (conf: string): Promise<BlockedFlow[]> =>
     (await (await flowsOf(fleet, view.id, conf, read)).blockedBy(read)).filter(
-      ({ flow }) => flow.protocol !== 'tcp' || flow.to.node === null,
+      ({ flow }) => flow.service === undefined && (flow.protocol !== 'tcp' || flow.to.node === null),
     );
   const { added, old } = byAge(await blockedWith(text), await blockedWith(present));
   if (added.length > 0)

@@ -6,6 +6,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { model, parse } from '../../../../../agent/conf/index.ts';
 import { guestOfFile } from '../../../../../agent/firewall/conf/index.ts';
+import { blockedWords } from '../../../../../agent/firewall/rules/judge-files.ts';
 import { fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
 import type { FirewallChange } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -14,7 +15,7 @@ import { whyRollbackTooLate } from '../../../../../agent/pacemaker/fencing/self-
 import { askFencing } from '../fencing.ts';
 import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
-import { beginProof, blockedWords, byAge, flowsOf, type ClusterFlows } from './firewall-flows.ts';
+import { beginProof, flowsOf, type ClusterFlows } from './firewall-flows.ts';
 import { hostOption, readLoading, type Loading } from './firewall-rules.ts';
 import { logInAnew, rollBackFirewall } from './firewall-trial-end.ts';
 import { readText } from './host-files.ts';
@@ -67,7 +68,13 @@ export async function tryFirewall(
     [
       { id: 'check', title: words.checkFirewallService, command: 'pve-firewall status' },
       ...(ofNodes
-        ? [{ id: 'needs', title: 'Check the files against what the nodes need of each other', command: null }]
+        ? [
+            {
+              id: 'needs',
+              title: 'Check the files against what the nodes need, and against their open connections',
+              command: null,
+            },
+          ]
         : []),
       { id: 'arm', title: words.armForFirewall, command: null },
       { id: 'install', title: words.writeFirewallFiles, command: null },
@@ -80,16 +87,21 @@ export async function tryFirewall(
   let armed: { readonly meta: TrialMeta; readonly edits: readonly Edit[] } | null = null;
   try {
     const { edits, skipped } = await procedure.step('check', (say) => check(survey, nodes, first, change, say));
-    const prove = !ofNodes
-      ? null
+    const { prove, warnings } = !ofNodes
+      ? { prove: null, warnings: [] }
       : await procedure.step('needs', async (say) => {
           const read = (path: string): Promise<string> => readText(fleet, first.link.id, path);
           const needed = await flowsOf(fleet, clusterId, survey.present, read);
-          await refuseBlocked(needed, read, edits, say);
-          return beginProof(nodes, needed.flows, survey.present);
+          const found = await refuseBlocked(needed, nodes, read, edits);
+          for (const warning of found) say(warning);
+          return { warnings: found, prove: await beginProof(nodes, needed) };
         });
     const files = edits.map(({ path, before, after }) => ({ path, before: digestOf(before), after: digestOf(after) }));
-    const meta = metaOf(survey, nodes, files, { author: watch.author, confirmWithinMs: change.confirmWithinMs });
+    const meta = metaOf(survey, nodes, files, {
+      author: watch.author,
+      confirmWithinMs: change.confirmWithinMs,
+      warnings,
+    });
     await procedure.step('arm', () => arm(survey, nodes, meta, edits));
     armed = { meta, edits };
     await procedure.step('install', async () => {
@@ -201,31 +213,31 @@ async function askLoading({ host, name }: Pick<SurveyedNode, 'host' | 'name'>): 
   );
 }
 
-/** A flow that the old files block too stops no other change, unless the ring needs it. */
+/** A flow that the old files block too stops no other change, unless the ring needs it. Resolves to warnings. */
 async function refuseBlocked(
-  { blockedBy }: ClusterFlows,
+  { judge }: ClusterFlows,
+  nodes: readonly SurveyedNode[],
   read: (path: string) => Promise<string>,
   edits: readonly Edit[],
-  say: Say,
-): Promise<void> {
+): Promise<string[]> {
   const edited = async (path: string): Promise<string> => {
     const edit = edits.find((one) => one.path === path);
     return edit === undefined ? read(path) : (edit.after?.toString() ?? '');
   };
-  const { added, old } = byAge(await blockedBy(edited), await blockedBy(read));
-  const refused = [...old.filter(({ flow }) => flow.protocol !== 'tcp'), ...added];
+  const { added, old, warnings } = await judge(nodes, read, edited);
+  const refused = [...old.filter(({ flow }) => flow.protocol !== 'tcp' && flow.service === undefined), ...added];
   if (refused.length > 0)
     throw new Error(
       `These files block ${blockedWords(refused)}. Open connections would go on only until the next boot. Nothing was changed. Allow this traffic in a line above; the editor offers to write it.`,
     );
-  if (old.length > 0) say(`The files block ${blockedWords(old)}, as the old ones do.`);
+  return [...warnings];
 }
 
 function metaOf(
   { status: { configVersion } }: Survey,
   nodes: readonly SurveyedNode[],
   firewall: Files,
-  request: Pick<TrialMeta, 'author' | 'confirmWithinMs'>,
+  request: Pick<TrialMeta, 'author' | 'confirmWithinMs' | 'warnings'>,
 ): TrialMeta {
   return {
     ...request,

@@ -1,6 +1,6 @@
 /** Reads the firewall of a cluster of Proxmox VE. Its own service pve-firewall carries out the files. */
 import { networkOf } from '../../../../../agent/conf/index.ts';
-import type { Flow } from '../../../../../agent/firewall/rules/flows.ts';
+import { flowsForEditor } from '../../../../../agent/firewall/rules/flows.ts';
 import { reached } from '../../../../../agent/firewall/rules/reaches.ts';
 import { words } from '../../../../words/index.ts';
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../../api.ts';
@@ -18,9 +18,6 @@ const CLUSTER_FILE = 'firewall/cluster.fw';
 
 const addressesOf = (fleet: Fleet, hostId: string | null) =>
   fleet.hosts().find(({ id }) => id === hostId)?.report?.addresses ?? [];
-
-/** The editor judges the flows at every keystroke, and their number grows with the square of the nodes. */
-const MAX_SHOWN_NODES = 5;
 
 export async function firewallState(fleet: Fleet, clusterId: string): Promise<FirewallState> {
   const { members, reportedBy } = fleet.cluster(clusterId);
@@ -41,14 +38,22 @@ export async function firewallState(fleet: Fleet, clusterId: string): Promise<Fi
       };
     }),
   );
-  const first = new Set<string | null>([null, ...members.slice(0, MAX_SHOWN_NODES).map(({ name }) => name)]);
-  const isShown = ({ from, to }: Flow): boolean => first.has(from.node) || first.has(to.node);
   const read = (path: string): Promise<string> => readText(fleet, reportedBy ?? '', path);
   // Without them the editor warns of less. The trial asks again, and does not begin without an answer.
   const needed = await read('corosync.conf')
     .then((conf) => flowsOf(fleet, clusterId, conf, read))
     .catch(() => null);
-  return { nodes, change: null, lastChange: null, ...(needed !== null && { flows: needed.flows.filter(isShown) }) };
+  return {
+    nodes,
+    change: null,
+    lastChange: null,
+    ...(needed !== null && {
+      flows: flowsForEditor(
+        needed.flows,
+        members.map(({ name }) => name),
+      ),
+    }),
+  };
 }
 
 export async function reaches(

@@ -68,8 +68,9 @@ const ROUNDS_PER_S = 4;
 export const probeScript = (seconds: number): string =>
   `limited ${seconds + 15} perl -e ${quote(PROBE)} ${seconds * ROUNDS_PER_S}`;
 
-/** Corosync's older transports log every packet that they cannot read, and SCTP has no empty ones. */
-export const canProbe = ({ isMutual, protocol }: Flow): boolean => protocol === 'tcp' || isMutual === true;
+/** Corosync's older transports log every packet that they cannot read, SCTP has no empty ones, and a fence device answers none. */
+export const canProbe = ({ from, isMutual, isUnsure, protocol }: Flow): boolean =>
+  from.node !== null && isUnsure !== true && (protocol === 'tcp' || isMutual === true);
 
 /** The input of the script on this node. */
 export const probeInput = (flows: readonly Flow[], node: string): string =>
