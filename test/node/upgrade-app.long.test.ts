@@ -14,15 +14,18 @@ import { NODES, Writers } from './upgrade-writers.ts';
 
 const awaited = (test: string): string => `for _ in $(seq 3000); do ${test} && break; sleep 0.05; done`;
 const pidOf = (command: string): string => `pgrep -f '[a]gent.mjs ${command}'`;
-const paused = (pids: string, seconds: number): string => `p=${pids}; kill -STOP $p; sleep ${seconds}; kill -CONT $p`;
+const STALL_S = 7;
+/** The seconds begin when `test` holds. */
+const paused = (pids: string, test = 'true'): string =>
+  `p=${pids}; kill -STOP $p; ${awaited(test)}; sleep ${STALL_S}; kill -CONT $p`;
 const MOUNTS = `$(grep -c ' /etc/pve ' /proc/mounts)`;
 
-/** What a busy node does to an upgrade, one kind on each node. Each of them once cost a program its write. */
+/** What a busy node does to an upgrade, one kind on each node. */
 const STALLS: Readonly<Record<(typeof NODES)[number], string>> = {
   // The former pmxcfs does not answer when the installation asks it.
-  pve1: `${awaited(pidOf('install'))}; ${paused(`$(${pidOf('pmxcfs')})`, 7)}`,
+  pve1: `${awaited(pidOf('install'))}; ${paused(`$(${pidOf('pmxcfs')})`)}`,
   // The installation stands still when the next pmxcfs wants the mount from it.
-  pve2: `old=$(${pidOf('supervise')}); ${awaited(`${pidOf('supervise')} | grep -vx "$old"`)}; ${paused(`$(${pidOf('install')})`, 7)}`,
+  pve2: `old=$(${pidOf('supervise')}); ${awaited(`${pidOf('supervise')} | grep -vx "$old"`)}; ${paused(`$(${pidOf('install')})`, '[ -e /run/ringmaster/mount-next.sock ]')}`,
   // A program is in the middle of a file when the new mount covers the old one.
   pve3: `n=${MOUNTS}; { ${awaited(`[ ${MOUNTS} -gt $n ]`)}; sleep 3; echo late; } | dd of=/etc/pve/slow conv=fsync status=none`,
 };
@@ -84,7 +87,7 @@ describe('"Upgrade all nodes" in the app', { skip: whyNoLab || whyNoRelease }, (
     await until('no agent to upgrade', 20_000, () =>
       hosts().every(({ agent }) => agent.kind === 'running' && agent.upgrade === undefined),
     );
-    for (const line of writers.check(0, NODES)) context.diagnostic(line);
+    for (const line of writers.check(0, NODES, STALL_S * 1000)) context.diagnostic(line);
     for (const { code, err } of await Promise.all(stalls)) assert.equal(code, 0, err);
     await lab.shows('pve1', 'cat /etc/pve/slow', 'late\n');
     await writers.end();

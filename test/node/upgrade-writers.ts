@@ -69,16 +69,16 @@ export class Writers {
 
   /**
    * Checks the writes that ended after this time, while `restarted` was upgraded. Returns a line for each node, with what was
-   * measured.
+   * measured. `stalledMs`: how long the test has held a process of such a node.
    */
-  check(sinceMs: number, restarted: readonly string[]): string[] {
+  check(sinceMs: number, restarted: readonly string[], stalledMs = 0): string[] {
     return NODES.map((node) => {
       const writes = this.writes(node).filter(({ beganMs, waitedMs }) => beganMs + waitedMs >= sinceMs);
       const longest = Math.max(...writes.map(({ waitedMs }) => waitedMs));
       const errors = [...new Set(writes.flatMap((write) => write.errors))];
       const line = `${node}: ${writes.length} writes, the longest took ${longest} ms, errors: ${errors.join() || 'none'}`;
       assert.deepEqual(errors, [], line);
-      assert.ok(longest <= (restarted.includes(node) ? RESTART_MS : OTHERS_MS), line);
+      assert.ok(longest <= (restarted.includes(node) ? RESTART_MS + stalledMs : OTHERS_MS), line);
       return line;
     });
   }
