@@ -59,6 +59,19 @@ describe('commands for guests', { skip: whyNoGuests }, () => {
     );
   });
 
+  test('a machine that writes all the time runs on after a backup onto a full disk', async () => {
+    // Without "add bx, 5" and "hlt" it never waits between two writes.
+    const busy = tinyDisk().toString('hex').replace('83c305f4', '83c3ff90');
+    writeFileSync(file('pve1', 'root/busy.raw'), Buffer.from(busy, 'hex'));
+    nodes.run('pve1', 'qm create 130 --memory 16 --scsi0 local:0,import-from=/root/busy.raw --start');
+    await until('the guest has booted', 20_000, () => line('130/vm-130-disk-0.qcow2').startsWith('boot 00000001'));
+    for (let round = 1; round <= 4; round += 1) {
+      assert.match(nodes.on('pve1', 'vzdump 130 --dumpdir /mnt/small').err, /Backup of VM 130 failed/);
+      assert.equal(nodes.run('pve1', 'virsh -q domstate vm-130 --reason').split(' ')[0], 'running', `round ${round}`);
+    }
+    nodes.run('pve1', 'qm stop 130 && qm destroy 130');
+  });
+
   test('another node names the one that has the guest, and takes no second one with its number', () => {
     const { code, err } = nodes.on('pve2', 'qm config 100');
     assert.equal(code, 2);

@@ -52,8 +52,10 @@ export async function copyRunning(
   }
   const xml = join(folder, 'backup.xml');
   await writeText(xml, `<domainbackup mode='push'><disks>${parts.join('')}</disks></domainbackup>\n`);
-  await atOneMoment(ports, request, say, () => virsh('backup-begin', name, xml, '--reuse-external'));
-  await untilCopied(name, request.signal).catch(async (error: unknown) => {
+  await thawingAfter(ports, { kind: 'vm', vmid }, 'copying', async () => {
+    await atOneMoment(ports, request, say, () => virsh('backup-begin', name, xml, '--reuse-external'));
+    await untilCopied(name, request.signal);
+  }).catch(async (error: unknown) => {
     // Look for a full disk, because libvirt says only that the copy has failed.
     throw (await freeBytes(folder).catch(() => Infinity)) < FULL
       ? new Error(`there is no space left for the copy of the disks in ${folder}`, { cause: error })
