@@ -171,6 +171,13 @@ void test('every dependent answers, and those that are not concerned share a lin
   );
 });
 
+void test('no node that runs leaves during a migration, and a dead one still may', async () => {
+  const cluster = { guests: { 'pve1/100': 'lock: migrate\n' } };
+  for (const change of [removal(3, 'member', 'pve3'), { kind: 'dissolve' } as const])
+    assert.match(await ask(cluster, change), /^guests refuses: Guest 100 is locked \(migrate\)/m);
+  assert.doesNotMatch(await ask(cluster, removal(3, 'absent', 'pve3')), /refuses/);
+});
+
 void describe('a new name for a node', () => {
   void test('is followed by guests, HA, the fence device, storages and backup jobs', async () => {
     const files = {

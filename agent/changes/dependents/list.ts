@@ -48,7 +48,21 @@ async function guestsOfRenamed({ from, to }: ShapeChange<'rename-node'>, facts: 
     : refuses(`${from} has booted, and is still starting guest ${waiting}. Wait for that.`);
 }
 
+/** A node that leaves gets another tree, in which its operations could not end. Any migration may have it as its target. */
+async function operationsOn(name: string, facts: Facts): Promise<Said[]> {
+  const { locks = [] } = await facts.published(name);
+  const busy = (await facts.guests()).find(({ conf, vmid }) => {
+    const lock = conf.options.get('lock');
+    return lock === 'migrate' || locks.some((one) => one.vmid === vmid && one.word === lock);
+  });
+  return busy === undefined
+    ? []
+    : refuses(`Guest ${busy.vmid} is locked (${busy.conf.options.get('lock')}). Wait for the end of that operation.`);
+}
+
 async function guestsOfRemoved({ name, state }: ShapeChange<'remove'>['nodes'][number], facts: Facts): Promise<Said[]> {
+  const busy = state === 'member' ? await operationsOn(name, facts) : [];
+  if (busy.length > 0) return busy;
   const numbers = await guestsOn(facts, name);
   if (numbers.length === 0) return [];
   const has = `${name} has the ${numbers.length === 1 ? 'guest' : 'guests'} ${numbers.join(', ')}.`;
@@ -74,8 +88,11 @@ const GUESTS: Dependent = {
     'rename-cluster': async (_change, { guests }) =>
       (await guests()).some(({ kind }) => kind === 'vm') ? follows('Machines keep their UUIDs and MAC addresses.') : [],
     remove: async ({ nodes }, facts) => (await Promise.all(nodes.map((one) => guestsOfRemoved(one, facts)))).flat(),
-    dissolve: async (_change, { guests }) =>
-      (await guests()).length === 0 ? [] : follows('Each node keeps its own guests, and they keep running.'),
+    dissolve: async (_change, facts) => {
+      if ((await facts.guests()).length === 0) return [];
+      const [busy] = (await Promise.all(allNames(facts.status).map((name) => operationsOn(name, facts)))).flat();
+      return busy === undefined ? follows('Each node keeps its own guests, and they keep running.') : [busy];
+    },
     'leave-alone': async (_change, facts) => {
       const numbers = await guestsOn(facts, facts.self);
       return numbers.length === 0
