@@ -14,6 +14,7 @@ import { GuestCare } from '../guests/service/look-after-guests.ts';
 import { UnreadableFiles } from '../guests/service/report-unreadable.ts';
 import { shutDownGuests } from '../guests/service/shut-down.ts';
 import { haGuests } from '../guests/ha/ha-guests.ts';
+import { lookAfterHolds } from '../guests/ha/look-after-holds.ts';
 import { installResourceAgent } from '../guests/ha/resource-agent.ts';
 import { prepareLibvirt } from '../guests/vm/libvirt-daemon.ts';
 import { bootId } from '../os/boot-id.ts';
@@ -32,6 +33,7 @@ import { TreeClient } from '../node/tree/tree-client.ts';
 import type { GuestPorts } from '../guests/start/start-guest.ts';
 
 const EVERY_MS = 1_000;
+const HOLDS_MS = 3_000;
 /** Backups start at whole minutes, so this is often enough. */
 const BACKUPS_MS = 20_000;
 const FILES_MS = 5_000;
@@ -105,6 +107,7 @@ async function serve(
     repeat('thawing', ports, () => thawAbandoned(ports)),
     repeat('mounts', ports, releaseAbandonedFiles),
     repeat('moves', ports, () => resumeMigrations(ports)),
+    repeat('HA', ports, lookAfterHolds(ports), HOLDS_MS),
     repeat('backups', ports, backupSchedule(ports, layout.home), BACKUPS_MS),
     repeat('files', ports, () => unreadable.look(), FILES_MS),
   ];

@@ -1,6 +1,13 @@
 /** `ringmaster-agent kept-guest ACTION vm:100`: the actions of our resource agent for Pacemaker, with its exit codes. */
 import { openGuests } from '../guests/open-guests.ts';
-import { receiveHaGuest, sendHaGuest, startHaGuest, stopHaGuest, type HaPorts } from '../guests/ha/resource-actions.ts';
+import {
+  readHaName,
+  receiveHaGuest,
+  sendHaGuest,
+  startHaGuest,
+  stopHaGuest,
+  type HaPorts,
+} from '../guests/ha/resource-actions.ts';
 import { CannotRunHere } from '../guests/ha/take-over.ts';
 import { ensureGuestService } from '../guests/service/ensure-service.ts';
 import type { NodeLayout } from '../os/layout.ts';
@@ -21,12 +28,11 @@ const MARGIN_MS = 5_000;
 
 export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const [action = '', guest = '', ...more] = args;
-  const [, kind, digits] = /^(vm|ct):([1-9][0-9]{2,8})$/.exec(guest) ?? [];
-  if (digits === undefined || more.length > 0) {
+  const named = readHaName(guest);
+  if (named === null || more.length > 0) {
     process.stderr.write('usage: ringmaster-agent kept-guest start|stop|migrate_to|migrate_from vm:NUMBER|ct:NUMBER\n');
     return 2;
   }
-  const named = { kind: kind === 'vm' ? 'vm' : 'container', vmid: Number(digits) } as const;
   const [tree, engine] = [new TreeClient(layout), new NodeEngine(layout)];
   const node = thisNode(layout, engine, tree, { onTrial: () => openTrial(layout) });
   const timeoutMs = Number(process.env['OCF_RESKEY_CRM_meta_timeout'] ?? USUAL_TIMEOUT_MS);

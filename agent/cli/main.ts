@@ -34,6 +34,7 @@ const commands: Readonly<Record<string, () => Promise<Command>>> = {
   'receive-guest': () => import('./receive-guest.ts'),
   'firewall-rules': () => import('./firewall-rules.ts'),
   'kept-guest': () => import('./ha-guest.ts'),
+  'check-move': () => import('./check-move.ts'),
   'own-report': () => import('./own-report.ts'),
   'bridge-part': () => import('./bridge-part.ts'),
   'ha-part': () => import('./ha-part.ts'),

@@ -20,6 +20,9 @@ interface AddOptions extends JsonOption {
   readonly fence?: readonly string[];
 }
 
+/** Standard output has only the answer, which may be JSON. */
+const tell = (line: string): void => void process.stderr.write(`${line}\n`);
+
 export function addHaCommands(program: Command, context: PvecmContext): void {
   const group = program
     .command('ha')
@@ -103,7 +106,11 @@ function addRest(group: Command, context: PvecmContext): void {
     .option('--end', 'let it take part again')
     .addOption(jsonOption)
     .action(async (name: string, options: JsonOption & { readonly end?: boolean }) => {
-      const sentence = await standbyHa(node, { node: name, isStandby: options.end !== true, author: authorOf(node) });
+      const sentence = await standbyHa(
+        node,
+        { node: name, isStandby: options.end !== true, author: authorOf(node) },
+        tell,
+      );
       answer(options, { sentence }, `${sentence}\n`);
     });
   for (const [name, description, isPaused] of [
@@ -136,7 +143,7 @@ interface RuleOptions extends JsonOption {
 function addRules(group: Command, context: PvecmContext): void {
   const { node } = context;
   const apply = async (rule: HaRuleRequest, options: RuleOptions): Promise<void> => {
-    const sentence = await setHaRule(node, { rule, isWanted: options.remove !== true, author: authorOf(node) });
+    const sentence = await setHaRule(node, { rule, isWanted: options.remove !== true, author: authorOf(node) }, tell);
     answer(options, { sentence }, `${sentence}\n`);
   };
   for (const [name, kind, description] of [

@@ -4,7 +4,7 @@ import { messageOf } from '../result.ts';
 import { undoBases } from './base-images.ts';
 import { storagesOf, type GuestFile } from './guest-files.ts';
 import { runs } from './guest-runner.ts';
-import { whileOff } from './ha/leave-alone.ts';
+import { whileUnmanaged } from './ha/leave-alone.ts';
 import { removeOldLocks } from './old-locks.ts';
 import { withProcessLock } from './process-lock.ts';
 import { publishedBy } from './published-guests.ts';
@@ -30,7 +30,7 @@ async function repaired(ports: GuestPorts, guest: GuestFile): Promise<string> {
   if (lock === 'template') await undoBases(guest, await storagesOf(ports.tree));
   // A guest that runs has been started with --skiplock, and has newer data by now.
   if (lock === 'rollback')
-    await whileOff(ports, guest, async () => (await runs(ports, guest)) || finishRollback(ports, guest));
+    await whileUnmanaged(ports, guest, async () => (await runs(ports, guest)) || finishRollback(ports, guest));
   return guest.text;
 }
 

@@ -6,7 +6,7 @@ import { isLiving } from '../os/process-state.ts';
 import { messageOf } from '../result.ts';
 import { toBase64 } from '../node/tree/tree-files.ts';
 import { changeGuest } from './conf/guest-conf.ts';
-import { guestFiles, type GuestFile } from './guest-files.ts';
+import { findGuest, type GuestFile } from './guest-files.ts';
 import { nameOf, type GuestPorts } from './start/start-guest.ts';
 import { publishGuests, publishedBy, type PublishedGuests, type PublishedLock } from './published-guests.ts';
 
@@ -47,11 +47,14 @@ export async function removeOldLocks(
   const living = locks.filter(({ process }) => isLiving(process));
   for (const lock of locks) {
     if (living.includes(lock)) continue;
-    const guest = (await guestFiles(tree, node)).find(({ vmid }) => vmid === lock.vmid);
+    const guest = await findGuest(tree, lock.vmid);
     const isLocked = guest?.conf.options.get('lock') === lock.word;
     try {
-      if (guest !== undefined && isLocked && !living.some(({ vmid }) => vmid === lock.vmid))
-        await unlock(ports, guest, lock, repair);
+      if (guest !== null && isLocked && !living.some(({ vmid }) => vmid === lock.vmid))
+        // Somebody has moved the file meanwhile. Only the node that has it can repair the guest.
+        await (guest.node === node
+          ? unlock(ports, guest, lock, repair)
+          : publishGuests(tree, guest.node, withLock({ ...lock, process: ABANDONED })));
       await publishGuests(tree, node, withoutLock(lock));
     } catch (error) {
       const sentence = `guest ${lock.vmid} stays locked (${lock.word}) until this is mended: ${messageOf(error)}`;

@@ -65,7 +65,7 @@ const UNSEEN: Seen = { state: 'stopped', nodes: [], isManaged: true, isWanted: t
  * The state of each resource, by its id. A clone has an entry for each copy, with the same id, or with the number of the copy
  * behind a colon.
  */
-function seenResources(list: Element | null): ReadonlyMap<string, Seen> {
+export function seenResources(list: Element | null): ReadonlyMap<string, Seen> {
   const found = new Map<string, Seen>();
   for (const element of list === null ? [] : allIn(list, 'resource')) {
     const id = valueOf(element, 'id').replace(/:\d+$/, '');

@@ -9,11 +9,16 @@ import { powerGuest, type PowerRequest } from '../../agent/changes/guests/power-
 import { unlockGuest } from '../../agent/changes/guests/unlock-guest.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { withKeptDisks } from '../../agent/guests/conf/unused-disks.ts';
+import { whileLocked } from '../../agent/guests/gate/edit-guest.ts';
 import { holdGuest } from '../../agent/guests/gate/gate.ts';
 import type { Operation } from '../../agent/guests/gate/held-guest.ts';
-import { NoSuchGuest } from '../../agent/guests/guest-files.ts';
+import { whyRefused } from '../../agent/guests/gate/rules.ts';
+import { findGuest, NoSuchGuest } from '../../agent/guests/guest-files.ts';
 import type { GuestRunner, LocalGuest } from '../../agent/guests/guest-runner.ts';
 import { stopHaGuest } from '../../agent/guests/ha/resource-actions.ts';
+import { takeOver } from '../../agent/guests/ha/take-over.ts';
+import { removeOldLocks, withLock } from '../../agent/guests/old-locks.ts';
+import { publishedBy, publishGuests } from '../../agent/guests/published-guests.ts';
 import type { GuestPorts } from '../../agent/guests/start/start-guest.ts';
 import { taskLog } from '../../agent/node/task-log/record-task.ts';
 import type { Task } from '../../agent/node/task-log/task.ts';
@@ -54,11 +59,20 @@ function runningGuest(text: string) {
     newer: () => 0,
   });
   const clock = { ...node.ports.clock, monotonic: () => performance.now(), sleep: () => sleep(2) };
-  const ports = { log, tasks, tree, clock, node: 'pve1', runners: { vm: runner } } as unknown as GuestPorts;
+  const ports = {
+    log,
+    tasks,
+    tree,
+    clock,
+    node: 'pve1',
+    runners: { vm: runner },
+    present: () => new Set(['pve1']),
+  } as unknown as GuestPorts;
   return {
     machine,
     named,
     ports,
+    files: node.tree,
     file: () => node.tree?.get(path),
     write: (next: string) => node.tree?.set(path, next),
     power: (operation: PowerRequest['operation'], more: Partial<PowerRequest> = {}) =>
@@ -86,6 +100,56 @@ test('a lock stops what Proxmox VE stops, until --skiplock or unlock', async () 
   const logged = ports.tasks.search({ most: 50 }).map(({ kind, outcome }) => `${kind} ${outcome}`);
   for (const task of ['unlock-guest done', 'reset-guest failed', 'stop-guest done'])
     assert.ok(logged.includes(task), task);
+});
+
+test('the locks "suspended" and "mounted" let pass what Proxmox VE lets pass, unless saved memory would be lost', async () => {
+  const { destroy, file, machine, power, write } = runningGuest('memory: 16\nlock: suspended\n');
+  machine.state = 'off';
+  await power('start');
+  assert.deepEqual([machine.state, file()], ['running', 'memory: 16\n']);
+  machine.state = 'off';
+  write('lock: suspended\nvmstate: /state.raw\n');
+  await assert.rejects(power('start'), /only Proxmox VE can load its saved memory\. If you can do without/);
+  write('lock: suspended\n');
+  await destroy();
+  assert.equal(file(), undefined);
+  const mounted = { kind: 'container', vmid: 101, conf: readGuest('lock: mounted\n'), isOff: false } as const;
+  assert.deepEqual(
+    (['start', 'recover', 'stop', 'destroy'] as const).map((operation) => whyRefused({ operation }, mounted)),
+    [null, null, null, 'CT 101 is locked (mounted)'],
+  );
+});
+
+test('a lock ends with its operation, also when somebody has moved the file to another node', async () => {
+  const { files, named, ports } = runningGuest('memory: 16\n');
+  const moved = `nodes/pve2/qemu-server/${named.vmid}.conf`;
+  await holdGuest(ports, named, { operation: 'backup' }, UNWATCHED, (guest) =>
+    whileLocked(ports, guest, {
+      lock: 'backup',
+      work: async ({ path, text }) => void files?.set('nodes/pve2', '').set(moved, text).delete(path),
+    }),
+  );
+  await removeOldLocks({ log: ports.log, tree: ports.tree, node: 'pve2' });
+  assert.equal(files?.get(moved), 'memory: 16\n');
+});
+
+test('HA takes no locked guest from a node that lives, and ends the lock of an operation of a fenced one', async () => {
+  const { files, named, ports } = runningGuest('');
+  const at = (node: string): string => `nodes/${node}/qemu-server/${named.vmid}.conf`;
+  const taken = async (text: string, state: 'online' | 'offline'): Promise<string | undefined> => {
+    files?.set('nodes/pve2', '').set(at('pve2'), text).delete(at('pve1'));
+    const present = () => new Set(state === 'online' ? ['pve1', 'pve2'] : ['pve1']);
+    const seen = { fencing: { kind: 'devices', devices: [], resets: [] }, nodes: [{ name: 'pve2', state }] } as const;
+    const guest = (await findGuest(ports.tree, named.vmid)) ?? assert.fail();
+    await takeOver({ ...ports, node: 'pve1', journals: '/nonexistent', present }, guest, async () => seen);
+    return files?.get(at('pve1'));
+  };
+  await publishGuests(ports.tree, 'pve2', withLock({ vmid: named.vmid, word: 'backup', process: '1 1' }));
+  await assert.rejects(taken('memory: 16\nlock: backup\n', 'online'), /is locked \(backup\) on pve2/);
+  assert.equal(files?.has(at('pve2')), true);
+  assert.equal(await taken('memory: 16\nlock: backup\n', 'offline'), 'memory: 16\n');
+  assert.deepEqual((await publishedBy(ports.tree, 'pve2')).locks, []);
+  assert.equal(await taken('lock: backup\n', 'offline'), 'lock: backup\n', "a person's lock stays");
 });
 
 test('Pacemaker stops a guest that is locked and busy', async () => {

@@ -15,10 +15,12 @@ import { newThroughGate } from '../../guests/gate/gate.ts';
 import type { HeldGuest, HeldNumber } from '../../guests/gate/held-guest.ts';
 import { storagesOf, type GuestFile, type GuestKind } from '../../guests/guest-files.ts';
 import { runs } from '../../guests/guest-runner.ts';
-import { nameOf, startGuest, type GuestPorts } from '../../guests/start/start-guest.ts';
+import { startHaAware } from '../../guests/ha/ha-aware.ts';
+import { nameOf, type GuestPorts } from '../../guests/start/start-guest.ts';
 import { activate } from '../../guests/storage.ts';
 import { exists } from '../../guests/storages/storage-files.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
 import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
 import { isGuestNumber, withNumber, type MadeGuest } from './create-guest.ts';
@@ -87,7 +89,11 @@ async function restore(
     putInPlace({ self, ports, request, path, place, say, former: former?.text ?? null }, number),
   );
   if (!start) return { vmid, notes };
-  const started = await procedure.step('start', () => startGuest(ports, made));
+  const started = await procedure.step('start', () =>
+    startHaAware(ports, made).catch((error: unknown) => {
+      throw new Error(`${nameOf(made)} was restored, and did not start: ${messageOf(error)}`, { cause: error });
+    }),
+  );
   return { vmid, notes: [...new Set([...notes, ...started])] };
 }
 

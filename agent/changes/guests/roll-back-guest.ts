@@ -9,7 +9,7 @@ import { readAgain, whileLocked } from '../../guests/gate/edit-guest.ts';
 import { stepThroughGate } from '../../guests/gate/gate.ts';
 import { storagesOf, type GuestFile, type NamedGuest } from '../../guests/guest-files.ts';
 import { keepRunning } from '../../guests/ha/ha-aware.ts';
-import { whileOff } from '../../guests/ha/leave-alone.ts';
+import { whileUnmanaged } from '../../guests/ha/leave-alone.ts';
 import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import { hasSnapshot } from '../../guests/snapshots/disk-snapshots.ts';
 import { finishRollback, snapshotPaths } from '../../guests/snapshots/finish-snapshots.ts';
@@ -43,7 +43,7 @@ export function rollBackGuest(
     const memory = await memoryOf(ports, snapshot);
     const lost = snapshot.vmstate !== null && memory === undefined;
     const notes = lost ? [`the memory in ${snapshot.vmstate} was saved by another program: the guest boots anew`] : [];
-    return whileOff(ports, guest, async () => {
+    return whileUnmanaged(ports, guest, async () => {
       await stopGuest(ports, await readAgain(ports.tree, guest), { atOnce: true });
       // libvirt refuses the definition of the snapshot while it has one with another id.
       await ports.runners.vm.forget(guest.vmid);

@@ -1,12 +1,12 @@
 /** Shuts a guest down for its backup, and starts it again whatever happens. */
 import { readAgain } from '../../guests/gate/edit-guest.ts';
-import { whileOff } from '../../guests/ha/leave-alone.ts';
+import { whileUnmanaged } from '../../guests/ha/leave-alone.ts';
 import { startGuest } from '../../guests/start/start-guest.ts';
 import { stopGuest } from '../../guests/start/stop-guest.ts';
 import type { ArchiveWork } from './archive-work.ts';
 
 export const whileStopped = ({ guest, ports, reach }: ArchiveWork, work: () => Promise<void>): Promise<void> =>
-  whileOff(ports, guest, async () => {
+  whileUnmanaged(ports, guest, async () => {
     await reach('pre-stop');
     await stopGuest(ports, guest);
     try {

@@ -3,6 +3,7 @@
  * node for failed, or could not fence it. changes/dependents/ha-and-fencing.ts says beforehand whether that is possible.
  */
 import { listed } from '../../conf/named-node.ts';
+import { handOver, movePorts } from '../../guests/ha/moves.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus } from '../../node/wait-for.ts';
@@ -13,9 +14,8 @@ import { askDevice, deviceTrier } from '../../pacemaker/fencing/ask-device.ts';
 import { layered } from '../../pacemaker/fencing/device-options.ts';
 import { devicesOf, fencingOfNewNode, ownDeviceOf } from '../../pacemaker/fencing/node-devices.ts';
 import type { HaNode } from '../../pacemaker/ha-state.ts';
-import { handOver } from '../../pacemaker/hand-over.ts';
 import { forgetNode, lookAtPacemaker, removeDeviceOf, renameInRules, setProperty } from '../../pacemaker/pacemaker.ts';
-import type { Seen } from '../../pacemaker/pacemaker.ts';
+import { setStandby, type Seen } from '../../pacemaker/pacemaker.ts';
 import { fullSentence, type Say } from '../../procedure.ts';
 import { findRollout, formerNames } from '../../rollout/store.ts';
 import { haFacts } from '../dependents/ask.ts';
@@ -224,9 +224,18 @@ export async function untilPacemakerIsWhole({ engine }: Pick<Node, 'engine'>): P
 export async function leaveHa(self: Node, names: readonly string[], say: Say): Promise<() => Promise<void>> {
   const seen = await look(self);
   const leaving = seen === null ? [] : names.filter((name) => runsOn(seen, name));
-  for (const name of leaving) {
-    const { left } = await handOver(self.clock, name, 'until it restarts', say);
-    if (left.length > 0) throw new Error(`${name} still runs ${listed(left)}: see pvecm ha status`);
+  const emptied: string[] = [];
+  try {
+    for (const name of leaving) {
+      // An empty node needs no standby: Pacemaker ends there next.
+      if (!(await lookAtPacemaker()).resources.some(({ nodes }) => nodes.includes(name))) continue;
+      const moves = await handOver(movePorts(self), name, 'until it restarts', say);
+      emptied.push(name);
+      if (moves.length > 0) say(`${name} has handed over ${listed(moves.map((move) => move.name))}`);
+    }
+  } catch (error) {
+    for (const name of emptied) await setStandby(name, false, 'until it restarts');
+    throw error;
   }
   // When all nodes stop, one must keep the configuration for a rollback.
   await onEach(

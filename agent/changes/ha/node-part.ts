@@ -129,8 +129,11 @@ export function nodePart(node: Node, say: Say): HaNodePart {
       await services.start('pacemaker');
       for (const last = clock.monotonic() + READY_MS; ; await clock.sleep(POLL_MS)) {
         const seen = await lookAtPacemaker().catch(() => null);
-        if (/^(online|standby|maintenance)$/.test(seen?.nodes.find(({ name }) => name === hostname)?.state ?? ''))
+        if (/^(online|standby|maintenance)$/.test(seen?.nodes.find(({ name }) => name === hostname)?.state ?? '')) {
+          // The service ends the holds of a node that has failed, also before this node has had a guest.
+          if (seen?.resources.some(({ vmid }) => vmid !== null)) await ensureGuestService(node);
           return;
+        }
         if (clock.monotonic() > last)
           throw new Error(`Pacemaker does not answer on ${hostname}: see /var/log/pacemaker`);
       }

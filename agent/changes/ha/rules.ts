@@ -1,8 +1,12 @@
 /** Sets rules about where resources run: two on one node, two on different nodes, or one rather on a certain node. */
+import { movePorts, moveByOrder } from '../../guests/ha/moves.ts';
+import { constraintsIn, presentCib } from '../../pacemaker/simulate.ts';
+import type { Say } from '../../procedure.ts';
 import { findResource } from './find-resource.ts';
 import { nameOfResource, type Configuration, type Primitive } from '../../pacemaker/configuration.ts';
 import { lookAtPacemaker, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { pairXml, preferXml } from '../../pacemaker/written.ts';
+import { readXml, valueOf } from '../../pacemaker/xml.ts';
 import type { Node } from '../../node/node.ts';
 import type { HaRuleRequest } from './ha-requests.ts';
 import { removeRule } from './remove.ts';
@@ -14,8 +18,12 @@ interface SetRuleRequest {
   readonly author: string;
 }
 
-/** Adds or removes a rule. Resolves to a sentence that says what was done; rejects with a sentence when Pacemaker cannot follow the rule. */
-export async function setHaRule(node: Node, { author, isWanted, rule }: SetRuleRequest): Promise<string> {
+/** Adds or removes a rule. Resolves to a sentence when the moves that it causes are made; rejects with one when Pacemaker cannot follow it. */
+export async function setHaRule(
+  node: Node,
+  { author, isWanted, rule }: SetRuleRequest,
+  say: Say = () => undefined,
+): Promise<string> {
   const { configuration, nodes } = await lookAtPacemaker();
   const found = rule.names.map((name) => {
     const resource = findResource(configuration, name);
@@ -29,14 +37,29 @@ export async function setHaRule(node: Node, { author, isWanted, rule }: SetRuleR
     refuseAbsentDisks(configuration, first, rule.node);
   } else if (second === undefined || first.id === second.id) throw new Error('name two different ones');
   const former = rulesLike(configuration, rule, found);
-  // Without its rule for a moment, Pacemaker might move the guest.
-  if (!isWanted || !isInForce(configuration, rule, former)) {
-    for (const id of former) await removeRule(id);
-    if (isWanted) await putIntoConfiguration({ constraints: [written(rule, first, second)] });
+  const sentences = [sentenceOf(rule, found.map(nameOfResource), isWanted, former.length > 0)];
+  if (isWanted ? !isInForce(configuration, rule, former) : former.length > 0) {
+    const [added, before] = [isWanted ? [written(rule, first, second)] : [], constraintsIn(await presentCib(), former)];
+    const order = {
+      imagined: { added, removed: former },
+      concerns: () => false,
+      give: () => replaceRules(before, added),
+      takeBack: () => replaceRules(added, before),
+    };
+    for (const { name, to } of await moveByOrder(movePorts(node), order, say))
+      sentences.push(to === null ? `Pacemaker has stopped ${name}.` : `${name} has moved to ${to}.`);
   }
-  const sentence = sentenceOf(rule, found.map(nameOfResource), isWanted, former.length > 0);
+  const sentence = sentences.join(' ');
   node.log('notice', `${author}: ${sentence}`);
   return sentence;
+}
+
+const idOf = (xml: string): string => valueOf(readXml(xml, 'a rule'), 'id');
+
+/** A rule that keeps its id is changed in one step: without it for a moment, Pacemaker might move the guest. */
+async function replaceRules(former: readonly string[], next: readonly string[]): Promise<void> {
+  for (const id of former.map(idOf)) if (!next.map(idOf).includes(id)) await removeRule(id);
+  if (next.length > 0) await putIntoConfiguration({ constraints: next });
 }
 
 const written = (rule: HaRuleRequest, first: Primitive, second: Primitive | undefined): string =>

@@ -2,7 +2,9 @@
  * Empties a node before work on it, by moving everything that Pacemaker runs there, and takes it back into use afterwards.
  */
 import { messageOf } from '../../result.ts';
-import { handOver } from '../../pacemaker/hand-over.ts';
+import { listed } from '../../conf/named-node.ts';
+import { handOver, movePorts, orderWithoutWaiting } from '../../guests/ha/moves.ts';
+import type { Say } from '../../procedure.ts';
 import { lookAtPacemaker, setStandby } from '../../pacemaker/pacemaker.ts';
 import type { Node } from '../../node/node.ts';
 import { beginStandby, endStandby } from '../../node/standby.ts';
@@ -29,22 +31,41 @@ const markIfWritable = (self: Node, standby: Standby): Promise<void> =>
     self.log('warning', `/etc/pve does not have the new standby state of ${standby.node}: ${messageOf(error)}`),
   );
 
-/** Resolves to a sentence. */
-export async function standbyHa(self: Node, { author, isStandby, node }: Standby): Promise<string> {
-  const { nodes } = await lookAtPacemaker();
+/** Resolves to sentences. Rejects when a guest cannot leave, and the node then stays in use. */
+export async function standbyHa(self: Node, standby: Standby, say: Say = () => undefined): Promise<string> {
+  const { author, isStandby, node } = standby;
+  const { isPaused, nodes, resources } = await lookAtPacemaker();
   if (!nodes.some(({ name }) => name === node)) throw new Error(`there is no node ${node}`);
   if (!isStandby) {
-    await setStandby(node, false, 'for good');
-    await setStandby(node, false, 'until it restarts');
-    await markIfWritable(self, { author, isStandby, node });
+    const postponed = await orderWithoutWaiting(movePorts(self), {
+      imagined: { standby: { node, isOn: false } },
+      concerns: () => false,
+      give: async () => {
+        await setStandby(node, false, 'for good');
+        await setStandby(node, false, 'until it restarts');
+      },
+    });
+    await markIfWritable(self, standby);
     self.log('notice', `${author} lets ${node} take part in high availability again`);
-    return `${node} takes part again. What prefers it returns there.`;
+    return [`${node} takes part again. What prefers it returns there.`, ...postponed].join(' ');
   }
   const others = nodes.filter(({ name, state }) => name !== node && state === 'online');
   if (others.length === 0) throw new Error(`there is no other node for what ${node} runs`);
-  const { gone, left } = await handOver(self.clock, node, 'for good', () => undefined);
-  await markIfWritable(self, { author, isStandby, node });
+  const on = (all: typeof resources): string[] => all.flatMap((one) => (one.nodes.includes(node) ? one.name : []));
+  if (isPaused && on(resources).length > 0)
+    throw new Error(
+      `HA is in maintenance mode, so ${listed(on(resources))} would stay on ${node}: "pvecm ha resume" comes first`,
+    );
+  const moves = await handOver(movePorts(self), node, 'for good', say);
+  await markIfWritable(self, standby);
   self.log('notice', `${author} set ${node} to standby`);
-  if (left.length > 0) throw new Error(`${node} still runs ${left.join(', ')}: see pvecm ha status`);
-  return gone.length === 0 ? `${node} runs nothing of Pacemaker.` : `${node} has handed over ${gone.join(', ')}.`;
+  const names = (isStopped: boolean): string =>
+    moves.flatMap(({ name, to }) => ((to === null) === isStopped ? name : [])).join(', ');
+  const [gone, stopped, left] = [names(false), names(true), on((await lookAtPacemaker()).resources).join(', ')];
+  const sentences = [
+    gone && `${node} has handed over ${gone}.`,
+    stopped && `Pacemaker has stopped ${stopped}, which no other node may run.`,
+    left && `${node} still runs ${left}, which Pacemaker leaves alone.`,
+  ];
+  return sentences.filter((one) => one !== '').join(' ') || `${node} runs nothing of Pacemaker.`;
 }

@@ -1,6 +1,7 @@
 /** The state of high availability, as the commands and the app show it. */
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { HaState } from '../../pacemaker/ha-state.ts';
+import { holdsIn, isOfMove } from '../../pacemaker/holds.ts';
 import { hasConfiguration, isInstalled, lookAtPacemaker, setProperty, type Seen } from '../../pacemaker/pacemaker.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
@@ -37,8 +38,20 @@ const checksOf = (status: EngineStatus | null, seen: Seen | null): HaState['chec
     : [
         checkEngine(status, null),
         checkVotes(status),
-        ...(seen === null ? [checkFencing(null, null, [])] : checkMembers(status, seen)),
+        ...(seen === null ? [checkFencing(null, null, [])] : [...checkMembers(status, seen), ...checkMoves(seen)]),
       ];
+
+const checkMoves = ({ configuration }: Seen): HaState['checks'] =>
+  holdsIn(configuration)
+    .filter(isOfMove)
+    .map(({ kind, node, reason, resource, target, vmid }) => ({
+      id: `move-${resource}-${kind}`,
+      title: `The move of guest ${vmid}`,
+      state: 'warn',
+      detail:
+        `It stays on ${node}, and goes to ${target ?? 'another node'} when this is mended: ${reason}.` +
+        (kind === 'failed-move' ? ' Until then HA does not restart it after a crash.' : ''),
+    }));
 
 /** In maintenance mode, Pacemaker starts, stops and fences nothing. */
 export async function pauseHa(

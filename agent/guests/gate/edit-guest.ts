@@ -7,10 +7,11 @@ import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { editFile, errnoOf, makeFoldersAbove, toBase64, unless } from '../../node/tree/tree-files.ts';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import { findGuest, type GuestFile } from '../guest-files.ts';
+import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
+import { whileInPlace } from '../ha/leave-alone.ts';
 import { endInterrupted } from '../interrupted.ts';
 import { ABANDONED, RESERVED, withLock, withoutLock } from '../old-locks.ts';
-import { publishGuests, type PublishedLock } from '../published-guests.ts';
+import { publishGuests, type PublishedGuests, type PublishedLock } from '../published-guests.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { NumberTaken } from './gate.ts';
 import type { HeldGuest, HeldNumber } from './held-guest.ts';
@@ -40,13 +41,23 @@ export const readAgain = (tree: TreeAccess, guest: HeldGuest): Promise<HeldGuest
 /** Sets `lock:`, or removes it with null. */
 export const setLock = (tree: TreeAccess, guest: HeldGuest, word: string | null, begun?: string): Promise<HeldGuest> =>
   editGuest(tree, guest, (text) => {
-    if (word !== null && text !== guest.text) throw new Error(`${guest.path} was changed at this moment: try again`);
+    if ((word !== null || begun !== undefined) && text !== guest.text)
+      throw new Error(`${guest.path} was changed at this moment: try again`);
     return withLockLine(begun ?? text, word);
   });
 
 export async function removeGuestFile(tree: TreeAccess, guest: HeldGuest): Promise<void> {
   const { path, text } = await readAgain(tree, guest);
   await tree.remove(path, { contents: toBase64(text) });
+}
+
+/** Renames the file into the folder of another node, unless it has changed. */
+export async function moveGuestFile(tree: TreeAccess, guest: HeldGuest, node: string): Promise<void> {
+  const path = guestPath(node, guest.kind, guest.vmid);
+  await makeFoldersAbove(tree, path);
+  if ((await readAgain(tree, guest)).text !== guest.text)
+    throw new Error(`${guest.path} was changed at this moment: try again`);
+  await tree.rename(guest.path, path, true);
 }
 
 export interface LockedWork {
@@ -64,11 +75,24 @@ const entryOf = (vmid: number, word: string): PublishedLock => ({
   process: processMark(process.pid) ?? '',
 });
 
+/** Leaves the lock to the service, which tries again while the repair fails, also when this process lives on. */
+const abandoning =
+  (entry: PublishedLock) =>
+  (present: PublishedGuests): PublishedGuests => {
+    const others = withoutLock(entry)(present);
+    return others.locks?.length === (present.locks?.length ?? 0)
+      ? present
+      : withLock({ ...entry, process: ABANDONED })(others);
+  };
+
 /**
  * Does the work while the file has `lock:`, which other nodes and older agents see. guests/interrupted.ts repairs and unlocks the guest
  * after a failure or a kill. Resolves to the unlocked guest.
  */
-export async function whileLocked(
+export const whileLocked = (ports: GuestPorts, guest: HeldGuest, work: LockedWork): Promise<HeldGuest> =>
+  whileInPlace(ports, guest, () => withLockInFile(ports, guest, work));
+
+async function withLockInFile(
   ports: GuestPorts,
   guest: HeldGuest,
   { begun, end, lock, work }: LockedWork,
@@ -89,13 +113,7 @@ export async function whileLocked(
     await publishGuests(tree, node, withoutLock(entry)).catch(() => false);
     return withText(guest, text);
   } catch (error) {
-    // The service tries again while the repair fails, also when this process lives on.
-    await publishGuests(tree, node, (present) => {
-      const others = withoutLock(entry)(present);
-      return others.locks?.length === (present.locks?.length ?? 0)
-        ? present
-        : withLock({ ...entry, process: ABANDONED })(others);
-    })
+    await publishGuests(tree, node, abandoning(entry))
       .then(() => endInterrupted(ports, guest.vmid))
       .catch((failure: unknown) =>
         ports.log('warning', `guest ${guest.vmid} is not repaired yet: ${messageOf(failure)}`),
@@ -118,6 +136,7 @@ export async function putNewGuest(
 ): Promise<HeldGuest> {
   const { former, node, path, vmid } = number;
   const entry = entryOf(vmid, 'create');
+  let isStillLocked = false;
   await publishGuests(tree, node, withLock(entry));
   try {
     const held = former === null ? await takeNumber(tree, number) : (await setLock(tree, former, 'create')).text;
@@ -132,12 +151,12 @@ export async function putNewGuest(
       // The lock kept others from writing into this file, so it can be removed or restored.
       const seen = { contents: toBase64(held) };
       await (former === null ? tree.remove(path, seen) : tree.write(path, toBase64(former.text), seen)).catch(
-        () => undefined,
+        () => (isStillLocked = true),
       );
       throw error;
     }
   } finally {
-    await publishGuests(tree, node, withoutLock(entry)).catch(() => false);
+    await publishGuests(tree, node, isStillLocked ? abandoning(entry) : withoutLock(entry)).catch(() => false);
   }
 }
 

@@ -4,7 +4,9 @@
  *
  * The turn is a lock between the processes of this node, which is enough because only the node that has a guest's file changes the guest.
  */
-import { Procedure, throwIfCancelled, type Say, type Step, type Watcher } from '../../procedure.ts';
+import { Procedure, throwIfCancelled, UNWATCHED, type Say, type Step, type Watcher } from '../../procedure.ts';
+import { editFile } from '../../node/tree/tree-files.ts';
+import { changeGuest, readGuest } from '../conf/guest-conf.ts';
 import { findGuest, guestPath, NoSuchGuest, ownGuest, type GuestFile, type NamedGuest } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { endInterrupted } from '../interrupted.ts';
@@ -91,6 +93,31 @@ export function holdGuest<T>(
   });
 }
 
+/**
+ * For Pacemaker's start of a guest whose file another node has. This node's turn keeps no operation of that node out, so the caller
+ * writes only on condition that the file is unchanged.
+ */
+export function holdForTakeOver<T>(
+  ports: GuestPorts,
+  named: NamedGuest,
+  waitMs: number,
+  work: (guest: HeldGuest) => Promise<T>,
+): Promise<T> {
+  return inTurn(ports, named, { operation: 'takeover', waitMs }, UNWATCHED, async (found, held) => {
+    if (found === null) throw new NoSuchGuest(`${nameOf(named)} does not exist: no node has its file`);
+    return work(await checked(ports, found, held));
+  });
+}
+
+const turnOf = ({ vmid }: NamedGuest): string => `guest-${vmid}`;
+
+/** The operation that has the guest's turn on this node; null without one. */
+export async function operationOn(named: NamedGuest): Promise<string | null> {
+  const unlock = await tryLock(turnOf(named));
+  await unlock?.();
+  return unlock === null ? ((await holderOf(turnOf(named))) ?? 'unknown') : null;
+}
+
 /** Another guest has the number. The words are those of Proxmox VE. */
 export class NumberTaken extends Error {
   constructor({ operation }: Intent, wanted: NamedGuest, owner: GuestFile | null) {
@@ -120,7 +147,13 @@ async function checked(ports: GuestPorts, guest: GuestFile, held: Held): Promise
   const why = refusal(false);
   // libvirt may hang, so it is asked only when its answer decides.
   if (why !== null && (refusal(true) !== null || (await runs(ports, guest)))) throw new Error(why);
-  return { ...guest, ...held };
+  const { ends } = RULES[held.intent.operation];
+  if (ends === undefined || guest.conf.options.get('lock') !== ends || guest.conf.options.has('vmstate'))
+    return { ...guest, ...held };
+  const text = await editFile(ports.tree, guest.path, (present) =>
+    present === guest.text ? changeGuest(present, new Map([['lock', null]])) : present,
+  );
+  return checked(ports, { ...guest, text, conf: readGuest(text) }, held);
 }
 
 /** `work` gets the file that has the number now, on whichever node. */
@@ -153,7 +186,7 @@ async function awaitTurn(
   passage: Passage,
   { onStep, signal }: Watcher,
 ): Promise<{ readonly unlock: Unlock } | { readonly seen: GuestFile | null }> {
-  const [name, begunMs] = [`guest-${named.vmid}`, clock.monotonic()];
+  const [name, begunMs] = [turnOf(named), clock.monotonic()];
   let step: Step | null = null;
   let state: Step['state'] = 'done';
   try {

@@ -3,7 +3,7 @@ import type { GuestFile } from '../guest-files.ts';
 
 export type Operation =
   | ('create' | 'restore' | 'destroy' | 'clone' | 'template' | 'migrate' | 'arrive' | 'backup')
-  | ('start' | 'recover' | 'shutdown' | 'stop' | 'reboot' | 'reset' | 'suspend' | 'resume')
+  | ('start' | 'recover' | 'takeover' | 'shutdown' | 'stop' | 'reboot' | 'reset' | 'suspend' | 'resume')
   | ('set' | 'protect' | 'unlock' | 'resize' | 'import' | 'cloudinit' | 'push' | 'pull')
   | ('snapshot' | 'rollback' | 'delsnapshot');
 

@@ -11,31 +11,48 @@ interface Rule {
   /** It does not change the guest's file. */
   readonly worksWithoutQuorum?: true;
   /** The values of `lock:` that do not stop it. */
-  passes?(lock: string, guest: Pick<SeenGuest, 'isOff' | 'kind'>): boolean;
+  passes?(lock: string, guest: Pick<SeenGuest, 'conf' | 'isOff' | 'kind'>): boolean;
+  /** It removes this value of `lock:` before it begins. */
+  readonly ends?: string;
   /** It does not wait for the turn while one of these has it. */
   readonly overtakes?: readonly Operation[] | 'all';
 }
 
+/**
+ * Proxmox VE starts a container that "pct mount" has locked, and a machine that it has hibernated. libvirt cannot load the memory that it
+ * has saved then, and a boot would lose that memory.
+ */
+const STARTS = {
+  passes: (lock, { conf, kind }) =>
+    kind === 'vm' ? lock === 'suspended' && !conf.options.has('vmstate') : lock === 'mounted',
+  ends: 'suspended',
+} as const satisfies Partial<Rule>;
+
 const ALWAYS = { passes: () => true, overtakes: 'all' } as const;
 
 /**
- * The exceptions are those of Proxmox VE: _do_vm_stop() in QemuServer.pm, vm_suspend() and vm_resume() in QemuServer/RunState.pm, and
+ * The exceptions are those of Proxmox VE: _do_vm_stop() and destroy_vm() in QemuServer.pm, vm_suspend() and vm_resume() in QemuServer/RunState.pm, and
  * API2/LXC/Status.pm. Unlike there, a backup keeps a machine from starting and a container from resuming, because it reads their disks.
  */
 export const RULES: Readonly<Record<Operation, Rule>> = {
   create: { task: 'create-guest' },
   restore: { task: 'restore-guest' },
   // An interrupted destruction leaves its lock, which must not stop the next one.
-  destroy: { task: 'destroy-guest', passes: (lock) => lock === 'destroyed' },
+  destroy: {
+    task: 'destroy-guest',
+    passes: (lock, { kind }) => lock === 'destroyed' || (kind === 'vm' && lock === 'suspended'),
+  },
   clone: { task: 'clone-guest' },
   template: { task: 'template-guest' },
   migrate: { task: 'move-guest' },
   // The last step of a migration, whose own process may have the turn.
   arrive: { task: 'end-guest-move', ...ALWAYS },
   backup: { task: 'back-up-guest' },
-  start: { task: 'start-guest' },
+  start: { task: 'start-guest', ...STARTS },
   // A start by Pacemaker or at a boot. These two may copy an image for an hour, and do not touch the disks in use.
-  recover: { task: 'start-guest', overtakes: ['set', 'import'] },
+  recover: { task: 'start-guest', overtakes: ['set', 'import'], ...STARTS },
+  // ha/take-over.ts decides about each lock, by the node that has taken it.
+  takeover: { task: 'start-guest', passes: () => true, overtakes: ['set', 'import'] },
   shutdown: { task: 'shut-down-guest', worksWithoutQuorum: true, passes: (_, { isOff }) => isOff },
   stop: {
     task: 'stop-guest',
@@ -91,7 +108,11 @@ export function whyRefused({ operation, removesDisk, skipLock }: Intent, guest: 
   }
   const lock = guest.conf.options.get('lock');
   if (lock === undefined || skipLock === true || RULES[operation].passes?.(lock, guest) === true) return null;
-  return `${name} is locked (${lock})`;
+  if (lock !== RULES[operation].ends || guest.kind !== 'vm') return `${name} is locked (${lock})`;
+  return (
+    `${name} is locked (${lock}): Proxmox VE has hibernated it, and only Proxmox VE can load its saved memory. ` +
+    `If you can do without that memory, "qm set ${guest.vmid} --delete vmstate --skiplock" lets it boot`
+  );
 }
 
 /** These may last for hours, so a command gets its answer at once, as in Proxmox VE. A backup's hook script may be that command. */

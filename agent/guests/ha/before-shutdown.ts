@@ -1,20 +1,37 @@
 /** Migrates everything that Pacemaker manages here to other nodes, before this machine shuts down. */
-import { handOver } from '../../pacemaker/hand-over.ts';
 import { isInstalled } from '../../pacemaker/pacemaker.ts';
+import { runTool } from '../../pacemaker/run-command.ts';
 import { messageOf } from '../../result.ts';
+import { holderOf, tryLock } from '../process-lock.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
+import { handOverForShutdown } from './moves.ts';
+
+const SHUTDOWN = 'shutdown';
 
 export async function beforeShutdown(
   { clock, log, node }: Pick<GuestPorts, 'clock' | 'log' | 'node'>,
   say: (line: string) => void,
 ): Promise<void> {
   if (!isInstalled()) return;
+  const unlock = await tryLock(SHUTDOWN, SHUTDOWN);
+  const tell = (severity: 'notice' | 'warning') => (line: string) => {
+    log(severity, line);
+    say(line);
+  };
   try {
-    const { gone, left } = await handOver(clock, node, 'until it restarts', say);
-    if (gone.length > 0) log('notice', `${node} has handed over ${gone.join(', ')}`);
-    if (left.length > 0) log('warning', `${node} could not hand over ${left.join(', ')} in time`);
+    await handOverForShutdown({ clock, node }, tell('notice'), tell('warning'));
   } catch (error) {
     // Log only, because nothing stops the machine from shutting down.
     log('warning', `what Pacemaker manages here was not handed over: ${messageOf(error)}`);
+  } finally {
+    await unlock?.();
   }
+}
+
+/** Whether this node shuts down, or Pacemaker ends on it. No guest can stay then. */
+export async function isShuttingDown(node: string): Promise<boolean> {
+  if ((await holderOf(SHUTDOWN)) !== null) return true;
+  // Pacemaker's controller sets this attribute to the time of its request ("Special Node Attributes" in Pacemaker Explained).
+  const query = ['--node', node, '--name', 'shutdown', '--lifetime', 'reboot', '--query', '--quiet'];
+  return Number((await runTool('crm_attribute', query)).stdout) > 0;
 }

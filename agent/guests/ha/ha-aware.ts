@@ -3,30 +3,25 @@
  * instead, so that the two never work against each other.
  */
 import type { HaResource } from '../../pacemaker/ha-state.ts';
-import {
-  clearMove,
-  lookAtPacemaker,
-  moveResource,
-  putIntoConfiguration,
-  refreshResource,
-  removeFromConfiguration,
-  setMeta,
-} from '../../pacemaker/pacemaker.ts';
-import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
+import { holdsIn, isOfMove } from '../../pacemaker/holds.ts';
+import { clearMove, lookAtPacemaker, moveResource, refreshResource, setMeta } from '../../pacemaker/pacemaker.ts';
+import { escaped } from '../../pacemaker/xml.ts';
 import { Procedure, throwIfCancelled, type Watcher } from '../../procedure.ts';
 import { throughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
+import { whyRefused } from '../gate/rules.ts';
 import type { GuestFile, NamedGuest } from '../guest-files.ts';
 import { migrateGuest, migrationTask, type MigrationRequest } from '../migration/migrate-guest.ts';
-import { nameOf, startGuest, toolOf, type GuestPorts, type StartOptions } from '../start/start-guest.ts';
+import { nameOf, startGuest, type GuestPorts, type StartOptions } from '../start/start-guest.ts';
 import { DOWN_S } from '../start/start-order.ts';
 import { stopGuest, type StopOptions } from '../start/stop-guest.ts';
 import { haGuest } from './ha-guests.ts';
-import { whileLeftAlone } from './leave-alone.ts';
+import { endHold, whileUnmanaged } from './leave-alone.ts';
+import { followDisks } from './look-after-holds.ts';
+import { moveByOrder, type Order } from './moves.ts';
 
 const POLL_MS = 500;
 const START_MS = 240_000;
-const MIGRATION_MS = 3_600_000;
 /** Time for Pacemaker before and after the work itself. Milliseconds. */
 const MARGIN_MS = 60_000;
 
@@ -46,8 +41,8 @@ export async function startHaAware(
   if (id === undefined) return startGuest(ports, guest, options);
   const before = await lookAt(id);
   if (before.state === 'running') throw new Error(`${nameOf(guest)} already running`);
-  if (guest.conf.options.has('lock'))
-    throw new Error(`Pacemaker starts no guest that is locked: "${toolOf(guest)} unlock ${guest.vmid}" comes first`);
+  const refusal = whyRefused({ operation: 'recover' }, { ...guest, isOff: true });
+  if (refusal !== null) throw new Error(`${refusal}, and Pacemaker starts no guest that is locked`);
   // Pacemaker's resource agent needs the turn.
   await guest.endTurn();
   await setMeta(id, 'target-role', null);
@@ -56,11 +51,12 @@ export async function startHaAware(
   const { clock, node } = ports;
   const begunMs = clock.monotonic();
   for (; ; await clock.sleep(POLL_MS)) {
-    const { failures, nodes, state } = await lookAt(id);
+    const { failures, isWanted, nodes, state } = await lookAt(id);
     if (state === 'running') {
       const [place = ''] = nodes;
       return place === node ? [] : [`${nameOf(guest)} runs on ${place}, which Pacemaker has chosen`];
     }
+    if (!isWanted) throw new Error(`another command has stopped ${nameOf(guest)} before it ran`);
     if (state === 'failed' || state === 'blocked')
       throw new Error(`${nameOf(guest)} did not start: ${failures[0]?.reason ?? 'see pvecm ha status'}`);
     if (clock.monotonic() > begunMs + START_MS)
@@ -73,6 +69,8 @@ export async function stopHaAware(ports: GuestPorts, guest: HeldGuest, options: 
   const id = haGuest(guest.vmid)?.resource.id;
   if (id === undefined) return stopGuest(ports, guest, options);
   await setMeta(id, 'target-role', 'Stopped');
+  for (const hold of holdsIn((await lookAtPacemaker()).configuration))
+    if (hold.resource === id && isOfMove(hold)) await endHold(ports, hold);
   if (options.atOnce === true) await stopGuest(ports, guest, options);
   // Pacemaker first finishes a start or a migration that it has begun, and those need the turn.
   await guest.endTurn();
@@ -104,9 +102,10 @@ async function migrate(
   const managed = haGuest(guest.vmid);
   if (managed === null) return migrateGuest(ports, guest, request, watcher);
   const { id } = managed.resource;
-  const { nodes, resources, rules } = await lookAtPacemaker();
+  const { configuration, isPaused, nodes, resources, rules } = await lookAtPacemaker();
   const target = nodes.find(({ name }) => name === request.target);
   if (target === undefined) throw new Error(`no such cluster node '${request.target}'`);
+  if (request.target === ports.node) throw new Error('target is local node.');
   if (target.state !== 'online')
     throw new Error(`target node '${request.target}' takes no guests now: pvecm ha status`);
   const present = resources.find((one) => one.id === id);
@@ -115,7 +114,11 @@ async function migrate(
     throw new Error(
       `${nameOf(guest)} prefers ${preferred} and would return there: change that with "pvecm ha prefer ${guest.vmid} ${request.target}"`,
     );
-  const isWhole = present?.state === 'running' && present.onlyOn === null && request.storage === null;
+  const isHeld = holdsIn(configuration).some((hold) => hold.resource === id && isOfMove(hold));
+  const isActing = !isPaused && present !== undefined && (isHeld || (present.isManaged && present.state === 'running'));
+  const isWhole = isActing && present.onlyOn === null && request.storage === null;
+  if (present !== undefined && /^(starting|stopping|moving)$/.test(present.state))
+    throw new Error(`Pacemaker is ${present.state} ${nameOf(guest)}: try again when that has ended`);
   if (isWhole && guest.kind === 'vm' && !request.online) throw new Error("can't migrate running VM without --online");
   if (isWhole && request.network !== undefined)
     throw new Error(
@@ -130,7 +133,7 @@ async function migrate(
 }
 
 async function migrateThroughPacemaker(
-  { clock }: GuestPorts,
+  ports: GuestPorts,
   guest: HeldGuest,
   id: string,
   { target }: MigrationRequest,
@@ -141,20 +144,19 @@ async function migrateThroughPacemaker(
   const procedure = new Procedure([{ id: 'move', title, command }], watcher);
   // Pacemaker's resource agent needs the turn.
   await guest.endTurn();
-  await procedure.step('move', async () => {
-    await moveResource(id, target);
-    try {
-      for (const endMs = clock.monotonic() + MIGRATION_MS; ; await clock.sleep(POLL_MS)) {
-        const { failures, nodes, state } = await lookAt(id);
-        if (state === 'running' && nodes.join() === target) return;
-        const failure = failures.find(({ operation }) => operation !== 'monitor');
-        if (failure !== undefined && state !== 'moving' && state !== 'starting')
-          throw new Error(`${nameOf(guest)} did not migrate: ${failure.reason}`);
-        if (clock.monotonic() > endMs) throw new Error(`${nameOf(guest)} has not arrived on ${target} yet`);
-      }
-    } finally {
-      await clearMove(id);
-    }
+  const order: Order = {
+    imagined: {
+      added: [`<rsc_location id="cli-prefer-${id}" rsc="${id}" node="${escaped(target)}" score="INFINITY"/>`],
+    },
+    concerns: (resource) => resource.id === id,
+    needs: { id, to: target },
+    give: () => moveResource(id, target),
+    takeBack: () => clearMove(id),
+  };
+  await procedure.step('move', async (say) => {
+    const place = (await moveByOrder(ports, order, say)).find((move) => move.id === id)?.to;
+    await clearMove(id);
+    if (place !== target) throw new Error(`${nameOf(guest)} did not start on ${target}, and runs on ${place} now`);
   });
 }
 
@@ -169,13 +171,13 @@ async function migrateUnmanaged(
   request: MigrationRequest,
   watcher: Watcher,
 ): Promise<void> {
-  await whileLeftAlone(ports, id, async () => {
-    await migrateGuest(ports, guest, request, watcher);
-    const { rules } = await lookAtPacemaker();
-    if (!rules.some((rule) => rule.id === onlyId(id))) return;
-    await removeFromConfiguration('constraints', 'rsc_location', onlyId(id));
-    await putIntoConfiguration({ constraints: [onlyOnXml(id, [request.target])] });
-  });
+  const { target } = request;
+  // A migration that fails at its very end has moved the disks too.
+  const work = (): Promise<void> =>
+    migrateGuest(ports, guest, request, watcher).finally(() =>
+      followDisks(ports, { resource: id, vmid: guest.vmid, target }),
+    );
+  await whileUnmanaged(ports, guest, work, target);
 }
 
 /**

@@ -1,41 +1,88 @@
-/** Has Pacemaker leave a guest alone while an operation stops or migrates it. */
+/** Keeps Pacemaker from moving, starting or stopping a guest while an operation works on it (pacemaker/holds.ts). */
+import { processMark } from '../../os/process-state.ts';
+import { holdsIn, putHold, removeHold, unmanages, type Hold } from '../../pacemaker/holds.ts';
+import type { SeenState } from '../../pacemaker/monitor.ts';
+import { lookAtPacemaker, refreshResource } from '../../pacemaker/pacemaker.ts';
 import { messageOf } from '../../result.ts';
-import { refreshResource, setMeta } from '../../pacemaker/pacemaker.ts';
-import type { GuestFile } from '../guest-files.ts';
-import type { GuestPorts } from '../start/start-guest.ts';
+import type { NamedGuest } from '../guest-files.ts';
+import { nameOf, type GuestPorts } from '../start/start-guest.ts';
 import { haGuest } from './ha-guests.ts';
 
-const POLL_MS = 500;
+type Ports = Pick<GuestPorts, 'clock' | 'log' | 'node'>;
 
-/** Keeps Pacemaker from starting a guest while `work` has stopped it. */
-export function whileOff<T>(
-  ports: Pick<GuestPorts, 'clock' | 'log'>,
-  { vmid }: Pick<GuestFile, 'vmid'>,
-  work: () => Promise<T>,
-): Promise<T> {
-  const id = haGuest(vmid)?.resource.id;
-  return id === undefined ? work() : whileLeftAlone(ports, id, work);
+/** The nodes clear their history in the CIB a moment after crm_resource has ended. */
+const CLEARED_MS = 500;
+
+export const lastFencedMs = ({ fencing }: Pick<SeenState, 'fencing'>, node: string): number =>
+  Math.max(0, ...fencing.resets.map((one) => (one.node === node && one.state === 'done' ? (one.atMs ?? 0) : 0)));
+
+type Wanted = Pick<Hold, 'kind' | 'node' | 'resource' | 'vmid'> & Partial<Hold>;
+
+export async function beginHold(wanted: Wanted): Promise<Hold> {
+  const fencedMs = unmanages(wanted) ? lastFencedMs(await lookAtPacemaker(), wanted.node) : 0;
+  const hold: Hold = { format: 1, process: null, target: null, reason: '', fencedMs, ...wanted };
+  await putHold(hold);
+  return hold;
 }
 
-export async function whileLeftAlone<T>(
-  { clock, log }: Pick<GuestPorts, 'clock' | 'log'>,
-  id: string,
+export async function endHold({ clock }: Pick<Ports, 'clock'>, hold: Hold): Promise<void> {
+  // Somebody may have taken the guest out of HA, or ended the hold.
+  if (unmanages(hold) && holdsIn((await lookAtPacemaker()).configuration).some(({ vmid }) => vmid === hold.vmid)) {
+    // Pacemaker first looks where the guest runs now, before it controls the guest again.
+    await refreshResource(hold.resource);
+    await clock.sleep(CLEARED_MS);
+  }
+  await removeHold(hold);
+}
+
+/** A hold that cannot be ended goes to the node's service, also when this process lives on (look-after-holds.ts). */
+const endOwn = (ports: Ports, hold: Hold): Promise<void> =>
+  endHold(ports, hold).catch(async (error: unknown) => {
+    ports.log('warning', `Pacemaker leaves ${hold.resource} where it is for now: ${messageOf(error)}`);
+    await putHold({ ...hold, process: null }).catch(() => undefined);
+  });
+
+const own = ({ node }: Ports, vmid: number, resource: string) => ({
+  node,
+  vmid,
+  resource,
+  process: processMark(process.pid),
+});
+
+/** Keeps Pacemaker from acting while `work` has stopped the guest, or migrates it to `target`. */
+export async function whileUnmanaged<T>(
+  ports: Ports,
+  { vmid }: Pick<NamedGuest, 'vmid'>,
   work: () => Promise<T>,
+  target: string | null = null,
 ): Promise<T> {
-  await setMeta(id, 'is-managed', 'false');
+  const id = haGuest(vmid)?.resource.id;
+  if (id === undefined) return work();
+  const hold = await beginHold({ ...own(ports, vmid, id), kind: 'unmanaged', target });
+  return work().finally(() => endOwn(ports, hold));
+}
+
+/** Keeps a preferred node that returns, or a changed rule, from moving the guest during `work`. A failover still happens. */
+export async function whileInPlace<T>(ports: Ports, guest: NamedGuest, work: () => Promise<T>): Promise<T> {
+  const id = haGuest(guest.vmid)?.resource.id;
+  // A Pacemaker that does not answer moves nothing, and must not cost a backup.
+  const hold =
+    id === undefined ? null : await beginHold({ ...own(ports, guest.vmid, id), kind: 'locked' }).catch(() => null);
+  if (hold === null) return work();
   try {
+    const seen = await lookAtPacemaker().catch(() => null);
+    if (seen !== null && isLeaving(seen, hold))
+      throw new Error(`HA stops or moves ${nameOf(guest)} at this moment: try again`);
     return await work();
   } finally {
-    try {
-      // Pacemaker first looks where the guest runs now, before it controls the guest again.
-      await refreshResource(id);
-      await clock.sleep(POLL_MS);
-      await setMeta(id, 'is-managed', null);
-    } catch (error) {
-      log(
-        'error',
-        `Pacemaker leaves ${id} alone until "crm_resource -r ${id} --meta -d is-managed": ${messageOf(error)}`,
-      );
-    }
+    await endOwn(ports, hold);
   }
+}
+
+function isLeaving({ isPaused, nodes, resources }: SeenState, { node, resource }: Hold): boolean {
+  const found = resources.find(({ id }) => id === resource);
+  if (isPaused || found?.isManaged !== true || !found.nodes.includes(node)) return false;
+  return (
+    /^(moving|stopping)$/.test(found.state) || nodes.some(({ name, state }) => name === node && state === 'standby')
+  );
 }

@@ -6,12 +6,16 @@ import { messageOf } from '../../result.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import type { SeenState } from '../../pacemaker/monitor.ts';
 import { readStartup } from '../conf/startup.ts';
-import { holdGuest, throughGate } from '../gate/gate.ts';
+import { holdGuest, operationOn, throughGate } from '../gate/gate.ts';
 import { findGuest, type GuestFile } from '../guest-files.ts';
-import { migrateGuest, migrationTask } from '../migration/migrate-guest.ts';
+import { checkMigration, migrateGuest, migrationTask } from '../migration/migrate-guest.ts';
 import { nameOf, startGuest, whyReadOnly, type GuestPorts } from '../start/start-guest.ts';
 import { DOWN_S } from '../start/start-order.ts';
 import { stopPastGate } from '../start/stop-guest.ts';
+import { isShuttingDown } from './before-shutdown.ts';
+import { haGuest } from './ha-guests.ts';
+import { beginHold } from './leave-alone.ts';
+import type { Verdict } from './moves.ts';
 import { CannotRunHere, hasEndedMigration, takeOver } from './take-over.ts';
 
 export interface HaPorts extends GuestPorts {
@@ -23,6 +27,12 @@ export interface HaPorts extends GuestPorts {
 type Named = Pick<GuestFile, 'kind' | 'vmid'>;
 
 const AGAIN_MS = 1_000;
+
+/** Reads vm:100 or ct:101. */
+export function readHaName(name: string): Named | null {
+  const [, kind, digits] = /^(vm|ct):([1-9][0-9]{2,8})$/.exec(name) ?? [];
+  return digits === undefined ? null : { kind: kind === 'vm' ? 'vm' : 'container', vmid: Number(digits) };
+}
 
 /**
  * Tries again for a while: right after a failure the tree may be read-only, or may not know yet that the guest has stopped
@@ -89,18 +99,58 @@ async function endForCertain({ clock, deadlineMs, runners }: HaPorts, { kind, vm
   }
 }
 
-/** Pacemaker does nothing else during a migration, so it does not wait long for a person's command. */
-const TURN_MS = 60_000;
+/** Pacemaker does nothing else during a migration, not even a failover. So it does not wait long for a person's command. */
+const TURN_MS = 10_000;
+
+const requestTo = (target: string) => ({ target, online: true, storage: null, by: 'Pacemaker' });
+
+/** Says whether Pacemaker could move the guest of this node now. */
+export async function checkHaMove(ports: GuestPorts, named: Named, target: string): Promise<Verdict> {
+  let hasPassed = false;
+  try {
+    await holdGuest(ports, named, { operation: 'migrate', waitMs: 0 }, UNWATCHED, (held) => {
+      hasPassed = true;
+      return checkMigration(ports, held, requestTo(target));
+    });
+    return { reason: null, busyWith: null };
+  } catch (error) {
+    const busyWith = hasPassed ? null : await operationOn(named);
+    const reason = messageOf(error).replace(/ - got timeout$/, '');
+    // The other operation has ended at this moment.
+    return { reason, busyWith: busyWith ?? (reason === messageOf(error) ? null : 'unknown') };
+  }
+}
 
 /** Migrates the guest live, with its memory. Only called for virtual machines. */
-export async function sendHaGuest(ports: HaPorts, { vmid }: Named, target: string): Promise<void> {
-  const guest = await findGuest(ports.tree, vmid);
-  if (guest === null) throw new Error(`guest ${vmid} does not exist`);
+export async function sendHaGuest(ports: HaPorts, named: Named, target: string): Promise<void> {
+  const guest = await findGuest(ports.tree, named.vmid);
+  if (guest === null) throw new Error(`guest ${named.vmid} does not exist`);
   if (guest.node === target) return;
-  const request = { target, online: true, storage: null, by: 'Pacemaker' };
-  await throughGate(ports, guest, { ...migrationTask(guest, request), waitMs: TURN_MS }, UNWATCHED, (held, watched) =>
-    migrateGuest(ports, held, request, watched),
-  );
+  const request = requestTo(target);
+  try {
+    await throughGate(ports, guest, { ...migrationTask(guest, request), waitMs: TURN_MS }, UNWATCHED, (held, watched) =>
+      migrateGuest(ports, held, request, watched),
+    );
+  } catch (error) {
+    await holdAfterFailure(ports, named, target, messageOf(error)).catch((failure: unknown) =>
+      ports.log('error', `Pacemaker will restart ${nameOf(named)}: ${messageOf(failure)}`),
+    );
+    throw error;
+  }
+}
+
+/**
+ * Pacemaker answers a failed migrate_to with a stop and a start, unless the resource is unmanaged when it learns of the failure.
+ * moves.ts or look-after-holds.ts puts the guest back under HA.
+ */
+async function holdAfterFailure(ports: HaPorts, named: Named, target: string, reason: string): Promise<void> {
+  const { log, node, tree } = ports;
+  const { vmid } = named;
+  const resource = haGuest(vmid)?.resource.id;
+  const isHere = (await runsHere(ports, named)) && (await findGuest(tree, vmid))?.node === node;
+  if (resource === undefined || !isHere || (await isShuttingDown(node))) return;
+  await beginHold({ kind: 'failed-move', resource, vmid, node, target, reason });
+  log('warning', `${nameOf(named)} did not migrate to ${target}, and keeps running on ${node}: ${reason}`);
 }
 
 export async function receiveHaGuest(ports: HaPorts, named: Named): Promise<void> {

@@ -4,16 +4,18 @@
  * copies of a guest destroy its disk.
  */
 import type { SeenState } from '../../pacemaker/monitor.ts';
-import { err, ok, type Result } from '../../result.ts';
-import { makeFoldersAbove, toBase64 } from '../../node/tree/tree-files.ts';
-import { changeGuest } from '../conf/guest-conf.ts';
-import { findGuest, guestPath, storagesOf, type GuestFile } from '../guest-files.ts';
+import { err, messageOf, ok, type Result } from '../../result.ts';
+import { moveGuestFile, setLock } from '../gate/edit-guest.ts';
+import { holdForTakeOver } from '../gate/gate.ts';
+import type { HeldGuest } from '../gate/held-guest.ts';
+import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
 import { endMigration } from '../migration/end-migration.ts';
 import { readJournal } from '../migration/migration-journal.ts';
 import { lockMigration } from '../migration/migration-lock.ts';
 import { allRecords, decide } from '../migration/migration-record.ts';
 import { LOCK } from '../migration/migration-volumes.ts';
-import { finishRollback } from '../snapshots/finish-snapshots.ts';
+import { withoutLock } from '../old-locks.ts';
+import { finishRollback, withoutHalfSnapshots } from '../snapshots/finish-snapshots.ts';
 import { nameOf, withGuest, type GuestPorts } from '../start/start-guest.ts';
 import { allPublished, publishGuests, type PublishedGuests } from '../published-guests.ts';
 import { canRunOn } from './where-it-can-run.ts';
@@ -52,6 +54,10 @@ export function formerNodes(view: TakeOverView): Result<readonly string[], strin
   return ok(gone);
 }
 
+const TURN_MS = 1_000;
+
+const movedNow = (guest: GuestFile): string => `${nameOf(guest)} was moved at this moment: try again`;
+
 /**
  * Resolves to the guest's file in the folder of this node. Rejects with a sentence when the guest cannot be taken over.
  */
@@ -61,7 +67,7 @@ export async function takeOver(
   look: () => Promise<TakeOverView['pacemaker']>,
 ): Promise<GuestFile> {
   const { log, node, present, tree } = ports;
-  const { kind, vmid } = guest;
+  const { vmid } = guest;
   const possible = canRunOn(guest, await storagesOf(tree), node);
   if (!possible.ok) throw new CannotRunHere(`${nameOf(guest)} cannot run on ${node}: ${possible.error}`);
   const published = await allPublished(tree);
@@ -69,15 +75,23 @@ export async function takeOver(
   const former = formerNodes({ ...view, pacemaker: await look() });
   if (!former.ok) throw new Error(former.error);
   for (const gone of former.value) await publishGuests(tree, gone, withGuest(vmid, null));
-  const open = await endOperations(ports, guest, former.value, published);
+  const isOwnerGone = former.value.includes(guest.node);
+  const asJudged = <T>(work: (held: HeldGuest) => Promise<T>): Promise<T> =>
+    holdForTakeOver(ports, guest, TURN_MS, (held) =>
+      held.node === guest.node ? work(held) : Promise.reject(new Error(movedNow(guest))),
+    );
+  if (isOwnerGone) await asJudged((held) => endOperations(ports, held, published));
   // End a migration that was sending the guest here, which removes the paused copy.
   if (!(await hasEndedMigration(ports, vmid))) throw new Error(`a migration of ${nameOf(guest)} has not ended yet`);
-  if (open.node === node) return open;
-  const path = guestPath(node, kind, vmid);
-  await makeFoldersAbove(tree, path);
-  await tree.rename(open.path, path, true);
+  if (guest.node === node) return guest;
+  await asJudged((held) => {
+    const lock = held.conf.options.get('lock');
+    // Its operation still works on the file and the disks. A file of a dead node comes here with any lock, or nobody could unlock it.
+    if (lock !== undefined && !isOwnerGone) throw new Error(`${nameOf(guest)} is locked (${lock}) on ${guest.node}`);
+    return moveGuestFile(tree, held, node);
+  });
   const taken = await findGuest(tree, vmid);
-  if (taken?.node !== node) throw new Error(`${nameOf(guest)} was moved at this moment: try again`);
+  if (taken?.node !== node) throw new Error(movedNow(guest));
   log('notice', `${nameOf(guest)} was taken over from ${guest.node}`);
   return taken;
 }
@@ -93,28 +107,32 @@ export async function hasEndedMigration(ports: GuestPorts, vmid: number): Promis
 /** Says that this node can never run the guest with its present disks and settings. */
 export class CannotRunHere extends Error {}
 
-/** Removes the locks of the operations that ended when their node was fenced. */
+/** Removes the lock of the operation that ended when its node was fenced. A lock that a person has set stays. */
 async function endOperations(
   ports: GuestPorts,
-  guest: GuestFile,
-  gone: readonly string[],
+  guest: HeldGuest,
   published: ReadonlyMap<string, PublishedGuests>,
-): Promise<GuestFile> {
-  const { tree } = ports;
-  const { conf, path, text, vmid } = guest;
+): Promise<void> {
+  const { log, tree } = ports;
+  const { conf, node, vmid } = guest;
   const lock = conf.options.get('lock');
-  if (lock === undefined || !gone.includes(guest.node)) return guest;
+  const entries = published.get(node)?.locks?.filter((one) => one.vmid === vmid) ?? [];
   if (lock === LOCK) {
     for (const [id, record] of await allRecords(tree))
       if (record.vmid === vmid && record.state === 'open' && !(await decide(tree, id, 'kept', record, guest)))
         throw new Error(`the migration of ${nameOf(guest)} to ${record.target} is being ended: try again`);
-  } else if (published.get(guest.node)?.locks?.some((one) => one.vmid === vmid && one.word === lock) !== true)
-    return guest;
-  // Some of its disks may be rolled back, and others not yet.
-  if (lock === 'rollback') await finishRollback(ports, guest);
-  const changed = changeGuest(text, new Map([['lock', null]]));
-  const held = { path, contents: toBase64(text) };
-  if (!(await tree.changeIf([held], { path, contents: toBase64(changed) })))
-    throw new Error(`${path} was changed at this moment: try again`);
-  return (await findGuest(tree, vmid)) ?? guest;
+  }
+  if (lock === LOCK || entries.some(({ word }) => word === lock)) {
+    // Some of its disks may be rolled back, and others not yet. When this fails, a start would harm its data.
+    if (lock === 'rollback') await finishRollback(ports, guest);
+    const text = lock?.startsWith('snapshot')
+      ? await withoutHalfSnapshots(ports, guest).catch((error: unknown) => {
+          log('warning', `${nameOf(guest)} keeps an incomplete snapshot, which does it no harm: ${messageOf(error)}`);
+          return guest.text;
+        })
+      : guest.text;
+    await setLock(tree, guest, null, text);
+  }
+  // When the node returns, it must not take a later lock of the same name for its own.
+  for (const entry of entries) await publishGuests(tree, node, withoutLock(entry));
 }

@@ -110,20 +110,8 @@ async function lead(ports: GuestPorts, guest: HeldGuest, request: MigrationReque
   const procedure = new Procedure(steps, watcher);
   let target: Target | null = null;
   try {
-    const migration = await procedure.step('check', async (say) => {
-      const found = await check(ports, guest, request);
-      const { disks, isLive } = found.arrival;
-      const forwards = isLive ? liveForwards(socketFolder(ports.run), guest.vmid) : undefined;
-      target = await (isLive || disks.length > 0
-        ? reachForData(ports, request, forwards, say)
-        : reachTarget(ports, request.target));
-      const refusal = await target.calls.check(found.arrival);
-      if (refusal !== null) throw new Error(refusal);
-      // The target has mounted the storages by now.
-      const unproven = await whyNotShared(ports, guest, await storagesOf(ports.tree), [request.target]);
-      if (unproven !== null) throw new Error(`${unproven}. The guest stays on ${ports.node}`);
-      return { ...found, target };
-    });
+    const migration = await procedure.step('check', (say) => checked(ports, guest, request, say));
+    target = migration.target;
     let failure: Error | null = null;
     try {
       await procedure.step('prepare', () => prepare(migration));
@@ -134,8 +122,36 @@ async function lead(ports: GuestPorts, guest: HeldGuest, request: MigrationReque
     // This step runs after a failure too, and when the person has cancelled the migration.
     await procedure.rollBack(steps.at(-1) ?? { id: 'end', title: '', command: null }, () => end(migration, failure));
   } finally {
-    (target as Target | null)?.close();
+    target?.close();
     procedure.end();
+  }
+}
+
+/** Rejects as the migration would before it changes anything. */
+export async function checkMigration(ports: GuestPorts, guest: HeldGuest, request: MigrationRequest): Promise<void> {
+  const unlock = await lockMigration(ports.journals, guest.vmid);
+  if (unlock === null) throw new Error(`${nameOf(guest)} is migrating already`);
+  (await checked(ports, guest, request, () => undefined).finally(unlock)).target.close();
+}
+
+/** The caller closes the connection to the target. */
+async function checked(ports: GuestPorts, guest: HeldGuest, request: MigrationRequest, say: Say): Promise<Migration> {
+  const found = await check(ports, guest, request);
+  const { disks, isLive } = found.arrival;
+  const forwards = isLive ? liveForwards(socketFolder(ports.run), guest.vmid) : undefined;
+  const target = await (isLive || disks.length > 0
+    ? reachForData(ports, request, forwards, say)
+    : reachTarget(ports, request.target));
+  try {
+    const refusal = await target.calls.check(found.arrival);
+    if (refusal !== null) throw new Error(refusal);
+    // The target has mounted the storages by now.
+    const unproven = await whyNotShared(ports, guest, await storagesOf(ports.tree), [request.target]);
+    if (unproven !== null) throw new Error(`${unproven}. The guest stays on ${ports.node}`);
+    return { ...found, target };
+  } catch (error) {
+    target.close();
+    throw error;
   }
 }
 

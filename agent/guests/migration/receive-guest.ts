@@ -124,7 +124,8 @@ async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['
   if (taken !== undefined)
     return (
       `${taken.slot}: ${taken.path} exists on ${node} already. If both nodes see the same files there, set "shared 1" for ` +
-      `the storage; otherwise it is an old disk: remove it, or rename it. The guest stays on ${source}`
+      `the storage. Otherwise, if no guest on ${node} uses it and you do not need its data, remove it, or rename it. ` +
+      `The guest stays on ${source}`
     );
   // A failover leaves the guest's cloud-init drive on the node that had it.
   const stale = disks.map(({ path }) => path).filter(isCloudInitDrive);

@@ -14,6 +14,7 @@ export const ABILITIES = [
   'bridge-part',
   'mount-storage',
   'own-report',
+  'check-move',
 ] as const;
 
 export type Ability = (typeof ABILITIES)[number];
