@@ -5,6 +5,7 @@ import { npmCommand } from '../npm-command.ts';
 import { whyNeedsLinux } from './needs-linux.ts';
 import { prepare } from './prepare.ts';
 import { runInGroup } from './process-group.ts';
+import { GENERATED } from './rooms.ts';
 import { IN_OWN_NETWORK, runFile } from './run-file.ts';
 import type { Job } from './schedule.ts';
 
@@ -12,10 +13,10 @@ const PREPARATION = 'packages, agent and page';
 const DEBIAN = 'Debian for the hosts';
 const REAL_GUESTS = 'Debian for the guests';
 
-/** A job that runs longer hangs: it is killed and fails. The slowest file needs about ten minutes on a slow machine. */
-const HANGS_AFTER_MS = 20 * 60_000;
-/** A long simulation gets only the time that all other files leave. */
-const LONG_SIMULATION_HANGS_AFTER_MS = 120 * 60_000;
+/** A job that runs longer hangs: it is killed and fails. The slowest file needs about 13 minutes on a slow machine. */
+const HANGS_AFTER_MS = 25 * 60_000;
+/** A long simulation gets only the time that all other files leave, and the generated cases are many. */
+const LONGEST_HANGS_AFTER_MS = 120 * 60_000;
 
 const needsPreparation = (file: string): boolean => /^test\/(node|hosts|e2e)\//.test(file);
 const needsRealGuests = (file: string): boolean => file.startsWith('test/node/real-');
@@ -60,7 +61,10 @@ export function fileJob(file: string, env: NodeJS.ProcessEnv): Job {
       runFile(file, {
         env,
         inBackground,
-        deadlineMs: inBackground && file.endsWith('.long.test.ts') ? LONG_SIMULATION_HANGS_AFTER_MS : HANGS_AFTER_MS,
+        deadlineMs:
+          (inBackground && file.endsWith('.long.test.ts')) || file === GENERATED
+            ? LONGEST_HANGS_AFTER_MS
+            : HANGS_AFTER_MS,
         hasOwnNetwork: needsPreparation(file) && !needsRegistry(file) && canMakeNetworks(),
       }),
   };

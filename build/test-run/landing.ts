@@ -2,7 +2,7 @@
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { reachedFrom } from './imports.ts';
-import { CORE } from './rooms.ts';
+import { CORE, GENERATED } from './rooms.ts';
 import { notedSeconds } from './seconds.ts';
 import { lotOf, SHARES } from './turns.ts';
 
@@ -10,7 +10,7 @@ import { lotOf, SHARES } from './turns.ts';
 const LAST_PASSED = 'test/last-passed';
 
 /** The noted seconds that fit into a landing on two cores, where about three files run side by side. */
-export const LANDING_SECONDS = 4_000;
+export const LANDING_SECONDS = 4_500;
 /** A module that more files import is part of the test rig. The core tests it, and its change makes no file due. */
 const SUITE_IMPORTERS = 3;
 /** Commits that land together are rebased together, and so have nearly the same time. */
@@ -66,6 +66,12 @@ export function chooseForLanding({ commit, files, changed, importsOf, secondsOf 
   return chosen;
 }
 
+/** Returns a function that gives the seconds of a file in a landing, where some run only a share of their cases. */
+export function landingSeconds(): (file: string) => number {
+  const noted = notedSeconds();
+  return (file) => Math.ceil(noted(file) / (isSimulation(file) || file === GENERATED ? SHARES : 1));
+}
+
 export interface Landing {
   readonly chosen: ReadonlyMap<string, Choice>;
   readonly secondsOf: (file: string) => number;
@@ -74,8 +80,7 @@ export interface Landing {
 }
 
 export function landingAt(commit: string, files: readonly string[]): Landing {
-  const noted = notedSeconds();
-  const secondsOf = (file: string): number => Math.ceil(noted(file) / (isSimulation(file) ? SHARES : 1));
+  const secondsOf = landingSeconds();
   const base = readFileSync(LAST_PASSED, 'utf8').trim();
   const changed = changedSince(base);
   const chosen = chooseForLanding({

@@ -17,7 +17,16 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
     ...['node/leave-', 'node/last-survivor', 'node/witness-', 'node/pairs', 'hosts/witness', 'hosts/chapter'],
   ],
   guests: ['node/guest', 'node/real-', 'hosts/guests', 'hosts/first-guest', 'e2e/guest', 'e2e/storage'],
-  ha: ['node/ha', 'node/pairs', 'node/fence-', 'node/beside-sbd', 'node/real-container', 'hosts/ha', 'hosts/pacemaker'],
+  ha: [
+    'node/ha',
+    'node/guest-meetings',
+    'node/pairs',
+    'node/fence-',
+    'node/beside-sbd',
+    'node/real-container',
+    'hosts/ha',
+    'hosts/pacemaker',
+  ],
   firewall: ['node/firewall', 'node/guest-firewall', 'node/proxmox-trial', 'hosts/firewall', 'e2e/firewall'],
   health: [
     ...['node/health-', 'node/probe-', 'unit/probe-', 'node/metrics', 'node/incidents', 'node/may-stop'],
@@ -34,6 +43,9 @@ export const CORE: readonly string[] = [
   ...['hosts/cluster-corosync', 'node/guest-firewall-packets', 'node/firewall-nft', 'node/may-stop'],
   ...['node/proxmox-files', 'e2e/guests'],
 ].map((name) => `test/${name}.long.test.ts`);
+
+/** Its cases on real nodes are generated. All of them take most of an hour, and a landing runs a few. */
+export const GENERATED = 'test/node/guest-meetings.long.test.ts';
 
 /** Null when there is no such room. */
 export function testsOfRoom(room: string, files: readonly string[]): string[] | null {

@@ -6,16 +6,20 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { reachedFrom } from '../../build/test-run/imports.ts';
-import { changedSince, chooseForLanding, LANDING_SECONDS, type Choice } from '../../build/test-run/landing.ts';
+import {
+  changedSince,
+  chooseForLanding,
+  LANDING_SECONDS,
+  landingSeconds,
+  type Choice,
+} from '../../build/test-run/landing.ts';
 import { CORE, ROOMS, testsOfRoom } from '../../build/test-run/rooms.ts';
-import { notedSeconds } from '../../build/test-run/seconds.ts';
 import { SHARES, shareOf } from '../../build/test-run/turns.ts';
 
 const DAY_S = 24 * 3600;
 const files = globSync('test/*/**/*.long.test.ts').map((file) => file.replaceAll('\\', '/'));
 const imports = new Map(files.map((file) => [file, [...reachedFrom(file, 'with types')].map((one) => one.file)]));
-const noted = notedSeconds();
-const secondsOf = (file: string): number => noted(file) / (file.startsWith('test/sim/') ? SHARES : 1);
+const secondsOf = landingSeconds();
 const long = (name: string): string => `test/${name}.long.test.ts`;
 
 const choose = (commit: string, changed: Record<string, number> = {}, among = files): Map<string, Choice> =>
