@@ -205,7 +205,9 @@ async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promis
     answer(options, { changed: false, sentences, warnings, dependents }, text);
     return false;
   }
-  if (options.yes === true) warn(warningsIn(dependents));
+  // With their titles: a warning may only say that a check is skipped.
+  const warned = answerLines(dependents.filter(({ verdict }) => verdict === 'warns'));
+  if (options.yes === true) for (const line of warned) complain(`${line}\n`);
   else if (!(await agrees(text, `pvecm leave${isListed ? ' --alone' : ''} --yes`))) return false;
   await leaveAlone(node, nodeLayout(), as, context.watcher(options));
   return true;
