@@ -63,6 +63,7 @@ before(async () => {
     return { operation: 'bring-back' };
   };
   served.api.leftovers = async () => (hasFormerNode ? [{ name: 'pve4', leftovers: leftoversOf(FORMER_NODE) }] : []);
+  served.api.fileHistory = async () => ({ rule: 'proxmox', versions: [] });
   served.api.cleanUp = async (_, node, ids) => {
     cleaned.resolve([node, ...ids]);
     return { operation: 'clean-up' };
@@ -179,6 +180,18 @@ test('what a former node has left is listed, and only the ticked things are clea
     (await cleaned.promise).map((id) => id.split(' ')[0]),
     ['pve4', 'corosync', 'priv/authorized_keys', 'folder'],
   );
+});
+
+test('the question before a deletion says where the copy stays', async () => {
+  const { page } = view;
+  await served.files.writeFile('', 'note', Buffer.from('text').toString('base64'), null);
+  await page.evaluate("location.hash = '#/files'");
+  await page.getByTestId('file-note').click();
+  await page.getByRole('button', { name: 'More actions' }).click();
+  await page.getByRole('menuitem', { name: 'Delete…' }).click();
+  await page.getByText('A copy of each file stays in /var/lib/pve-cluster/backup').waitFor();
+  await view.screenshot('proxmox-delete-file');
+  await page.keyboard.press('Escape');
 });
 
 test('fewer votes are not offered while an engine runs outside the ring', async () => {
