@@ -223,5 +223,5 @@ const withArrival = (check: Check, arrival: readonly string[]): Check =>
     ? check
     : {
         ...check,
-        detail: `${arrival.map((words) => words.replace(/^./, (first) => first.toUpperCase())).join('. ')}.`,
+        detail: `${arrival.map((words) => words.replace(/^guest /, 'Guest ')).join('. ')}.`,
       };
