@@ -32,7 +32,7 @@ const BECAUSE: Readonly<Record<Cause, string>> = {
   removed: 'a person has removed it from its guest',
   restored: 'its backup was restored in its place',
   migrated: 'the other node of a migration has the guest',
-  unfinished: 'the operation that made it has failed',
+  unfinished: 'the operation that made it has failed, or needs it no more',
   freed: 'a person has freed it',
 };
 

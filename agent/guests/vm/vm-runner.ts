@@ -11,7 +11,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import type { AsksNode } from '../../os/layout.ts';
-import { runProgram, runProgramSync } from '../../os/run-program.ts';
+import { runProgram, runProgramSync, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { drivePath, writeDrive, type SeedPlace } from '../cloud-init/write-drive.ts';
 import type { Storage } from '../conf/storage-conf.ts';
@@ -71,6 +71,9 @@ export function vmRunner(host: GuestHost): GuestRunner {
       if ((await list()).some((one) => one.vmid === vmid && one.state !== 'off')) throw error;
     }
   };
+  const forget = async (vmid: number): Promise<void> => {
+    if ((await list()).some((one) => one.vmid === vmid)) await virsh('undefine', domainName(vmid), '--keep-nvram');
+  };
   return {
     whyNot: () => (canRun('vm') ? null : whyNoPrograms('vm', host.node)),
     startedFile,
@@ -89,7 +92,12 @@ export function vmRunner(host: GuestHost): GuestRunner {
       const place = { vmid: guest.vmid, cluster, hasKvm: hasKvm(), sockets, paths, bridges };
       const file = join(sockets, `${guest.vmid}.xml`);
       writeFileSync(file, domainXml(settings, { ...place, startedFile: guest.text }), { mode: 0o600 });
-      await virsh('define', file);
+      await virsh('define', file).catch(async (error: unknown) => {
+        // libvirt keeps the definition of the last start, and a restore or "qm set --smbios1" may have changed the id since.
+        if (!stderrOf(error).includes('already exists with uuid')) throw error;
+        await forget(guest.vmid);
+        await virsh('define', file);
+      });
       await (memory === undefined ? virsh('start', domainName(guest.vmid)) : longVirsh('restore', memory, '--running'));
       for (const network of settings.networks) await putIntoVlan(tapName(guest.vmid, network.index), network);
       return [...settings.ignored.map(withoutEffect), ...ofCloudInit, ...notes];
@@ -98,9 +106,7 @@ export function vmRunner(host: GuestHost): GuestRunner {
     stop: (vmid) => unlessGone(vmid, virsh('destroy', domainName(vmid))),
     pause: async (vmid) => void (await virsh('suspend', domainName(vmid))),
     resume: async (vmid) => void (await virsh('resume', domainName(vmid))),
-    forget: async (vmid) => {
-      if ((await list()).some((one) => one.vmid === vmid)) await virsh('undefine', domainName(vmid), '--keep-nvram');
-    },
+    forget,
   };
 }
 
