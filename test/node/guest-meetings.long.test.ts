@@ -65,6 +65,8 @@ interface Meeting {
   command(scene: Scene): readonly [node: string, script: string] | null;
   /** What must be true at the moment at which it has ended with 0. */
   onSuccess?(scene: Scene): void;
+  /** What a refusal must say, where any reason about the guest is not enough. */
+  readonly refusal?: RegExp;
   readonly endsNode?: true;
 }
 
@@ -96,6 +98,7 @@ const MEETINGS: Readonly<Record<string, Meeting>> = {
   removal: {
     command: ({ source, third }) => [third, `pvecm delnode ${source} --yes`],
     onSuccess: () => assert.fail('the node was removed under the operation'),
+    refusal: /Guest \d+ is locked/,
   },
   stop: {
     command: ({ source }) => [source, `qm stop ${GUEST} && echo stopped`],
@@ -127,7 +130,11 @@ async function meet(scene: Scene, meeting: Meeting): Promise<Outcome | null> {
   if ((await Promise.race([ended, waits])) === undefined) lab.letGo(source);
   const outcome = await ended;
   if (outcome.code === 0) meeting.onSuccess?.(scene);
-  else assert.match(outcome.out + outcome.err, /locked|busy|migrat|Pacemaker|HA|running|snapshot|does not exist/);
+  else
+    assert.match(
+      outcome.out + outcome.err,
+      meeting.refusal ?? /locked|busy|migrat|Pacemaker|HA|running|snapshot|does not exist/,
+    );
   return outcome;
 }
 
