@@ -1,7 +1,10 @@
 /** Tests the gate for changes of guests with the real operations, on a node in memory whose guests are simulated. */
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
-import { test } from 'node:test';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { changeGuestOptions } from '../../agent/changes/guests/change-options.ts';
 import { destroyGuest } from '../../agent/changes/guests/destroy-guest.ts';
@@ -19,11 +22,15 @@ import { stopHaGuest } from '../../agent/guests/ha/resource-actions.ts';
 import { takeOver } from '../../agent/guests/ha/take-over.ts';
 import { removeOldLocks, withLock } from '../../agent/guests/old-locks.ts';
 import { publishedBy, publishGuests } from '../../agent/guests/published-guests.ts';
+import { readBootStarts, writeBootStarts } from '../../agent/guests/start/boot-starts.ts';
 import type { GuestPorts } from '../../agent/guests/start/start-guest.ts';
 import { taskLog } from '../../agent/node/task-log/record-task.ts';
 import type { Task } from '../../agent/node/task-log/task.ts';
 import { UNWATCHED } from '../../agent/procedure.ts';
 import { memoryNode } from './memory-node.ts';
+
+const run = mkdtempSync(join(tmpdir(), 'ringmaster-gate-'));
+after(() => rmSync(run, { recursive: true, force: true }));
 
 function runningGuest(text: string) {
   const node = memoryNode('pve1');
@@ -65,6 +72,7 @@ function runningGuest(text: string) {
     tree,
     clock,
     node: 'pve1',
+    run,
     runners: { vm: runner },
     present: () => new Set(['pve1']),
   } as unknown as GuestPorts;
@@ -150,6 +158,13 @@ test('HA takes no locked guest from a node that lives, and ends the lock of an o
   assert.equal(await taken('memory: 16\nlock: backup\n', 'offline'), 'memory: 16\n');
   assert.deepEqual((await publishedBy(ports.tree, 'pve2')).locks, []);
   assert.equal(await taken('lock: backup\n', 'offline'), 'lock: backup\n', "a person's lock stays");
+});
+
+test('a stop ends the wait of a guest for its start after a boot', async () => {
+  const { named, ports, power } = runningGuest('onboot: 1\n');
+  writeBootStarts(ports, { sinceMs: 0, isSettled: true, pending: [100, named.vmid] });
+  await power('stop');
+  assert.deepEqual(readBootStarts(ports)?.pending, [100]);
 });
 
 test('Pacemaker stops a guest that is locked and busy', async () => {

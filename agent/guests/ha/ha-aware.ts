@@ -12,6 +12,7 @@ import type { HeldGuest } from '../gate/held-guest.ts';
 import { whyRefused } from '../gate/rules.ts';
 import type { GuestFile, NamedGuest } from '../guest-files.ts';
 import { migrateGuest, migrationTask, type MigrationRequest } from '../migration/migrate-guest.ts';
+import { endBootStart } from '../start/boot-starts.ts';
 import { nameOf, startGuest, type GuestPorts, type StartOptions } from '../start/start-guest.ts';
 import { DOWN_S } from '../start/start-order.ts';
 import { stopGuest, type StopOptions } from '../start/stop-guest.ts';
@@ -67,7 +68,11 @@ export async function startHaAware(
 /** Resolves when it is off. It stays off until a person starts it. */
 export async function stopHaAware(ports: GuestPorts, guest: HeldGuest, options: StopOptions = {}): Promise<void> {
   const id = haGuest(guest.vmid)?.resource.id;
-  if (id === undefined) return stopGuest(ports, guest, options);
+  if (id === undefined) {
+    // After a boot it may still wait for its place in the order of starts, which would undo the stop.
+    endBootStart(ports, guest.vmid);
+    return stopGuest(ports, guest, options);
+  }
   await setMeta(id, 'target-role', 'Stopped');
   for (const hold of holdsIn((await lookAtPacemaker()).configuration))
     if (hold.resource === id && isOfMove(hold)) await endHold(ports, hold);

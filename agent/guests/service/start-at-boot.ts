@@ -12,7 +12,7 @@ import type { HeldGuest } from '../gate/held-guest.ts';
 import { guestFiles, type GuestFile } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { haGuests } from '../ha/ha-guests.ts';
-import { changeBootStarts, readBootStarts } from '../start/boot-starts.ts';
+import { endBootStart, readBootStarts } from '../start/boot-starts.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';
 import { nameOf, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
 import { nextToStart, type BootGuest } from '../start/start-order.ts';
@@ -123,8 +123,11 @@ export class BootStarter {
     const { clock, log, node, tree } = this.#ports;
     const { vmid } = guest;
     try {
+      // A person may have stopped it while this waited for the turn.
       const start = async (held: HeldGuest): Promise<unknown> =>
-        (await runs(this.#ports, held)) || startGuest(this.#ports, held, { isUnattended: true });
+        readBootStarts(this.#ports)?.pending.includes(vmid) !== true ||
+        (await runs(this.#ports, held)) ||
+        startGuest(this.#ports, held, { isUnattended: true });
       if (!(await runs(this.#ports, guest)))
         await holdGuest(this.#ports, guest, { operation: 'recover', waitMs: TURN_MS }, UNWATCHED, start);
       this.#done(vmid);
@@ -145,9 +148,6 @@ export class BootStarter {
 
   #done(vmid: number): void {
     this.#failures.delete(vmid);
-    changeBootStarts(this.#ports, (starts) => ({
-      ...starts,
-      pending: starts.pending.filter((one) => one !== vmid),
-    }));
+    endBootStart(this.#ports, vmid);
   }
 }

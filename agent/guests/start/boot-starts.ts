@@ -46,6 +46,10 @@ export function changeBootStarts(layout: Pick<NodeLayout, 'run'>, change: (prese
   if (present !== null) writeBootStarts(layout, change(present));
 }
 
+/** The guest has started, or is not to start any more. */
+export const endBootStart = (layout: Pick<NodeLayout, 'run'>, vmid: number): void =>
+  changeBootStarts(layout, (present) => ({ ...present, pending: present.pending.filter((one) => one !== vmid) }));
+
 /** Why the guests of this node have not started, in one sentence; null when none waits for quorum. */
 export function guestsWaiting(layout: Pick<NodeLayout, 'run'>, status: EngineStatus | null): string | null {
   const found = status === null ? null : readBootStarts(layout);
