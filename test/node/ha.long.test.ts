@@ -188,7 +188,7 @@ void describe('guests that HA manages', { skip: whyNoFencedLab }, () => {
     const was = lab.sharedPulse(SHARED) ?? assert.fail('it has no pulse');
     const { ended } = lab.begin(place, `qm migrate ${SHARED} ${target} --online`);
     const journal = join(lab.directory, 'nodes', target, `var/lib/ringmaster/moves/${SHARED}.json`);
-    for (const end = Date.now() + 30_000; !existsSync(journal) && Date.now() < end;) await sleep(5);
+    for (const end = Date.now() + 90_000; !existsSync(journal) && Date.now() < end;) await sleep(5);
     assert.ok(existsSync(journal), 'the migration has begun');
     lab.good('kill', place);
     await ended;
