@@ -6,7 +6,7 @@ import { CORE, GENERATED } from './rooms.ts';
 import { notedSeconds } from './seconds.ts';
 import { lotOf, SHARES } from './turns.ts';
 
-/** Names a commit whose landing has passed. A fresh clone has nothing else to compare with. */
+/** Names a commit up to which all changed long tests have passed. A fresh clone has nothing else to compare with. */
 const LAST_PASSED = 'test/last-passed';
 
 /** The noted seconds that fit into a landing on two cores, where about three files run side by side. */
