@@ -15,6 +15,7 @@ import { lookAtPacemaker, refreshResource, setStandby, type Seen } from '../../p
 import { placesAfter, presentCib, type Imagined, type Places } from '../../pacemaker/simulate.ts';
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
+import { readGuest } from '../conf/guest-conf.ts';
 import type { GuestPorts } from '../start/start-guest.ts';
 import { beginHold, endHold } from './leave-alone.ts';
 
@@ -94,10 +95,12 @@ export async function checkMove({ node, peers }: MovePorts, { from, name, to, vm
     return said(`its check on ${from} has failed: ${ran.stderr.trim()}`);
   } catch (error) {
     if (!(error instanceof OlderAgent)) return said(messageOf(error));
-    // Nodes are emptied for their upgrade, so an older agent must not keep its guests. Its locks can still be seen.
-    const script = `sed -sn '/^\\[/q; s/^lock: *//p' /etc/pve/qemu-server/${vmid}.conf /etc/pve/lxc/${vmid}.conf`;
-    const lock = (await peers?.run(from, script))?.stdout.trim() ?? '';
-    return said(lock === '' ? null : `it is locked (${lock})`);
+    // An administrator empties a node to upgrade it, so an older agent must not block the move. Check at least the guest's lock.
+    const script = `cat /etc/pve/qemu-server/${vmid}.conf /etc/pve/lxc/${vmid}.conf`;
+    const text = (await peers?.run(from, script))?.stdout ?? '';
+    if (text === '') return said(`${from} cannot read its file`);
+    const lock = readGuest(text).options.get('lock');
+    return said(lock === undefined ? null : `it is locked (${lock})`);
   }
 }
 
