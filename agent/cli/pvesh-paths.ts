@@ -81,7 +81,7 @@ async function nextId({ node }: GuestContext, { vmid }: Parameters): Promise<num
   return free.value;
 }
 
-/** Scripts rebuild a guest under its number, so only a guest's file refuses one. */
+/** Refuses a number only when a guest's file has it. Scripts recreate a guest with its old number, whose backups still exist. */
 async function checkedId(node: Node, vmid: number): Promise<number> {
   const refuse = (why: string): Error => new Error(`400 Parameter verification failed.\nvmid: ${why}`);
   const isIt = (guest: Guest): boolean => guest.vmid === vmid;

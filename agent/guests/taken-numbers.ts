@@ -39,7 +39,7 @@ interface Search {
 export async function takenNumbers(self: Node): Promise<GuestNumbers> {
   const { tree } = self;
   const storages = await storagesOf(tree);
-  // A lab without root has no SSH, and the paths of its storages would be those of the real machine.
+  // Search no storage in a rootless lab: it has no SSH, and its storage paths point at the developer's own machine.
   const searches = self.ssh === null ? [] : await searchStorages(self, storages);
   const unseen = searches.flatMap((search) => search.unseen ?? []);
   const isAllSeen = unseen.length === 0 && storages.every(isSearched);

@@ -4,7 +4,7 @@ import { connect } from 'node:net';
 interface Knocked {
   /** `refused` comes from a closed port, and from a rule with REJECT. */
   readonly answer: 'open' | 'refused' | 'silent';
-  /** What happened, for a person. */
+  /** Describes the result in an error message. */
   readonly words: string;
 }
 

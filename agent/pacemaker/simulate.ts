@@ -1,4 +1,4 @@
-/** Asks Pacemaker where it would run its resources after a change. crm_simulate(8) works on a copy, and changes nothing. */
+/** Predicts where Pacemaker would run each resource after a change. It runs crm_simulate(8) on a copy of the configuration. */
 import { XMLSerializer, type Element } from '@xmldom/xmldom';
 import { HOLD, holdXml, type Hold } from './holds.ts';
 import { seenResources } from './monitor.ts';

@@ -15,7 +15,7 @@ const REAL_GUESTS = 'Debian for the guests';
 
 /** A job that runs longer hangs: it is killed and fails. The slowest file needs about 13 minutes on a slow machine. */
 const HANGS_AFTER_MS = 25 * 60_000;
-/** A long simulation gets only the time that all other files leave, and the generated cases are many. */
+/** Long simulations run at low priority, and guest-meetings has 80 cases. Both need a longer limit. */
 const LONGEST_HANGS_AFTER_MS = 120 * 60_000;
 
 const needsPreparation = (file: string): boolean => /^test\/(node|hosts|e2e)\//.test(file);

@@ -63,9 +63,9 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
 interface Meeting {
   /** The node on which it is typed, and the command. Null for a death. */
   command(scene: Scene): readonly [node: string, script: string] | null;
-  /** What must be true at the moment at which it has ended with 0. */
+  /** Asserts the state right after the command has exited with 0. */
   onSuccess?(scene: Scene): void;
-  /** What a refusal must say, where any reason about the guest is not enough. */
+  /** The error of a refused command must match this. Without it, any reason about the guest passes. */
   readonly refusal?: RegExp;
   readonly endsNode?: true;
 }

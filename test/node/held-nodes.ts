@@ -168,7 +168,7 @@ export class HeldNodes extends FencedNodes {
     ];
   }
 
-  /** A copy that arrives by a migration is paused, and does not count. */
+  /** Returns the nodes on which the guest runs. The paused target of a migration does not count. */
   runsOn(): string[] {
     const runs = (node: string): boolean =>
       this.on(node, `test -e /run/libvirt/qemu/vm-${GUEST}.pid && virsh -q domstate vm-${GUEST}`).out.trim() ===

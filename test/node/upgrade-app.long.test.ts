@@ -20,7 +20,7 @@ const paused = (pids: string, test = 'true'): string =>
   `p=${pids}; kill -STOP $p; ${awaited(test)}; sleep ${STALL_S}; kill -CONT $p`;
 const MOUNTS = `$(grep -c ' /etc/pve ' /proc/mounts)`;
 
-/** What a busy node does to an upgrade, one kind on each node. */
+/** Each node simulates load during the upgrade in a different way. */
 const STALLS: Readonly<Record<(typeof NODES)[number], string>> = {
   // The former pmxcfs does not answer when the installation asks it.
   pve1: `${awaited(pidOf('install'))}; ${paused(`$(${pidOf('pmxcfs')})`)}`,

@@ -18,7 +18,7 @@ import type { FirewallRequest } from './state.ts';
 type FirewallRollout = Rollout & { readonly change: FirewallChange };
 export const isOfFirewall = (one: Rollout | null): one is FirewallRollout => one?.change.kind === 'firewall';
 
-/** What the nodes have said of the change with this id, for the person who confirms it. */
+/** Returns the nodes' warnings about this change. The person reads them before confirming it. */
 export const warningsOf = (id: string, facts: ReadonlyMap<number, NodeFacts>): string[] => [
   ...new Set([...facts.values()].flatMap(({ answer }) => (answer?.id === id ? (answer.warnings ?? []) : []))),
 ];

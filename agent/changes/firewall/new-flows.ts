@@ -15,7 +15,7 @@ import { withinOr } from '../../os/wait.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { allFacts } from '../../rollout/store.ts';
 
-/** What the tree says of the flows that the nodes need. It passes to another process as JSON. */
+/** These facts from /etc/pve determine which connections the nodes need. Another process gets them as JSON. */
 export interface FlowSources {
   readonly datacenter: string;
   readonly storage: string;

@@ -25,7 +25,7 @@ export async function firewallState(
   const status = await engineStatus(node);
   const [facts, rollout] = [await allFacts(node.tree), await lastRollout(node.tree)];
   const ended = isOfFirewall(rollout) ? rollout.outcome : null;
-  // Without them the editor warns of less. The trial asks again.
+  // If the needed flows cannot be read, the editor only lacks some warnings. The trial reads them again.
   const flows =
     surroundings === undefined || here === null
       ? null

@@ -45,7 +45,7 @@ export interface OpenFirewallChange {
   readonly phase: 'check' | 'load' | 'confirm' | 'undo';
   /** Milliseconds until this node rolls back by its own clock; null where nothing is on trial. */
   readonly remainingMs: number | null;
-  /** What the person should know before confirming, such as open connections that could not be opened again. Missing without any. */
+  /** Warnings to show before the confirmation, such as an open connection that the new rules would block. Absent when there are none. */
   readonly warnings?: readonly string[] | undefined;
 }
 

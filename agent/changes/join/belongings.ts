@@ -124,7 +124,7 @@ async function diskInUse(tree: TreeAccess, { contents, path }: OwnFile): Promise
   return sharedDisks(other.conf).find((volume) => own.includes(volume)) ?? null;
 }
 
-/** What a new node tells a member about its guests. */
+/** A joining node sends this description of its guests to a member. */
 export interface NewcomerGuests {
   readonly files: readonly OwnFile[];
   /** These have a volume or a backup on it. */

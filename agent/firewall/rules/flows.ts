@@ -8,7 +8,7 @@ import { bundledLinks, cmapOf, model, namesToResolve, parse } from '../../conf/i
 import { listed } from '../../conf/named-node.ts';
 
 export interface FlowEnd {
-  /** Null for a machine outside of the cluster, such as the witness. */
+  /** The name of the node at this end of the flow. It is null for any other host, such as the witness. */
   readonly node: string | null;
   readonly address: string;
   /** The node's interface for this flow; missing where that is not known. */

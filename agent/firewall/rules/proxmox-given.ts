@@ -45,8 +45,8 @@ const NOISE = [
 ] as const;
 
 /**
- * The chains default-in and default-out, which come before the rules of the files. They let the ports of all links in, and nothing but
- * ICMP out. The set `blacklist` has no rule there.
+ * The chains default-in and default-out, which come before the rules of the files. They accept Corosync's ports of all links inbound,
+ * and only ICMP outbound. They do not use the IP set `blacklist`.
  */
 const givenByNftables = (management: AddressMatch): Match[] => [
   ...WAYS.flatMap((way) =>

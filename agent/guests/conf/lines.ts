@@ -1,4 +1,4 @@
-/** The lines of Proxmox VE's files, and the names of those that cannot be read. Pure. */
+/** Splits Proxmox VE's files into lines, and describes an unreadable line for an error message. Pure. */
 
 export { linesOf, withoutComment } from '../../conf/saved-lines.ts';
 

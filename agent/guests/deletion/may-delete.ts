@@ -18,7 +18,7 @@ export type Cause = 'destroyed' | 'removed' | 'restored' | 'migrated' | 'unfinis
 
 type User = Pick<VolumeUser, 'conf' | 'isArchived' | 'kind' | 'node' | 'path' | 'text' | 'vmid'>;
 
-/** What another node has at a path that one of its guests names. */
+/** A guest of another node uses the same path. This says whether that node sees our file there. */
 export type Sight =
   /** Our file, a file of its own, or none. */
   { readonly kind: 'same' | 'apart' | 'missing' } | { readonly kind: 'unasked'; readonly why: string };

@@ -10,7 +10,7 @@ import { haGuest } from './ha-guests.ts';
 
 type Ports = Pick<GuestPorts, 'clock' | 'log' | 'node'>;
 
-/** The nodes clear their history in the CIB a moment after crm_resource has ended. */
+/** `crm_resource --refresh` may return before Pacemaker has forgotten the old state of the resource, so wait this long. */
 const CLEARED_MS = 500;
 
 export const lastFencedMs = ({ fencing }: Pick<SeenState, 'fencing'>, node: string): number =>

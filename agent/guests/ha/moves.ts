@@ -45,7 +45,7 @@ export interface Move extends Pick<HaResource, 'id' | 'name' | 'vmid'> {
   readonly to: string | null;
 }
 
-/** What `ringmaster-agent check-move` prints. `busyWith`: the operation that has the guest now. */
+/** `ringmaster-agent check-move` prints this. `reason` is null when the guest may move. `busyWith` names a running operation. */
 const verdict = z.object({ reason: z.nullable(z.string()), busyWith: z.nullable(z.string()) });
 export type Verdict = z.infer<typeof verdict>;
 
@@ -58,7 +58,7 @@ const SHUTDOWN_WAIT_MS = 900_000;
 const CHECK_MS = 900_000;
 /** Each check logs in at the target, and sshd refuses more than ten logins at once (MaxStartups in sshd_config(5)). */
 const CHECKS_AT_ONCE = 3;
-/** Pacemaker does nothing for so long between two steps of a move only when it has given up. */
+/** A move counts as failed when Pacemaker has been idle for this long. */
 const IDLE_MS = 60_000;
 const IDLE_AFTER_FAILURE_MS = 5_000;
 
@@ -138,7 +138,7 @@ async function planOnce(ports: MovePorts, order: Omit<Order, 'takeBack'>): Promi
   return { seen, moves, obstacles };
 }
 
-/** What Pacemaker's answer cannot take into account yet; null when there is nothing. */
+/** Names a start, stop or migration in progress, which would make a simulation wrong. Returns null when there is none. */
 function underWay(seen: Seen, { imagined: { standby } }: Order): string | null {
   const changing = seen.resources.find(isChanging);
   if (changing !== undefined) return `Pacemaker is ${changing.state} ${changing.name}`;
@@ -257,14 +257,14 @@ async function placesNow(
 }
 
 /**
- * Puts a held guest back under HA as far as that keeps it running. Resolves to the move that Pacemaker still wants; null when the hold
- * has ended.
+ * Ends the hold of a failed move when Pacemaker no longer wants that move, and then resolves to null. Otherwise it resolves to the move.
+ * The guest is then managed again if stickiness alone keeps it on its node.
  */
 export async function settleMove(ports: MovePorts, hold: Hold): Promise<Move | null> {
   const { node, resource, vmid } = hold;
   const seen = await lookAtPacemaker();
   const name = seen.resources.find(({ id }) => id === resource)?.name ?? resource;
-  // To Pacemaker the guest has failed until it has looked again, and its answers would be about a recovery.
+  // Clear the recorded failure first. Otherwise the simulation would plan a restart.
   if (hold.kind === 'failed-move') await lookAgain(ports, hold);
   const cib = await presentCib();
   const placeWith = async (holds: readonly Hold[]): Promise<string | null> =>

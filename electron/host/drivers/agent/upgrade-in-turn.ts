@@ -14,7 +14,7 @@ export interface UpgradedNode {
   version(): Promise<string | null>;
   /** Rejects when its agent does not answer. */
   report(): Promise<NodeReport>;
-  /** Null when its agent is too old for the question. Rejects with the reason when a dependent refuses the upgrade. */
+  /** Asks whether guests, HA and the rest allow the upgrade, and rejects when one refuses. An older agent cannot answer: null. */
   dependents(): Promise<readonly DependentAnswer[] | null>;
   /** Installs the new version, and resolves when its agent answers. */
   install(): Promise<void>;

@@ -99,7 +99,7 @@ done; printf '\\fend\\n.'`;
 
 type Machine = Pick<FormerNode, 'corosync' | 'isOn' | 'ownKeys'>;
 
-/** A separated node is in no cluster, or in another one, which may have a node of the same name. Its host key tells them apart. */
+/** Finds the host of a former node by its SSH host key. The name is not enough, because another cluster may use it too. */
 async function machineOf(
   fleet: Fleet,
   { conf, hostKeys, name, own }: Pick<Found, 'name' | 'own'> & { conf: string; hostKeys: readonly string[] },

@@ -39,7 +39,7 @@ export async function firewallState(fleet: Fleet, clusterId: string): Promise<Fi
     }),
   );
   const read = (path: string): Promise<string> => readText(fleet, reportedBy ?? '', path);
-  // Without them the editor warns of less. The trial asks again, and does not begin without an answer.
+  // If the needed flows cannot be read, the editor only lacks some warnings. The trial does not begin without them.
   const needed = await read('corosync.conf')
     .then((conf) => flowsOf(fleet, clusterId, conf, read))
     .catch(() => null);

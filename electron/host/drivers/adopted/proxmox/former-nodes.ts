@@ -13,7 +13,7 @@ export interface ProxmoxMember {
   readonly name: string;
   /** No former node has any of these. */
   readonly names: readonly string[];
-  /** Its entry has an address for a name, and its host was not seen: any folder may be its own. */
+  /** corosync.conf gives only its address, and the app has not reached it. So its folder below /etc/pve/nodes is unknown. */
   readonly isUnplaced: boolean;
 }
 
