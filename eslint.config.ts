@@ -38,7 +38,7 @@ const WALL_CLOCKS = "[callee.object.name=/^(Date|clock|nodeClock)$/], [callee.ob
 
 /** These start daemons, or sessions of a person. Neither has a time limit. */
 const RUN_WITHOUT_LIMIT = [
-  'agent/changes/guests/scheduled-backups.ts',
+  'agent/guests/backup/scheduled-backups.ts',
   'agent/cli/{pct,pmxcfs,service-keeper,ssh-root,supervise,upgrade-guard}.ts',
   'agent/probe/door.ts',
   'electron/host/ssh/proxy-command.ts',

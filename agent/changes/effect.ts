@@ -3,7 +3,7 @@
  * so gets its entry in the log of tasks and its turn among other changes.
  */
 import { createHash } from 'node:crypto';
-import { tryLock } from '../guests/process-lock.ts';
+import { tryLock } from '../guests/gate/process-lock.ts';
 import { authorOf, type Node } from '../node/node.ts';
 import type { TaskBegun } from '../node/task-log/record-task.ts';
 import { waitFor } from '../node/wait-for.ts';

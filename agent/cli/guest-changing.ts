@@ -1,10 +1,10 @@
 /** The commands of qm and pct that change guests and their disks. */
 import { createHash } from 'node:crypto';
 import { Option, type Command } from 'commander';
-import { changeGuestOptions } from '../changes/guests/change-options.ts';
-import { destroyGuest } from '../changes/guests/destroy-guest.ts';
-import { resizeDisk } from '../changes/guests/resize-disk.ts';
-import { unlockGuest } from '../changes/guests/unlock-guest.ts';
+import { changeGuestOptions } from '../guests/options/change-options.ts';
+import { destroyGuest } from '../guests/deletion/destroy-guest.ts';
+import { resizeDisk } from '../guests/disks/resize-disk.ts';
+import { unlockGuest } from '../guests/gate/unlock-guest.ts';
 import { typedEntries } from '../guests/conf/guest-options.ts';
 import { wordsOf } from '../guests/conf/tables/checks.ts';
 import type { GuestKind } from '../guests/guest-files.ts';

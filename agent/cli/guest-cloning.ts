@@ -1,7 +1,7 @@
 /** The commands of qm and pct that make templates and clones. */
 import { Argument, Option, type Command } from 'commander';
-import { cloneGuest, type CloneRequest } from '../changes/guests/clone-guest.ts';
-import { makeTemplate } from '../changes/guests/make-template.ts';
+import { cloneGuest, type CloneRequest } from '../guests/clone/clone-guest.ts';
+import { makeTemplate } from '../guests/clone/make-template.ts';
 import { IMAGE_FORMATS } from '../guests/conf/tables/vm-table.ts';
 import type { GuestKind } from '../guests/guest-files.ts';
 import { flag, guestNumber, notes, type GuestContext } from './guest-context.ts';

@@ -3,11 +3,11 @@
  * when the service ends. `ringmaster-agent guests shutdown` shuts them down; with `--with-machine` it does so only while the
  * machine shuts down.
  */
-import { backupSchedule } from '../changes/guests/scheduled-backups.ts';
+import { backupSchedule } from '../guests/backup/scheduled-backups.ts';
 import { releaseAbandonedFiles } from '../guests/container/container-files.ts';
 import { FirewallFollower } from '../guests/firewall/follow-files.ts';
 import { openFirewalls } from '../guests/firewall/open-firewalls.ts';
-import { thawAbandoned } from '../guests/frozen-guests.ts';
+import { thawAbandoned } from '../guests/backup/frozen-guests.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { resumeMigrations } from '../guests/migration/resume-migrations.ts';
 import { GuestCare } from '../guests/service/look-after-guests.ts';
@@ -30,7 +30,7 @@ import { readLeftCluster } from '../node/left-cluster/left-cluster.ts';
 import { NodeEngine } from '../node/node-engine.ts';
 import { thisNode } from '../node/this-node.ts';
 import { TreeClient } from '../node/tree/tree-client.ts';
-import type { GuestPorts } from '../guests/start/start-guest.ts';
+import type { GuestPorts } from '../guests/power/start-guest.ts';
 
 const EVERY_MS = 1_000;
 const HOLDS_MS = 3_000;

@@ -2,7 +2,7 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
-import { guestsWaiting } from '../guests/start/boot-starts.ts';
+import { guestsWaiting } from '../guests/power/boot-starts.ts';
 import { NodeEngine } from '../node/node-engine.ts';
 import type { Node } from '../node/node.ts';
 import type { Watcher } from '../procedure.ts';

@@ -13,7 +13,7 @@ import {
   volumeNamed,
   type Allocation,
 } from '../changes/storage/volumes.ts';
-import { refuseWithoutRoot } from '../changes/guests/prepare-node.ts';
+import { refuseWithoutRoot } from '../guests/needs/prepare-node.ts';
 import { ALL_CONTENT, contentOf, storageNotes } from '../guests/conf/storage-conf.ts';
 import { onOff, wordsOf } from '../guests/conf/tables/checks.ts';
 import { STORAGE_TABLE } from '../guests/conf/tables/storage-table.ts';

@@ -1,6 +1,6 @@
 /** `qm cloudinit`: the data that cloud-init gets in a virtual machine. */
 import { Argument, type Command } from 'commander';
-import { seedPlace, updateCloudInit } from '../changes/guests/update-cloud-init.ts';
+import { seedPlace, updateCloudInit } from '../guests/cloud-init/update-cloud-init.ts';
 import { seedOf } from '../guests/cloud-init/nocloud.ts';
 import { nodeResolver, readSnippets } from '../guests/cloud-init/write-drive.ts';
 import { isCloudInitOption, SEED_PARTS, type SeedPart } from '../guests/conf/cloud-init.ts';

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Option, type Command } from 'commander';
-import { importDisk } from '../changes/guests/import-disk.ts';
+import { importDisk } from '../guests/disks/import-disk.ts';
 import { IMAGE_FORMATS } from '../guests/conf/tables/vm-table.ts';
 import type { ImageFormat } from '../guests/conf/vm-disks.ts';
 import { addResizeCommand, addUnsupported } from './guest-changing.ts';

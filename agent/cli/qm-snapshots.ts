@@ -1,8 +1,8 @@
 /** The commands of qm for snapshots. */
 import type { Command } from 'commander';
-import { deleteSnapshot } from '../changes/guests/delete-snapshot.ts';
-import { rollBackGuest } from '../changes/guests/roll-back-guest.ts';
-import { takeSnapshot, type SnapshotRequest } from '../changes/guests/take-snapshot.ts';
+import { deleteSnapshot } from '../guests/snapshots/delete-snapshot.ts';
+import { rollBackGuest } from '../guests/snapshots/roll-back-guest.ts';
+import { takeSnapshot, type SnapshotRequest } from '../guests/snapshots/take-snapshot.ts';
 import { answerIn, flag, formatOption, notes, type FormatOption, type GuestContext } from './guest-context.ts';
 import { vmidArgument } from './guest-reading.ts';
 import { listedSnapshots, snapshotTree } from './snapshot-tree.ts';

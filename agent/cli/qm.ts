@@ -1,9 +1,9 @@
 /** `qm`: virtual machines, with the commands and options of Proxmox VE's qm(1). */
 import type { Command } from 'commander';
 import { Option } from 'commander';
-import { createGuest } from '../changes/guests/create-guest.ts';
-import { restoreGuest } from '../changes/guests/restore-guest.ts';
-import { nameOf } from '../guests/start/start-guest.ts';
+import { createGuest } from '../guests/create/create-guest.ts';
+import { restoreGuest } from '../guests/restore/restore-guest.ts';
+import { nameOf } from '../guests/power/start-guest.ts';
 import { serialSocket } from '../guests/vm/domain-xml.ts';
 import { socketFolder } from '../guests/vm/vm-runner.ts';
 import type { NodeLayout } from '../os/layout.ts';

@@ -1,6 +1,6 @@
 /** `qmrestore`: restores a virtual machine from a backup, with the options of Proxmox VE's qmrestore(1). */
 import type { Command } from 'commander';
-import { restoreGuest } from '../changes/guests/restore-guest.ts';
+import { restoreGuest } from '../guests/restore/restore-guest.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { flag, guestProgram, notes, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { vmidArgument } from './guest-reading.ts';

@@ -4,7 +4,7 @@
  */
 import { createBirpc } from 'birpc';
 import { openFirewalls } from '../guests/firewall/open-firewalls.ts';
-import { installGuestPrograms } from '../guests/install-programs.ts';
+import { installGuestPrograms } from '../guests/needs/install-programs.ts';
 import { receiver } from '../guests/migration/receive-guest.ts';
 import { openGuests } from '../guests/open-guests.ts';
 import { ensureGuestService } from '../guests/service/ensure-service.ts';

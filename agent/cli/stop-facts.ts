@@ -1,10 +1,10 @@
 /** Reads on a node what `pvecm may-stop` needs beside the facts of the cluster. Changes nothing. */
 import type { MemberStatus } from '../engine/engine.ts';
 import { guestFiles, storagesOf } from '../guests/guest-files.ts';
-import { ownStorages } from '../guests/own-storages.ts';
-import { settingsOf } from '../guests/report-guests.ts';
+import { ownStorages } from '../guests/storages/own-storages.ts';
+import { settingsOf } from '../guests/reports/report-guests.ts';
 import { runProgram } from '../os/run-program.ts';
-import { publishedBy } from '../guests/published-guests.ts';
+import { publishedBy } from '../guests/reports/published-guests.ts';
 import { stopFacts, type ListedGuest } from '../may-stop/collect.ts';
 import type { StopFacts } from '../may-stop/facts.ts';
 import { forecastScript, readForecast } from '../may-stop/forecast.ts';

@@ -1,6 +1,6 @@
 /** `vzdump`: backups of guests, with the options of Proxmox VE's vzdump(1). */
 import { Option, type Command } from 'commander';
-import { runBackupJob } from '../changes/guests/backup-job.ts';
+import { runBackupJob } from '../guests/backup/backup-job.ts';
 import { isOn } from '../guests/conf/properties.ts';
 import { onOff, wordsOf } from '../guests/conf/tables/checks.ts';
 import { VZDUMP_TABLE } from '../guests/conf/tables/job-table.ts';

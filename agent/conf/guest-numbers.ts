@@ -1,4 +1,4 @@
-/** Chooses the number of a new guest, for the commands, the app and a join. guests/taken-numbers.ts collects the facts. */
+/** Chooses the number of a new guest, for the commands, the app and a join. guests/create/taken-numbers.ts collects the facts. */
 import { err, ok, type Result } from '../result.ts';
 import { DATACENTER_FILE } from './datacenter.ts';
 

@@ -5,7 +5,7 @@
 import type { EngineStatus } from '../engine/engine.ts';
 import type { GuestNumbers } from '../conf/guest-numbers.ts';
 import type { NewcomerGuests } from '../changes/join/belongings.ts';
-import { type GuestDetails, type GuestMaterial, type GuestReport } from '../guests/report-schemas.ts';
+import { type GuestDetails, type GuestMaterial, type GuestReport } from '../guests/reports/report-schemas.ts';
 import type { LoggedEvent } from '../os/event-log.ts';
 import type { FileSystemStatus, TreeEntry } from '../pmxcfs/control.ts';
 import type { Page, PageQuery } from '../tree/folder-order.ts';
@@ -37,7 +37,7 @@ import type { HealthProblem } from '../health/node/reported.ts';
 import type { LinkSeries, SeriesQuery } from '../health/link-history/series.ts';
 import type { StorageApi } from '../changes/storage/calls.ts';
 import type { NodeGuests } from '../guests/guests.ts';
-import type { GuestRequest } from '../changes/guests/carry-out.ts';
+import type { GuestRequest } from '../guests/carry-out.ts';
 import type {
   FirewallRequest,
   FirewallState,
@@ -74,11 +74,11 @@ export type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts'
 export type { FileHistory, HistoryEntry } from '../changes/edit-files/file-history.ts';
 export type { StoredVersion } from '../pmxcfs/history/version.ts';
 export type { Task, TaskOutcome, TaskQuery, TaskStep } from '../node/task-log/task.ts';
-export type { GuestDetails, GuestReport } from '../guests/report-schemas.ts';
-export type { FoundStorage, FoundVolume, GuestMaterial } from '../guests/report-schemas.ts';
+export type { GuestDetails, GuestReport } from '../guests/reports/report-schemas.ts';
+export type { FoundStorage, FoundVolume, GuestMaterial } from '../guests/reports/report-schemas.ts';
 export type { StorageRequest } from '../changes/storage/calls.ts';
 export type * from '../guests/storages/schemas.ts';
-export type { GuestRequest } from '../changes/guests/carry-out.ts';
+export type { GuestRequest } from '../guests/carry-out.ts';
 export type * from '../changes/bridge/bridge-requests.ts';
 export type * from '../changes/firewall/state.ts';
 export type { FenceParameter } from '../pacemaker/fencing/agent-parameters.ts';

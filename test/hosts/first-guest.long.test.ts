@@ -12,7 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { after, before, describe, test } from 'node:test';
-import { GUEST_PACKAGES } from '../../agent/guests/programs.ts';
+import { GUEST_PACKAGES } from '../../agent/guests/needs/programs.ts';
 import { until } from '../../agent/os/wait.ts';
 import { quote } from '../../agent/shell-word.ts';
 import type { BridgeRequest } from '../../electron/host/api.ts';

@@ -12,7 +12,7 @@ import { changeLink, newConf, removeNode, setNodeKey, setValue, withDevice } fro
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { modelOf } from '../../agent/node/conf-write.ts';
-import type { PublishedLock } from '../../agent/guests/published-guests.ts';
+import type { PublishedLock } from '../../agent/guests/reports/published-guests.ts';
 import { readConfiguration } from '../../agent/pacemaker/configuration.ts';
 import type { HaNode, HaResource } from '../../agent/pacemaker/ha-state.ts';
 import { deviceXml, guestXml } from '../../agent/pacemaker/written.ts';

@@ -16,7 +16,7 @@ import type { LoadedGuests } from '../../agent/guests/firewall/guest-kernel.ts';
 import { holdEarlierFiles, holdNothing } from '../../agent/guests/firewall/held-files.ts';
 import { keepGoodTexts } from '../../agent/guests/firewall/last-good.ts';
 import type { GuestFile } from '../../agent/guests/guest-files.ts';
-import { publishGuests } from '../../agent/guests/published-guests.ts';
+import { publishGuests } from '../../agent/guests/reports/published-guests.ts';
 import { memoryNode } from './memory-node.ts';
 
 const ON = '[OPTIONS]\nenable: 1\n';

@@ -3,8 +3,8 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { removeOldLocks, withLock, withoutLock } from '../../agent/guests/old-locks.ts';
-import { publishGuests } from '../../agent/guests/published-guests.ts';
+import { removeOldLocks, withLock, withoutLock } from '../../agent/guests/gate/old-locks.ts';
+import { publishGuests } from '../../agent/guests/reports/published-guests.ts';
 import { processMark } from '../../agent/os/process-state.ts';
 import { memoryNode } from './memory-node.ts';
 

@@ -4,7 +4,7 @@ import { describe, test } from 'node:test';
 import { nextNumber } from '../../agent/conf/guest-numbers.ts';
 import { whyNotOwn, withEvent, type NumberEvent, type Period } from '../../agent/guests/backup/whose-backup.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
-import { takenNumbers } from '../../agent/guests/taken-numbers.ts';
+import { takenNumbers } from '../../agent/guests/create/taken-numbers.ts';
 import { memoryNode } from './memory-node.ts';
 
 describe('the next free number', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { checkOptions } from '../../agent/changes/guests/check-options.ts';
+import { checkOptions } from '../../agent/guests/options/check-options.ts';
 import { asLongOptions } from '../../agent/cli/guest-context.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { namedVolumes, snapshotVolumes } from '../../agent/guests/conf/named-volumes.ts';

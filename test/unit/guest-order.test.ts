@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import type { PublishedGuests } from '../../agent/guests/published-guests.ts';
+import type { PublishedGuests } from '../../agent/guests/reports/published-guests.ts';
 import { begunMs } from '../../agent/guests/service/start-at-boot.ts';
-import { ABSENT_MS, nextToStart, stopGroups, type BootGuest } from '../../agent/guests/start/start-order.ts';
+import { ABSENT_MS, nextToStart, stopGroups, type BootGuest } from '../../agent/guests/power/start-order.ts';
 
 const NODES = ['pve1', 'pve2', 'pve3'] as const;
 

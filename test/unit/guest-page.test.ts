@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
-import { checkOptions } from '../../agent/changes/guests/check-options.ts';
+import { checkOptions } from '../../agent/guests/options/check-options.ts';
 import { newGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { typedOptions } from '../../agent/guests/conf/typed-options.ts';
 import type { ClusterMember, GuestView, OperationView } from '../../electron/host/api.ts';

@@ -5,8 +5,8 @@ import { readStopFacts } from '../../agent/cli/stop-facts.ts';
 import { newConf } from '../../agent/conf/index.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../agent/guests/conf/storage-conf.ts';
-import { ownStorages } from '../../agent/guests/own-storages.ts';
-import { publishGuests } from '../../agent/guests/published-guests.ts';
+import { ownStorages } from '../../agent/guests/storages/own-storages.ts';
+import { publishGuests } from '../../agent/guests/reports/published-guests.ts';
 import { answerText, mayStop } from '../../agent/may-stop/may-stop.ts';
 import { memoryNode } from './memory-node.ts';
 

@@ -1,6 +1,6 @@
 /** A node's part in its new name: the host is called so, pmxcfs starts anew with it, and the node's files move in the tree. */
 import type { HostName } from '../../os/host-name.ts';
-import { renamePublished } from '../../guests/published-guests.ts';
+import { renamePublished } from '../../guests/reports/published-guests.ts';
 import { unless } from '../../node/tree/tree-files.ts';
 import { NODE_LISTS, withRenamedNode } from './node-lists.ts';
 import { moveNodeFolder } from './node-folder.ts';

@@ -1,7 +1,7 @@
 /** Asks the dependents about a change, with the facts of the real cluster. */
 import type { EngineStatus } from '../../engine/engine.ts';
 import { guestFiles } from '../../guests/guest-files.ts';
-import { publishedBy } from '../../guests/published-guests.ts';
+import { publishedBy } from '../../guests/reports/published-guests.ts';
 import type { Node } from '../../node/node.ts';
 import { namesIn, readOrNull } from '../../node/tree/tree-files.ts';
 import { within } from '../../os/wait.ts';

@@ -1,7 +1,7 @@
 /** The form of a dependent: something that relies on the names, addresses, members, key or engine of the cluster. Pure. */
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { GuestFile } from '../../guests/guest-files.ts';
-import type { PublishedGuests } from '../../guests/published-guests.ts';
+import type { PublishedGuests } from '../../guests/reports/published-guests.ts';
 import type { Configuration } from '../../pacemaker/configuration.ts';
 import type { Sbd } from '../../pacemaker/fencing/sbd.ts';
 import type { SeenState } from '../../pacemaker/monitor.ts';

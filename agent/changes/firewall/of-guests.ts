@@ -9,7 +9,7 @@ import { firewallFiles } from '../../guests/firewall/firewall-texts.ts';
 import { refusalWords } from '../../guests/firewall/guest-firewalls.ts';
 import { heldRefusal } from '../../guests/firewall/held-files.ts';
 import { findGuest, guestFiles } from '../../guests/guest-files.ts';
-import { allPublished, publishedBy } from '../../guests/published-guests.ts';
+import { allPublished, publishedBy } from '../../guests/reports/published-guests.ts';
 import { allFacts } from '../../rollout/store.ts';
 import type { Node } from '../../node/node.ts';
 import type { FirewallText, GuestFirewall, ReachAnswer, ReachQuestion } from './state.ts';

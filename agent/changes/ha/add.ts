@@ -4,7 +4,7 @@
  */
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { readStartup } from '../../guests/conf/startup.ts';
-import { DOWN_S } from '../../guests/start/start-order.ts';
+import { DOWN_S } from '../../guests/power/start-order.ts';
 import { isInstalled, lookAtPacemaker, presentConfiguration, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../pacemaker/written.ts';
 import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';

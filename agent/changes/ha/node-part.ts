@@ -4,8 +4,8 @@
 import { existsSync } from 'node:fs';
 import { restartEngine } from '../engine/restart-engine.ts';
 import { guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
-import { installGuestPrograms } from '../../guests/install-programs.ts';
-import { whyNotHere } from '../../guests/needs.ts';
+import { installGuestPrograms } from '../../guests/needs/install-programs.ts';
+import { whyNotHere } from '../../guests/needs/needs.ts';
 import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import { installResourceAgent } from '../../guests/ha/resource-agent.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';

@@ -9,7 +9,7 @@ import { readGuest, type GuestConf } from '../../guests/conf/guest-conf.ts';
 import { namedVolumes } from '../../guests/conf/named-volumes.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';
-import { numbersOfVolumes, takenNumbers } from '../../guests/taken-numbers.ts';
+import { numbersOfVolumes, takenNumbers } from '../../guests/create/taken-numbers.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { errnoOf, fromBase64, makeFoldersAbove, readOrNull } from '../../node/tree/tree-files.ts';
 import { ARCHIVE } from '../../rollout/news/removed-nodes.ts';

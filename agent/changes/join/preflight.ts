@@ -6,7 +6,7 @@ import type { AddNodeRequest, NewPlace } from './new-node.ts';
 import { type Cause, causeOf, type Check } from '../../procedure.ts';
 import { modelOf, readTreeConf } from '../../node/conf-write.ts';
 import { allGuests } from '../../guests/guests.ts';
-import { publishedBy } from '../../guests/published-guests.ts';
+import { publishedBy } from '../../guests/reports/published-guests.ts';
 import { isExampleConf } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';
 import { answerChecks } from '../dependents/answer-words.ts';
@@ -203,7 +203,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
     ([, { state }]) => state === 'running',
   );
   // After the join, these numbers may belong to guests of other nodes. The node would then stop its own guests at once
-  // (guests/steps.ts).
+  // (guests/service/steps.ts).
   if (running.length > 0)
     return fail(
       `guest ${running.map(([vmid]) => vmid).join(', ')} runs: shut it down before the join, and start it afterwards`,

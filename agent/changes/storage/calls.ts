@@ -6,7 +6,7 @@ import type { NodeStorages, SharedProof, StoredVolume } from '../../guests/stora
 import { spaceWhenActive, storageReports } from '../../guests/storages/status.ts';
 import type { Node } from '../../node/node.ts';
 import type { Watcher } from '../../procedure.ts';
-import { refuseWithoutRoot } from '../guests/prepare-node.ts';
+import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
 import { changeStorage } from './change-storage.ts';
 import { checkShared } from './check-shared.ts';
 import { downloadImage, type DownloadRequest } from './download-image.ts';

@@ -1,9 +1,9 @@
 /** Has every node that is to have a storage mount it, and proves that it is shared. */
 import { withNewSection } from '../../guests/conf/edit-sections.ts';
 import type { FolderStorage, Storage } from '../../guests/conf/storage-conf.ts';
-import { mounts } from '../../guests/mounts.ts';
-import { canMountNfs } from '../../guests/programs.ts';
-import { activate, nfsSource } from '../../guests/storage.ts';
+import { mounts } from '../../guests/storages/mounts.ts';
+import { canMountNfs } from '../../guests/needs/programs.ts';
+import { activate, nfsSource } from '../../guests/storages/storage.ts';
 import { proveShared, reasonOf, whyShared, type ProofPorts } from '../../guests/storages/prove-shared.ts';
 import type { SharedProof } from '../../guests/storages/schemas.ts';
 import { namesInFolder } from '../../guests/storages/storage-files.ts';

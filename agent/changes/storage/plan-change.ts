@@ -9,7 +9,7 @@ import { absolutePath, each, matching, oneOf, onOff, wordsOf, type Check } from 
 import { STORAGE_TABLE } from '../../guests/conf/tables/storage-table.ts';
 import { entryOf } from '../../guests/conf/tables/table.ts';
 import type { GuestFile } from '../../guests/guest-files.ts';
-import { isWithin } from '../../guests/mounts.ts';
+import { isWithin } from '../../guests/storages/mounts.ts';
 import { err, ok, type Result } from '../../result.ts';
 
 /** An empty value removes its option. */

@@ -5,15 +5,15 @@ import { findVolume, locateVolume, type FolderStorage, type Volume } from '../..
 import { deleteVolumes, type DeletionPorts } from '../../guests/deletion/delete.ts';
 import { whyUnreadable } from '../../guests/deletion/may-delete.ts';
 import { guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
-import { allPublished } from '../../guests/published-guests.ts';
-import { needWrites } from '../../guests/start/start-guest.ts';
+import { allPublished } from '../../guests/reports/published-guests.ts';
+import { needWrites } from '../../guests/power/start-guest.ts';
 import { filesOn, volumesOn } from '../../guests/storages/content.ts';
 import { ANSWERS_WITHIN_MS, onStorage } from '../../guests/storages/limited-script.ts';
 import type { Node } from '../../node/node.ts';
 import type { Watcher } from '../../procedure.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
-import { oneStepTask } from '../guests/one-step-task.ts';
+import { oneStepTask } from './one-step-task.ts';
 import { activeStorage } from './calls.ts';
 
 export const VOLUME_FORMATS = ['raw', 'qcow2', 'vmdk', 'subvol'] as const;

@@ -1,7 +1,7 @@
 /** Mounts the file systems of a stopped container in one folder, as the container itself would see them. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { tryLock, withProcessLock } from '../process-lock.ts';
+import { tryLock, withProcessLock } from '../gate/process-lock.ts';
 import { isHeld, mountPointIn, mountVolume, unmountAll } from './container-mounts.ts';
 
 export interface PlacedVolume {

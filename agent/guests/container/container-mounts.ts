@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readFileOrNull } from '../../os/durable-file.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { until } from '../../os/wait.ts';
-import { backingFile, isWithin, mounts } from '../mounts.ts';
+import { backingFile, isWithin, mounts } from '../storages/mounts.ts';
 import { createNew, factsOf, findFile, realPath, setOwner } from '../storages/storage-files.ts';
 
 /** Unmounting writes all that is left in memory, and a file system on shared storage is mounted only after its guard (mmp). */

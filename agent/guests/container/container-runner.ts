@@ -9,9 +9,9 @@ import { containerSettings, type MountPoint } from '../conf/container-settings.t
 import type { GuestFile } from '../guest-files.ts';
 import { withoutEffect, type GuestRunner, type LocalGuest } from '../guest-runner.ts';
 import { bridgesFor, keepsVlansApart } from '../network.ts';
-import { tryLock, withProcessLock } from '../process-lock.ts';
-import { canRun, whyNoPrograms } from '../programs.ts';
-import { pathsOf } from '../storage.ts';
+import { tryLock, withProcessLock } from '../gate/process-lock.ts';
+import { canRun, whyNoPrograms } from '../needs/programs.ts';
+import { pathsOf } from '../storages/storage.ts';
 import { factsOf } from '../storages/storage-files.ts';
 import type { GuestHost } from '../vm/vm-runner.ts';
 import { leastUsed, nodeCgroups, processorsOf, type Cgroups } from './cgroups.ts';

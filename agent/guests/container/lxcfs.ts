@@ -7,8 +7,8 @@ import { runProgram } from '../../os/run-program.ts';
 import { systemctl } from '../../os/services.ts';
 import { until } from '../../os/wait.ts';
 import { messageOf } from '../../result.ts';
-import { isMounted } from '../mounts.ts';
-import { withProcessLock } from '../process-lock.ts';
+import { isMounted } from '../storages/mounts.ts';
+import { withProcessLock } from '../gate/process-lock.ts';
 
 const PROGRAM = '/usr/bin/lxcfs';
 const FOLDER = '/var/lib/lxcfs';

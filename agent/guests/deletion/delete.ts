@@ -9,9 +9,9 @@ import { backupStem, readBackupName, type BackupName } from '../conf/backup-name
 import { listed } from '../conf/lines.ts';
 import { superseded, type Retention } from '../conf/retention.ts';
 import { storagesOf, volumeUsers, type GuestFile, type VolumeUser } from '../guest-files.ts';
-import { backingFile, isWithin, mounts } from '../mounts.ts';
-import type { GuestPorts } from '../start/start-guest.ts';
-import { silentFolders } from '../storage.ts';
+import { backingFile, isWithin, mounts } from '../storages/mounts.ts';
+import type { GuestPorts } from '../power/start-guest.ts';
+import { silentFolders } from '../storages/storage.ts';
 import { sightOf } from '../storages/prove-shared.ts';
 import { exists, findFile, namesInFolder, realPath, realPaths, removeIfEmpty } from '../storages/storage-files.ts';
 import {

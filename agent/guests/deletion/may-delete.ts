@@ -6,7 +6,7 @@ import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
 import { isOff } from '../conf/properties.ts';
 import { locateVolume, type Storage } from '../conf/storage-conf.ts';
 import type { GuestFile, VolumeUser } from '../guest-files.ts';
-import { isWithin } from '../mounts.ts';
+import { isWithin } from '../storages/mounts.ts';
 import { quote } from '../../shell-word.ts';
 
 /**

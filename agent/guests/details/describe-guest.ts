@@ -14,7 +14,7 @@ import { readSize } from '../conf/sizes.ts';
 import { snapshotsIn } from '../conf/snapshots.ts';
 import { wordsOf } from '../conf/tables/checks.ts';
 import type { GuestFile } from '../guest-files.ts';
-import type { GuestDetails, GuestSnapshot } from '../report-schemas.ts';
+import type { GuestDetails, GuestSnapshot } from '../reports/report-schemas.ts';
 import { isUsable, type SeenAddress } from './addresses.ts';
 
 export interface GuestFacts extends Pick<GuestFile, 'kind' | 'node' | 'text' | 'vmid'> {

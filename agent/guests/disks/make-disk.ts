@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { folderOf, usableStorage, wrongContent, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
 import type { DiskFormat } from '../conf/new-disk.ts';
-import { activate } from '../storage.ts';
+import { activate } from '../storages/storage.ts';
 import { formatOf, type ImageFormat } from '../conf/vm-disks.ts';
 import { isOwnDisk } from '../deletion/may-delete.ts';
 import { copyInto, createNew, ensureFolder, exists, namesInFolder } from '../storages/storage-files.ts';

@@ -7,7 +7,7 @@ import { err, messageOf, ok, type Result } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { readGuest } from '../conf/guest-conf.ts';
 import type { GuestFile } from '../guest-files.ts';
-import type { PublishedRefusal } from '../published-guests.ts';
+import type { PublishedRefusal } from '../reports/published-guests.ts';
 import { protectedCards } from './cards.ts';
 import { digestOf } from './digest.ts';
 import { firewallFiles } from './firewall-texts.ts';

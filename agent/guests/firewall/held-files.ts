@@ -9,7 +9,7 @@ import { replaceFile } from '../../os/durable-file.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';
 import { makeFoldersAbove, namesIn, readOrNull, toBase64, unless } from '../../node/tree/tree-files.ts';
-import { allPublished, type PublishedRefusal } from '../published-guests.ts';
+import { allPublished, type PublishedRefusal } from '../reports/published-guests.ts';
 import { digestOf } from './digest.ts';
 
 /** Not in the folder of Ringmaster, which a node removes when it leaves its cluster. */

@@ -5,7 +5,7 @@ import { networkAddresses } from '../../os/network-addresses.ts';
 import type { Node } from '../../node/node.ts';
 import { firstClusterName } from '../first-cluster-name.ts';
 import type { GuestRunner } from '../guest-runner.ts';
-import { withProcessLock } from '../process-lock.ts';
+import { withProcessLock } from '../gate/process-lock.ts';
 import { protect, type FirewallHost } from './guest-firewalls.ts';
 import { guestKernel } from './guest-kernel.ts';
 import { holdEarlierFiles } from './held-files.ts';

@@ -2,7 +2,7 @@
 import type { GuestConf } from '../conf/guest-conf.ts';
 import { isProtected } from '../deletion/may-delete.ts';
 import type { GuestKind } from '../guest-files.ts';
-import { nameOf } from '../start/start-guest.ts';
+import { nameOf } from '../power/start-guest.ts';
 import type { Intent, Operation } from './held-guest.ts';
 
 interface Rule {

@@ -2,8 +2,8 @@
 import { isInstalled } from '../../pacemaker/pacemaker.ts';
 import { runTool } from '../../pacemaker/run-command.ts';
 import { messageOf } from '../../result.ts';
-import { holderOf, tryLock } from '../process-lock.ts';
-import type { GuestPorts } from '../start/start-guest.ts';
+import { holderOf, tryLock } from '../gate/process-lock.ts';
+import type { GuestPorts } from '../power/start-guest.ts';
 import { handOverForShutdown } from './moves.ts';
 
 const SHUTDOWN = 'shutdown';

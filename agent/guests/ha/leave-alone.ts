@@ -5,7 +5,7 @@ import type { SeenState } from '../../pacemaker/monitor.ts';
 import { lookAtPacemaker, refreshResource } from '../../pacemaker/pacemaker.ts';
 import { messageOf } from '../../result.ts';
 import type { NamedGuest } from '../guest-files.ts';
-import { nameOf, type GuestPorts } from '../start/start-guest.ts';
+import { nameOf, type GuestPorts } from '../power/start-guest.ts';
 import { haGuest } from './ha-guests.ts';
 
 type Ports = Pick<GuestPorts, 'clock' | 'log' | 'node'>;

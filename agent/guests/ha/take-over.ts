@@ -14,10 +14,10 @@ import { readJournal } from '../migration/migration-journal.ts';
 import { lockMigration } from '../migration/migration-lock.ts';
 import { allRecords, decide } from '../migration/migration-record.ts';
 import { LOCK } from '../migration/migration-volumes.ts';
-import { withoutLock } from '../old-locks.ts';
+import { withoutLock } from '../gate/old-locks.ts';
 import { finishRollback, withoutHalfSnapshots } from '../snapshots/finish-snapshots.ts';
-import { nameOf, withGuest, type GuestPorts } from '../start/start-guest.ts';
-import { allPublished, publishGuests, type PublishedGuests } from '../published-guests.ts';
+import { nameOf, withGuest, type GuestPorts } from '../power/start-guest.ts';
+import { allPublished, publishGuests, type PublishedGuests } from '../reports/published-guests.ts';
 import { canRunOn } from './where-it-can-run.ts';
 
 export interface TakeOverView {

@@ -6,7 +6,7 @@ import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
 import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, syncDirectory } from '../../os/durable-file.ts';
-import type { GuestPorts } from '../start/start-guest.ts';
+import type { GuestPorts } from '../power/start-guest.ts';
 
 /** Raised when an older agent would misread a journal. */
 const FORMAT = 1;

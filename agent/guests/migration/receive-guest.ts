@@ -13,8 +13,8 @@ import { flushDisk } from '../disks/make-disk.ts';
 import { protect, type FirewallHost } from '../firewall/guest-firewalls.ts';
 import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
 import { bridgesFor, type GuestLink } from '../network.ts';
-import { activate } from '../storage.ts';
-import { nameOf, type GuestPorts } from '../start/start-guest.ts';
+import { activate } from '../storages/storage.ts';
+import { nameOf, type GuestPorts } from '../power/start-guest.ts';
 import {
   ensureFolder,
   existing,

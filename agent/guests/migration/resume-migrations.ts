@@ -4,7 +4,7 @@
 import { UNWATCHED } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { findGuest } from '../guest-files.ts';
-import { nameOf, type GuestPorts } from '../start/start-guest.ts';
+import { nameOf, type GuestPorts } from '../power/start-guest.ts';
 import { endMigration } from './end-migration.ts';
 import { migratingGuests, readJournal, writeJournal } from './migration-journal.ts';
 import { lockMigration } from './migration-lock.ts';

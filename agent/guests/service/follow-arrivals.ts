@@ -6,7 +6,7 @@ import type { NodeLayout } from '../../os/layout.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { guestsOf, isOfGuests } from '../guests.ts';
-import { canRun } from '../programs.ts';
+import { canRun } from '../needs/programs.ts';
 
 /** Many files may arrive together. Milliseconds. */
 const PAUSE_MS = 1_000;

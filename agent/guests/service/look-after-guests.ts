@@ -5,7 +5,7 @@ import type { FileSystemStatus } from '../../pmxcfs/control.ts';
 import { guestOwners, isOfGuests } from '../guests.ts';
 import type { GuestKind } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
-import { endInterrupted } from '../interrupted.ts';
+import { endInterrupted } from '../gate/interrupted.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';
 import {
   changeBootStarts,
@@ -13,13 +13,13 @@ import {
   readBootStarts,
   writeBootStarts,
   type BootStarts,
-} from '../start/boot-starts.ts';
-import { guestSteps } from '../steps.ts';
-import { publishGuests, renamePublished } from '../published-guests.ts';
+} from '../power/boot-starts.ts';
+import { guestSteps } from './steps.ts';
+import { publishGuests, renamePublished } from '../reports/published-guests.ts';
 import { strayGuests, type StrayGuests } from './end-strays.ts';
 import { republished } from './republish.ts';
 import { BootStarter, guestsToStart } from './start-at-boot.ts';
-import type { GuestPorts } from '../start/start-guest.ts';
+import type { GuestPorts } from '../power/start-guest.ts';
 
 export interface ServicePorts extends GuestPorts {
   engine(): EngineStatus | null;

@@ -1,6 +1,6 @@
 /** Updates this node's report to the others with the guests that run here. Pure. */
 import type { LocalGuest } from '../guest-runner.ts';
-import type { PublishedGuest, PublishedGuests } from '../published-guests.ts';
+import type { PublishedGuest, PublishedGuests } from '../reports/published-guests.ts';
 
 export interface PresentGuests {
   readonly epoch: number;

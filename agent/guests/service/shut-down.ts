@@ -3,10 +3,10 @@ import { messageOf } from '../../result.ts';
 import { readStartup, type Startup } from '../conf/startup.ts';
 import { guestFiles, type GuestKind } from '../guest-files.ts';
 import { beforeShutdown } from '../ha/before-shutdown.ts';
-import { changeBootStarts } from '../start/boot-starts.ts';
-import { nameOf, type GuestPorts } from '../start/start-guest.ts';
-import { DOWN_S, stopGroups } from '../start/start-order.ts';
-import { stopPastGate } from '../start/stop-guest.ts';
+import { changeBootStarts } from '../power/boot-starts.ts';
+import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { DOWN_S, stopGroups } from '../power/start-order.ts';
+import { stopPastGate } from '../power/stop-guest.ts';
 
 const KINDS: readonly GuestKind[] = ['vm', 'container'];
 const NO_WISHES: Startup = { order: null, up: 0, down: null };

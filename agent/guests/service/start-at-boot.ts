@@ -12,11 +12,11 @@ import type { HeldGuest } from '../gate/held-guest.ts';
 import { guestFiles, type GuestFile } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { haGuests } from '../ha/ha-guests.ts';
-import { endBootStart, readBootStarts } from '../start/boot-starts.ts';
+import { endBootStart, readBootStarts } from '../power/boot-starts.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';
-import { nameOf, startGuest, withGuest, type GuestPorts } from '../start/start-guest.ts';
-import { nextToStart, type BootGuest } from '../start/start-order.ts';
-import { allPublished, publishGuests, type PublishedGuests } from '../published-guests.ts';
+import { nameOf, startGuest, withGuest, type GuestPorts } from '../power/start-guest.ts';
+import { nextToStart, type BootGuest } from '../power/start-order.ts';
+import { allPublished, publishGuests, type PublishedGuests } from '../reports/published-guests.ts';
 
 /**
  * Pauses after failed starts, because the storage or the bridge of a guest may come up later than this node. Milliseconds.

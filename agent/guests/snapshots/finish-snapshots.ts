@@ -3,11 +3,11 @@ import { findSnapshot, snapshotDisks, snapshotsIn, withoutSnapshot, type Snapsho
 import { findVolume, locateVolume } from '../conf/storage-conf.ts';
 import { storagesOf, type GuestFile } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
-import { ABANDONED } from '../old-locks.ts';
-import type { GuestPorts } from '../start/start-guest.ts';
-import { activate, pathsOf } from '../storage.ts';
+import { ABANDONED } from '../gate/old-locks.ts';
+import type { GuestPorts } from '../power/start-guest.ts';
+import { activate, pathsOf } from '../storages/storage.ts';
 import { exists } from '../storages/storage-files.ts';
-import { noteUnfinished } from '../unfinished-disks.ts';
+import { noteUnfinished } from '../disks/unfinished-disks.ts';
 import { applyDiskSnapshots, deleteDiskSnapshots, openImages } from './disk-snapshots.ts';
 
 type Ports = Pick<GuestPorts, 'node' | 'runners' | 'tree'>;

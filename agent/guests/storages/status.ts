@@ -2,7 +2,7 @@
 import { within } from '../../os/wait.ts';
 import { messageOf } from '../../result.ts';
 import { contentOf, usableStorage, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
-import { activate } from '../storage.ts';
+import { activate } from './storage.ts';
 import { ANSWERS_WITHIN_MS, silent, spaceOf, type Space } from './limited-script.ts';
 import type { StorageReport } from './schemas.ts';
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
 import type { Storage } from '../conf/storage-conf.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
-import { pathsOf } from '../storage.ts';
+import { pathsOf } from '../storages/storage.ts';
 import { targetName } from './disk-xml.ts';
 import { domainName } from './domain-xml.ts';
 import { noteStartedFile, startedFile } from './started-file.ts';

@@ -17,9 +17,9 @@ import { drivePath, writeDrive, type SeedPlace } from '../cloud-init/write-drive
 import type { Storage } from '../conf/storage-conf.ts';
 import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
 import { withoutEffect, type GuestRunner, type GuestUsage, type LocalGuest } from '../guest-runner.ts';
-import { canRun, whyNoPrograms } from '../programs.ts';
+import { canRun, whyNoPrograms } from '../needs/programs.ts';
 import { bridgesFor, putIntoVlan } from '../network.ts';
-import { pathsOf } from '../storage.ts';
+import { pathsOf } from '../storages/storage.ts';
 import { exists, factsOf } from '../storages/storage-files.ts';
 import { domainName, domainXml, tapName, vmidOf } from './domain-xml.ts';
 import { firmwareFile, SMALL_VARIABLES } from './firmware.ts';

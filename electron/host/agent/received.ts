@@ -9,7 +9,7 @@ import {
   guestMaterial,
   guestReport,
   type GuestDetails,
-} from '../../../agent/guests/report-schemas.ts';
+} from '../../../agent/guests/reports/report-schemas.ts';
 import { SEVERITIES } from '../../../agent/health/finding.ts';
 import { MAX_POINTS, type LinkSeries } from '../../../agent/health/link-history/series.ts';
 import { visibleText } from '../../../agent/visible-text.ts';

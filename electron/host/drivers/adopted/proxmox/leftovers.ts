@@ -5,7 +5,7 @@
 import { createHash } from 'node:crypto';
 import { listed } from '../../../../../agent/conf/named-node.ts';
 import { readSections, type Section } from '../../../../../agent/guests/conf/sections.ts';
-import { nodesWithDisks } from '../../../../../agent/guests/own-storages.ts';
+import { nodesWithDisks } from '../../../../../agent/guests/storages/own-storages.ts';
 import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
 import type { Leftover } from '../../../api.ts';
 import { BACKUPS, keepCopy } from './file-script.ts';

@@ -1,5 +1,5 @@
 /** Asks Proxmox VE for the facts about a node that is to stop which only its nodes know. Changes nothing. */
-import { ownStoragesIn } from '../../../../../agent/guests/own-storages.ts';
+import { ownStoragesIn } from '../../../../../agent/guests/storages/own-storages.ts';
 import { freeMemory } from '../../../../../agent/may-stop/measured.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { StopDetails } from '../../../api.ts';

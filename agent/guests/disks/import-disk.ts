@@ -1,0 +1,68 @@
+/** Copies an image into a storage, as an unused disk of a virtual machine of this node (qm disk import). */
+import { basename } from 'node:path';
+import { readGuest } from '../conf/guest-conf.ts';
+import { namedVolumes } from '../conf/named-volumes.ts';
+import type { ImageFormat } from '../conf/vm-disks.ts';
+import { withChange, withUnused } from '../conf/unused-disks.ts';
+import { editGuest } from '../gate/edit-guest.ts';
+import { stepThroughGate } from '../gate/gate.ts';
+import { storagesOf, type NamedGuest } from '../guest-files.ts';
+import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { pathsOf } from '../storages/storage.ts';
+import type { Watcher } from '../../procedure.ts';
+import type { Node } from '../../node/node.ts';
+import { checkOptions, nodeFacts } from '../options/check-options.ts';
+import { isDiskSlot, makeDisk, makingDisks, type DiskPlace } from './new-disks.ts';
+import { prepareNode } from '../needs/prepare-node.ts';
+
+export interface ImportRequest {
+  /** A volume, or an absolute path on the guest's node. */
+  readonly source: string;
+  readonly storage: string;
+  /** Without it the disk gets the format of the storage, or qcow2. */
+  readonly format?: ImageFormat | undefined;
+  /** The free slot that gets the disk, such as scsi0. Without it the disk is unused. */
+  readonly slot?: string | undefined;
+  readonly by?: string | undefined;
+}
+
+/** Resolves to the sentence of Proxmox VE that names the new volume. */
+export function importDisk(
+  self: Node,
+  ports: GuestPorts,
+  named: NamedGuest,
+  { by, format, slot, source, storage }: ImportRequest,
+  watcher: Watcher,
+): Promise<string> {
+  const { node, tree } = ports;
+  const { kind, vmid } = named;
+  const title = `Import ${basename(source)} into ${nameOf(named)}`;
+  const command = `qm disk import ${vmid} ${source} ${storage}`;
+  const refuseTaken = (text: string): void => {
+    if (slot !== undefined && readGuest(text).options.has(slot)) throw new Error(`${slot} is in use already`);
+  };
+  return stepThroughGate(ports, named, { operation: 'import', title, command, by }, watcher, async (guest, say) => {
+    if (kind !== 'vm') throw new Error('only virtual machines import disks');
+    if (slot !== undefined && !isDiskSlot(kind, slot))
+      throw new Error(`target-disk: "${slot}" is not a slot like scsi0`);
+    if (slot !== undefined) checkOptions(kind, `${slot}: ${storage}:1\n`, [], nodeFacts());
+    refuseTaken(guest.text);
+    const storages = await storagesOf(tree);
+    await pathsOf(storages, node, [{ slot: 'source', volume: source }]);
+    await prepareNode(self, ports, guest, say, watcher.signal);
+    const place: DiskPlace = { kind, vmid, node, tree, storages, idMap: [], signal: watcher.signal, made: [] };
+    return makingDisks(ports, place, async () => {
+      const disk = { slot: slot ?? 'unused', storage, size: 0, format: format ?? null, importFrom: source };
+      const value = await makeDisk(place, { ...disk, parts: new Map() }, () => undefined);
+      const [volume = ''] = value.split(',');
+      const written = await editGuest(tree, guest, (text) => {
+        refuseTaken(text);
+        return slot === undefined
+          ? withUnused(kind, text, [volume])
+          : withChange(guest, text, new Map([[slot, value]]), []).text;
+      });
+      const taken = namedVolumes(written.conf, kind).find((one) => one.volume === volume);
+      return `${taken?.slot}: successfully imported disk '${volume}'`;
+    });
+  });
+}

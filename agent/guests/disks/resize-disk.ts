@@ -1,0 +1,77 @@
+/** Enlarges a disk of a guest of this node. */
+import { isBaseImage } from '../clone/base-images.ts';
+import { changeGuest } from '../conf/guest-conf.ts';
+import { firstPart } from '../conf/named-volumes.ts';
+import { formatOf } from '../conf/vm-disks.ts';
+import { readProperties, writeProperties } from '../conf/properties.ts';
+import { readSize, writeSize } from '../conf/sizes.ts';
+import { releaseContainerFiles } from '../container/container-files.ts';
+import { enlargeFileSystem } from './file-system.ts';
+import { enlargeImage, imageInfo } from './make-disk.ts';
+import { editGuest } from '../gate/edit-guest.ts';
+import { stepThroughGate } from '../gate/gate.ts';
+import type { HeldGuest } from '../gate/held-guest.ts';
+import { storagesOf, type NamedGuest } from '../guest-files.ts';
+import { runs } from '../guest-runner.ts';
+import { nameOf, toolOf, type GuestPorts } from '../power/start-guest.ts';
+import { pathsOf } from '../storages/storage.ts';
+import { factsOf } from '../storages/storage-files.ts';
+import { domainName } from '../vm/domain-xml.ts';
+import { virsh } from '../vm/virsh.ts';
+import type { Watcher } from '../../procedure.ts';
+import { isDiskSlot } from './new-disks.ts';
+
+export interface ResizeRequest {
+  /** scsi0, rootfs */
+  readonly slot: string;
+  /** 40G, or +8G. */
+  readonly size: string;
+  readonly skipLock?: boolean;
+  readonly by?: string | undefined;
+}
+
+/** Resolves to the new size: 40G. A guest that runs sees it at once. */
+export function resizeDisk(
+  ports: GuestPorts,
+  named: NamedGuest,
+  request: ResizeRequest,
+  watcher: Watcher,
+): Promise<string> {
+  const { by, size, skipLock, slot } = request;
+  const title = `Enlarge ${slot} of ${nameOf(named)} (${size})`;
+  const command = `${toolOf(named)} resize ${named.vmid} ${slot} ${size}`;
+  return stepThroughGate(ports, named, { operation: 'resize', title, command, by, skipLock }, watcher, (guest) =>
+    resize(ports, guest, request),
+  );
+}
+
+async function resize(ports: GuestPorts, guest: HeldGuest, { size, slot }: ResizeRequest): Promise<string> {
+  const { kind, vmid } = guest;
+  const { node, tree } = ports;
+  const first = firstPart(kind);
+  const wanted = readSize(size.replace(/^\+/, ''));
+  const parts = new Map(readProperties(guest.conf.options.get(slot) ?? '', first));
+  const volume = parts.get(first);
+  if (wanted === null) throw new Error(`size: "${size}" is neither a size like 40G nor an addition like +8G`);
+  if (!isDiskSlot(kind, slot) || volume === undefined) throw new Error(`disk '${slot}' does not exist`);
+  if (parts.get('media') === 'cdrom') throw new Error(`can't resize a cdrom`);
+  if (isBaseImage(volume))
+    throw new Error(`can't resize ${slot}: a base image is read-only. Enlarge the disks of its clones`);
+  const path = (await pathsOf(await storagesOf(tree), node, [{ slot, volume }])).get(volume) ?? volume;
+  const facts = await factsOf(path);
+  if (facts.kind === 'folder') throw new Error(`${slot} is a folder: it has no size, and takes what ${path} has`);
+  const format = formatOf(volume, parts.get('format'));
+  const present = kind === 'vm' ? (await imageInfo(path, format)).size : facts.size;
+  const bytes = size.startsWith('+') ? present + wanted : wanted;
+  if (bytes < present) throw new Error(`shrinking disks is not supported: ${slot} has ${writeSize(present)}`);
+  if (bytes > present) {
+    const isRunning = await runs(ports, guest);
+    if (kind === 'vm' && isRunning) await virsh('blockresize', domainName(vmid), path, `${bytes}B`);
+    else if (kind === 'vm') await enlargeImage(path, format, bytes);
+    else if (isRunning) throw new Error(`${nameOf(guest)} runs: shut it down to enlarge its file system`);
+    else await releaseContainerFiles(vmid).then(() => enlargeFileSystem(path, bytes));
+  }
+  const value = writeProperties(parts.set('size', writeSize(bytes)), first);
+  await editGuest(tree, guest, (text) => changeGuest(text, new Map([[slot, value]])));
+  return writeSize(bytes);
+}

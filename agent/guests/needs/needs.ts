@@ -1,0 +1,49 @@
+/** Lists what a guest needs of the node that is to run it: packages, storages and bridges. */
+import { existsSync } from 'node:fs';
+import { messageOf } from '../../result.ts';
+import { containerSettings } from '../conf/container-settings.ts';
+import { isCloudInitDrive } from '../conf/cloud-init.ts';
+import type { GuestConf } from '../conf/guest-conf.ts';
+import { namedVolumes } from '../conf/named-volumes.ts';
+import { locateVolume, type Storage } from '../conf/storage-conf.ts';
+import { vmSettings } from '../conf/vm-settings.ts';
+import type { GuestKind } from '../guest-files.ts';
+import { whyNoBridge } from '../network.ts';
+import { canMountNfs, canRun, canWriteIso, GUEST_PACKAGES } from './programs.ts';
+import { activate } from '../storages/storage.ts';
+import { exists } from '../storages/storage-files.ts';
+import { firmwareFile } from '../vm/firmware.ts';
+
+export interface GuestNeeds {
+  readonly kind: GuestKind;
+  readonly conf: GuestConf;
+}
+
+const storagesUsedBy = ({ conf, kind }: GuestNeeds, storages: readonly Storage[]): Storage[] =>
+  storages.filter(({ id }) => namedVolumes(conf, kind).some(({ volume }) => volume.startsWith(`${id}:`)));
+
+/** Debian's packages that this node lacks for the guest. */
+export function missingPackages(guest: GuestNeeds, storages: readonly Storage[]): string[] {
+  const { conf, kind } = guest;
+  const isUefi = conf.options.get('bios') === 'ovmf' || conf.options.has('efidisk0');
+  const hasCloudInit = namedVolumes(conf, kind).some(({ volume }) => isCloudInitDrive(volume));
+  return [
+    ...(canRun(kind) ? [] : GUEST_PACKAGES[kind]),
+    ...(hasCloudInit && canRun(kind) && !canWriteIso() ? ['genisoimage'] : []),
+    ...(isUefi && !existsSync(firmwareFile({ hasSecureBoot: false, hasSmallFirmware: false })) ? ['ovmf'] : []),
+    ...(storagesUsedBy(guest, storages).some(({ nfs }) => nfs !== null) && !canMountNfs() ? ['nfs-common'] : []),
+  ];
+}
+
+/** Why this node cannot start the guest from its shared disks, apart from packages; null when it can. */
+export async function whyNotHere(guest: GuestNeeds, storages: readonly Storage[]): Promise<string | null> {
+  const settings = guest.kind === 'vm' ? vmSettings(guest.conf) : containerSettings(guest.conf);
+  if (!settings.ok) return settings.error;
+  for (const { slot, volume } of namedVolumes(guest.conf, guest.kind)) {
+    const found = locateVolume(storages, volume);
+    if (found?.storage?.isShared !== true) continue;
+    const why = await activate(found.storage).then(() => null, messageOf);
+    if (why !== null || !(await exists(found.path))) return why ?? `${slot}: ${found.path} does not exist`;
+  }
+  return whyNoBridge(settings.value.networks);
+}

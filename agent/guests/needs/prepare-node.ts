@@ -1,0 +1,25 @@
+/** Makes a node able to run a guest. */
+import { installGuestPrograms } from './install-programs.ts';
+import type { GuestNeeds } from './needs.ts';
+import { ensureGuestService } from '../service/ensure-service.ts';
+import type { GuestPorts } from '../power/start-guest.ts';
+import type { Say } from '../../procedure.ts';
+import type { Node } from '../../node/node.ts';
+
+export function refuseWithoutRoot({ rootless }: Pick<Node, 'rootless'>): void {
+  if (rootless) throw new Error('a node of a lab without root cannot run guests');
+}
+
+export async function prepareNode(
+  self: Node,
+  { runners }: GuestPorts,
+  guest: GuestNeeds,
+  say: Say,
+  signal: AbortSignal,
+): Promise<void> {
+  refuseWithoutRoot(self);
+  await installGuestPrograms(self, guest, say, signal);
+  const missing = runners[guest.kind].whyNot();
+  if (missing !== null) throw new Error(missing);
+  await ensureGuestService(self);
+}

@@ -1,0 +1,23 @@
+/** The programs that run guests, such as libvirt and lxc, and the Debian packages that contain them. */
+import { existsSync } from 'node:fs';
+import type { GuestKind } from '../guest-files.ts';
+
+export const GUEST_PACKAGES: Readonly<Record<GuestKind, readonly string[]>> = {
+  // libvirtd starts only with the user that libvirt-daemon-system makes.
+  vm: ['libvirt-daemon-system', 'libvirt-clients', 'qemu-system-x86', 'qemu-utils', 'genisoimage'],
+  container: ['lxc', 'lxcfs'],
+};
+
+const FILES: Readonly<Record<GuestKind, readonly string[]>> = {
+  vm: ['/usr/sbin/libvirtd', '/usr/bin/virsh', '/usr/bin/qemu-system-x86_64', '/usr/bin/qemu-img'],
+  container: ['/usr/bin/lxc-start'],
+};
+
+export const canRun = (kind: GuestKind): boolean => FILES[kind].every((file) => existsSync(file));
+
+export const canWriteIso = (): boolean => existsSync('/usr/bin/genisoimage');
+
+export const whyNoPrograms = (kind: GuestKind, node: string): string =>
+  `${kind === 'vm' ? 'libvirt and QEMU are' : 'lxc is'} not installed on ${node}: "apt-get install ${GUEST_PACKAGES[kind].join(' ')}"`;
+
+export const canMountNfs = (): boolean => ['/sbin/mount.nfs', '/usr/sbin/mount.nfs'].some((file) => existsSync(file));

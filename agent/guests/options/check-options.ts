@@ -1,0 +1,58 @@
+/** Checks options before they are written: what `create` and `set` accept, `start` can run. */
+import { readFileOrNull } from '../../os/durable-file.ts';
+import { containerSettings } from '../conf/container-settings.ts';
+import { changeGuest, readGuest } from '../conf/guest-conf.ts';
+import { optionOf, whyNotSet } from '../conf/guest-options.ts';
+import { firstPart } from '../conf/named-volumes.ts';
+import { vmSettings } from '../conf/vm-settings.ts';
+import type { GuestKind } from '../guest-files.ts';
+import { withoutEffect } from '../guest-runner.ts';
+import { whyNoBridge } from '../network.ts';
+import { asRawFirmwareDisk } from '../disks/firmware-disk.ts';
+import { wantedDisk } from '../disks/new-disks.ts';
+
+export interface NodeFacts {
+  /** Mebibytes that a guest can have at most. */
+  readonly memory: number;
+  readonly whyNoBridge: typeof whyNoBridge;
+}
+
+/**
+ * Reads the file as the start of the guest will read it. `set`: the options that a person sets now. Returns sentences about those
+ * that have no effect; throws a sentence about one that the guest needs and cannot get.
+ */
+export function checkOptions(kind: GuestKind, text: string, set: readonly string[], node: NodeFacts): string[] {
+  // A new disk has no volume yet, so this check gives it a made-up name.
+  const later = [...readGuest(text).options].flatMap(([slot, value]) => {
+    const disk = wantedDisk(kind, slot, value);
+    if (disk === null)
+      return slot === 'efidisk0' && set.includes(slot) ? [[slot, asRawFirmwareDisk(value)] as const] : [];
+    const parts = [...disk.parts].map(([key, part]) => `${key}=${part}`);
+    return [[slot, [`${firstPart(kind)}=${disk.storage}:0/new.${disk.format ?? 'raw'}`, ...parts].join(',')] as const];
+  });
+  const conf = readGuest(changeGuest(text, new Map(later)));
+  const read = kind === 'vm' ? vmSettings(conf) : containerSettings(conf);
+  if (!read.ok) throw new Error(read.error);
+  const { ignored, memory, networks } = read.value;
+  const own = ignored.filter((name) => set.includes(optionOf(name)));
+  const [refusal] = own.flatMap((name) => whyNotSet(kind, name) ?? []);
+  if (refusal !== undefined) throw new Error(refusal);
+  const noBridge = node.whyNoBridge(networks.filter(({ slot }) => set.includes(slot)));
+  const isTooMuch = set.includes('memory') && memory > node.memory;
+  const tooMuch = isTooMuch ? `memory: ${memory} MiB is more than the ${node.memory} MiB that this node has` : null;
+  if (tooMuch !== null && kind === 'vm')
+    throw new Error(`${tooMuch}, so the machine could not start. Nothing was changed`);
+  return [
+    ...own.map(withoutEffect),
+    ...(tooMuch === null ? [] : [`${tooMuch}, so this limit has no effect`]),
+    ...(noBridge === null ? [] : [`${noBridge}. The guest cannot start here until the bridge exists`]),
+  ];
+}
+
+/** The kernel refuses QEMU more than the memory and the swap together (proc(5), overcommit_memory). */
+export function nodeFacts(): NodeFacts {
+  const facts = readFileOrNull('/proc/meminfo')?.toString('utf8') ?? '';
+  const sizes = [...facts.matchAll(/^(?:MemTotal|SwapTotal):\s+(\d+) kB$/gm)].map(([, kibibytes]) => Number(kibibytes));
+  const most = Math.floor(sizes.reduce((sum, size) => sum + size, 0) / 1024);
+  return { memory: most > 0 ? most : Infinity, whyNoBridge };
+}

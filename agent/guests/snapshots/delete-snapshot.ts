@@ -1,0 +1,72 @@
+/** Deletes a snapshot of a virtual machine of this node. The machine keeps its present data. */
+import { changeSnapshot, findSnapshot, withoutSnapshot } from '../conf/snapshots.ts';
+import { locateVolume } from '../conf/storage-conf.ts';
+import { deleteVolumes } from '../deletion/delete.ts';
+import { whyUnreadable } from '../deletion/may-delete.ts';
+import { whileLocked } from '../gate/edit-guest.ts';
+import { stepThroughGate } from '../gate/gate.ts';
+import { storagesOf, type NamedGuest } from '../guest-files.ts';
+import { runs } from '../guest-runner.ts';
+import { ensureGuestService } from '../service/ensure-service.ts';
+import { openImages } from './disk-snapshots.ts';
+import { deleteFromDisks, snapshotPaths } from './finish-snapshots.ts';
+import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { forgetUnfinished, noteUnfinished } from '../disks/unfinished-disks.ts';
+import type { Watcher } from '../../procedure.ts';
+import { messageOf } from '../../result.ts';
+import type { Node } from '../../node/node.ts';
+
+export interface DeleteSnapshotRequest {
+  readonly name: string;
+  /** Remove it from the guest's file even when a disk keeps it. */
+  readonly force?: boolean | undefined;
+  readonly by?: string | undefined;
+}
+
+export function deleteSnapshot(
+  self: Node,
+  ports: GuestPorts,
+  named: NamedGuest,
+  { by, force = false, name }: DeleteSnapshotRequest,
+  watcher: Watcher,
+): Promise<void> {
+  const { vmid } = named;
+  const [title, command] = [`Delete the snapshot ${name} of ${nameOf(named)}`, `qm delsnapshot ${vmid} ${name}`];
+  return stepThroughGate(
+    ports,
+    named,
+    { operation: 'delsnapshot', title, command, by },
+    watcher,
+    async (guest, say) => {
+      if (named.kind !== 'vm') throw new Error('containers have no snapshots here');
+      await ensureGuestService(self);
+      const found = findSnapshot(guest.text, name);
+      if (!found.ok) throw new Error(found.error);
+      const snapshot = found.value;
+      const storages = await storagesOf(ports.tree);
+      const unreadable = whyUnreadable(guest, storages);
+      if (unreadable !== null) throw new Error(unreadable);
+      if (!force) await snapshotPaths(ports, snapshot);
+      // A refusal after the lock would leave the snapshot incomplete.
+      if (!force && (await runs(ports, guest))) await openImages(vmid);
+      const paths = [locateVolume(storages, snapshot.vmstate ?? '')?.path ?? []].flat();
+      for (const path of paths) await noteUnfinished(ports, vmid, path);
+      try {
+        await whileLocked(ports, guest, {
+          lock: 'snapshot-delete',
+          begun: changeSnapshot(guest.text, name, new Map([['snapstate', 'delete']])),
+          work: () =>
+            deleteFromDisks(ports, guest, snapshot).catch((error: unknown) => {
+              if (!force) throw error;
+              say(`a disk may keep the snapshot: ${messageOf(error)}`);
+            }),
+          end: (locked) => withoutSnapshot(locked, snapshot),
+        });
+      } finally {
+        // The memory stays while the file names it.
+        await deleteVolumes(ports, { vmid, paths, cause: 'removed' }, say);
+        await forgetUnfinished(ports, paths);
+      }
+    },
+  );
+}

@@ -1,0 +1,43 @@
+/**
+ * Finds the disks of a guest that only its node has. While that node is off, no other node can start the guest. Pure.
+ */
+import { readGuest, type GuestConf } from '../conf/guest-conf.ts';
+import { readStorages, type Storage } from '../conf/storage-conf.ts';
+import { namedVolumes } from '../conf/named-volumes.ts';
+import type { GuestKind } from '../guest-files.ts';
+
+/** The volumes without which the guest does not start, unless all nodes have their paths. */
+const disksOf = (conf: GuestConf, kind: GuestKind): string[] =>
+  namedVolumes(conf, kind).flatMap(({ isCdrom, isSharedPath, slot, volume }) =>
+    isCdrom || isSharedPath || volume === 'cdrom' || slot.startsWith('unused') ? [] : volume,
+  );
+
+/** Names the storages, and the paths outside of any storage, once each. */
+export function ownStorages(conf: GuestConf, kind: GuestKind, storages: readonly Storage[]): string[] {
+  const found = disksOf(conf, kind).flatMap((volume) => {
+    if (volume.startsWith('/')) return [volume];
+    const [id = ''] = volume.split(':');
+    const storage = storages.find((one) => one.id === id);
+    const isElsewhere = storage?.isShared === true && storage.nodes.length !== 1;
+    return isElsewhere ? [] : [id];
+  });
+  return [...new Set(found)];
+}
+
+/** Does the same with the texts of the guest's file and of storage.cfg. */
+export const ownStoragesIn = (guest: string, kind: GuestKind, storageCfg: string): string[] =>
+  ownStorages(readGuest(guest), kind, readStorages(storageCfg));
+
+/** Those of these other nodes on which the guest finds all its disks. */
+export function nodesWithDisks(
+  guest: string,
+  kind: GuestKind,
+  storageCfg: string,
+  others: readonly string[],
+): string[] {
+  const shared = readStorages(storageCfg).filter(({ isDisabled, isShared }) => isShared && !isDisabled);
+  const has = (node: string, volume: string): boolean =>
+    shared.some(({ id, nodes }) => volume.startsWith(`${id}:`) && (nodes.length === 0 || nodes.includes(node)));
+  const disks = disksOf(readGuest(guest), kind);
+  return others.filter((node) => disks.every((volume) => has(node, volume)));
+}
