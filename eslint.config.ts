@@ -284,7 +284,7 @@ const config: Linter.Config[] = [
   },
   {
     files: ['agent/**/*.ts'],
-    ignores: ['agent/cli/container-root.ts', 'agent/guests/container/{set-up-root.ts,root/**}'],
+    ignores: ['agent/cli/guests/container-root.ts', 'agent/guests/container/{set-up-root.ts,root/**}'],
     rules: { 'local/no-root-in-process': 'error' },
   },
   { files: ['agent/{cli,rpc}/**/*.ts'], rules: { 'local/no-runner-past-gate': 'error' } },

@@ -30,7 +30,7 @@ export async function buildProgram(
   for (const name of (await readdir(units)).sort()) {
     entries.push({ name: `units/${name}`, mode: 0o644, data: withLf(await readFile(join(units, name), 'utf8')) });
   }
-  const { sharedFiles } = await import('../agent/cli/shared-files.ts');
+  const { sharedFiles } = await import('../agent/cli/manual/shared-files.ts');
   for (const [name, text] of Object.entries(sharedFiles())) entries.push({ name, mode: 0o644, data: withLf(text) });
   const hash = createHash('sha256');
   for (const { name, data } of entries) hash.update(`${name}\0${data.length}\0`).update(data);

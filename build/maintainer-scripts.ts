@@ -13,7 +13,7 @@ const SERVICES =
  */
 const UNITS = `${SERVICES} ringmaster-mountpoint.service ringmaster-firewall.service`;
 
-/** Prints what the agent leaves for a return to its cluster, and `uninstall` without --keep-data removes (agent/cli/uninstall.ts). */
+/** Prints what the agent leaves for a return to its cluster, and `uninstall` without --keep-data removes (agent/cli/installation/uninstall.ts). */
 const LEFT = `
 left() {
   echo /var/lib/ringmaster

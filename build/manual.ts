@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generatedParts, withGenerated } from '../agent/cli/manual/generated.ts';
 import { MANUAL_FOLDER, readSources } from '../agent/cli/manual/manual.ts';
-import { allPrograms } from '../agent/cli/programs.ts';
+import { allPrograms } from '../agent/cli/manual/programs.ts';
 
 const parts = generatedParts(allPrograms());
 for (const [page, markdown] of readSources()) {

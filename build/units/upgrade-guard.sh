@@ -1,5 +1,5 @@
 #!/bin/sh
-# Started by "ringmaster-agent install" (agent/cli/upgrade-guard.ts) when it replaces the agent of a node that is in service.
+# Started by "ringmaster-agent install" (agent/cli/installation/upgrade-guard.ts) when it replaces the agent of a node that is in service.
 # Gives the node its former agent again if the new one does not serve there. Whoever leads the upgrade does that sooner, unless they
 # are gone. Nothing here relies on the new agent: one that cannot even start counts as one that does not serve.
 #

@@ -185,7 +185,7 @@ describe('an account that may use sudo with its password', { skip: whyNoSudoHost
         mayAsk,
       };
       return `
-        import { pvecmOn } from ${JSON.stringify(join(import.meta.dirname, '../../agent/cli/pvecm-add.ts'))};
+        import { pvecmOn } from ${JSON.stringify(join(import.meta.dirname, '../../agent/cli/members/pvecm-add.ts'))};
         const onMember = pvecmOn(${JSON.stringify(access)});
         try {
           for (const words of [['addnode', "it's"], ['undoadd', '2']]) console.log((await onMember(words)).trim());

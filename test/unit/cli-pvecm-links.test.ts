@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Command } from 'commander';
-import { digestOf } from '../../agent/cli/host-key.ts';
-import { addLinkOptions, addNetworkOptions, givenLinks, linksInNetworks } from '../../agent/cli/pvecm-links.ts';
+import { digestOf } from '../../agent/cli/members/host-key.ts';
+import { addLinkOptions, addNetworkOptions, givenLinks, linksInNetworks } from '../../agent/cli/members/pvecm-links.ts';
 import { longOption } from '../../agent/cli/pvecm.ts';
 import { isMemberAsWanted } from '../../agent/changes/join/already-member.ts';
 import { createCluster } from '../../agent/changes/create/create.ts';

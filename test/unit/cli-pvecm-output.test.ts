@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { formatFile, formatRecent } from '../../agent/cli/pvecm-history.ts';
-import { formatTasks } from '../../agent/cli/pvecm-log.ts';
+import { formatFile, formatRecent } from '../../agent/cli/file-system/pvecm-history.ts';
+import { formatTasks } from '../../agent/cli/health/pvecm-log.ts';
 import {
   formatAbsent,
   formatDate,
@@ -11,7 +11,7 @@ import {
   formatStatus,
 } from '../../agent/cli/pvecm-output.ts';
 import { longOption } from '../../agent/cli/pvecm.ts';
-import { parseTicket } from '../../agent/cli/pvecm-add.ts';
+import { parseTicket } from '../../agent/cli/members/pvecm-add.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { visibleText } from '../../agent/visible-text.ts';
 import { nodeId } from '../../agent/totem/ids.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ServiceKeeper } from '../../agent/cli/service-keeper.ts';
-import type { KeeperTimes, ServiceCommand } from '../../agent/cli/service-keeper.ts';
+import { ServiceKeeper } from '../../agent/cli/installation/service-keeper.ts';
+import type { KeeperTimes, ServiceCommand } from '../../agent/cli/installation/service-keeper.ts';
 
 const times: KeeperTimes = { firstDelayMs: 20, longestDelayMs: 80, healthyAfterMs: 60_000, killAfterMs: 200 };
 const script = (text: string): ServiceCommand => ({ kind: 'run', command: ['/bin/sh', '-c', text] });

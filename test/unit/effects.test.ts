@@ -5,7 +5,7 @@ import { setImmediate as tick } from 'node:timers/promises';
 import { Command } from 'commander';
 import { applyEffects, COMMAND_EFFECTS } from '../../agent/cli/command-effects.ts';
 import { fullName } from '../../agent/cli/manual/add-help.ts';
-import { allPrograms } from '../../agent/cli/programs.ts';
+import { allPrograms } from '../../agent/cli/manual/programs.ts';
 import type { Node } from '../../agent/node/node.ts';
 import { beginStandby } from '../../agent/node/standby.ts';
 import { taskLog } from '../../agent/node/task-log/record-task.ts';

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
-import { greet } from '../../agent/cli/supervise.ts';
+import { greet } from '../../agent/cli/installation/supervise.ts';
 import { supervisorLog } from '../../agent/os/daemon-output.ts';
 import { eventFile } from '../../agent/os/event-log.ts';
 import { nodeLayout, type NodeLayout } from '../../agent/os/layout.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { checkOptions } from '../../agent/guests/options/check-options.ts';
-import { asLongOptions } from '../../agent/cli/guest-context.ts';
+import { asLongOptions } from '../../agent/cli/guests/guest-context.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import { namedVolumes, snapshotVolumes } from '../../agent/guests/conf/named-volumes.ts';
 import { newDisk } from '../../agent/guests/conf/new-disk.ts';

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Command } from 'commander';
-import { asLongOptions } from '../../agent/cli/guest-context.ts';
-import { listedSnapshots, snapshotTree } from '../../agent/cli/snapshot-tree.ts';
+import { asLongOptions } from '../../agent/cli/guests/guest-context.ts';
+import { listedSnapshots, snapshotTree } from '../../agent/cli/guests/snapshot-tree.ts';
 import { seedOf } from '../../agent/guests/cloud-init/nocloud.ts';
 import { withHashedPassword } from '../../agent/guests/cloud-init/password.ts';
 import { clonedOptions } from '../../agent/guests/conf/cloned-conf.ts';

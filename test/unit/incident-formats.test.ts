@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
-import { timeAt } from '../../agent/cli/since-time.ts';
+import { timeAt } from '../../agent/cli/health/since-time.ts';
 import { explainFiles } from '../../agent/incidents/explain-files.ts';
 import { asFiles } from '../node/incidents/judge.ts';
 import { BEGIN_MS, explained, Logs, verdicts, without } from './incident-logs.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { printedAnswer } from '../../agent/cli/printed-findings.ts';
+import { printedAnswer } from '../../agent/cli/health/printed-findings.ts';
 import type { NodeFacts } from '../../agent/health/cluster/facts.ts';
 import type { StopFacts, StopGuest } from '../../agent/may-stop/facts.ts';
 import { readForecast } from '../../agent/may-stop/forecast.ts';

@@ -1,6 +1,6 @@
 /** A network test between hosts in memory, in virtual time and with the faults that a test asks for. */
 import { createSecretKey } from 'node:crypto';
-import { printedProblem } from '../../agent/cli/printed-findings.ts';
+import { printedProblem } from '../../agent/cli/health/printed-findings.ts';
 import type { ProbeResult } from '../../agent/health/network/facts.ts';
 import { Measurement, type Outgoing } from '../../agent/probe/measurement.ts';
 import { resultOf } from '../../agent/probe/result.ts';

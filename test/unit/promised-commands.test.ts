@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { openContext } from '../../agent/cli/pvecm-context.ts';
 import { pvecmProgram } from '../../agent/cli/pvecm.ts';
-import { pmxcfsProgram } from '../../agent/cli/pmxcfs-program.ts';
+import { pmxcfsProgram } from '../../agent/cli/file-system/pmxcfs-program.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
 import { brokenCommands, listCommands, type CommandList } from './command-lists.ts';
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planAllocation } from '../../agent/changes/storage/volumes.ts';
-import { formatAnswer, type Style } from '../../agent/cli/pvesh-output.ts';
+import { formatAnswer, type Style } from '../../agent/cli/guests/pvesh-output.ts';
 
 const ROWS = [
   { node: 'no', mem: 1536, uptime: 694_805, level: '' },

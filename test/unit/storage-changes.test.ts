@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { planChange, type StorageChange } from '../../agent/changes/storage/plan-change.ts';
-import { contentTable, statusTable } from '../../agent/cli/pvesm-output.ts';
+import { contentTable, statusTable } from '../../agent/cli/guests/pvesm-output.ts';
 import { readGuest } from '../../agent/guests/conf/guest-conf.ts';
 import type { GuestFile } from '../../agent/guests/guest-files.ts';
 

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { endGuard, tellGuard } from '../../agent/cli/upgrade-guard.ts';
+import { endGuard, tellGuard } from '../../agent/cli/installation/upgrade-guard.ts';
 import type { LoggedEvent } from '../../agent/os/event-log.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
 import { processMark } from '../../agent/os/process-state.ts';

@@ -45,7 +45,7 @@ function reachNodes(self: Node, say: Say): readonly ReachedNode[] {
   });
 }
 
-/** `Part`: calls that cli/ha-part.ts serves. */
+/** `Part`: calls that cli/ha/ha-part.ts serves. */
 export function reachOther<Part extends object>(self: Node, name: string, say: Say): ReachedNode<Part> {
   const leader: HaLeader = { say: (line) => say(`${name}: ${line}`) };
   const closing = new AbortController();

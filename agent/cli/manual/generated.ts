@@ -17,8 +17,8 @@ import { AGENT_PROTOCOL } from '../../rpc/api.ts';
 import { TASK_FORMAT } from '../../node/task-log/task.ts';
 import { PACKET_FORMAT } from '../../totem/packet.ts';
 import { LIMITS as TREE_LIMITS } from '../../tree/types.ts';
-import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER } from '../pmxcfs-program.ts';
-import { SHARED_STORAGE_WARNING } from '../pvecm-removal.ts';
+import { RESTORE_FROM_CLUSTER, RESTORE_IN_CLUSTER } from '../file-system/pmxcfs-program.ts';
+import { SHARED_STORAGE_WARNING } from '../members/pvecm-removal.ts';
 import { fullName } from './add-help.ts';
 
 const MIB = 1024 * 1024;

@@ -1,6 +1,6 @@
 /** Writes the page of a program, and the topics that it lists, in the language of man(7). */
 import { Help, type Command } from 'commander';
-import { MARK } from '../installed-mark.ts';
+import { MARK } from '../installation/installed-mark.ts';
 import type { Manual } from './manual.ts';
 import { plain, type Block, type Line, type Section, type Span } from './sections.ts';
 

@@ -1,5 +1,5 @@
 /**
- * Has a child process write into the root of a stopped container (cli/container-root.ts). set-up-root.ts makes hundreds of calls
+ * Has a child process write into the root of a stopped container (cli/guests/container-root.ts). set-up-root.ts makes hundreds of calls
  * of node:fs there, and each would block this process for good when the storage dies.
  */
 import * as z from 'zod/mini';

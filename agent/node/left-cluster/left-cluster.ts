@@ -1,6 +1,6 @@
 /**
  * A note on this node's disk: it leaves its cluster, or was removed from it. As long as the file is there its engine does
- * not start (build/units, cli/supervise.ts), so that the node neither votes nor writes.
+ * not start (build/units, cli/installation/supervise.ts), so that the node neither votes nor writes.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';

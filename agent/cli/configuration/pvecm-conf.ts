@@ -1,0 +1,318 @@
+/** `pvecm conf`: checks a corosync.conf, applies it on every node with automatic rollback, and shows what was applied. */
+import { readFileSync, realpathSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Command, Option } from 'commander';
+import * as z from 'zod/mini';
+import {
+  besideReload,
+  diagnose,
+  plannedChanges,
+  reloadFindings,
+  type Diagnostic,
+  type Dialect,
+  type Environment,
+} from '../../conf/index.ts';
+import {
+  confirmApply,
+  endedApplies,
+  openApply,
+  planConf,
+  RefusedByNode,
+  rollBackApply,
+  startApply,
+  WORDS_OF,
+} from '../../changes/edit-conf/apply.ts';
+import { messageOf } from '../../result.ts';
+import { allFacts, unreadRecords } from '../../rollout/store.ts';
+import { readTreeConf, versionOf } from '../../node/conf-write.ts';
+import { authorOf, type Node } from '../../node/node.ts';
+import type { ApplyPlan, PlanRequest } from '../../rpc/api.ts';
+import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import { formatHistory, formatOpen, formatPlan } from '../pvecm-output.ts';
+import { agreed, complain, print } from '../terminal.ts';
+
+const SECOND = 1000;
+const DEFAULT_CONFIRM_S = 60;
+
+interface ApplyOptions extends JsonOption {
+  readonly confirmWithin?: number;
+  readonly yes?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export function addConfCommands(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  const conf = program.command('conf').description('corosync.conf: check it, apply it safely, roll it back');
+  const within = new Option(
+    '--confirm-within <seconds>',
+    `roll back on every node unless confirmed in this time; ${DEFAULT_CONFIRM_S} when not given`,
+  ).argParser(wholeNumberFrom(5, 3600));
+  const yes = new Option('--yes', 'ask nothing; without --confirm-within, confirm when every node runs it');
+
+  addCheck(conf, context);
+
+  conf
+    .command('apply <file>')
+    .description('apply a corosync.conf on every node, with automatic rollback unless it is confirmed')
+    .addOption(within)
+    .addOption(yes)
+    .option('--dry-run', 'say what would be done, and do nothing')
+    .addOption(jsonOption)
+    .action(async (file: string, options: ApplyOptions) => apply(context, requestFrom(file), options));
+
+  conf
+    .command('confirm')
+    .description('keep what was applied')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      await context.clusterStatus();
+      const words = await confirmApply(node, authorOf(node));
+      answer(options, { outcome: 'confirmed', words }, `${words}\n`);
+    });
+
+  conf
+    .command('revert [version]')
+    .description('roll back what is not confirmed yet; with a version, apply the file that had it')
+    .addOption(within)
+    .addOption(yes)
+    .addOption(jsonOption)
+    .action(async (version: string | undefined, options: ApplyOptions) => {
+      await context.clusterStatus();
+      if (version !== undefined) return apply(context, await earlierFile(node, version), options);
+      const words = await rollBackApply(node, authorOf(node));
+      answer(options, { outcome: 'reverted', words }, `${words}\n`);
+    });
+
+  conf
+    .command('history')
+    .description('list what was applied, by whom, and how it ended')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      await context.clusterStatus();
+      const [open, ended] = [await openApply(node), await endedApplies(node)];
+      answer(options, { open, ended }, `${open === null ? '' : formatOpen(open)}${formatHistory(ended)}`);
+      for (const path of await unreadRecords(node.tree))
+        complain(`${node.paths.mount}/${path} is missing here: it is damaged, or of a newer agent.\n`);
+    });
+
+  conf
+    .command('diff [file]')
+    .description('show which node has and runs which version; with a file, what applying it would do')
+    .addOption(jsonOption)
+    .action(async (file: string | undefined, options: JsonOption) => {
+      if (file === undefined) return compareNodes(context, options);
+      await context.clusterStatus();
+      const plan = await planConf(node, requestFrom(file));
+      answer(options, plan, formatPlan(plan));
+    });
+}
+
+const requestFrom = (file: string): PlanRequest => ({
+  text: readFileSync(file, 'utf8'),
+  baseDigest: null,
+  editedMs: statSync(file).mtimeMs,
+});
+
+/** Shows the plan, asks, applies, and asks for the confirmation. */
+async function apply(context: PvecmContext, request: PlanRequest, options: ApplyOptions): Promise<void> {
+  const { node } = context;
+  await context.clusterStatus();
+  const plan = await planConf(node, request).catch((error: unknown) => {
+    throw error instanceof RefusedByNode ? new Error(`${messageOf(error)}. Nothing was changed.`) : error;
+  });
+  if (options.dryRun === true) return answer(options, plan, formatPlan(plan));
+  if (options.json !== true) print(formatPlan(plan));
+  if (options.yes !== true) {
+    context.exitCode = 1;
+    if (process.stdin.isTTY !== true)
+      return complain('pvecm: standard input is not a terminal: read the plan above and add --yes\n');
+    if (!(await agreed(`Apply this? ${capital(WORDS_OF[plan.method])}.`))) return print('Nothing was changed.\n');
+    context.exitCode = 0;
+  }
+  const confirmWithinMs = (options.confirmWithin ?? DEFAULT_CONFIRM_S) * SECOND;
+  const { text, baseDigest, method } = plan;
+  const applyRequest = { text, baseDigest, method, author: authorOf(node), confirmWithinMs };
+  await startApply(node, applyRequest, context.watcher(options));
+  const confirmed = await confirmOrRollBack(node, plan, options, confirmWithinMs);
+  if (options.json === true) answer(options, { plan, confirmed }, '');
+}
+
+/** Every node runs the file. Resolves to true when it was confirmed here. */
+async function confirmOrRollBack(
+  node: Node,
+  plan: ApplyPlan,
+  options: ApplyOptions,
+  confirmWithinMs: number,
+): Promise<boolean> {
+  const say = (words: string): void => void (options.json === true || print(`${words}\n`));
+  const runs = `Version ${plan.version} runs on every node of the ring.`;
+  if (options.yes === true && options.confirmWithin === undefined) {
+    say(`${runs} ${await confirmApply(node, authorOf(node))}`);
+    return true;
+  }
+  const seconds = confirmWithinMs / SECOND;
+  if (options.yes === true) {
+    say(`${runs} Run "pvecm conf confirm" within ${seconds} s on any node, or every node rolls back.`);
+    return false;
+  }
+  say(runs);
+  const keep = await agreed(`Keep the changes? Otherwise every node rolls back in ${seconds} s.`, confirmWithinMs);
+  say(keep ? await confirmApply(node, authorOf(node)) : await rollBackApply(node, authorOf(node)));
+  return keep;
+}
+
+const capital = (words: string): string => words.slice(0, 1).toUpperCase() + words.slice(1);
+
+/** The file of an earlier version, as a change to the present one. */
+async function earlierFile(node: Node, version: string): Promise<PlanRequest> {
+  const wanted = Number(version);
+  for (const one of await endedApplies(node)) {
+    const text = one.fromVersion === wanted ? one.before : one.version === wanted ? one.after : null;
+    if (text === null) continue;
+    const present = await readTreeConf(node);
+    return { text, baseDigest: node.digest(present ?? ''), editedMs: null };
+  }
+  throw new Error(`no version ${version} is in the history; see: pvecm conf history`);
+}
+
+/** Compares each node's file and running version with the tree's file. The exit code is 1 when they differ. */
+async function compareNodes(context: PvecmContext, options: JsonOption): Promise<void> {
+  const { node } = context;
+  const { members } = await context.clusterStatus();
+  const tree = await readTreeConf(node);
+  if (tree === null) throw new Error('there is no corosync.conf in the configuration tree');
+  const digest = node.digest(tree);
+  const version = versionOf(tree);
+  const facts = await allFacts(node.tree);
+  const nodes = members.map((member) => {
+    const { disk = null, running = null } = facts.get(member.nodeId) ?? {};
+    const same = disk?.digest === digest && (running === version || member.state === 'absent');
+    return { nodeId: member.nodeId, name: member.name, state: member.state, disk, running, same };
+  });
+  const local = node.files.readConf();
+  const differences =
+    local === null || local === tree ? [] : plannedChanges(tree, local).map(({ sentence }) => sentence);
+  const lines = nodes.map(({ name, nodeId, state, disk, running, same }) => {
+    const has = disk === null ? 'unknown on disk' : `version ${disk.version ?? 'none'} on disk`;
+    const other = disk !== null && disk.digest !== digest && disk.version === version ? ' (other contents)' : '';
+    const runs = state === 'absent' ? 'not in the ring' : `runs version ${running ?? 'unknown'}`;
+    return `  ${same ? ' ' : '!'} ${name ?? `node ${nodeId}`}: ${has}${other}, ${runs}\n`;
+  });
+  const text = [
+    `The cluster's file has version ${version ?? 'none'}.\n`,
+    ...lines,
+    ...differences.map((sentence) => `On this node: ${sentence}\n`),
+  ];
+  answer(options, { version, digest, nodes, differences }, text.join(''));
+  context.exitCode = nodes.every(({ same }) => same) ? 0 : 1;
+}
+
+const EXIT_ERRORS = 1;
+const EXIT_UNREADABLE = 2;
+
+/** The JSON that `--env` reads. */
+const environmentSchema = z.object({
+  hostname: z.string(),
+  ips: z.array(z.string()),
+  hosts: z._default(z.record(z.string(), z.string()), {}),
+  authkey: z._default(z.boolean(), true),
+  paths: z.exactOptional(
+    z.record(
+      z.string(),
+      z.object({ kind: z.enum(['missing', 'file', 'folder', 'unreadable']), bytes: z.exactOptional(z.number()) }),
+    ),
+  ),
+}) satisfies z.ZodMiniType<Environment>;
+
+interface CheckOptions extends JsonOption {
+  readonly dialect?: Dialect;
+  readonly env?: string;
+  readonly against?: string;
+}
+
+function addCheck(conf: Command, context: PvecmContext): void {
+  conf
+    .command('check <file...>')
+    .description('say what is wrong in a file and why; needs neither a cluster nor root')
+    .addOption(
+      new Option(
+        '--dialect <dialect>',
+        'program that is to read the file; ringmaster is the bundled engine. Without it: the engine of this node for its own files, else corosync3',
+      ).choices(['corosync3', 'corosync2', 'ringmaster'] satisfies Dialect[]),
+    )
+    .option('--env <file>', 'JSON of the machine: hostname, ips, hosts, authkey')
+    .option('--against <file>', 'the file that runs: also say what a reload would not bring into effect')
+    .addOption(jsonOption)
+    .action((files: string[], options: CheckOptions) => void (context.exitCode = check(files, options, context.node)));
+}
+
+/** Checks the file of this node's own cluster for the engine that runs here, and any other file for Corosync 3. */
+function dialectOf(file: string, { engine, paths }: Node): Dialect {
+  const isOwn = [paths.conf, join(paths.mount, 'corosync.conf')].some((own) => isSameFile(file, own));
+  return isOwn && engine.choice() === 'totem' ? 'ringmaster' : 'corosync3';
+}
+
+function isSameFile(one: string, other: string): boolean {
+  try {
+    return realpathSync(one) === realpathSync(other);
+  } catch {
+    return false;
+  }
+}
+
+function check(files: readonly string[], options: CheckOptions, node: Node): number {
+  let environment: Environment | undefined;
+  let running: string | null = null;
+  try {
+    if (options.env !== undefined) environment = environmentSchema.parse(JSON.parse(readFileSync(options.env, 'utf8')));
+    if (options.against !== undefined) running = readFileSync(options.against, 'utf8');
+  } catch (error) {
+    const file = environment === undefined && options.env !== undefined ? options.env : options.against;
+    complain(`pvecm: ${file} cannot be used: ${messageOf(error)}\n`);
+    return EXIT_UNREADABLE;
+  }
+  let worst = 0;
+  for (const file of files) {
+    let text: string;
+    try {
+      text = readFileSync(file, 'utf8');
+    } catch (error) {
+      worst = EXIT_UNREADABLE;
+      const at = { line: 1, column: 1, endLine: 1, endColumn: 1 };
+      const unreadable = { rule: 'unreadable', severity: 'error', ...at, message: messageOf(error) };
+      if (options.json === true) answer(options, { file, errors: [unreadable], warnings: [], live: false }, '');
+      else complain(`${file}: cannot be read: ${messageOf(error)}\n`);
+      continue;
+    }
+    const dialect = options.dialect ?? dialectOf(file, node);
+    const ofText = diagnose(text, { dialect, ...(environment === undefined ? {} : { environment }) });
+    const ofReload = running === null ? [] : reloadFindings(running, text, dialect);
+    const found = [...besideReload(ofText, ofReload), ...ofReload];
+    const errors = found.filter(({ severity }) => severity === 'error');
+    const warnings = found.filter(({ severity }) => severity === 'warning');
+    // `live`: would a reload bring the whole file into effect? It accepts errors that only prevent the next start.
+    const held = found.some(({ rule }) => ['needs-restart', 'reload-refused', 'reload-destroys'].includes(rule));
+    const live = errors.every(({ timeBomb }) => timeBomb) && !held;
+    answer(options, { file, errors: errors.map(asJson), warnings: warnings.map(asJson), live }, asText(file, found));
+    if (errors.length > 0) worst = Math.max(worst, EXIT_ERRORS);
+  }
+  return worst;
+}
+
+function asJson({ rule, severity, line, column, endLine, endColumn, message, why, fix, timeBomb }: Diagnostic): object {
+  const place = { rule, severity, line, column, endLine, endColumn, message, why };
+  return { ...place, ...(timeBomb ? { timeBomb } : {}), ...(fix === null ? {} : { fix }) };
+}
+
+/** In the format of a compiler: place, severity, message; below it the reason and the fix. */
+function asText(file: string, found: readonly Diagnostic[]): string {
+  if (found.length === 0) return `${file}: no problems found\n`;
+  const isRefused = found.some(({ rule }) => rule === 'reload-refused');
+  const lines = found.map(({ line, column, severity, rule, message, why, fix, timeBomb }) => {
+    const later =
+      timeBomb && !isRefused ? ' A running cluster accepts it at a reload, and does not start with it.' : '';
+    const way = fix === null ? '' : `\n    fix: ${fix.title}`;
+    return `${file}:${line}:${column}: ${severity}: ${message} [${rule}]\n    ${why}${later}${way}\n`;
+  });
+  return lines.join('');
+}

@@ -1,0 +1,82 @@
+/** The commands of pvecm for keys: those of the ring, and those with which the nodes log in to each other. */
+import { mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { Option, type Command } from 'commander';
+import { writeNewFile } from '../../os/durable-file.ts';
+import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { cancelKey, planKey, replaceKey } from '../../changes/replace-key/replace-key.ts';
+import { enterKeys } from '../../node/ssh/introduce.ts';
+import { authorOf } from '../../node/node.ts';
+import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+
+interface RekeyOptions extends JsonOption {
+  readonly without?: string[];
+  readonly cancel?: boolean;
+  readonly dryRun?: boolean;
+}
+
+export function addKeyCommands(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  addUpdatecerts(program, context);
+  program
+    .command('keygen [file]')
+    .description('write a new cluster key to a file that does not exist yet (/etc/corosync/authkey)')
+    .addOption(jsonOption)
+    .action((file: string | undefined, options: JsonOption) => {
+      const path = file ?? node.paths.authkey;
+      const key = Buffer.from(node.newAuthkey(), 'base64');
+      writeNewKey(path, key);
+      const bits = key.length * 8;
+      answer(options, { file: path, bits }, `Wrote a key of ${bits} bits to ${path}.\n`);
+    });
+
+  program
+    .command('rekey')
+    .description('replace the cluster key on all nodes while the cluster runs')
+    .option('--without <node...>', 'do not wait for these nodes: they need the key by hand')
+    .option('--cancel', 'cancel the replacement that is under way, if no node encrypts with the new key yet')
+    .addOption(
+      new Option('--dry-run', 'say what a new key means to guests, HA and the rest, and do nothing').conflicts(
+        'cancel',
+      ),
+    )
+    .addOption(jsonOption)
+    .action(async (options: RekeyOptions) => {
+      await context.clusterStatus();
+      if (options.dryRun === true) {
+        const dependents = await planKey(node);
+        return answer(options, { changed: false, dependents }, `${answerLines(dependents).join('\n')}\n`);
+      }
+      if (options.cancel === true)
+        return answer(options, { outcome: 'cancelled' }, `${await cancelKey(node, authorOf(node))}\n`);
+      const request = { without: options.without ?? [], author: authorOf(node) };
+      const replaced = await replaceKey(node, request, context.watcher(options));
+      const { without, fingerprint } = replaced;
+      const left = without.length === 0 ? '' : ` Copy ${node.paths.authkey} to ${without.join(', ')} by hand.`;
+      answer(options, replaced, `The cluster has the new key ${fingerprint}.${left}\n`);
+    });
+}
+
+function addUpdatecerts(program: Command, { clusterStatus, node }: PvecmContext): void {
+  program
+    .command('updatecerts')
+    .description("enter this node's SSH keys into /etc/pve/priv anew, so that the nodes reach one another")
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      await clusterStatus();
+      const changed = await enterKeys(node);
+      answer(options, { changed }, changed ? `The other nodes know the SSH keys of ${node.hostname} again.\n` : '');
+    });
+}
+
+/** With mode 0400 from the first byte on. Never overwrites a file, so that a cluster's key is not lost by mistake. */
+function writeNewKey(file: string, key: Uint8Array): void {
+  mkdirSync(dirname(file), { recursive: true });
+  try {
+    writeNewFile(file, key, 0o400);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EEXIST')
+      throw new Error(`${file} exists already and is not overwritten`, { cause: error });
+    throw error;
+  }
+}

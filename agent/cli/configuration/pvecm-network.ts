@@ -1,0 +1,201 @@
+/**
+ * `pvecm link`, `pvecm readdress`, `pvecm rename-node` and `pvecm rename-cluster`: change links, addresses and names while the
+ * cluster runs.
+ */
+import { BlockList, isIP } from 'node:net';
+import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
+import type { EngineStatus } from '../../engine/engine.ts';
+import { proposedIn, type AddressPlan } from '../../changes/addresses-and-names/addresses.ts';
+import {
+  changeLive,
+  knownOf,
+  planLiveChange,
+  type LiveRequest,
+  type LivePlan,
+} from '../../changes/addresses-and-names/carry-out.ts';
+import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { authorOf } from '../../node/node.ts';
+import { agreed } from '../terminal.ts';
+import {
+  answer,
+  ANSWER_MS,
+  jsonOption,
+  wholeNumberFrom,
+  type JsonOption,
+  type PvecmContext,
+} from '../pvecm-context.ts';
+import { complain, print } from '../terminal.ts';
+
+interface ChangeOptions extends JsonOption {
+  readonly dryRun?: boolean;
+}
+
+const dryRun = new Option('--dry-run', 'say what would be done, and do nothing');
+const linkNumber = wholeNumberFrom(0, 7);
+
+type Addresses = Readonly<Record<string, string>>;
+
+/** Collects NODE=ADDRESS. */
+function nodeAddress(word: string, before: Addresses = {}): Addresses {
+  const [, node, address] = /^([^=]+)=(.+)$/.exec(word) ?? [];
+  if (node === undefined || address === undefined) throw new InvalidArgumentError('It must be NODE=ADDRESS.');
+  if (Object.hasOwn(before, node)) throw new InvalidArgumentError(`${node} is named twice.`);
+  return { ...before, [node]: address };
+}
+
+export function addNetworkCommands(program: Command, context: PvecmContext): void {
+  addRenameCommands(program, context);
+  const link = program.command('link').description('the links between the nodes: show, add and remove them');
+  addLinkStatus(link, context);
+  link
+    .command('add')
+    .description('add a link while the cluster runs; it is removed again if a node does not answer there')
+    .addArgument(new Argument('<link>', 'its number, 0 to 7').argParser(linkNumber))
+    .addArgument(new Argument('<node=address...>', 'the address of every node on it').argParser(nodeAddress))
+    .option('--priority <number>', 'of the links that work, the one with the highest is used', wholeNumberFrom(0, 255))
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (number: number, addresses: Addresses, options: ChangeOptions & { priority?: number }) =>
+      change(context, { kind: 'add-link', link: number, addresses, priority: options.priority ?? null }, options),
+    );
+  link
+    .command('remove')
+    .description('remove a link while the cluster runs on the others')
+    .addArgument(new Argument('<link>', 'its number').argParser(linkNumber))
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (number: number, options: ChangeOptions) =>
+      change(context, { kind: 'remove-link', link: number }, options),
+    );
+
+  program
+    .command('readdress')
+    .description('change the addresses of nodes in the cluster network, without a restart or a loss of quorum')
+    .addArgument(new Argument('[node=address...]', 'other nodes keep theirs').argParser(nodeAddress))
+    .option('--link <number>', 'the link to change', linkNumber, 0)
+    .option('--network <network>', "propose each node's real address in this network: 10.10.10.0/24", networkFrom)
+    .option('--yes', 'with --network, do not ask')
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (given: Addresses | undefined, options: ReaddressOptions) => {
+      await context.clusterStatus();
+      const addresses = { ...(await proposed(context, options)), ...(Array.isArray(given) ? {} : given) };
+      if (Object.keys(addresses).length === 0) throw new Error('name at least one NODE=ADDRESS, or a --network');
+      const request = { kind: 'readdress', link: options.link, addresses } as const;
+      if (options.network !== undefined && options.dryRun !== true && options.yes !== true) {
+        complain(formatPlan(await planLiveChange(context.node, request)));
+        context.exitCode = 1;
+        if (process.stdin.isTTY !== true)
+          return complain('pvecm: standard input is not a terminal: read the plan above and add --yes\n');
+        if (!(await agreed('Change these addresses?'))) return print('Nothing was changed.\n');
+        context.exitCode = 0;
+      }
+      return change(context, request, options);
+    });
+}
+
+function addRenameCommands(program: Command, context: PvecmContext): void {
+  program
+    .command('rename-node <old> <new>')
+    .description('give a node another name: in corosync.conf, on its host, and in /etc/pve/nodes with its guests')
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (from: string, to: string, options: ChangeOptions) =>
+      change(context, { kind: 'rename-node', from, to }, options),
+    );
+  program
+    .command('rename-cluster <name>')
+    .description('give the cluster another name, with one short stop of writes')
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (to: string, options: ChangeOptions) => change(context, { kind: 'rename-cluster', to }, options));
+}
+
+interface ReaddressOptions extends ChangeOptions {
+  readonly link: number;
+  readonly network?: Network;
+  readonly yes?: boolean;
+}
+
+interface Network {
+  readonly text: string;
+  has(address: string): boolean;
+}
+
+function networkFrom(text: string): Network {
+  const [address = '', prefix = ''] = text.split('/');
+  const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
+  const list = new BlockList();
+  try {
+    if (!/^[0-9]+$/.test(prefix)) throw new Error('no prefix');
+    list.addSubnet(address, Number(prefix), family);
+  } catch {
+    throw new InvalidArgumentError('It must be a network such as 10.10.10.0/24.');
+  }
+  const familyOf = (one: string) => (isIP(one) === 6 ? 'ipv6' : 'ipv4');
+  return { text, has: (one) => familyOf(one) === family && list.check(one, family) };
+}
+
+async function proposed({ node }: PvecmContext, { network }: ReaddressOptions): Promise<Addresses> {
+  if (network === undefined) return {};
+  // Each node tells of its interfaces every two seconds: an address may have been added just now.
+  const end = node.clock.monotonic() + ANSWER_MS;
+  let found = proposedIn(network.text, await knownOf(node), (address) => network.has(address));
+  while (!found.ok && node.clock.monotonic() < end) {
+    await node.clock.sleep(500);
+    found = proposedIn(network.text, await knownOf(node), (address) => network.has(address));
+  }
+  if (!found.ok) throw new Error(found.error);
+  return found.value;
+}
+
+async function change(context: PvecmContext, request: LiveRequest, options: ChangeOptions): Promise<void> {
+  const { node } = context;
+  await context.clusterStatus();
+  if (options.dryRun === true) {
+    const plan = await planLiveChange(node, request);
+    return answer(options, { changed: false, ...plan }, formatPlan(plan));
+  }
+  const plan = await changeLive(node, { order: request, author: authorOf(node) }, context.watcher(options));
+  answer(options, { changed: true, ...plan }, `${plan.done} corosync.conf has version ${plan.version}.\n`);
+}
+
+function formatPlan(plan: LivePlan): string {
+  const steps = plan.steps.map(({ title }, index) => `  ${index + 1}. ${title}\n`);
+  const about = 'nodes' in plan ? [...table(plan.nodes), plan.sentences.at(-1) ?? ''] : plan.sentences;
+  return `${[...about, ...answerLines(plan.dependents)].join('\n')}\n${steps.join('')}`;
+}
+
+function table(nodes: AddressPlan['nodes']): string[] {
+  const width = Math.max(...nodes.map(({ name }) => name.length));
+  return nodes.map(({ after, before, name }) => {
+    const next = after === before ? '' : ` -> ${after ?? 'no address'}`;
+    return `  ${name.padEnd(width)}  ${before ?? 'no address'}${next}`;
+  });
+}
+
+/** Corosync tells of its links a moment later than of its members. */
+async function withLinks({ clusterStatus, node }: PvecmContext): Promise<EngineStatus> {
+  const end = node.clock.monotonic() + ANSWER_MS;
+  for (;;) {
+    const status = await clusterStatus();
+    if (status.links.length > 0 || status.members.length < 2 || node.clock.monotonic() > end) return status;
+    await node.clock.sleep(100);
+  }
+}
+
+function addLinkStatus(link: Command, context: PvecmContext): void {
+  link
+    .command('status')
+    .description('show how this node reaches the others on each link')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      const { links, members } = await withLinks(context);
+      const nameOf = (node: number): string => members.find(({ nodeId }) => nodeId === node)?.name ?? `node ${node}`;
+      const lines = links.map(({ address, latencyUs, link: number, peer, state }) => {
+        const latency = latencyUs === null ? '' : `  ${(latencyUs / 1000).toFixed(2)} ms`;
+        return `link ${number}  ${nameOf(peer).padEnd(15)}  ${address.padEnd(15)}  ${state}${latency}\n`;
+      });
+      answer(options, links, lines.length === 0 ? 'This engine tells nothing of its links.\n' : lines.join(''));
+    });
+}

@@ -1,0 +1,135 @@
+/** The commands of pvecm that show the cluster, its votes and its engine, and change them. */
+import { counted } from '../../counted.ts';
+import { Argument, type Command } from 'commander';
+import { allFindings } from '../../health/cluster/rules.ts';
+import type { EngineKind } from '../../os/engine-preference.ts';
+import { authorOf } from '../../node/node.ts';
+import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { moveEngine, planMove } from '../../changes/move-engine/move.ts';
+import { expectVotes } from '../../changes/engine/expect-votes.ts';
+import { installProcedure } from '../../node/packages/install.ts';
+import { rejectedConf } from '../../rpc/report.ts';
+import { ownFacts } from '../health/own-facts.ts';
+import { dryRun } from '../members/pvecm-members.ts';
+import {
+  answer,
+  downError,
+  jsonOption,
+  wholeNumberFrom,
+  type JsonOption,
+  type PvecmContext,
+} from '../pvecm-context.ts';
+import {
+  formatAbsent,
+  formatDetours,
+  formatRejectedConf,
+  formatNodes,
+  formatReadOnly,
+  formatRefusal,
+  formatStatus,
+  formatWaiting,
+  formatWaysOut,
+  formatHealthProblem,
+  formatUnused,
+} from '../pvecm-output.ts';
+
+export function addClusterCommands(program: Command, context: PvecmContext): void {
+  addStatusAndVotes(program, context);
+  addEngineCommands(program, context);
+}
+
+function addStatusAndVotes(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  program
+    .command('status')
+    .description('show quorum, votes and members')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      const seen = await context.look();
+      const { guestsWaiting, status, tree, trouble, unusedDatabase } = seen;
+      const rejected = rejectedConf(node);
+      const findings = allFindings(ownFacts(node, seen));
+      const found = { ...status, rejectedConf: rejected, trouble, findings, unusedDatabase, guestsWaiting };
+      if (status.state.kind === 'down') {
+        if (options.json === true) answer(options, found, '');
+        throw downError(seen);
+      }
+      const text = [
+        formatStatus(status, new Date()),
+        formatAbsent(status),
+        formatDetours(status),
+        formatHealthProblem(trouble),
+        formatWaiting(guestsWaiting),
+        formatReadOnly(tree, trouble),
+        formatUnused(unusedDatabase),
+        formatRefusal(tree?.confRefused),
+        formatRejectedConf(rejected, node.hostname),
+        formatWaysOut(seen.waysOut),
+      ];
+      answer(options, found, text.join(''));
+    });
+
+  program
+    .command('nodes')
+    .description('list the members')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      const seen = await context.look();
+      const { status, trouble } = seen;
+      if (status.state.kind === 'down') throw downError(seen);
+      answer(options, status.members, `${formatNodes(status)}${formatAbsent(status)}${formatHealthProblem(trouble)}`);
+    });
+
+  program
+    .command('expected')
+    .description('tell the cluster to expect this many votes')
+    .addArgument(new Argument('<votes>').argParser(wholeNumberFrom(1)))
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (expectedVotes: number, options: JsonOption & { dryRun?: boolean }) => {
+      const { quorum } = await context.clusterStatus();
+      const changed = quorum.expectedVotes !== expectedVotes;
+      if (options.dryRun !== true) await expectVotes(node, expectedVotes);
+      const said =
+        options.dryRun === true
+          ? `The cluster expects ${counted(quorum.expectedVotes, 'vote')}. Nothing was changed.\n`
+          : '';
+      answer(options, { changed: changed && options.dryRun !== true, expectedVotes }, said);
+    });
+}
+
+const ENGINES = { corosync: 'corosync', bundled: 'totem' } as const satisfies Record<string, EngineKind>;
+
+function addEngineCommands(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  program
+    .command('move-engine')
+    .description('move the whole cluster to the other engine, with one short stop of writes')
+    .addArgument(new Argument('<engine>', 'the engine to move to').choices(Object.keys(ENGINES)))
+    .option('--dry-run', 'say what would be done, and do nothing')
+    .addOption(jsonOption)
+    .action(async (engine: keyof typeof ENGINES, options: JsonOption & { dryRun?: boolean }) => {
+      await context.clusterStatus();
+      const to = ENGINES[engine];
+      if (options.dryRun === true) {
+        const plan = await planMove(node, to);
+        return answer(
+          options,
+          plan,
+          `${[...plan.notes, ...plan.sentences, ...answerLines(plan.dependents)].join('\n')}\n`,
+        );
+      }
+      const plan = await moveEngine(node, { to, author: authorOf(node) }, context.watcher(options));
+      answer(options, plan, `The cluster runs on the engine ${engine}, with corosync.conf version ${plan.version}.\n`);
+    });
+
+  program
+    .command('install-corosync')
+    .description("install the distribution's package of Corosync on this node, unless it is there")
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      await installProcedure(node, context.watcher(options));
+      const version = await node.packages.installedCorosync();
+      answer(options, { version }, `Corosync ${version ?? ''} is installed on ${node.hostname}.\n`);
+    });
+}

@@ -1,0 +1,129 @@
+/** The commands of qm and pct that change guests and their disks. */
+import { createHash } from 'node:crypto';
+import { Option, type Command } from 'commander';
+import { changeGuestOptions } from '../../guests/options/change-options.ts';
+import { destroyGuest } from '../../guests/deletion/destroy-guest.ts';
+import { resizeDisk } from '../../guests/disks/resize-disk.ts';
+import { unlockGuest } from '../../guests/gate/unlock-guest.ts';
+import { typedEntries } from '../../guests/conf/guest-options.ts';
+import { wordsOf } from '../../guests/conf/tables/checks.ts';
+import type { GuestKind } from '../../guests/guest-files.ts';
+import { flag, notes, noteUnused, type GuestContext } from './guest-context.ts';
+import { askedPassword, keysInFile } from './guest-login.ts';
+import { SWITCH } from '../../guests/conf/tables/table.ts';
+import { skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
+import { fullName } from '../manual/add-help.ts';
+
+/** Adds --net0, --net1 and so on. The help shows the first of each kind, and only options that have an effect. */
+export function addGuestOptions(command: Command, kind: GuestKind): Command {
+  const shown = new Set<object>();
+  for (const [name, entry] of typedEntries(kind)) {
+    const { count, handling, meaning, value = 'value' } = entry;
+    const stem = name.replace(/[0-9]+$/, '');
+    const more = count === undefined ? '' : `; also ${stem}1 to ${stem}${count - 1}`;
+    const isHidden = shown.has(entry) || handling === 'named' || handling === 'refused';
+    // Proxmox VE takes a switch without a value for 1, and asks for a password without one.
+    const argument = value === SWITCH.value || name === 'cipassword' ? `[${value}]` : `<${value}>`;
+    command.addOption(new Option(`--${name} ${argument}`, `${meaning}${more}`).hideHelp(isHidden));
+    shown.add(entry);
+  }
+  return command;
+}
+
+/** The options of the guest that a person has typed. */
+export async function typedIn(command: Command, kind: GuestKind): Promise<Readonly<Record<string, string>>> {
+  const [typed, known] = [command.opts<Readonly<Record<string, string | true>>>(), typedEntries(kind)];
+  const options: Record<string, string> = {};
+  for (const option of command.options) {
+    const [name, value] = [option.name(), typed[option.attributeName()]];
+    if (value === undefined || !known.has(name)) continue;
+    if (value === true) options[name] = name === 'cipassword' ? await askedPassword() : '1';
+    else options[name] = name === 'sshkeys' ? keysInFile(value) : value;
+  }
+  return options;
+}
+
+export function addChangingCommands(program: Command, context: GuestContext, kind: GuestKind): void {
+  const { node, ports, watcher } = context;
+  interface SetTyped extends LockOption {
+    readonly delete?: string;
+    readonly digest?: string;
+    readonly force?: boolean;
+  }
+  const set = program
+    .command('set')
+    .description('change options of a guest')
+    .addArgument(vmidArgument())
+    .option('--delete <options>', 'names of options to remove; the disk of a removed drive stays as unused0')
+    .addOption(flag('force', 'for scripts that have it; it changes nothing').hideHelp())
+    .option('--digest <digest>', 'change nothing unless the file has this SHA-1 sum')
+    .addOption(skipLock())
+    .action(async (vmid: number, { delete: names = '', digest, force, skiplock = false }: SetTyped) => {
+      const guest = await context.own(kind, vmid);
+      const isSeen = digest === createHash('sha1').update(guest.text).digest('hex');
+      const seen = digest === undefined ? {} : { seen: isSeen ? guest.text : '' };
+      const change = { set: await typedIn(set, kind), remove: wordsOf(names), skipLock: skiplock, ...seen };
+      if (Object.keys(change.set).length + change.remove.length === 0) throw new Error('no options specified');
+      noteUnused({ force }, 'the disk of a removed drive stays as unusedN, which --delete unusedN deletes');
+      notes(await changeGuestOptions(node, ports, guest, change, watcher));
+    });
+  addGuestOptions(set, kind);
+  interface DestroyTyped extends LockOption {
+    readonly purge?: boolean;
+    readonly force?: boolean;
+    readonly destroyUnreferencedDisks?: boolean;
+    readonly withSnapshots?: boolean;
+  }
+  const destroy = program
+    .command('destroy')
+    .description('destroy a guest and its disks')
+    .addArgument(vmidArgument())
+    .addOption(flag('purge', 'also remove it from the schedule of backups'))
+    .addOption(flag('destroy-unreferenced-disks', 'also delete disks with its number that its file does not name'))
+    .addOption(flag('force', 'also while it runs').hideHelp(kind === 'vm'))
+    .addOption(skipLock())
+    .action(async (vmid: number, { destroyUnreferencedDisks, force, purge, skiplock, withSnapshots }: DestroyTyped) => {
+      const request = {
+        purge: purge === true,
+        force: force === true,
+        skipLock: skiplock === true,
+        unreferenced: destroyUnreferencedDisks === true,
+        withSnapshots: withSnapshots === true,
+      };
+      await destroyGuest(ports, await context.own(kind, vmid), request, watcher);
+    });
+  if (kind === 'vm')
+    destroy.addOption(flag('with-snapshots', 'also delete its snapshots; without this, a machine with one is refused'));
+  program
+    .command('unlock')
+    .description('remove the lock of an operation that was broken off')
+    .addArgument(vmidArgument())
+    .action(async (vmid: number) => unlockGuest(ports, await context.own(kind, vmid), watcher));
+  addResizeCommand(program, context, kind);
+}
+
+export function addResizeCommand(program: Command, context: GuestContext, kind: GuestKind): void {
+  const { ports, watcher } = context;
+  program
+    .command('resize')
+    .description('enlarge a disk')
+    .addArgument(vmidArgument())
+    .argument('<disk>', 'scsi0, rootfs and the like')
+    .argument('<size>', '40G, or +8G')
+    .addOption(skipLock())
+    .action(async (vmid: number, slot: string, size: string, { skiplock = false }: LockOption) => {
+      await resizeDisk(ports, await context.own(kind, vmid), { slot, size, skipLock: skiplock }, watcher);
+    });
+}
+
+/** Adds commands of Proxmox VE that do not exist here, with an error that says so. */
+export function addUnsupported(program: Command, names: readonly string[]): void {
+  for (const name of names)
+    program
+      .command(name, { hidden: true })
+      .argument('[arguments...]')
+      .allowUnknownOption()
+      .action(() => {
+        throw new Error(`${fullName(program)} ${name} is not supported here, and nothing was changed`);
+      });
+}

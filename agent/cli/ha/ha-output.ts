@@ -1,0 +1,83 @@
+/** Prints the state of high availability. Pure. */
+import type { HaNode, HaResource, HaRule, HaState } from '../../pacemaker/ha-state.ts';
+import { formatChecks, time } from '../pvecm-output.ts';
+
+export function haText(state: HaState): string {
+  const missing = state.checks.filter(({ state: verdict }) => verdict !== 'pass');
+  if (state.pacemaker === 'absent')
+    return `High availability is not set up: "pvecm ha add GUEST --plan" says what it takes.\n${formatChecks(missing)}`;
+  if (state.pacemaker === 'stopped') return `Pacemaker does not run on this node: ${state.reason ?? ''}\n`;
+  const { fencing, isPaused, isQuorate, nodes, resources, rules } = state;
+  const names = new Map(resources.map(({ id, name }) => [id, name]));
+  return [
+    ...(isPaused
+      ? ['Pacemaker is in maintenance mode: it starts, stops and fences nothing until "pvecm ha resume".']
+      : []),
+    ...(isPaused && fencing.kind === 'watchdog' ? ['The watchdog still resets a node that loses quorum.'] : []),
+    ...(isQuorate ? [] : ['Without quorum Pacemaker starts nothing.']),
+    formatChecks(missing).trimEnd(),
+    table(nodes.map(({ name, state: node }) => [name, NODE_WORDS[node]])),
+    table(resources.map((one) => [one.name, resourceWords(one), one.group === null ? '' : `in ${one.group}`])),
+    ...resources.flatMap(({ failures: [last], name, state: now }) =>
+      last === undefined || now === 'running' || now === 'moving'
+        ? []
+        : [`${name}: ${last.operation} failed on ${last.node}: ${last.reason}`],
+    ),
+    ...rules.flatMap((rule) => ruleWords(rule, names) ?? []),
+    ...fencing.devices.map(({ agent, id, runsOn, targets }) => {
+      const resets = targets.length === 0 ? 'fences failed nodes' : `fences ${targets.join(', ')}`;
+      return `${id} (${agent}) ${resets}${runsOn === null ? ', and does NOT answer now' : `, watched by ${runsOn}`}`;
+    }),
+    ...fencing.resets.map(
+      ({ atMs, node, state: reset }) => `${node} ${FENCING_WORDS[reset]}${atMs === null ? '' : `, ${time(atMs)}`}`,
+    ),
+  ]
+    .filter((line) => line !== '')
+    .join('\n')
+    .concat('\n');
+}
+
+const NODE_WORDS: Readonly<Record<HaNode['state'], string>> = {
+  online: 'online',
+  pending: 'starts',
+  standby: 'standby: gives away what it runs',
+  maintenance: 'maintenance mode: is left alone',
+  offline: 'off',
+  unclean: 'failed; it is about to be fenced',
+};
+
+const FENCING_WORDS = { done: 'was fenced', failed: 'could NOT be fenced', running: 'is being fenced' } as const;
+
+const STATE_WORDS: Readonly<Record<HaResource['state'], string>> = {
+  running: 'runs',
+  starting: 'starts',
+  stopping: 'stops',
+  moving: 'migrates',
+  stopped: 'off',
+  failed: 'FAILED',
+  blocked: 'FAILED, and needs a person',
+};
+
+function resourceWords({ isManaged, isWanted, nodes, onlyOn, state }: HaResource): string {
+  const place = nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`;
+  return [
+    `${STATE_WORDS[state]}${place}`,
+    ...(isWanted ? [] : ['stopped by a person']),
+    ...(isManaged ? [] : ['left alone']),
+    ...(onlyOn === null ? [] : [`can run on ${onlyOn.join(', ')} only`]),
+  ].join('; ');
+}
+
+/** Describes a rule. Returns null for one that the table shows already. */
+function ruleWords({ id, kind, nodes, resources }: HaRule, names: ReadonlyMap<string, string>): string | null {
+  const both = resources.map((one) => names.get(one) ?? one).join(' and ');
+  if (kind === 'only') return null;
+  if (kind === 'prefer') return `${both} prefers ${nodes.join(', ')}`;
+  if (kind === 'other') return `${both}: constraint ${id}`;
+  return `${both} stay ${kind}`;
+}
+
+function table(rows: readonly (readonly string[])[]): string {
+  const width = Math.max(0, ...rows.map(([first = '']) => first.length));
+  return rows.map(([first = '', ...rest]) => `${first.padEnd(width)}  ${rest.join('  ')}`.trimEnd()).join('\n');
+}

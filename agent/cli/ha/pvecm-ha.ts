@@ -1,0 +1,167 @@
+/** `pvecm ha`: high availability, which restarts guests and services when they or their node fail. */
+import type { Command } from 'commander';
+import { addToHa, planHa } from '../../changes/ha/add.ts';
+import type { HaPlan, HaRuleRequest } from '../../changes/ha/ha-requests.ts';
+import { removeFromHa } from '../../changes/ha/remove.ts';
+import { setHaRule } from '../../changes/ha/rules.ts';
+import { standbyHa } from '../../changes/ha/standby.ts';
+import { haState, pauseHa } from '../../changes/ha/state.ts';
+import { readFencing } from '../../changes/ha/typed-fencing.ts';
+import { authorOf } from '../../node/node.ts';
+import { haText } from './ha-output.ts';
+import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import { formatChecks, formatSteps } from '../pvecm-output.ts';
+import { askPassword } from '../terminal.ts';
+import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
+import { cannotBeDisarmed, isArmed } from '../../pacemaker/fencing/self-fencing.ts';
+
+interface AddOptions extends JsonOption {
+  readonly plan?: boolean;
+  readonly fence?: readonly string[];
+}
+
+/** Standard output has only the answer, which may be JSON. */
+const tell = (line: string): void => void process.stderr.write(`${line}\n`);
+
+export function addHaCommands(program: Command, context: PvecmContext): void {
+  const group = program
+    .command('ha')
+    .description('high availability (HA): restart guests and services when they or their node fail (Pacemaker)');
+  addAdd(group, context);
+  addRest(group, context);
+  addRules(group, context);
+}
+
+function addAdd(group: Command, context: PvecmContext): void {
+  const { node } = context;
+  group
+    .command('add [names...]')
+    .description('add guests and services to HA; several run on one node, and start in this order')
+    .option(
+      '--fence <way...>',
+      'fencing, which stops a failed node for certain: watchdog [timeout=SECONDS], or AGENT NAME=VALUE ...',
+    )
+    .option('--plan', 'say what is missing and what would be done, and do nothing')
+    .addOption(jsonOption)
+    .action(async (names: readonly string[], options: AddOptions) => {
+      await context.clusterStatus();
+      const request = { names, fencing: options.fence === undefined ? null : await typedFencing(options) };
+      const plan = await planHa(node, request);
+      if (options.plan === true || !plan.isPossible) {
+        if (!plan.isPossible) context.exitCode = 1;
+        return answer(options, { changed: false, ...plan }, planText(plan));
+      }
+      if (plan.steps.length > 0)
+        await addToHa(node, { order: request, author: authorOf(node) }, context.watcher(options));
+      const done = plan.steps.length === 0 ? 'Pacemaker manages all of it already.\n' : 'Done. See: pvecm ha status\n';
+      answer(options, { changed: plan.steps.length > 0, ...plan }, done);
+    });
+}
+
+async function typedFencing({ fence = [], json = false }: AddOptions): ReturnType<typeof asked> {
+  const read = readFencing(fence);
+  if (!read.ok) throw new Error(read.error);
+  return asked(read.value, json);
+}
+
+type Fencing = Extract<ReturnType<typeof readFencing>, { ok: true }>['value'];
+
+/** Asks for the password of the fence device, because every user of this node can see the arguments of a command. */
+async function asked(fencing: Fencing, json: boolean): Promise<Fencing> {
+  if (fencing.kind !== 'agent' || fencing.options['password'] !== '') return fencing;
+  const password = json ? null : await askPassword('Password of the devices: ');
+  if (password === null) throw new Error('the password of the devices is empty');
+  return { ...fencing, options: { ...fencing.options, password } };
+}
+
+function planText({ checks, isPossible, steps }: HaPlan): string {
+  const then = isPossible
+    ? `Nothing was changed. This would be done:\n${formatSteps(steps)}\n`
+    : 'It cannot be done yet. Nothing was changed.\n';
+  return `${formatChecks(checks)}${isPossible && steps.length === 0 ? 'There is nothing to do.\n' : then}`;
+}
+
+function addRest(group: Command, context: PvecmContext): void {
+  const { node } = context;
+  group
+    .command('remove <names...>')
+    .description('remove guests and services from HA; they go on running')
+    .addOption(jsonOption)
+    .action(async (names: readonly string[], options: JsonOption) => {
+      await removeFromHa(node, { names, author: authorOf(node) }, context.watcher(options));
+      answer(options, { changed: true }, `Pacemaker leaves ${names.join(', ')} alone from now on.\n`);
+    });
+  group
+    .command('status')
+    .description('show what Pacemaker manages, whatever set it up')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      await context.clusterStatus();
+      const state = await haState(node);
+      answer(options, state, haText(state));
+    });
+  group
+    .command('standby <node>')
+    .description('before you work on a node: migrate what it runs to other nodes, live where possible')
+    .option('--end', 'let it take part again')
+    .addOption(jsonOption)
+    .action(async (name: string, options: JsonOption & { readonly end?: boolean }) => {
+      const sentence = await standbyHa(
+        node,
+        { node: name, isStandby: options.end !== true, author: authorOf(node) },
+        tell,
+      );
+      answer(options, { sentence }, `${sentence}\n`);
+    });
+  for (const [name, description, isPaused] of [
+    [
+      'pause',
+      'turn maintenance mode on: Pacemaker leaves everything as it is, for instance while you work on the network',
+      true,
+    ],
+    ['resume', 'turn maintenance mode off: Pacemaker manages everything again', false],
+  ] as const)
+    group
+      .command(name)
+      .description(description)
+      .addOption(jsonOption)
+      .action(async (options: JsonOption) => {
+        await pauseHa(node, { isPaused, author: authorOf(node) });
+        const sbd = await ownSbd();
+        const stillArmed = sbd !== null && isArmed(sbd) ? `${cannotBeDisarmed(sbd.timeoutS)}\n` : '';
+        const text = isPaused
+          ? `Maintenance mode is on: Pacemaker starts, stops and fences nothing until "pvecm ha resume".\n${stillArmed}`
+          : 'Maintenance mode is off: Pacemaker manages everything again.\n';
+        answer(options, { isPaused }, text);
+      });
+}
+
+interface RuleOptions extends JsonOption {
+  readonly remove?: boolean;
+}
+
+function addRules(group: Command, context: PvecmContext): void {
+  const { node } = context;
+  const apply = async (rule: HaRuleRequest, options: RuleOptions): Promise<void> => {
+    const sentence = await setHaRule(node, { rule, isWanted: options.remove !== true, author: authorOf(node) }, tell);
+    answer(options, { sentence }, `${sentence}\n`);
+  };
+  for (const [name, kind, description] of [
+    ['keep-together', 'together', 'have two run on the same node'],
+    ['keep-apart', 'apart', 'have two run on different nodes'],
+  ] as const)
+    group
+      .command(`${name} <one> <other>`)
+      .description(description)
+      .option('--remove', 'take the rule back')
+      .addOption(jsonOption)
+      .action((one: string, other: string, options: RuleOptions) => apply({ kind, names: [one, other] }, options));
+  group
+    .command('prefer <name> <node>')
+    .description('have one run on this node whenever the node is there')
+    .option('--remove', 'take the rule back')
+    .addOption(jsonOption)
+    .action((name: string, wanted: string, options: RuleOptions) =>
+      apply({ kind: 'prefer', names: [name], node: wanted }, options),
+    );
+}

@@ -1,0 +1,114 @@
+/** The check-up as a command makes it: this node examines itself, and the others through SSH. It needs neither quorum nor /etc/pve. */
+import { listedNodes, localNode } from '../../engine/settings.ts';
+import { checkUp, type Checkup } from '../../health/checkup/checkup.ts';
+import type { Examination } from '../../health/checkup/facts.ts';
+import { collectFacts, type Source } from '../../health/cluster/collect.ts';
+import { allFindings } from '../../health/cluster/rules.ts';
+import { textOf } from '../../health/readers/sections.ts';
+import { askNode, type NodeAnswers, type OpenScript } from '../../inspect/checkup/ask-node.ts';
+import { questionsFor, type Subject } from '../../inspect/checkup/questions.ts';
+import { readExamination } from '../../inspect/checkup/read-answers.ts';
+import { localAddresses } from '../../node/network.ts';
+import type { Node } from '../../node/node.ts';
+import { Peers, Unreachable } from '../../node/peers/peers.ts';
+import { AGENT_PROGRAM } from '../../os/engine-preference.ts';
+import { startProgram, type Started } from '../../os/run-program.ts';
+import { err, messageOf, type Result } from '../../result.ts';
+import { ownReport, type OwnReport } from './own-facts.ts';
+import type { NodeState } from '../pvecm-context.ts';
+
+const REPORT = { name: 'report', command: `${AGENT_PROGRAM} own-report` };
+const SCRIPT_MS = 120_000;
+
+export async function checkCluster(node: Node, state: NodeState): Promise<Checkup> {
+  const own = ownReport(node, state);
+  const { nodes } = listedNodes(node.files.readConf() ?? '');
+  const listed = nodes.length > 0 ? nodes : state.status.members;
+  const members = listed.map(({ addresses, name, nodeId }) => ({
+    nodeId,
+    addresses,
+    name: name ?? addresses[0]?.address ?? `node ${nodeId}`,
+  }));
+  const self = localNode(nodes, node.hostname, new Set(localAddresses()))?.nodeId ?? state.status.localNode;
+  const asked = await Promise.all(
+    members.map(async (member) => {
+      const subject = { node: member, members, hasAgent: true, usesCorosync: own.engine.engine === 'corosync' };
+      const isSelf = member.nodeId === self;
+      const told = await (isSelf ? askSelf(subject) : askOther(node, subject));
+      return { subject, told, report: isSelf ? own : told.ok ? reportIn(told.value) : null };
+    }),
+  );
+  const examined = asked.flatMap(({ report, subject, told }) =>
+    told.ok ? readExamination(subject, told.value, report?.engine ?? null) : [],
+  );
+  const all = asked.flatMap(
+    ({
+      report,
+      subject: {
+        node: { nodeId },
+      },
+    }) =>
+      report === null
+        ? []
+        : sourceOf(
+            nodeId,
+            report,
+            examined.find((one) => one.nodeId === nodeId),
+          ),
+  );
+  const votesOf = ({ report: { engine } }: Source): number =>
+    (engine.quorum.quorate ? 1e6 : 0) + engine.quorum.totalVotes;
+  const shown = all.toSorted((a, b) => votesOf(b) - votesOf(a))[0] ?? sourceOf(self, own);
+  const facts = collectFacts({ shown, all });
+  return checkUp({
+    cluster: facts.cluster,
+    members,
+    witness: shown.report.engine.quorum.witness ?? null,
+    live: allFindings(facts),
+    examined,
+    silent: asked.flatMap(({ subject, told }) => (told.ok ? [] : { name: subject.node.name, reason: told.error })),
+  });
+}
+
+/** A command that has just connected to Corosync has not read its links yet, so those of the examination count. */
+function sourceOf(nodeId: number, report: OwnReport, examination?: Examination) {
+  const { engine } = report;
+  const links =
+    engine.engine === 'corosync' && examination !== undefined
+      ? examination.links.map(({ connected, link, peer }) => ({ link, peer, state: connected ? 'up' : 'down' }))
+      : engine.links;
+  return { nodeId, isLive: true, report: { ...report, engine: { ...engine, links } }, inspection: null };
+}
+
+/** The working folder of this command may be in /etc/pve. */
+const askSelf = (subject: Subject): Promise<Result<NodeAnswers, string>> =>
+  askNode(
+    (script) => opened(startProgram('sh', ['-c', script], { cwd: '/', timeoutMs: SCRIPT_MS })),
+    questionsFor(subject),
+  );
+
+async function askOther(self: Node, subject: Subject): Promise<Result<NodeAnswers, string>> {
+  if (self.ssh === null) return err('the nodes of a lab without root have no SSH between them');
+  const open = (script: string): Promise<OpenScript> =>
+    new Peers(self).start(subject.node.name, script, { timeoutMs: SCRIPT_MS }).then(opened, (error: unknown) => {
+      throw error instanceof Unreachable ? new Error(error.reason) : error;
+    });
+  return askNode(open, questionsFor(subject), [REPORT]);
+}
+
+function opened({ child, ended }: Started): OpenScript {
+  return {
+    stdin: child.stdin,
+    stdout: child.stdout,
+    ended: ended.then(({ stderr }) => stderr.trim().split('\n').at(-1)?.trim() ?? '', messageOf),
+    close: () => void child.kill(),
+  };
+}
+
+/** Null from an older agent, which lacks the command. */
+function reportIn({ answers }: NodeAnswers): OwnReport | null {
+  const line = textOf(answers, REPORT.name)
+    ?.split('\n')
+    .find((one) => one.startsWith('{"hostname"'));
+  return line === undefined ? null : (JSON.parse(line) as OwnReport);
+}

@@ -1,0 +1,15 @@
+/** `ringmaster-agent own-report`: prints the report of this node for `pvecm doctor` on another one. */
+import type { NodeLayout } from '../../os/layout.ts';
+import { ownReport } from './own-facts.ts';
+import { openContext } from '../pvecm-context.ts';
+import { print } from '../terminal.ts';
+
+export async function run(_: string[], layout: NodeLayout): Promise<number> {
+  const context = openContext(layout, new AbortController().signal);
+  try {
+    print(`${JSON.stringify(ownReport(context.node, await context.look()))}\n`);
+    return 0;
+  } finally {
+    await context.close();
+  }
+}

@@ -1,0 +1,20 @@
+/** Gives findings the fields and values that programs read from `pvecm probe --json` and `pvecm may-stop --json`. */
+import type { NetworkFinding } from '../../health/network/rules.ts';
+import type { StopAnswer } from '../../may-stop/may-stop.ts';
+
+export const printedProblem = ({ cells, hosts, id, link, message, remedy, severity }: NetworkFinding) => ({
+  rule: id,
+  severity: severity === 'error' ? 'bad' : 'warn',
+  link,
+  hosts,
+  cells,
+  sentence: message,
+  remedy: remedy?.text ?? '',
+});
+
+const WEIGHTS = { error: 'prevents', warning: 'costs', info: 'fact' } as const;
+
+export const printedAnswer = (said: StopAnswer) => ({
+  ...said,
+  findings: said.findings.map(({ id, message, severity }) => ({ id, weight: WEIGHTS[severity], sentence: message })),
+});

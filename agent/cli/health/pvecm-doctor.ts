@@ -1,0 +1,50 @@
+/** `pvecm doctor`: examines all nodes, and prints what is wrong, the worst first. */
+import type { Command } from 'commander';
+import { listed } from '../../conf/named-node.ts';
+import { uncheckedWords, verdictWords, type Checkup } from '../../health/checkup/checkup.ts';
+import type { Finding } from '../../health/finding.ts';
+import { messageOf } from '../../result.ts';
+import { inLines } from '../../visible-text.ts';
+import { checkCluster } from './check-cluster.ts';
+import { answer, EXIT_USAGE, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import { complain } from '../terminal.ts';
+
+const EXIT_CODES: Readonly<Record<Checkup['verdict'], number>> = { healthy: 0, warning: 1, error: 1, incomplete: 3 };
+const LABELS: Readonly<Record<Finding['severity'], string>> = { error: 'Error', warning: 'Warning', info: 'Note' };
+
+export function addDoctorCommand(program: Command, context: PvecmContext): void {
+  program
+    .command('doctor')
+    .description('examine all nodes, and say what is wrong and what to do, the worst first')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      try {
+        const checkup = inLines(await checkCluster(context.node, await context.look()));
+        answer(options, checkup, checkupText(checkup));
+        context.exitCode = EXIT_CODES[checkup.verdict];
+      } catch (error) {
+        complain(`pvecm: ${messageOf(error)}\n`);
+        context.exitCode = EXIT_USAGE;
+      }
+    });
+}
+
+const findingLines = ({ evidence, message, remedy, severity }: Finding): string[] => [
+  '',
+  `${LABELS[severity]}: ${message}`,
+  ...evidence.map(({ node, text }) => `  ${node}: ${text}`),
+  ...(remedy === null ? [] : [`  To do: ${remedy.text}`]),
+  ...(remedy?.command === undefined ? [] : [`  Run: ${remedy.command}`]),
+];
+
+function checkupText(checkup: Checkup): string {
+  const { examined, findings, silent } = checkup;
+  const gaps = uncheckedWords(checkup);
+  const lacking = silent.length === 0 ? '' : ` ${listed(silent.map(({ name }) => name))} did not answer.`;
+  return [
+    `${verdictWords(checkup)}. Examined ${examined.length} of ${examined.length + silent.length} nodes.${lacking}`,
+    ...findings.flatMap(findingLines),
+    ...(gaps.length === 0 ? [] : ['', 'Not checked:', ...gaps.map((line) => `  ${line}`)]),
+    '',
+  ].join('\n');
+}

@@ -1,0 +1,68 @@
+/** `pvecm log`: lists the changes of the cluster and its hosts, with their authors and results. */
+import type { Command } from 'commander';
+import { TASK_FORMAT, type Task } from '../../node/task-log/task.ts';
+import { inLines, visibleLine } from '../../visible-text.ts';
+import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import { time } from '../pvecm-output.ts';
+import { readTime } from './since-time.ts';
+import { complain } from '../terminal.ts';
+
+interface LogOptions extends JsonOption {
+  readonly since?: number;
+  readonly limit: number;
+  readonly details?: boolean;
+}
+
+const USUAL = 50;
+
+export function addLogCommand(program: Command, { node }: PvecmContext): void {
+  program
+    .command('log [words...]')
+    .description('list what was done to the cluster and its nodes, by whom, from where, and how it ended')
+    .option('--since <time>', 'only what began at this time or later: 2026-12-24, or 2026-12-24T18:30', readTime)
+    .option('--limit <number>', 'show at most so many', wholeNumberFrom(1), USUAL)
+    .option('--details', 'show the steps too')
+    .addOption(jsonOption)
+    .action((words: readonly string[], { details = false, limit, since, ...options }: LogOptions) => {
+      const tasks = node.tasks.search({ text: words.join(' '), sinceMs: since, most: limit });
+      answer(options, { tasks }, formatTasks(tasks, details));
+      const newer = node.tasks.newer();
+      if (newer > 0) complain(newerTasks(newer));
+    });
+}
+
+const newerTasks = (count: number): string =>
+  `${count} lines of the log have a newer format than ${TASK_FORMAT}, which this agent reads. They are kept: install the newer agent to see them.\n`;
+
+const STATE: Readonly<Record<Task['outcome'], string>> = {
+  running: 'runs',
+  done: 'done',
+  failed: 'failed',
+  cancelled: 'cancelled',
+  undone: 'rolled back',
+  'broken-off': 'broken off',
+};
+
+export function formatTasks(tasks: readonly Task[], details: boolean): string {
+  if (tasks.length === 0) return 'The log has no such task.\n';
+  return tasks.map((task) => formatTask(inLines(task), task.steps ?? [], details)).join('');
+}
+
+function formatTask(
+  { by, detail, from, node, outcome, startedMs, title }: Task,
+  steps: NonNullable<Task['steps']>,
+  details: boolean,
+): string {
+  const origin = from === null ? '' : ` from ${from}`;
+  const lines = [
+    `${time(startedMs)}  ${STATE[outcome].padEnd(11)}  ${title}`,
+    `    by ${by}${origin}, on ${node}${detail === '' ? '' : `: ${detail}`}`,
+    ...(details
+      ? steps.flatMap((step) => [
+          `    ${visibleLine(step.title)}: ${step.state}`,
+          ...step.output.flatMap((text) => text.split('\n').map((line) => `      ${line}`)),
+        ])
+      : []),
+  ];
+  return `${lines.join('\n')}\n`;
+}

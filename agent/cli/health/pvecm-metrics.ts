@@ -1,0 +1,115 @@
+/** `pvecm metrics`: the state of this node for Prometheus, its alert rules, and the port that serves it. */
+import { existsSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { InvalidArgumentError, type Command } from 'commander';
+import { bootFile } from '../../changes/firewall/stored-rules.ts';
+import { alertRules } from '../../metrics/alert-rules.ts';
+import { collectMetrics } from '../../metrics/collect.ts';
+import { disablePort, enablePort, servesMetrics } from '../../metrics/switch-port.ts';
+import { NodeEngine } from '../../node/node-engine.ts';
+import { eventLog } from '../../os/event-log.ts';
+import { nodeLayout, type NodeLayout } from '../../os/layout.ts';
+import { endpointOf, readMetricsPort, type MetricsPort } from '../../os/metrics-port.ts';
+import { withinOr } from '../../os/wait.ts';
+import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import { print } from '../terminal.ts';
+
+/** The port of ha_cluster_exporter, so that its scrape jobs fit. */
+const USUAL_PORT = 9664;
+const CLOSE_MS = 500;
+
+function ipAddress(text: string): string {
+  if (isIP(text) !== 0) return text;
+  throw new InvalidArgumentError('It must be an IP address of this node, or 0.0.0.0 or :: for all of them.');
+}
+
+/** Without these checks the command would report a node that works as one that is down. */
+function ownLayout(): NodeLayout {
+  const layout = nodeLayout();
+  if (!existsSync(layout.home))
+    throw new Error('this host has no agent of Ringmaster. On Proxmox VE and Pacemaker use ha_cluster_exporter.');
+  if (layout.root === '' && process.getuid?.() !== 0) throw new Error('the metrics of a node need root');
+  return layout;
+}
+
+export function addMetricsCommands(program: Command, context: PvecmContext): void {
+  const metrics = program.command('metrics').description('the state of this node for Prometheus');
+  metrics
+    .command('show', { isDefault: true })
+    .description("print the metrics of this node in Prometheus's text format, also without quorum")
+    .action(async () => {
+      const layout = ownLayout();
+      const engine = new NodeEngine(layout);
+      // The text is for a program, and its format has its own escapes.
+      process.stdout.write(await collectMetrics(layout, engine));
+      await withinOr(engine.close(), CLOSE_MS, undefined);
+    });
+  metrics
+    .command('rules')
+    .description('print the alert rules for Prometheus')
+    .action(() => print(alertRules()));
+  metrics
+    .command('enable')
+    .description('serve the metrics of this node over HTTP, also after a restart')
+    .option('--address <address>', 'listen on this address of the node; 0.0.0.0 or :: for all', ipAddress, '127.0.0.1')
+    .option('--port <number>', 'listen on this TCP port', wholeNumberFrom(1, 65_535), USUAL_PORT)
+    .addOption(jsonOption)
+    .action(async ({ address, port, ...options }: MetricsPort & JsonOption) => {
+      const layout = ownLayout();
+      await enablePort(layout, context.node.services, { address, port });
+      eventLog(layout, 'supervisor')('notice', `the metrics are served on ${endpointOf({ address, port })}`);
+      tell(layout, options, { address, port }, true);
+    });
+  metrics
+    .command('disable')
+    .description('close the port for metrics')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      const layout = ownLayout();
+      await disablePort(layout, context.node.services);
+      tell(layout, options, null, false);
+    });
+  metrics
+    .command('status')
+    .description('say whether the port for metrics is on, and whether it answers')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      const layout = ownLayout();
+      const where = readMetricsPort(layout);
+      const answers = where !== null && (await servesMetrics(where));
+      tell(layout, options, where, answers);
+      if (where !== null && !answers) context.exitCode = 1;
+    });
+}
+
+function tell(layout: NodeLayout, options: JsonOption, where: MetricsPort | null, answers: boolean): void {
+  const firewall = existsSync(bootFile(layout));
+  const state = {
+    enabled: where !== null,
+    address: where?.address ?? null,
+    port: where?.port ?? null,
+    answers,
+    firewall,
+  };
+  const lines = where === null ? ['The port for metrics is off.'] : portWords(layout, where, state);
+  answer(options, state, `${lines.join('\n')}\n`);
+}
+
+function portWords(
+  { hostname }: NodeLayout,
+  where: MetricsPort,
+  { answers, firewall }: { readonly answers: boolean; readonly firewall: boolean },
+): string[] {
+  const url = `http://${endpointOf(where)}/metrics`;
+  if (!answers)
+    return [`${url} is switched on and does not answer. "pvecm metrics enable" with this address says why.`];
+  const served = `The metrics of ${hostname} are at ${url}.`;
+  if (/^(127\.|::1$)/.test(where.address)) return [served, 'Only this node reaches them. Choose --address for others.'];
+  if (!firewall) return [served, "The cluster's firewall is off: everybody who reaches the address can read them."];
+  return [
+    served,
+    "The cluster's firewall is on, and does not open this port by itself. This line in cluster.fw lets Prometheus in:",
+    `  IN ACCEPT -source PROMETHEUS -p tcp -dport ${where.port}`,
+    `Check it with: pvecm firewall reaches PROMETHEUS ${hostname} ${where.port}`,
+  ];
+}

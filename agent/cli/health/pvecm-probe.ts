@@ -1,0 +1,106 @@
+/** `pvecm probe`: tests the network between all nodes of the cluster, and says what is wrong where. */
+import { type Command, InvalidArgumentError } from 'commander';
+import { progressOf } from '../../probe/result.ts';
+import type { ProbePlan } from '../../probe/plan.ts';
+import type { HostReport } from '../../probe/report.ts';
+import { linksOf } from '../../health/network/rules.ts';
+import { testAddresses } from '../../probe/test-addresses.ts';
+import { testCluster, type TestedNetwork, type TestWatcher } from '../../probe/test-cluster.ts';
+import { visibleLine } from '../../visible-text.ts';
+import { printedProblem } from './printed-findings.ts';
+import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+
+interface ProbeOptions extends JsonOption {
+  readonly packets: number;
+  readonly interval: number;
+  readonly soak?: number;
+  readonly link?: number;
+  readonly multicast?: boolean;
+}
+
+const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
+
+/** `1ms`, `10m`, `0.5s` in milliseconds. */
+function durationFrom(leastMs: number, mostMs: number): (text: string) => number {
+  return (text) => {
+    const [, number, unit = ''] = /^(\d+(?:\.\d+)?)(ms|s|m|h)$/.exec(text) ?? [];
+    const ms = Number(number) * (UNITS[unit] ?? NaN);
+    if (ms >= leastMs && ms <= mostMs) return ms;
+    throw new InvalidArgumentError(`It must be a time from ${leastMs}ms to ${mostMs / 1000}s, like 1ms, 30s or 10m.`);
+  };
+}
+
+export function addProbeCommand(program: Command, context: PvecmContext): void {
+  program
+    .command('probe')
+    .description('test the network between all nodes: loss, latency, size of packets, ports, clocks')
+    .argument('[address...]', 'without a cluster: the addresses of all hosts; run the same command on each of them')
+    .option('--packets <number>', 'from each node to each other on each link', wholeNumberFrom(1, 1_000_000), 10_000)
+    .option('--interval <time>', 'time between two packets', durationFrom(1, 10_000), 1)
+    .option('--soak <time>', 'then go on with one packet a second for this time', durationFrom(1_000, 86_400_000))
+    .option('--link <number>', 'test this link only', wholeNumberFrom(0, 7))
+    .option('--multicast', 'test multicast too, although the cluster does not use it')
+    .addOption(jsonOption)
+    .action(async (addresses: string[], options: ProbeOptions) => {
+      const { packets, interval, soak = 0, link = null, multicast = null, json = false } = options;
+      const request = { packets, intervalMs: interval, soakS: Math.round(soak / 1000), link, multicast };
+      const showsProgress = !json && process.stderr.isTTY;
+      const watcher: TestWatcher = {
+        signal: context.watcher(options).signal,
+        onReports: (plan, reports) => {
+          if (showsProgress) process.stderr.write(`\r\x1b[K${visibleLine(progressWords(plan, reports))}`);
+        },
+      };
+      const tested = await (addresses.length > 0
+        ? testAddresses(addresses, request, watcher)
+        : testCluster(context.node, request, watcher));
+      if (showsProgress) process.stderr.write('\r\x1b[K');
+      const { plan, result, findings } = tested;
+      answer(options, { ...result, hosts: plan.hosts, problems: findings.map(printedProblem) }, formatTest(tested));
+      if (findings.some(({ severity }) => severity === 'error')) context.exitCode = 1;
+    });
+}
+
+function progressWords(plan: ProbePlan, reports: readonly HostReport[]): string {
+  const percent = Math.floor(progressOf(plan, reports) * 100);
+  const silent = reports[0]?.heard.filter(({ clockMs }) => clockMs === null).map(({ from }) => from) ?? [];
+  const namesOf = (ids: readonly number[]): string =>
+    plan.hosts.flatMap(({ id, name }) => (ids.includes(id) ? name : [])).join(', ');
+  const late = reports.filter(({ isFinal }) => !isFinal).map(({ host }) => host);
+  if (percent === 100 && late.length > 0) return `Waiting for the measurements of ${namesOf(late)}`;
+  const names = namesOf(silent);
+  return percent > 0 || names.length === 0 ? `Testing the network: ${percent} %` : `Waiting for ${names}`;
+}
+
+/** Wider tables do not fit a terminal; then only the problems and a summary are shown. */
+const MAX_COLUMNS = 8;
+
+export function formatTest({ plan, result, findings }: TestedNetwork): string {
+  const lines = findings.flatMap(({ severity, message, remedy }) => [
+    `${severity === 'error' ? 'PROBLEM' : 'warning'}  ${message}`,
+    `         ${remedy?.text ?? ''}`,
+  ]);
+  if (findings.length === 0) lines.push('No problems found.');
+  const { hosts } = plan;
+  const width = Math.max(18, ...hosts.map(({ name }) => name.length + 2));
+  for (const link of hosts.length > MAX_COLUMNS ? [] : linksOf(plan)) {
+    lines.push(
+      '',
+      `Link ${link}: median and 99th percentile of the round trip in ms, loss; from the row to the column`,
+    );
+    lines.push(`${''.padEnd(width)}${hosts.map(({ name }) => name.padStart(width)).join('')}`);
+    for (const from of hosts) {
+      const row = hosts.map((to) => {
+        const cell = result.cells.find((one) => one.link === link && one.from === from.id && one.to === to.id);
+        if (cell === undefined) return '-';
+        if (cell.loss === null) return 'unknown';
+        if (cell.loss === 1) return 'nothing arrives';
+        const loss = `${(cell.loss * 100).toFixed(1)}%`;
+        if (cell.latency === null) return `no answer ${loss}`;
+        return [cell.latency.median, cell.latency.p99].map((us) => `${(us / 1000).toFixed(2)} `).join('') + loss;
+      });
+      lines.push(`${from.name.padEnd(width)}${row.map((text) => text.padStart(width)).join('')}`);
+    }
+  }
+  return `${lines.join('\n')}\n`;
+}

@@ -1,0 +1,96 @@
+/** `pvecm report`: saves the logs, files and findings of all nodes as one archive that can be sent to somebody. */
+import { randomBytes } from 'node:crypto';
+import { open, rm, stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import type { Command } from 'commander';
+import { counted } from '../../counted.ts';
+import { nodeLayout } from '../../os/layout.ts';
+import { withinOr } from '../../os/wait.ts';
+import { collectReport, reportName, type ReportContents } from '../../support-report/collect.ts';
+import { visibleLine } from '../../visible-text.ts';
+import { checkCluster } from './check-cluster.ts';
+import { clusterSources } from './cluster-logs.ts';
+import { answer, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import { readTime } from './since-time.ts';
+import { complain } from '../terminal.ts';
+
+interface ReportOptions extends JsonOption {
+  readonly since?: number;
+  readonly output?: string;
+}
+
+const USUAL_SPAN = '7d';
+const LOOK_MS = 30_000;
+
+export function addReportCommand(program: Command, context: PvecmContext): void {
+  program
+    .command('report')
+    .description('save the logs, files and findings of all nodes as one archive, without keys and passwords')
+    .option(
+      '--since <time>',
+      'the logs since this time: 2h, yesterday, or 2026-12-24T18:30; 7 days unless given',
+      readTime,
+    )
+    .option('--output <file>', 'the archive, or a folder for it; the present folder unless given')
+    .addOption(jsonOption)
+    .action(async (options: ReportOptions) => {
+      const [layout, nowMs, { signal }] = [nodeLayout(), Date.now(), context.watcher({})];
+      const { cluster, conf, nodelist, sources } = clusterSources(context.node, signal);
+      const path = await placeOf(options.output, `${reportName(cluster, nowMs)}.tar.gz`, layout.mountPoint);
+      // A wrong place is refused before the nodes are asked.
+      const file = await open(path, 'wx', 0o600).catch(({ code }: NodeJS.ErrnoException) => {
+        throw new Error(code === 'EEXIST' ? `${path} exists already` : `${path} cannot be written: ${code}`);
+      });
+      try {
+        if (options.json !== true) complain(`Collecting from ${counted(sources.length, 'node')} ...\n`);
+        const { archive, contents } = await collectReport({
+          cluster,
+          conf,
+          nodelist,
+          sources,
+          nowMs,
+          sinceMs: options.since ?? readTime(USUAL_SPAN),
+          mark: randomBytes(12).toString('hex'),
+          knownFindings: [],
+          checkUp: async () => {
+            const state = await withinOr(context.look(), LOOK_MS, null);
+            if (state === null) throw new Error('the daemons of this node do not answer');
+            return checkCluster(context.node, state);
+          },
+        });
+        if (signal?.aborted === true) throw new Error('it was interrupted, and no report is saved');
+        for await (const chunk of archive()) await file.appendFile(chunk);
+        await file.sync();
+        const { size } = await file.stat();
+        answer(options, { file: path, bytes: size, ...contents }, reportText(path, size, contents));
+      } catch (error) {
+        await rm(path, { force: true });
+        throw error;
+      } finally {
+        await file.close();
+      }
+    });
+}
+
+/** /etc/pve may hang, and holds only small files. */
+async function placeOf(output: string | undefined, name: string, mountPoint: string): Promise<string> {
+  const path = resolve(output ?? '.');
+  if (`${path}/`.startsWith(`${mountPoint}/`)) {
+    if (output === undefined) return join('/var/tmp', name);
+    throw new Error(`${mountPoint} is no place for a report. Choose another one with --output.`);
+  }
+  return (await stat(path).catch(() => null))?.isDirectory() === true ? join(path, name) : path;
+}
+
+function reportText(path: string, size: number, { files, findings, incidents, missing }: ReportContents): string {
+  return [
+    ...files.map(({ bytes, path: name }) => `${String(bytes).padStart(10)}  ${name}`),
+    ...(missing.length === 0 ? [] : ['', 'Not collected:', ...missing.map((line) => `  ${line}`)]),
+    '',
+    `Saved ${path} (${Math.ceil(size / 1024)} KiB): ${counted(files.length, 'file')}, ${counted(incidents, 'incident')}, ${counted(findings, 'finding')}.`,
+    'Keys and passwords are removed. Names and addresses are not: read it before you send it.',
+    '',
+  ]
+    .map(visibleLine)
+    .join('\n');
+}

@@ -1,0 +1,76 @@
+/** Checks the host key of an SSH server against the fingerprint that a person expects, so that nobody has to confirm it. */
+import { createHash } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { runProgram } from '../../os/run-program.ts';
+import { messageOf } from '../../result.ts';
+
+const ANSWER_S = 10;
+/** The ssh that the person would get. Its settings may run commands and look up names. */
+const AS_USER = { inheritsEnv: true, timeoutMs: 300_000 };
+
+export interface PinnedKey {
+  /** Options for `ssh -o` with which it accepts this key only. */
+  readonly options: readonly string[];
+  /** Removes the file that the options name. */
+  forget(): void;
+}
+
+/** `target`: the arguments of ssh that name the server. Rejects when the server has no key with that fingerprint. */
+export async function pinHostKey(target: readonly string[], fingerprint: string): Promise<PinnedKey> {
+  const wanted = digestOf(fingerprint);
+  const { host, port } = await placeOf(target);
+  let scanned: string;
+  try {
+    scanned = await runProgram('ssh-keyscan', ['-T', String(ANSWER_S), '-p', port, host], AS_USER);
+  } catch (error) {
+    throw new Error(`the host key of ${host} could not be read: ${messageOf(error)}`, { cause: error });
+  }
+  const keys = scanned.split('\n').flatMap((line) => {
+    const [, type, key] = line.split(' ');
+    return line.startsWith('#') || type === undefined || key === undefined ? [] : [{ type, key }];
+  });
+  if (keys.length === 0) throw new Error(`no SSH server answers at ${host}, port ${port}`);
+  const found = keys.find(({ key }) => sha256(key) === wanted);
+  if (found === undefined) {
+    const has = keys.map(({ type, key }) => `SHA256:${sha256(key)} (${type})`).join(', ');
+    throw new Error(
+      `${host} does not have the expected host key. It has ${has}. Compare them on that server: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub`,
+    );
+  }
+  const folder = mkdtempSync(join(tmpdir(), 'pvecm-'));
+  const file = join(folder, 'known_hosts');
+  // The alias keeps other entries for this host, which may be outdated, out of the decision.
+  const alias = 'expected-member';
+  writeFileSync(file, `${alias} ${found.type} ${found.key}\n`);
+  return {
+    options: [
+      ...[`UserKnownHostsFile=${file}`, `HostKeyAlias=${alias}`, 'StrictHostKeyChecking=yes'],
+      ...['UpdateHostKeys=no', 'CheckHostIP=no'],
+    ],
+    forget: () => rmSync(folder, { recursive: true, force: true }),
+  };
+}
+
+const sha256 = (base64: string): string =>
+  createHash('sha256').update(Buffer.from(base64, 'base64')).digest('base64').replace(/=+$/, '');
+
+/** Reads `SHA256:` with base64, as ssh shows it, and 64 hexadecimal digits with or without colons. */
+export function digestOf(fingerprint: string): string {
+  const text = fingerprint.trim();
+  const hex = text.replace(/^SHA256:/i, '').replaceAll(':', '');
+  if (/^[0-9a-f]{64}$/i.test(hex)) return Buffer.from(hex, 'hex').toString('base64').replace(/=+$/, '');
+  const base64 = /^SHA256:([A-Za-z0-9+/]{43})=?$/.exec(text)?.[1];
+  if (base64 !== undefined) return base64;
+  throw new Error(
+    `"${fingerprint}" is not a SHA-256 fingerprint. On the member, this prints it: ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub`,
+  );
+}
+
+/** The server's name and port after ssh_config(5) was applied. */
+async function placeOf(target: readonly string[]): Promise<{ readonly host: string; readonly port: string }> {
+  const stdout = await runProgram('ssh', ['-G', ...target], AS_USER);
+  const value = (name: string): string | undefined => new RegExp(`^${name} (.+)$`, 'm').exec(stdout)?.[1];
+  return { host: value('hostname') ?? target.at(-1) ?? '', port: value('port') ?? '22' };
+}

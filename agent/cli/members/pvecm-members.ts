@@ -1,0 +1,206 @@
+/** The commands of pvecm that create a cluster and bring nodes into it. */
+import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
+import type { EngineKind } from '../../os/engine-preference.ts';
+import { addNodeToCluster, undoAddNode } from '../../changes/join/add-node.ts';
+import { isMemberAsWanted } from '../../changes/join/already-member.ts';
+import { createCluster, planCreate, refuseForeign, type CreateRequest } from '../../changes/create/create.ts';
+import type { OwnAddress } from '../../os/network-addresses.ts';
+import { preflightAdd } from '../../changes/join/preflight.ts';
+import { witnessHint } from './pvecm-qdevice.ts';
+import { addThisNode, planAddThisNode } from './pvecm-add.ts';
+import { notListed } from '../../inspect/ways-out.ts';
+import {
+  answer,
+  jsonOption,
+  wholeNumberFrom,
+  type JsonOption,
+  type PvecmContext,
+  withoutQuorumWords,
+} from '../pvecm-context.ts';
+import { complain } from '../terminal.ts';
+import { addLinkOptions, addNetworkOptions, givenLinks, linksInNetworks } from './pvecm-links.ts';
+import type { LinkOptions, NetworkOptions } from './pvecm-links.ts';
+import { formatChecks, formatSteps } from '../pvecm-output.ts';
+
+interface NodeOptions extends JsonOption, LinkOptions {
+  readonly nodeid?: number;
+  readonly votes?: number;
+  readonly dryRun?: boolean;
+}
+
+interface CreateOptions extends NodeOptions, NetworkOptions {
+  readonly engine?: EngineKind;
+  readonly rrp_mode?: 'none' | 'passive' | 'active';
+}
+
+interface AddOptions extends NodeOptions {
+  readonly engine?: EngineKind;
+  readonly port?: number;
+  readonly sshOption?: string[];
+  readonly fingerprint?: string;
+  readonly withGuests?: boolean;
+}
+
+const nodeId = new Option('--nodeid <number>', 'node id; the next free one when not given').argParser(
+  wholeNumberFrom(1),
+);
+const votes = new Option('--votes <number>', 'votes of this node; 1 when not given').argParser(wholeNumberFrom(0));
+export const dryRun = new Option('--dry-run', 'check everything and say what would be done, and do nothing');
+const engineOption = (about: string): Option =>
+  new Option('--engine <engine>', about).choices(['totem', 'corosync'] satisfies EngineKind[]);
+
+const DRY_RUN = 'Nothing was changed. This would be done:\n';
+
+export function addMemberCommands(program: Command, context: PvecmContext): void {
+  addCreate(program, context);
+  addAdd(program, context);
+  addMemberSide(program, context);
+}
+
+function addCreate(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  const create = program.command('create <name>').description('create a cluster with this node as its first');
+  addNetworkOptions(addLinkOptions(create))
+    .addOption(new Option('--rrp_mode <mode>', 'how two links are used').choices(['none', 'passive', 'active']))
+    .addOption(nodeId)
+    .addOption(votes)
+    .addOption(engineOption('membership engine: totem, which is the bundled one, unless another is given'))
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (clusterName: string, options: CreateOptions) => {
+      refuseForeign(node);
+      const links = await linksInNetworks(node, givenLinks(options), options);
+      const { engine = null, nodeid = null, rrp_mode: mode = 'none' } = options;
+      const wanted = { clusterName, engine, addresses: links, nodeId: nodeid, votes: options.votes ?? null };
+      if (isMemberAsWanted(node, wanted)) {
+        const status = await context.clusterStatus();
+        return answer(
+          options,
+          { changed: false, ...status },
+          `${node.hostname} is in the cluster ${clusterName} already.\n`,
+        );
+      }
+      const request: CreateRequest = {
+        clusterName,
+        links,
+        nodeId: nodeid,
+        engine: engine ?? 'totem',
+        votes: options.votes ?? 1,
+        linkMode: mode === 'none' ? null : mode,
+      };
+      if (options.dryRun === true) {
+        const plan = await planCreate(node, request);
+        const text = `${DRY_RUN}${formatSteps(plan.steps)}\n${node.paths.conf}:\n${plan.conf}`;
+        return answer(options, { changed: false, ...plan }, text);
+      }
+      await createCluster(node, request, context.watcher(options));
+      const status = await context.clusterStatus();
+      const done = `Cluster ${clusterName} created; ${node.hostname} is its first node.\n`;
+      answer(options, { changed: true, ...status }, done);
+    });
+}
+
+function addAdd(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  const add = program.command('add <member>').description('join this node to the cluster of an existing member');
+  addLinkOptions(add)
+    .addOption(nodeId)
+    .addOption(votes)
+    .addOption(engineOption('refuse to join when the cluster has another engine'))
+    .option(
+      '--fingerprint <fingerprint>',
+      "expected host key of the member's SSH server: SHA256:..., or in hexadecimal",
+    )
+    .option('--with-guests', 'take the guests of this node along; a number that the cluster has already is replaced')
+    .option('--port <number>', 'SSH port of the member', wholeNumberFrom(1, 65_535))
+    .option('--ssh-option <option...>', 'passed to ssh as -o OPTION')
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (member: string, options: AddOptions) => {
+      const request = {
+        member,
+        addresses: givenLinks(options),
+        nodeId: options.nodeid ?? null,
+        votes: options.votes ?? null,
+        engine: options.engine ?? null,
+        sshPort: options.port ?? null,
+        sshOptions: options.sshOption ?? [],
+        fingerprint: options.fingerprint ?? null,
+        withGuests: options.withGuests === true,
+        mayAsk: options.json !== true,
+      };
+      const unlisted = node.leftCluster() === null ? notListed(node) : null;
+      if (unlisted !== null) throw new Error(unlisted.summary);
+      if (options.dryRun === true) {
+        const plan = await planAddThisNode(node, request);
+        if (plan === null) return answer(options, { changed: false }, `${node.hostname} is a member already.\n`);
+        const { checks, place, steps, clusterName } = plan;
+        const as = place === null ? '' : `${node.hostname} would be node ${place.nodeId} of ${clusterName}.\n`;
+        const failed = checks.some(({ state }) => state === 'fail');
+        if (failed) context.exitCode = 1;
+        const then = failed ? 'It cannot join now. Nothing was changed.\n' : `${as}${DRY_RUN}${formatSteps(steps)}`;
+        return answer(options, { changed: false, ...plan }, `${formatChecks(checks)}${then}`);
+      }
+      const changed = await addThisNode(node, request, context.watcher(options));
+      const status = await context.clusterStatus();
+      if (!changed && !status.quorum.quorate) complain(`warning: ${withoutQuorumWords(await context.look())}\n`);
+      const is = changed ? 'is' : 'is already';
+      answer(
+        options,
+        { changed, ...status },
+        `${node.hostname} ${is} a member of the cluster ${status.clusterName}.\n${witnessHint(status)}`,
+      );
+    });
+}
+
+/** The command that `pvecm add` calls on the member. */
+function addMemberSide(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  const addnode = program
+    .command('addnode <name>')
+    .description('on a member: write a new node into corosync.conf and print what it needs to join');
+  addLinkOptions(addnode)
+    .option(
+      '--offer <address/prefix,...>',
+      'addresses of the new node, from which the other links get theirs',
+      readOffer,
+    )
+    .addOption(nodeId)
+    .addOption(votes)
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (name: string, options: NodeOptions & { offer?: OwnAddress[] }) => {
+      const { clusterName, engine } = await context.clusterStatus();
+      const { offer: offered = [], nodeid = null } = options;
+      const addresses = givenLinks(options).map(({ link, address }) => ({ link, address }));
+      if (addresses.length + offered.length === 0) throw new Error(`give the address of ${name} with --link0`);
+      const request = { name, addresses, offered, nodeId: nodeid, votes: options.votes ?? 1 };
+      if (options.dryRun === true) {
+        const found = await preflightAdd(node, request);
+        return answer(options, { changed: false, clusterName, engine, ...found }, formatChecks(found.checks));
+      }
+      const ticket = await addNodeToCluster(node, request, context.watcher(options));
+      const words = `${name} was added as node ${ticket.nodeId}. It is taken out again unless it joins at once, as "pvecm add" on it does.`;
+      answer(options, { changed: true, ...ticket }, `${words}\n`);
+    });
+
+  program
+    .command('undoadd')
+    .description('on a member: remove a node that never joined from corosync.conf')
+    .addArgument(new Argument('<nodeid>').argParser(wholeNumberFrom(1)))
+    .addOption(jsonOption)
+    .action(async (id: number, options: JsonOption) => {
+      await context.clusterStatus();
+      const changed = await undoAddNode(node, id, context.watcher(options));
+      answer(options, { changed, nodeId: id }, `Node ${id} is no longer in corosync.conf.\n`);
+    });
+}
+
+function readOffer(text: string): OwnAddress[] {
+  return text.split(',').map((one) => {
+    const [address = '', prefix = ''] = one.split('/');
+    if (address !== '' && /^[0-9]{1,3}$/.test(prefix) && Number(prefix) <= 128)
+      return { address, prefix: Number(prefix) };
+    throw new InvalidArgumentError(`"${one}" is not an address with its prefix, such as 10.0.0.2/24.`);
+  });
+}

@@ -1,0 +1,157 @@
+/** `pvecm qdevice`: the witness of a cluster, a host outside of it that decides which half goes on. */
+import type { Command } from 'commander';
+import { deviceOf, restingHost } from '../../conf/index.ts';
+import type { EngineStatus } from '../../engine/engine.ts';
+import { FIND_AGENT, unpackAgent, witnessRecipe } from '../../os/witness-host.ts';
+import { readTreeConf } from '../../node/conf-write.ts';
+import { authorOf, type Node } from '../../node/node.ts';
+import { Procedure, type Say, type Watcher } from '../../procedure.ts';
+import {
+  addWitness,
+  greetWitness,
+  planWitness,
+  planWitnessRemoval,
+  removeWitness,
+  type WitnessPlan,
+} from '../../changes/witness/set-up.ts';
+import { agentParts, packedAgent } from '../installation/packed-agent.ts';
+import { answer, jsonOption, wholeNumberFrom, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
+import { formatPlan } from '../pvecm-output.ts';
+import { answerLines } from '../../changes/dependents/answer-words.ts';
+import { addressOf, rootAt, type SshAccess } from './ssh-root.ts';
+
+interface SetUpOptions extends JsonOption {
+  readonly force?: boolean;
+  readonly dryRun?: boolean;
+  readonly port?: number;
+  readonly sshOption?: string[];
+}
+
+const NO_WITNESS = 'The cluster has no witness.\n';
+
+export function addWitnessCommands(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  const group = program
+    .command('qdevice')
+    .description('the witness of a cluster of two: with it the last node goes on');
+
+  group
+    .command('setup <address>')
+    .description('make a host outside of the cluster its witness')
+    .option('--force', 'also for an odd number of nodes, which decide without a witness')
+    .option('--dry-run', 'say what would be done, and do nothing')
+    .option('--port <number>', 'SSH port of the host', wholeNumberFrom(1, 65_535))
+    .option('--ssh-option <option...>', 'passed to ssh as -o OPTION')
+    .addOption(jsonOption)
+    .action(async (target: string, options: SetUpOptions) => {
+      await context.clusterStatus();
+      const host = addressOf(target);
+      const plan = await planWitness(node, { host, force: options.force ?? false });
+      if (options.dryRun === true) return answer(options, plan, dryRun(plan));
+      const access = {
+        member: target,
+        sshPort: options.port ?? null,
+        sshOptions: options.sshOption ?? [],
+        mayAsk: options.json !== true,
+      };
+      const changed = plan.changes && (await setUpFrom(node, plan, access, options, context.watcher(options)));
+      const text = changed ? plan.sentences.join('\n') : `${host} is the witness of this cluster already.`;
+      answer(options, { changed, host }, `${text}\n`);
+    });
+
+  group
+    .command('remove')
+    .description('go on without the witness')
+    .option('--dry-run', 'say what would be done, and do nothing')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption & { readonly dryRun?: boolean }) => {
+      await context.clusterStatus();
+      if (options.dryRun === true) {
+        const plan = await planWitnessRemoval(node);
+        const { dependents = [], warnings = [] } = plan ?? {};
+        const sentences = plan?.changes.map(({ sentence }) => sentence) ?? [];
+        const document = { changed: false, changes: plan !== null, sentences, warnings, dependents };
+        return answer(options, document, plan === null ? NO_WITNESS : formatPlan(plan));
+      }
+      const changed = await removeWitness(node, authorOf(node), context.watcher(options));
+      answer(options, { changed }, changed ? 'The cluster has no witness any more.\n' : NO_WITNESS);
+    });
+
+  group
+    .command('status')
+    .description('show whether the witness votes, and for which nodes')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      const status = await context.clusterStatus();
+      const text = (await readTreeConf(node)) ?? node.files.readConf() ?? '';
+      const { witness } = status.quorum;
+      const resting = restingHost(text);
+      answer(
+        options,
+        { witness: witness ?? null, resting },
+        witnessText(status, deviceOf(text)?.host ?? null, resting),
+      );
+    });
+}
+
+/** Printed when the second node has joined; empty otherwise. */
+export const witnessHint = ({ members, quorum }: EngineStatus): string =>
+  members.length === 2 && quorum.witness === undefined
+    ? 'Two nodes stop when one of them does. A third machine can be their witness: pvecm qdevice setup ADDRESS\n'
+    : '';
+
+/** The steps on the witness's host, and then those on the nodes. */
+async function setUpFrom(
+  node: Node,
+  { host, clusterName, engine }: WitnessPlan,
+  access: SshAccess,
+  { force = false }: SetUpOptions,
+  watcher: Watcher,
+): Promise<boolean> {
+  const onHost = rootAt(access, { what: 'the installation', command: 'pvecm qdevice setup' });
+  const { greet, accept } = witnessRecipe(engine, host, clusterName);
+  const procedure = new Procedure(
+    [
+      { id: 'host', title: greet.title, command: greet.command },
+      { id: 'certificate', title: accept.title, command: accept.command },
+    ],
+    watcher,
+  );
+  const greeting = await procedure.step('host', async (say) => {
+    if (engine === 'totem') await sendAgent(onHost, say);
+    return onHost(greet.script);
+  });
+  const reply = await procedure.step('certificate', async () =>
+    onHost(accept.script, await greetWitness(node, { host, force, greeting })),
+  );
+  return addWitness(node, { host, force, greeting, answer: reply, author: authorOf(node) }, watcher);
+}
+
+/** Gives a host without our agent the one of this node. */
+async function sendAgent(onHost: ReturnType<typeof rootAt>, say: Say): Promise<void> {
+  const [machine, found] = (await onHost(FIND_AGENT)).split('\n');
+  if (found === 'agent') return say('the agent is there');
+  const parts = agentParts(machine);
+  const packed = await packedAgent(parts, [parts.program, parts.runtime]);
+  say(`sending agent ${parts.version}, ${Math.round(packed.length / 1048576)} MiB`);
+  await onHost(unpackAgent(parts.version), packed);
+}
+
+const dryRun = ({ changes, dependents, host, sentences, steps }: WitnessPlan): string =>
+  changes
+    ? `${[...sentences, ...answerLines(dependents), ...steps.map(({ title }) => `  ${title}`)].join('\n')}\n`
+    : `${host} is the witness of this cluster already.\n`;
+
+function witnessText({ members, quorum }: EngineStatus, host: string | null, resting: string | null): string {
+  const { witness } = quorum;
+  if (resting !== null)
+    return `The witness ${resting} rests: with an odd number of votes the nodes decide without it.\n`;
+  if (host === null) return NO_WITNESS;
+  if (witness === undefined) return `The witness ${host} is in corosync.conf, and the engine does not know it yet.\n`;
+  const lines = witness.members.map(({ nodeId, client, votes }) => {
+    const name = members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
+    const state = votes ? 'votes for it' : client === 'answers' ? 'does not vote for it' : 'is not asked by it';
+    return `  ${name}: the witness ${state}`;
+  });
+  return `The witness is ${host}, with ${witness.votes} ${witness.votes === 1 ? 'vote' : 'votes'}.\n${lines.join('\n')}\n`;
+}

@@ -1,0 +1,279 @@
+/** The commands of pvecm by which nodes leave a cluster. */
+import { Argument, type Command, Option } from 'commander';
+import { answerLines, answersAndWarnings, warningsIn } from '../../changes/dependents/answer-words.ts';
+import {
+  dissolveCluster,
+  planDissolution,
+  planLeavingAlone,
+  planRemovalOf,
+  removeNodes,
+  standAlone,
+} from '../../changes/remove/remove-node.ts';
+import type { DependentAnswer } from '../../changes/dependents/change.ts';
+import { leaveAlone } from '../../changes/remove/leave-alone.ts';
+import { restoreFormerTree } from '../../changes/remove/former-tree.ts';
+import { removedNodes } from '../../rollout/news/removed-nodes.ts';
+import { archivedNodes, restoreFiles } from '../../changes/remove/traces.ts';
+import type { RemovalPlan } from '../../changes/remove/plan.ts';
+import { authorOf } from '../../node/node.ts';
+import type { EngineStatus } from '../../engine/engine.ts';
+import { LEAVE_ALONE, notListed } from '../../inspect/ways-out.ts';
+import { nodeLayout } from '../../os/layout.ts';
+import {
+  answer,
+  downError,
+  jsonOption,
+  withoutQuorumWords,
+  type JsonOption,
+  type PvecmContext,
+} from '../pvecm-context.ts';
+import { formatDate } from '../pvecm-output.ts';
+import { quote, quoteAll } from '../../shell-word.ts';
+import { agreed, complain } from '../terminal.ts';
+
+interface LeaveOptions extends JsonOption {
+  readonly dryRun?: boolean;
+  readonly yes?: boolean;
+}
+interface RemoveOptions extends LeaveOptions {
+  readonly off?: boolean;
+}
+
+const dryRun = new Option('--dry-run', 'say what would be done, and do nothing');
+const yes = new Option('--yes', 'ask nothing');
+
+export function addRemovalCommands(program: Command, context: PvecmContext): void {
+  const { node } = context;
+  program
+    .command('delnode')
+    .description('remove nodes from the cluster, whether they run or are long dead')
+    .addArgument(new Argument('<node...>', 'name or id; several leave with one change of corosync.conf'))
+    .option('--off', 'the nodes are off for good, although something still answers at their addresses')
+    .addOption(yes)
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (nodes: string[], options: RemoveOptions) => {
+      const { members } = await context.clusterStatus();
+      const local = members.find((one) => one.local);
+      const own = nodes.find((word) => word === local?.name || word === String(local?.nodeId));
+      if (own !== undefined)
+        throw new Error(
+          `${own} is this node. Run "pvecm leave" here, or "pvecm delnode ${quote(own)}" on another node.`,
+        );
+      const plan = await planRemovalOf(node, nodes);
+      if (options.dryRun === true) return show(options, plan);
+      const isOff = options.off === true;
+      if (needsAgreement(plan, isOff)) {
+        const word = plan.regainsQuorum === true ? '--off' : '--yes';
+        if (!(await isAgreed(plan, options, `pvecm delnode ${quoteAll(nodes)} ${word}`))) return;
+      } else warnOfLeftovers(plan);
+      // The manual of pvecm says: "If the operation succeeds no output is returned".
+      const traces = await removeNodes(node, { nodes, author: authorOf(node), isOff }, context.watcher({ json: true }));
+      answer(options, { changed: true, node: nodes[0], nodes, traces }, '');
+    });
+
+  program
+    .command('leave')
+    .description('make this node a host of its own, with its own files and guests, without reinstalling it')
+    .option('--alone', 'without quorum: leave without telling the cluster, and disable the shared storages here')
+    .addOption(yes)
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (options: LeaveOptions & { readonly alone?: boolean }) => {
+      if (node.leftCluster() !== null) {
+        const sentence = `${node.hostname} becomes a host of its own, with its own files and guests.`;
+        if (options.dryRun === true) return showAnswers(options, [sentence], await planLeavingAlone(node, 'removed'));
+        await standAlone(node, context.watcher(options));
+      } else if (options.alone === true || notListed(node) !== null) {
+        if (!(await leaveUntold(context, options))) return;
+      } else {
+        const { members } = await clusterToLeave(context);
+        const plan = members.length > 1 ? await planRemovalOf(node, [node.hostname]) : null;
+        if (options.dryRun === true)
+          return plan === null
+            ? showAnswers(options, ['This is the last node.'], await planDissolution(node))
+            : show(options, plan);
+        if (plan === null) warn(warningsIn(await planDissolution(node)));
+        if (!(await isAgreed(plan, options, 'pvecm leave --yes'))) return;
+        if (plan === null) await dissolveCluster(node, authorOf(node), context.watcher(options));
+        else
+          await removeNodes(
+            node,
+            { nodes: [node.hostname], author: authorOf(node), isOff: false },
+            context.watcher(options),
+          );
+      }
+      answer(
+        options,
+        { changed: true },
+        `${node.hostname} is a host of its own. It can join a cluster with "pvecm add".\n`,
+      );
+    });
+
+  program
+    .command('dissolve <cluster>')
+    .description('end the cluster: every node becomes a host of its own, with its own files and guests')
+    .addOption(yes)
+    .addOption(dryRun)
+    .addOption(jsonOption)
+    .action(async (name: string, options: LeaveOptions) => {
+      const { clusterName } = await context.clusterStatus();
+      if (name !== clusterName) throw new Error(`this node is in the cluster ${clusterName}, not in ${name}`);
+      const dependents = await planDissolution(node);
+      if (options.dryRun === true)
+        return showAnswers(
+          options,
+          [`The cluster ${name} ends, and every node becomes a host of its own.`],
+          dependents,
+        );
+      for (const line of answerLines(dependents)) complain(`${line}\n`);
+      if (!(await isAgreed(null, options, `pvecm dissolve ${quote(name)} --yes`))) return;
+      await dissolveCluster(node, authorOf(node), context.watcher(options));
+      answer(options, { changed: true }, `The cluster ${name} does not exist any more.\n`);
+    });
+
+  addRestoreTree(program, context);
+
+  program
+    .command('removed')
+    .description('list the nodes that were removed, and which of their files can be restored')
+    .addOption(jsonOption)
+    .action(async (options: JsonOption) => {
+      await context.clusterStatus();
+      const archived = await archivedNodes(node.tree);
+      const nodes = (await removedNodes(node.tree)).map((one) => ({ ...one, hasFiles: archived.includes(one.name) }));
+      const lines = nodes.map(({ nodeId, name, by, atMs, hasFiles }) => {
+        const files = hasFiles ? `; its files: pvecm restore-files ${name}` : '';
+        return `${String(nodeId).padStart(10)} ${name}: removed by ${by}, ${formatDate(new Date(atMs))}${files}\n`;
+      });
+      answer(options, nodes, lines.length === 0 ? 'No node was removed.\n' : lines.join(''));
+    });
+
+  program
+    .command('restore-files')
+    .description("move a removed node's files from the archive back to /etc/pve/nodes")
+    .addArgument(new Argument('<name>', 'the removed node'))
+    .addOption(jsonOption)
+    .action(async (name: string, options: JsonOption) => {
+      await context.clusterStatus();
+      const left = await restoreFiles(node.tree, name);
+      const words = `The files of ${name} are in /etc/pve/nodes/${name} again.`;
+      const rest =
+        left.length === 0
+          ? ''
+          : ` These stay in the archive, because their path or number is taken: ${left.join(', ')}`;
+      answer(options, { changed: true, left }, `${words}${rest}\n`);
+    });
+}
+
+/** Rejects with the ways out when the cluster cannot be told. */
+async function clusterToLeave(context: PvecmContext): Promise<EngineStatus> {
+  const seen = await context.look();
+  if (seen.status.state.kind === 'down')
+    throw downError({ ...seen, waysOut: [...new Set([...seen.waysOut, LEAVE_ALONE])] });
+  const status = await context.clusterStatus();
+  if (!status.quorum.quorate) throw new Error(withoutQuorumWords(seen));
+  return status;
+}
+
+/** Resolves to false when nothing was done. */
+async function leaveUntold(context: PvecmContext, options: LeaveOptions): Promise<boolean> {
+  const { node } = context;
+  const { members } = (await context.look()).status;
+  if (node.engine.status()?.quorum.quorate === true)
+    throw new Error('this node has quorum, so the cluster can be told: run "pvecm leave" without --alone');
+  const isListed = notListed(node) === null;
+  const name = members.find(({ local }) => local)?.name ?? node.hostname;
+  const sentences = [
+    `${node.hostname} becomes a host of its own. The cluster is not told, and nothing changes there.`,
+    `It keeps /etc/pve/nodes/${node.hostname}. The files of other nodes go to a copy in ${node.paths.tree}, and no disk is deleted.`,
+    'Its shared storages are disabled, because the cluster may still use them.',
+    'Only this node is asked. It has no quorum, so its answers come from files that may be old.',
+  ];
+  const warnings = isListed
+    ? [
+        `If this machine is a copy of ${name}, give it a name of its own first: it would keep the guests of ${name}, and run them a second time.`,
+        `Otherwise run "pvecm delnode ${quote(name)}" in the cluster afterwards.`,
+      ]
+    : [
+        'If this machine is a node that has lost its name and its address, give them back instead: it would not keep the files of its guests.',
+      ];
+  const as = isListed ? 'member' : 'stranger';
+  const dependents = await planLeavingAlone(node, as);
+  const text = planText({ dependents, sentences, warnings });
+  if (options.dryRun === true) {
+    answer(options, { changed: false, sentences, warnings, dependents }, text);
+    return false;
+  }
+  // With their titles: a warning may only say that a check is skipped.
+  const warned = answerLines(dependents.filter(({ verdict }) => verdict === 'warns'));
+  if (options.yes === true) for (const line of warned) complain(`${line}\n`);
+  else if (!(await agrees(text, `pvecm leave${isListed ? ' --alone' : ''} --yes`))) return false;
+  await leaveAlone(node, nodeLayout(), as, context.watcher(options));
+  return true;
+}
+
+function addRestoreTree(program: Command, { node, watcher }: PvecmContext): void {
+  program
+    .command('restore-tree')
+    .description('on a host of its own: restore the files and guests that it had before it joined a cluster')
+    .addArgument(new Argument('[copy]', 'name of another copy; the newest from before a join when not given'))
+    .addOption(jsonOption)
+    .action(async (copy: string | undefined, options: JsonOption) => {
+      const restored = await restoreFormerTree(node, copy ?? null, watcher(options));
+      answer(options, { changed: true, copy: restored }, `The tree is that of ${restored} again.\n`);
+    });
+}
+
+export const SHARED_STORAGE_WARNING =
+  'The node keeps its access to shared storage. Two clusters must never use the same storage: their guests get the same numbers. Take that access away first.';
+
+const planText = ({
+  dependents,
+  sentences,
+  warnings,
+}: Pick<RemovalPlan, 'dependents' | 'sentences' | 'warnings'>): string =>
+  [...sentences, ...answersAndWarnings(dependents, warnings)].map((line) => `${line}\n`).join('');
+
+/** --yes and --off are the answer to the warning about guests. */
+const warnOfLeftovers = (plan: RemovalPlan | null): void =>
+  warn(warningsIn(plan?.dependents?.filter(({ id }) => id !== 'guests') ?? []));
+
+function warn(warnings: readonly string[]): void {
+  for (const words of warnings) complain(`warning: ${words}\n`);
+}
+
+const show = (options: JsonOption, plan: RemovalPlan): void =>
+  answer(options, { changed: false, ...plan }, planText(plan));
+
+const showAnswers = (options: JsonOption, sentences: readonly string[], dependents: readonly DependentAnswer[]): void =>
+  answer(options, { changed: false, sentences, dependents }, planText({ dependents, sentences, warnings: [] }));
+
+/**
+ * Tells whether a person must agree first. The guests of the nodes may have to be migrated before the removal, which is impossible
+ * for a dead node. Absent nodes with most of the votes may go on as the cluster, unless they are off.
+ */
+function needsAgreement({ guests, mayGoOnElsewhere, nodes = [], regainsQuorum }: RemovalPlan, isOff: boolean): boolean {
+  const isDead = regainsQuorum === true || (isOff && nodes.every(({ state }) => state === 'absent'));
+  return (guests.length > 0 && !isDead) || (mayGoOnElsewhere === true && !isOff);
+}
+
+/**
+ * Shows the plan and asks for agreement, unless --yes was given. `command`: the command line with --yes, for a shell without a
+ * terminal.
+ */
+async function isAgreed(plan: RemovalPlan | null, options: LeaveOptions, command: string): Promise<boolean> {
+  if (options.yes === true) {
+    warnOfLeftovers(plan);
+    return true;
+  }
+  const text = plan === null ? `warning: ${SHARED_STORAGE_WARNING}\n` : planText(plan);
+  return agrees(text, command, plan?.mayGoOnElsewhere === true ? 'Are they switched off for good?' : undefined);
+}
+
+async function agrees(text: string, command: string, question = 'Go on?'): Promise<boolean> {
+  complain(text);
+  if (process.stdin.isTTY !== true)
+    throw new Error(`standard input is not a terminal: read the warnings above, and then run: ${command}`);
+  return agreed(question);
+}
