@@ -1,4 +1,4 @@
-/** The effect of every command of pvecm, pvesm and pvesh. test/unit/effects.test.ts fails for a command that is missing here. */
+/** The effect of every command of pvecm, pvesm and pvesh. test/unit/configuration/effects.test.ts fails for a command that is missing here. */
 import { Command } from 'commander';
 import { pauseTask, READS, RECORDS_ITSELF, ruleTask, standbyTask, withEffect, type Effect } from '../changes/effect.ts';
 import type { Node } from '../node/node.ts';

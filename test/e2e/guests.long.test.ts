@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { BackendApi, BridgeRequest, NodeBridgePlan } from '../../electron/host/api.ts';
 import { proxmoxHaView } from '../../electron/host/drivers/adopted/proxmox/ha-view.ts';
-import { stateAt } from '../unit/recorded-proxmox.ts';
+import { stateAt } from '../unit/adopted/recorded-proxmox.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';

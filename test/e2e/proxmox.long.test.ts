@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import { finding } from '../../agent/health/finding.ts';
 import type { AdoptedCluster, Snapshot } from '../../electron/host/api.ts';
 import { leftoversOf } from '../../electron/host/drivers/adopted/proxmox/leftovers.ts';
-import { FORMER_NODE, keyOf } from '../unit/former-node.ts';
+import { FORMER_NODE, keyOf } from '../unit/adopted/former-node.ts';
 import { openPage, type OpenPage } from './app.ts';
 import { inventedSnapshot, withCapabilities } from './invented-clusters.ts';
 import { serveInvented } from './serve-invented.ts';

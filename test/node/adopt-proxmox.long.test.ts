@@ -10,7 +10,7 @@ import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { model, parse, setValue } from '../../agent/conf/index.ts';
 import type { ConfPlan } from '../../electron/host/api.ts';
-import { answersAt, type Play } from '../unit/recorded-proxmox.ts';
+import { answersAt, type Play } from '../unit/adopted/recorded-proxmox.ts';
 import { AppOnCluster, dropDeafPort, LOCAL_CONF, toDeafPort } from './app-on-cluster.ts';
 import { CorosyncHosts } from './corosync-hosts.ts';
 import { until, whyNoCorosyncLab } from './lab-nodes.ts';

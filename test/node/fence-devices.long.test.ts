@@ -19,7 +19,7 @@ import { presentConfiguration, putIntoConfiguration } from '../../agent/pacemake
 import { runToolWell } from '../../agent/pacemaker/run-command.ts';
 import { deviceXml } from '../../agent/pacemaker/written.ts';
 import { fieldsOf, USUAL_PARAMETERS } from '../../renderer/ha/fence-fields.ts';
-import { confOf } from '../unit/sbd-cluster.ts';
+import { confOf } from '../unit/ha/sbd-cluster.ts';
 import { whyNoNamespaces } from './namespaces.ts';
 
 const PASSWORD = "s<ec&'t";

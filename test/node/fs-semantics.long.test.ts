@@ -220,7 +220,7 @@ describe('the behaviour of the file system', { skip: whyNoLab }, () => {
       );
       nodes.run('pve3', 'test -d /etc/pve/priv/lock/fresh');
       console.log(
-        'the rows "goes 120 s after the last renewal" and "a lock nobody asks for stays": test/unit/tree-locks.test.ts, with a clock of its own',
+        'the rows "goes 120 s after the last renewal" and "a lock nobody asks for stays": test/unit/file-system/tree-locks.test.ts, with a clock of its own',
       );
     });
   });

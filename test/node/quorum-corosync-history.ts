@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { quorumSettingsOf, type QuorumKeys, type QuorumStatus } from '../../agent/quorum/quorum.ts';
 import { nodeId } from '../../agent/totem/ids.ts';
-import { QuorumCluster } from '../unit/quorum-cluster.ts';
+import { QuorumCluster } from '../unit/engine/quorum-cluster.ts';
 import { CorosyncLab, type Shown } from './quorum-corosync-lab.ts';
 
 export type Happening =

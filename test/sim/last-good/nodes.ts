@@ -16,7 +16,7 @@ import { nodeId } from '../../../agent/totem/ids.ts';
 import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
 import type { Chance } from '../../../electron/simulator/chance.ts';
 import type { EngineKind } from '../../../agent/os/engine-preference.ts';
-import { instantAt } from '../../unit/instants.ts';
+import { instantAt } from '../../unit/configuration/instants.ts';
 
 /** The fault of the newer file. */
 export type Trouble = 'none' | 'some-cannot-start' | 'some-crash' | 'nobody-heard' | 'no-quorum';

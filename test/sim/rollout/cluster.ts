@@ -4,7 +4,7 @@
  */
 import { OPERATION_MS } from '../../../agent/pmxcfs/timeouts.ts';
 import type { AnyOperation, Errno } from '../../../agent/tree/types.ts';
-import { Schedule } from '../../unit/members-racing.ts';
+import { Schedule } from '../../unit/members/members-racing.ts';
 import { linksBetween } from './addresses.ts';
 import { splitIn } from './joining.ts';
 import { Machine, type Ordered } from './machine.ts';

@@ -7,7 +7,7 @@ import { COME_MS } from '../../../agent/node/join-note.ts';
 import { lateBy, newcomersStep, type JoinUnderWay } from '../../../agent/changes/join/newcomer.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import { heardBy } from './leaving.ts';
-import { instantAt } from '../../unit/instants.ts';
+import { instantAt } from '../../unit/configuration/instants.ts';
 
 type Leaver = Parameters<typeof heardBy>[0];
 

@@ -20,7 +20,7 @@ import { isOfConf, isOpen, readRollout, type Rollout, type Trial } from '../../.
 import type { AnyOperation } from '../../../agent/tree/types.ts';
 import { heardBy } from './leaving.ts';
 import type { Options } from './options.ts';
-import { instantAt } from '../../unit/instants.ts';
+import { instantAt } from '../../unit/configuration/instants.ts';
 
 const CANNOT: Fault = { kind: 'cannot-start', reason: 'it cannot be used here', line: 1 };
 

@@ -11,7 +11,7 @@ import { Traces } from '../../../agent/changes/remove/traces.ts';
 import { FirstVotes } from '../../../agent/changes/join/first-votes.ts';
 import type { FollowerPorts } from '../../../agent/rollout/follower.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
-import type { Schedule } from '../../unit/members-racing.ts';
+import type { Schedule } from '../../unit/members/members-racing.ts';
 
 /** A machine of the simulated cluster, as far as leaving concerns it. */
 interface Leaver {

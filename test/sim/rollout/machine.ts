@@ -17,7 +17,7 @@ import type { TreeAccess } from '../../../agent/node/node.ts';
 import { applyOperation } from '../../../agent/tree/apply.ts';
 import { Tree } from '../../../agent/tree/tree.ts';
 import type { AnyOperation, Errno } from '../../../agent/tree/types.ts';
-import type { Schedule } from '../../unit/members-racing.ts';
+import type { Schedule } from '../../unit/members/members-racing.ts';
 import { statusOf } from './engine-status.ts';
 import { finishRollback, type JoinNote } from './joining.ts';
 import { chooseStart, keptText, rolloutEndedBy } from './last-good.ts';

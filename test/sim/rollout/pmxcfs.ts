@@ -12,7 +12,7 @@ import { confPorts, watchConf } from './last-good.ts';
 import { leavingParts } from './leaving.ts';
 import type { Machine } from './machine.ts';
 import { ENGINE_MS, PROCESS_MS } from './options.ts';
-import { instantAt } from '../../unit/instants.ts';
+import { instantAt } from '../../unit/configuration/instants.ts';
 
 const never = new Promise<never>(() => undefined);
 
@@ -126,7 +126,7 @@ export function runPmxcfs(machine: Machine, process: { readonly alive: boolean }
     monotonic: clock.now,
     status,
     log,
-    // No test here changes the firewall (test/unit/firewall-part.test.ts does).
+    // No test here changes the firewall (test/unit/firewall/firewall-part.test.ts does).
     parts: { conf, key, firewall: new Dissolution(), dissolution: new Dissolution() },
     beforeFacts: () => noteTold(machine, change),
     ...leavingParts(machine, { clock, process, tree, log, change }),

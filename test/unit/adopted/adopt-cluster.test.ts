@@ -1,0 +1,404 @@
+/** An adopted cluster as a picture: reports from answers, findings by comparison, plans. */
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { newConf, removeNode, rrpToKnet, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { adoptedCluster } from '../../../electron/host/inspect/adopted-cluster.ts';
+import { asReport } from '../../../electron/host/inspect/as-report.ts';
+import { readFacts, readStanding, withRetransmits } from '../../../electron/host/inspect/facts.ts';
+import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
+import { planAdopted } from '../../../electron/host/drivers/adopted/plan.ts';
+import { whyNotRemoved } from '../../../electron/host/drivers/adopted/proxmox/remove-node.ts';
+import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
+
+const recorded = (name: string): string =>
+  readFileSync(join(import.meta.dirname, '../../fixtures/adopt', `${name}.txt`), 'utf8');
+const digest = (text: string): string => createHash('sha256').update(text).digest('hex');
+const said = (text: string, code = 0): Answer => ({ kind: 'said', code, text });
+
+const NAMES = ['db1', 'db2', 'db3'];
+const listed = NAMES.map((name, index) => {
+  return { name, nodeId: index + 1, votes: 1, addresses: [{ link: 0, address: `10.243.114.${index + 1}` }] };
+});
+const conf = newConf({ clusterName: 'payroll', transport: 'knet', nodes: listed, secauth: 'on' });
+
+/** The answers of db1 as recorded; `more` puts others in their place. */
+function facts(name: string, more: Readonly<Record<string, Answer | null>> = {}): AdoptedFacts {
+  const id = NAMES.indexOf(name) + 1;
+  // This node would have reported it like this.
+  const own = (text: string): string =>
+    text
+      .replace(/Node ID: +1/, `Node ID: ${id}`)
+      .replace(/this_node_id \(u32\) = 1/, `this_node_id (u32) = ${id}`)
+      .replace(/local_node_pos \(u32\) = 0/, `local_node_pos (u32) = ${id - 1}`);
+  const answers = new Map<string, Answer>([
+    ['now', said('1700000000\n1000.5 3\n')],
+    ['hostname', said(`${name}\n`)],
+    ['os', said('Debian GNU/Linux 12 (bookworm)')],
+    ['addresses', said(`2: eth0    inet 10.243.114.${id}/24 brd 10.243.114.255 scope global eth0\n`)],
+    ['corosync-version', said("Corosync Cluster Engine, version '3.1.7'\n")],
+    ['packages', said('corosync 3.1.7-1+deb12u2 install ok installed\n')],
+    ['running', said('corosync\n')],
+    ['conf', said(conf)],
+    ['cmap', said(own(recorded('knet.cmap')))],
+    ['stats', said(recorded('knet.stats'))],
+    ['quorum', said(own(recorded('knet.quorum-s')))],
+    ['links', said(recorded('knet.cfg-s'))],
+  ]);
+  for (const [question, answer] of Object.entries(more)) {
+    if (answer === null) answers.delete(question);
+    else answers.set(question, answer);
+  }
+  const found = readFacts(answers, readStanding(answers));
+  assert.ok(found !== null);
+  return found;
+}
+
+function adopted(nodes: readonly { readonly name: string; readonly facts: AdoptedFacts; readonly live?: boolean }[]) {
+  const asked = nodes.map(({ name, facts: own, live = true }) => ({ hostId: `host-${name}`, name, facts: own, live }));
+  const witnesses = asked.map(({ hostId, facts: own, live }) => ({
+    hostId,
+    reachable: live,
+    report: asReport(own),
+    inspection: own,
+    reportedMs: 0,
+    heardMs: 0,
+  }));
+  const view = clusterView('payroll', 'payroll', witnesses, [], null, 0);
+  assert.ok(view !== null);
+  const cluster = adoptedCluster(asked, view.members);
+  assert.ok(cluster !== null);
+  return { view, cluster };
+}
+
+const FINDINGS = (nodes: Parameters<typeof adopted>[0]): string[] =>
+  adopted(nodes).view.findings.map(({ message }) => message);
+
+describe('a host without an agent', () => {
+  test('reports as an agent would: members, votes, ring id, links', () => {
+    const { view } = adopted([{ name: 'db1', facts: facts('db1') }]);
+    assert.equal(view.summary, 'Quorate: 3 of 3 votes, 2 needed.');
+    assert.equal(view.ringId, '1.d');
+    assert.deepEqual(
+      view.members.map(({ name, state }) => [name, state]),
+      NAMES.map((name) => [name, 'member']),
+    );
+    assert.deepEqual(
+      view.links.map(({ peer, connected }) => [peer, connected]),
+      [
+        [2, true],
+        [3, true],
+      ],
+    );
+  });
+  test('on udpu has a link to every other node, though Corosync prints another one’s address as its own', () => {
+    const udpu = facts('db1', { stats: said(''), links: said(recorded('udpu.cfg-s')) });
+    assert.deepEqual(
+      asReport(udpu).engine?.links.map(({ peer }) => peer),
+      [2, 3],
+    );
+  });
+  test('without Corosync and without its file is none', () => {
+    const none = new Map<string, Answer>([['now', said('1\n1 1\n')]]);
+    assert.equal(readFacts(none, readStanding(none)), null);
+  });
+  test('with the file that Debian ships belongs to no cluster', () => {
+    const shipped = conf.replaceAll(/10\.243\.114\.\d/g, '127.0.0.1');
+    assert.equal(asReport(facts('db1', { conf: said(shipped) })).engine, null);
+  });
+  test('whose Corosync has stopped says so, and knows itself by its address', () => {
+    const gone = {
+      cmap: said('Failed', 1),
+      stats: said('', 1),
+      quorum: said('Cannot initialize', 1),
+      links: null,
+      running: said(''),
+    };
+    const { engine } = asReport(facts('db1', gone));
+    assert.deepEqual([engine?.state.kind, engine?.localNode], ['down', 1]);
+    assert.match(FINDINGS([{ name: 'db1', facts: facts('db1', gone) }])[0] ?? '', /Corosync does not run on db1/);
+  });
+  test('that answers in part shows that part, and says what is missing', () => {
+    const partly = facts('db1', { stats: { kind: 'late' }, links: { kind: 'missing' } });
+    const { view } = adopted([{ name: 'db1', facts: partly }]);
+    assert.equal(view.quorum.quorate, true);
+    const gap = view.findings.find(({ id, nodes }) => id === 'gaps' && nodes.join() === 'db1')?.message ?? '';
+    assert.match(gap, /statistics .*no answer in time/);
+    assert.match(gap, /corosync-cfgtool\): the command is not installed/);
+  });
+});
+
+describe('what is said of an adopted cluster', () => {
+  test('a whole ring that keeps sending its messages again is no "All nodes work", and one burst is', () => {
+    const headlineAfter = (...counts: number[]): string => {
+      let last: AdoptedFacts | null = null;
+      for (const [index, count] of counts.entries()) {
+        const stats = said(recorded('knet.stats').replace(/(mcast_retx \(u64\) =) 0/, `$1 ${count}`));
+        last = withRetransmits(facts('db1', { stats, now: said(`1700000000\n${1000 + 3 * index} 3\n`) }), last);
+      }
+      return adopted([{ name: 'db1', facts: last ?? assert.fail() }]).view.health.headline;
+    };
+    assert.match(headlineAfter(0, 40, 70), /^The ring loses messages/);
+    assert.match(headlineAfter(0, 400, 400), /^All nodes work/);
+  });
+  test('nothing of a node that was removed and is off', () => {
+    const removed = removeNode(conf, 3);
+    assert.ok(removed.ok);
+    const smaller = said(setConfigVersion(removed.value, 2));
+    const cmap = said(recorded('knet.cmap').replace(/^nodelist\.node\.2\..*\n/gm, ''));
+    const two = { conf: smaller, cmap, quorum: said(recorded('knet-two.quorum-s')) };
+    const staying = { name: 'db1', facts: facts('db1', two) };
+    const gone = { name: 'db3', facts: facts('db3'), live: false };
+    assert.doesNotMatch(FINDINGS([staying, gone]).join(' '), /db3/);
+  });
+  const three = (change: (name: string) => AdoptedFacts) => NAMES.map((name) => ({ name, facts: change(name) }));
+  test('nothing, when all is as it should be', () => assert.deepEqual(FINDINGS(three(facts)), []));
+  test('files that differ at one version', () => {
+    const other = said(setValue(conf, 'totem', 'token', '9000'));
+    const found = FINDINGS(three((name) => facts(name, name === 'db3' ? { conf: other } : {})));
+    assert.ok(found.includes('db3 has another corosync.conf than db1 and db2: both say version 1.'), found.join('\n'));
+  });
+  test('an address that its node does not have, and not a fault of the network', () => {
+    const moved = conf.replace('ring0_addr: 10.243.114.1\n', 'ring0_addr: 10.243.114.11\n');
+    const stats = recorded('knet.stats').replace(/(node2\.link0\.connected .* = )1/, '$10');
+    const found = FINDINGS([{ name: 'db1', facts: facts('db1', { conf: said(moved), stats: said(stats) }) }]);
+    assert.equal(found[0], 'corosync.conf gives db1 the address 10.243.114.11 on link 0, and db1 does not have it.');
+    assert.doesNotMatch(found.join(' '), /Link 0 /);
+    const [down] = FINDINGS([{ name: 'db1', facts: facts('db1', { stats: said(stats) }) }]);
+    assert.equal(down, 'Link 0 between db1 and db2 is down.');
+  });
+  test('a file that lies on the disk and was never loaded', () => {
+    const newer = said(setConfigVersion(conf, 2));
+    const found = FINDINGS(three((name) => facts(name, { conf: newer })));
+    assert.ok(found.includes('Corosync on db2 runs version 1, but its disk has version 2.'), found.join('\n'));
+  });
+  test('mixed versions within one release are a warning; of two releases nothing is changed', () => {
+    const version = (text: string) => said(`Corosync Cluster Engine, version '${text}'`);
+    const near = three((name) => facts(name, name === 'db3' ? { 'corosync-version': version('3.1.8') } : {}));
+    assert.match(FINDINGS(near)[0] ?? '', /same Corosync: 3\.1\.7 on db1 and db2 and 3\.1\.8 on db3/);
+    const far = three((name) => facts(name, name === 'db3' ? { 'corosync-version': version('2.4.5') } : {}));
+    assert.match(FINDINGS(far)[0] ?? '', /releases are incompatible/);
+    assert.match(adopted(far).cluster.cannot[0] ?? '', /different releases/);
+  });
+  test('nodes that are in the nodelist and no host are offered', () => {
+    const { cluster } = adopted([{ name: 'db1', facts: facts('db1') }]);
+    assert.deepEqual(
+      cluster.offers.map(({ name, address }) => [name, address]),
+      [
+        ['db2', '10.243.114.2'],
+        ['db3', '10.243.114.3'],
+      ],
+    );
+  });
+  test('Corosync 1 is shown and not changed', () => {
+    const old = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '1.4.8'") });
+    const { cluster } = adopted([{ name: 'db1', facts: old }]);
+    assert.equal(cluster.dialect, 'corosync2');
+    assert.match(cluster.cannot[0] ?? '', /shown but cannot be changed/);
+  });
+});
+
+describe('a node of Proxmox VE', () => {
+  const PVE = {
+    'pve-version': said('pve-manager/8.2.4/faa83925c9641325 (running kernel: 6.8.8-2-pve)\n'),
+    packages: said('corosync 3.1.7-pve3 install ok installed\npve-cluster 8.0.7 install ok installed\n'),
+    running: said('corosync\npmxcfs\n'),
+    'tree-mount': said('/dev/fuse /etc/pve fuse rw,nosuid,nodev,relatime 0 0\n'),
+    'tree-conf': said(conf),
+  };
+  test('is known as one, with its versions, and its tree’s file is the cluster’s', () => {
+    const { cluster, view } = adopted([{ name: 'db1', facts: facts('db1', PVE) }]);
+    assert.deepEqual([view.facts.hasFiles, view.facts.deciding], [true, 'corosync']);
+    assert.equal(adopted([{ name: 'db1', facts: facts('db1') }]).view.facts.hasFiles, false);
+    assert.equal(cluster.manager, 'proxmox');
+    assert.match(cluster.can.join(' '), /pmxcfs copies it to every node/);
+    assert.match(cluster.cannot.join(' '), /belongs to pmxcfs/);
+  });
+  test('whose pve-cluster has stopped is loud, with how to start it', () => {
+    const own = facts('db1', { ...PVE, 'tree-mount': said('', 1), 'tree-conf': said('', 1) });
+    const { view } = adopted([{ name: 'db1', facts: own }]);
+    assert.deepEqual(view.members[0]?.trouble, {
+      part: 'files',
+      reason: 'pve-cluster does not run: systemctl start pve-cluster.',
+    });
+    const [first] = view.findings;
+    assert.deepEqual([first?.id, first?.nodes, first?.severity], ['no-tree', ['db1'], 'error']);
+    assert.match(first?.remedy?.text ?? '', /systemctl start pve-cluster/);
+  });
+  test('whose own file lags behind the tree’s is named', () => {
+    const own = { ...PVE, 'tree-conf': said(setConfigVersion(conf, 5)) };
+    const found = FINDINGS([{ name: 'db1', facts: facts('db1', own) }]);
+    assert.ok(
+      found.includes('On db1 /etc/corosync/corosync.conf is older than /etc/pve/corosync.conf (version 1 and 5).'),
+      found.join('\n'),
+    );
+  });
+});
+
+describe('a change of an adopted cluster', () => {
+  const survey = (own: AdoptedFacts, present = conf) => {
+    const status = asReport(own).engine;
+    assert.ok(status !== null);
+    const nodes = NAMES.map((name, index) => ({ name, nodeId: index + 1, facts: own }));
+    return { manager: own.manager, nodes, status, present };
+  };
+  const wanted = (text: string) => ({ text, baseDigest: digest(conf), editedMs: null });
+  test('is planned by the rules of the agent: version raised, effect named', () => {
+    const plan = planAdopted(survey(facts('db1')), wanted(setValue(conf, 'totem', 'token', '9000')), [], digest);
+    assert.ok(plan.ok);
+    assert.deepEqual([plan.value.method, plan.value.version], ['reload', 2]);
+  });
+  test('says before it is applied that an edit by hand waits for a restart of Corosync', () => {
+    const present = setValue(conf, 'totem', 'ip_version', 'ipv4');
+    const edit = { ...wanted(setValue(present, 'totem', 'token', '9000')), baseDigest: digest(present) };
+    const plan = planAdopted(survey(facts('db1'), present), edit, [], digest);
+    assert.ok(plan.ok);
+    assert.equal(plan.value.method, 'whole-restart');
+    assert.match(plan.value.warnings.join(' '), /waits for a restart of Corosync on db1, db2 and db3/);
+  });
+  test('that restarts Corosync under Pacemaker says what becomes of the resources', () => {
+    const own = facts('db1', { running: said('corosync\npacemakerd\n') });
+    const plan = planAdopted(survey(own), wanted(setValue(conf, 'quorum', 'auto_tie_breaker', '1')), [], digest);
+    assert.ok(plan.ok);
+    assert.match(plan.value.warnings.join(' '), /maintenance mode/);
+  });
+  test('of Proxmox VE waits for nodes that are off, and renames none', () => {
+    const own = survey(facts('db1'));
+    const proxmox = { ...own, manager: 'proxmox' as const };
+    const [first, ...others] = own.status.members;
+    assert.ok(first !== undefined);
+    const status = { ...own.status, members: [...others, { ...first, state: 'absent' as const }] };
+    const token = wanted(setValue(conf, 'totem', 'token', '9000'));
+    const late = planAdopted({ ...proxmox, status }, token, [], digest);
+    assert.match(late.ok ? '' : late.error, /is not in the ring, and could not return after this change/);
+    const [name = ''] = NAMES;
+    const renamed = planAdopted(proxmox, wanted(conf.replace(`name: ${name}\n`, 'name: other\n')), [], digest);
+    assert.match(renamed.ok ? '' : renamed.error, /cannot get another name here/);
+    const device = 'quorum {\n  device {\n    model: net\n    net {\n      host: 10.243.114.9\n    }\n  }\n';
+    const witnessed = planAdopted(proxmox, wanted(conf.replace('quorum {\n', device)), [], digest);
+    assert.match(witnessed.ok ? '' : witnessed.error, /run "pvecm qdevice setup 10\.243\.114\.9"/);
+  });
+  test('is refused where it gives a node an address that the node does not have', () => {
+    const own = facts('db1');
+    const nodes = NAMES.map((name, index) => {
+      const addresses = [{ interface: 'eth0', address: `10.243.114.${index + 1}`, prefix: 24 }];
+      return { name, nodeId: index + 1, facts: { ...own, addresses } };
+    });
+    const moved = conf.replace('ring0_addr: 10.243.114.2', 'ring0_addr: 10.243.114.22');
+    const plan = planAdopted({ ...survey(own), nodes }, wanted(moved), [], digest);
+    assert.match(
+      plan.ok ? '' : plan.error,
+      /ring0_addr 10\.243\.114\.22 is on no interface of db2\. db2 has 10\.243\.114\.2 \(line \d+\)/,
+    );
+  });
+  test('to knet is refused while a node runs Corosync 2', () => {
+    const own = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '2.4.5'") });
+    const plan = planAdopted(survey(own), wanted(setValue(conf, 'totem', 'token', '9000')), [], digest);
+    assert.ok(!plan.ok);
+    assert.match(plan.error, /does not support knet/);
+  });
+});
+
+describe('the redundant rings of the chapter', () => {
+  const seed = `totem {
+  cluster_name: tweak
+  config_version: 9
+  ip_version: ipv4
+  rrp_mode: passive
+  secauth: on
+  version: 2
+  interface {
+    bindnetaddr: 10.10.10.1
+    ringnumber: 0
+  }
+  interface {
+    bindnetaddr: 10.10.20.1
+    ringnumber: 1
+  }
+}
+nodelist {
+  node {
+    name: pvecm1
+    nodeid: 1
+    quorum_votes: 1
+    ring0_addr: 10.10.10.1
+    ring1_addr: 10.10.20.1
+  }
+}
+quorum {
+  provider: corosync_votequorum
+}
+`;
+  test('become links of knet, each step explained', () => {
+    const made = rrpToKnet(seed);
+    assert.ok(made.ok);
+    assert.doesNotMatch(made.value.text, /rrp_mode|ringnumber|bindnetaddr/);
+    assert.match(made.value.text, /linknumber: 1[\s\S]*ring1_addr: 10\.10\.20\.1/);
+    assert.ok(made.value.notes.length >= 2);
+  });
+  for (const [version, words] of [
+    ['2.4.5', /upgrade to Corosync 3, convert them/],
+    ['3.1.7', /press Convert/],
+  ] as const) {
+    test(`are pointed out on Corosync ${version}, with what to do`, () => {
+      const own = facts('db1', {
+        conf: said(seed),
+        'corosync-version': said(`Corosync Cluster Engine, version '${version}'`),
+      });
+      const found = adopted([{ name: 'db1', facts: own }]).view.findings.find(({ id }) => id === 'old-dialect');
+      assert.match(found?.remedy?.text ?? '', words);
+    });
+  }
+});
+
+describe('a node of Proxmox VE that is off', () => {
+  const newer = setConfigVersion(conf, 9);
+  const proxmox = (text: string) => ({
+    'pve-version': said('pve-manager/8.2.4/faa83925c9641325\n'),
+    'tree-mount': said('/dev/fuse /etc/pve fuse rw 0 0\n'),
+    'tree-conf': said(text),
+    conf: said(text),
+  });
+  const without = (ids: string): Answer =>
+    said(recorded('knet.quorum-s').replace(new RegExp(`^ +[${ids}] +1 .*\n`, 'gm'), ''));
+  const stranded = (own: string, clusters: string, more: Readonly<Record<string, Answer | null>> = {}): string[] => {
+    const stopped = { running: said('pmxcfs\n'), cmap: null, stats: null, quorum: null, links: null };
+    return adopted([
+      { name: 'db1', facts: facts('db1', { ...proxmox(clusters), quorum: without('3') }) },
+      { name: 'db3', facts: facts('db3', { ...proxmox(own), ...stopped, ...more }) },
+    ]).view.findings.flatMap(({ remedy }) => (remedy?.action?.kind === 'bring-back' ? remedy.action.name : []));
+  };
+
+  test('is stranded only with an older file of the same cluster, which still lists it', () => {
+    assert.deepEqual(stranded(conf, newer), ['db3']);
+    const nameless = (text: string): string =>
+      text.replace(/name: db3(\s+)([^}]*)ring0_addr: \S+/, '$2ring0_addr: db3');
+    assert.doesNotMatch(nameless(conf), /name: db3/);
+    assert.deepEqual(stranded(nameless(conf), nameless(newer)), ['db3']);
+    assert.deepEqual(stranded(newer, newer), []);
+    assert.deepEqual(stranded(newer, conf), []);
+    assert.deepEqual(stranded(setValue(conf, 'totem', 'cluster_name', 'other'), newer), []);
+    const removed = removeNode(newer, 3);
+    assert.ok(removed.ok);
+    assert.deepEqual(stranded(conf, removed.value), []);
+  });
+
+  test('is not offered the file of the others while it has a quorum of its own', () => {
+    assert.deepEqual(stranded(conf, newer, { quorum: without('12') }), []);
+  });
+
+  test('keeps another node from being removed', () => {
+    const refusal = (absent: string): string | null => {
+      const status = asReport(facts('db1', { ...proxmox(conf), quorum: without(absent) })).engine ?? assert.fail();
+      return whyNotRemoved({ nodes: [], status, present: conf }, 3, 'db3');
+    };
+    assert.equal(refusal('3'), null);
+    assert.match(refusal('23') ?? '', /^db2 is not in the ring either.*pvecm delnode db3; pvecm delnode db2$/);
+    const status = asReport(facts('db1', { ...proxmox(conf), quorum: without('23') })).engine ?? assert.fail();
+    const whileOn = whyNotRemoved({ nodes: [{ nodeId: 2 }], status, present: conf }, 3, 'db3');
+    assert.match(whileOn ?? '', /Not all of them are off: [^:]*$/);
+  });
+});

@@ -1,0 +1,203 @@
+/** A trial on an adopted cluster: when a node rolls back, what is said afterwards, what the history knows, and HA. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { mkdtempSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { newConf, setConfigVersion, setValue } from '../../../agent/conf/index.ts';
+import { readFacts, readStanding } from '../../../electron/host/inspect/facts.ts';
+import type { AdoptedFacts } from '../../../electron/host/inspect/facts.ts';
+import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
+import { fencingOfProxmox } from '../../../electron/host/drivers/adopted/proxmox/fencing.ts';
+import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
+import { NODE_SHELL } from '../../../electron/host/inspect/node-shell.ts';
+import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts';
+import { patienceS } from '../../../electron/host/drivers/adopted/trial/patience.ts';
+import { TRACES_MAY_GO, VERDICT } from '../../../electron/host/drivers/adopted/trial/rollback-timer.ts';
+import { fileState } from '../../../electron/host/drivers/adopted/trial/file-state.ts';
+import { offeredForm } from '../../../renderer/hosts/host-form.ts';
+import { externalChange } from '../../../renderer/configuration/draft.ts';
+
+const conf = (count: number): string =>
+  newConf({
+    clusterName: 'virt',
+    transport: 'knet',
+    secauth: 'on',
+    nodes: Array.from({ length: count }, (_, index) => {
+      return {
+        name: `n${index + 1}`,
+        nodeId: index + 1,
+        votes: 1,
+        addresses: [{ link: 0, address: `10.0.0.${index + 1}` }],
+      };
+    }),
+  });
+const before = conf(3);
+const after = setConfigVersion(setValue(before, 'totem', 'token', '9000'), 2);
+
+/** Runs a function of the node's script in the shell that Debian has as sh. */
+const sh = (name: string, ...args: readonly string[]): string =>
+  execFileSync(
+    'sh',
+    [
+      '-c',
+      `${NODE_SHELL}${VERDICT}${TRACES_MAY_GO}\nsays() { if "$@"; then echo yes; else echo no; fi; }\n${name} "$@"`,
+      'sh',
+      ...args,
+    ],
+    { encoding: 'utf8' },
+  ).trim();
+
+const factsWith = (text: string, trial = ''): AdoptedFacts => {
+  const said = (words: string) => ({ kind: 'said', code: 0, text: words }) as const;
+  const answers = new Map([
+    ['now', said('1700000000\n1000.5 3\n')],
+    ['conf', said(text)],
+    ['running', said('corosync\n')],
+    ['trial', said(trial)],
+    ['quorum', said('Node ID:  1\nRing ID:  1.d\nQuorate:  Yes\n')],
+  ]);
+  return readFacts(answers, readStanding(answers)) ?? assert.fail();
+};
+
+describe('a node on trial', () => {
+  test('waits while its ring is whole and the time is not over', () => {
+    assert.equal(sh('ring_lacks', 'yes 1 2 3', 'yes 1 2 3'), '');
+    assert.equal(sh('verdict', '100', '130', '', '0', '12'), '');
+  });
+  test('lets a ring form, and rolls back when that takes too long', () => {
+    assert.equal(sh('verdict', '100', '130', 'The quorum is lost.', '89', '12'), '');
+    assert.equal(sh('verdict', '101', '130', 'The quorum is lost.', '89', '12'), 'The quorum is lost.');
+  });
+  test('rolls back when nobody has confirmed it in time', () => {
+    assert.equal(sh('verdict', '130', '130', '', '0', '12'), 'Nobody confirmed it in time.');
+  });
+  for (const [what, now, words] of [
+    ['without quorum', 'no 1', 'The quorum is lost.'],
+    ['that has lost a node', 'yes 1 3', 'The ring has lost node 2.'],
+    ['of which Corosync tells nothing', '', 'Corosync does not answer.'],
+    ['with a node more', 'yes 1 2 3 10', ''],
+  ] as const) {
+    test(`sees a ring ${what}`, () => assert.equal(sh('ring_lacks', 'yes 1 2 3', now), words));
+  }
+  test('is not asked for a quorum that a joining node brings', () => {
+    assert.equal(sh('ring_lacks', 'yes 1', 'no 1', 'yes'), '');
+  });
+  test('is not asked for a quorum that was missing before: of two nodes one was taken out, and the file brings it', () => {
+    assert.equal(sh('ring_lacks', 'no 1', 'no 1'), '');
+  });
+  test('gives a ring the time that Corosync needs, and is back within 40 s with nine nodes', () => {
+    const [three, nine] = [patienceS(conf(3), conf(3)), patienceS(conf(9), conf(9))];
+    assert.ok(three > 4 && nine > 8, `${three} ${nine}`);
+    // The wait, a restart, and the ring that forms then (7.5 s, measured).
+    assert.ok(nine + 8 + 7.5 < 40, String(nine));
+  });
+});
+
+describe('after a trial', () => {
+  test('its files and its unit go when an app has read how it ended, and by themselves when none does', () => {
+    const mayGo = (...times: readonly string[]): string => sh('says traces_may_go', ...times);
+    assert.equal(mayGo('105', '100', '', '120'), 'no');
+    assert.equal(mayGo('105', '100', '101', '120'), 'no');
+    assert.equal(mayGo('109', '100', '101', '120'), 'yes');
+    assert.equal(mayGo('220', '100', '', '120'), 'yes');
+  });
+  test('what is said is what the nodes have', () => {
+    const nodes = [
+      { name: 'n1', facts: factsWith(before) },
+      { name: 'n2', facts: factsWith(after) },
+      { name: 'n3', facts: null },
+    ];
+    assert.equal(
+      fileState(nodes, { before, after }),
+      'n1 has the old file again. n2 still has the new file. n3 is unreachable.',
+    );
+  });
+  test('the old settings under a higher number are no change by somebody else', () => {
+    const edited = setValue(before, 'totem', 'token', '5000');
+    assert.equal(externalChange([before], edited, setConfigVersion(before, 3)), 'renumbered');
+    assert.equal(externalChange([before], edited, after), 'edited');
+    assert.equal(externalChange([before], edited, setConfigVersion(edited, 2)), 'ours');
+    const editedAgain = setValue(edited, 'totem', 'token', '6000');
+    assert.equal(externalChange([before, edited], editedAgain, setConfigVersion(edited, 2)), 'renumbered');
+  });
+  test('an app that ended in the middle of it learns from a node how it ended', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'ringmaster-history-'));
+    const what = { id: 'aaaaaaaa-1', author: 'a', leader: 'b', startedMs: 1, fromVersion: 1, version: 2 };
+    const meta = { ...what, method: 'reload' as const, changes: [], confirmWithinMs: 60_000 };
+    new AdoptedHistory(folder, assert.fail).begin('virt', { ...meta, before, after });
+    const later = new AdoptedHistory(folder, assert.fail);
+    const json = JSON.stringify({ ...meta, nodes: [1], disarmed: false });
+    const told = `${json}\n100\nconfirm\nreverted\nwhy The quorum is lost.\nThe quorum is lost. The old file is back.\n`;
+    assert.match(noteEnded(later, 'n1', factsWith(before, told), 2) ?? '', /old file is back/);
+    assert.equal(noteEnded(later, 'n1', factsWith(before, told), 3), null);
+    assert.deepEqual(
+      new AdoptedHistory(folder, assert.fail).of('virt').map(({ outcome, by }) => [outcome, by]),
+      [['reverted', 'n1']],
+    );
+  });
+});
+
+describe('high availability', () => {
+  const ARMED = 'quorum OK\nmaster pve1 (active, Tue Nov 10 06:33:47 2026)\nfencing armed (CRM watchdog active)\n';
+  test('of Proxmox VE is disarmed where its version can', () => {
+    assert.equal(fencingOfProxmox('5.1.3', ARMED)?.canDisarm, true);
+    const older = fencingOfProxmox(
+      '4.0.6',
+      'quorum OK\nlrm pve1 (active, Tue Nov 10 2026)\nservice vm:100 (pve1, started)\n',
+    );
+    assert.equal(older?.canDisarm, false);
+    assert.match(older?.advice ?? '', /stop pve-ha-lrm on every node/);
+  });
+  test('of Proxmox VE counts where a node has its watchdog open, though the master stands by', () => {
+    const status =
+      'quorum OK\nfencing standby\nlrm pve1 (active, watchdog active, Tue)\nlrm pve2 (idle, watchdog standby, Tue)\n';
+    assert.notEqual(fencingOfProxmox('5.1.3', status), null);
+    assert.notEqual(fencingOfProxmox('4.0.6', 'quorum OK\nlrm pve1 (lost_agent_lock, Tue)\n'), null);
+    assert.equal(fencingOfProxmox('5.1.3', status.replace('watchdog active', 'watchdog released')), null);
+  });
+  test('that nobody uses, or that is disarmed, is not mentioned', () => {
+    assert.equal(
+      fencingOfProxmox('5.1.3', 'quorum OK\nfencing disarmed, resource mode: freeze (CRM watchdog released)\n'),
+      null,
+    );
+    assert.equal(fencingOfProxmox('4.0.6', 'quorum OK\nmaster pve1 (idle, Tue)\nlrm pve1 (idle, Tue)\n'), null);
+    assert.equal(fencingOfPacemaker('resources=0\nmaintenance-mode=\nstonith-enabled=\n'), null);
+    assert.equal(fencingOfPacemaker('resources=2\nmaintenance-mode=true\nstonith-enabled=\n'), null);
+  });
+  test('of Pacemaker is restored to exactly what it was', () => {
+    assert.deepEqual(fencingOfPacemaker('resources=2\nmaintenance-mode=\nstonith-enabled=\n')?.disarm, {
+      by: 'pacemaker',
+      before: '',
+    });
+    // Pacemaker 3.0.2 has renamed the options.
+    const renamed = fencingOfPacemaker('resources=1\nmaintenance-mode=\nstonith-enabled=\nfencing-enabled=false\n');
+    assert.match(renamed?.sentence ?? '', /Without quorum it stops it/);
+    const unclear = fencingOfPacemaker('resources=1\nmaintenance-mode=\nstonith-enabled=maybe\n');
+    assert.doesNotMatch(unclear?.sentence ?? '', /Without quorum it stops it/);
+    const off = fencingOfPacemaker('resources=1\nmaintenance-mode=false\nstonith-enabled=false\n');
+    assert.deepEqual(off?.disarm, { by: 'pacemaker', before: 'false' });
+    assert.match(off?.sentence ?? '', /Without quorum it stops it/);
+  });
+});
+
+test('a node that is offered is logged in to as the one that knows of it', () => {
+  const from = {
+    name: 'n1',
+    address: '10.0.0.1',
+    port: 2222,
+    user: 'admin',
+    identityFile: '/keys/cluster',
+    jump: 'gate',
+  };
+  assert.deepEqual(offeredForm({ address: '10.0.0.2' }, from), {
+    // The host has no typed name, so the name of its node counts.
+    name: '',
+    address: '10.0.0.2',
+    port: '2222',
+    user: 'admin',
+    identityFile: '/keys/cluster',
+    jump: 'gate',
+  });
+});

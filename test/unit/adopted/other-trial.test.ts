@@ -1,0 +1,29 @@
+/** Tests the check with which the plan of an adopted cluster finds another trial on a node. */
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { OTHER_TRIAL_CHECK } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
+import { TRIAL_DIRECTORY, TRIAL_PID } from '../../../electron/host/inspect/node-shell.ts';
+
+test('an undecided trial is refused while its rollback timer runs, and reported without it', (context) => {
+  const root = mkdtempSync(join(tmpdir(), 'ringmaster-other-trial-'));
+  context.after(() => rmSync(root, { recursive: true }));
+  const [trial, pid] = [join(root, 'trial'), join(root, 'pid')];
+  const script = OTHER_TRIAL_CHECK.replaceAll(TRIAL_DIRECTORY, trial).replaceAll(TRIAL_PID, pid);
+  const answer = (): string => {
+    const { status, stdout } = spawnSync('sh', ['-c', script], { encoding: 'utf8' });
+    return `${status} ${stdout}`.trim();
+  };
+  assert.equal(answer(), '0');
+  mkdirSync(trial);
+  assert.equal(answer(), '0');
+  writeFileSync(join(trial, 'meta.json'), '{}');
+  assert.equal(answer(), '0 left');
+  writeFileSync(pid, String(process.pid));
+  assert.equal(answer(), '73 another change is on trial here');
+  writeFileSync(join(trial, 'decided'), 'confirmed');
+  assert.equal(answer(), '0');
+});

@@ -1,0 +1,56 @@
+/** How often the app asks an agent while its window is visible and hidden. */
+import assert from 'node:assert/strict';
+import { test, type TestContext } from 'node:test';
+import { AgentPulse } from '../../../electron/host/fleet/pace.ts';
+
+function watched(context: TestContext, isCurrent: boolean) {
+  context.mock.timers.enable({ apis: ['setTimeout'] });
+  const state = { isHidden: false, quietMs: 0, calls: [] as string[] };
+  const greeting = { protocol: 2, version: '', hostname: '', pid: 0 };
+  const pulse = new AgentPulse(
+    {
+      can: () => isCurrent,
+      hello: async () => (state.calls.push('hello'), greeting),
+      reportEvery: async (ms) => void state.calls.push(`report every ${ms}`),
+    },
+    { isUnwatched: () => state.isHidden },
+    () => state.quietMs,
+  );
+  const pass = (seconds: number): void => {
+    for (let second = 0; second < seconds; second += 1) context.mock.timers.tick(1000);
+  };
+  return { pass, pulse, state };
+}
+
+test('a hidden window slows the reports, and asks only an agent that misses one', (context) => {
+  const { pass, pulse, state } = watched(context, true);
+  pass(2);
+  state.isHidden = true;
+  pass(60);
+  assert.deepEqual(state.calls, ['hello', 'hello', 'report every 6000']);
+  state.quietMs = 7000;
+  pass(3);
+  assert.equal(state.calls.at(-1), 'hello');
+  assert.equal(pulse.isSilent, false);
+  state.quietMs = 13_000;
+  assert.equal(pulse.isSilent, true);
+});
+
+test('an agent has a second to answer when the window is shown again', (context) => {
+  const { pass, pulse, state } = watched(context, true);
+  state.isHidden = true;
+  pass(10);
+  [state.isHidden, state.quietMs] = [false, 5000];
+  pulse.beat();
+  assert.equal(state.calls.at(-1), 'report every 2000');
+  assert.equal(pulse.isSilent, false);
+  pass(1);
+  assert.equal(pulse.isSilent, true);
+});
+
+test('an older agent gets no call that it lacks', (context) => {
+  const { pass, state } = watched(context, false);
+  state.isHidden = true;
+  pass(10);
+  assert.deepEqual(state.calls, []);
+});

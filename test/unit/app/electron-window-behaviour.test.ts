@@ -1,0 +1,139 @@
+/** How the window behaves among others: its place, its notifications, its links, and its question before it closes. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { look, withoutMarkup } from '../../../electron/attention.ts';
+import type { SeenClusters } from '../../../electron/attention.ts';
+import { closingQuestion } from '../../../electron/closing.ts';
+import type { OperationView } from '../../../electron/host/api.ts';
+import { linkAmong, pageOf } from '../../../electron/links.ts';
+import { menuOf } from '../../../electron/menu.ts';
+import { placeOn, readPlace, savePlace } from '../../../electron/window-place.ts';
+
+const laptop = { x: 0, y: 25, width: 1440, height: 875 };
+const monitor = { x: 1440, y: 0, width: 2560, height: 1440 };
+
+describe('the place of the window', () => {
+  test('is the last one, also on a second screen', () => {
+    const last = { x: 1600, y: 100, width: 1800, height: 1200, maximised: true };
+    assert.deepEqual(placeOn([laptop, monitor], last), last);
+  });
+  test('is in the middle of the main screen at the first start, and when its screen is gone', () => {
+    assert.deepEqual(placeOn([laptop], null), { x: 40, y: 32, width: 1360, height: 860, maximised: false });
+    const last = { x: 1600, y: 100, width: 1800, height: 1200, maximised: false };
+    assert.deepEqual(placeOn([laptop], last), { ...laptop, maximised: false });
+  });
+  test('is never partly off the screen', () => {
+    const last = { x: -300, y: 700, width: 1000, height: 700, maximised: false };
+    assert.deepEqual(placeOn([laptop], last), { ...last, x: 0, y: 200 });
+  });
+  test('survives a restart; a damaged file counts as none', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'ringmaster-place-'));
+    try {
+      assert.equal(readPlace(folder), null);
+      const place = { x: 1, y: 2, width: 1000, height: 700, maximised: true };
+      savePlace(folder, place);
+      assert.deepEqual(readPlace(folder), place);
+      writeFileSync(join(folder, readdirSync(folder)[0] ?? ''), '{"x":1');
+      assert.equal(readPlace(folder), null);
+    } finally {
+      rmSync(folder, { recursive: true });
+    }
+  });
+});
+
+describe('notifications', () => {
+  const prod = (level: 'good' | 'notice' | 'degraded' | 'read-only') => [
+    { id: 'c1', name: 'prod', apply: null, health: { level, headline: `${level}.` } },
+  ];
+  const overTime = (...levels: Parameters<typeof prod>[0][]) => {
+    let seen: SeenClusters = new Map();
+    return levels.map((level, second) => {
+      const found = look(seen, prod(level), false, second * 1000);
+      seen = found.seen;
+      return [...found.news.map(({ title, body }) => `${title}: ${body}`), found.unhealthy].join(' ');
+    });
+  };
+
+  test('show names as they are, on one line and without markup', () => {
+    const named = (level: 'good' | 'degraded') => [
+      { id: 'c1', name: 'a\nb', apply: null, health: { level, headline: '<b>Zoë & Ann\u202e' } },
+    ];
+    const { seen } = look(new Map(), named('good'), false, 0);
+    const settling = look(seen, named('degraded'), false, 1000);
+    const [news] = look(settling.seen, named('degraded'), false, 9000).news;
+    assert.equal(news?.title, 'a\\nb');
+    assert.equal(withoutMarkup(news.body), '＜b＞Zoë ＆ Ann\\u202e');
+  });
+
+  test('tell once that a cluster is in trouble, and once that it is well again', () => {
+    const degraded = overTime('good', 'degraded', 'degraded', 'degraded', 'degraded', 'degraded');
+    assert.deepEqual(degraded, ['0', '0', '0', '0', 'prod: degraded. 1', '1']);
+    const mended = overTime('degraded', 'degraded', 'degraded', 'degraded', 'good', 'good', 'good', 'good', 'good');
+    assert.deepEqual(mended.slice(3), ['prod: degraded. 1', '1', '1', '1', 'prod: good. 0', '0']);
+  });
+  test('keep silent while a cluster is changed on purpose', () => {
+    const { seen } = look(new Map(), prod('good'), false, 0);
+    const during = look(seen, prod('read-only'), true, 10_000);
+    assert.deepEqual(look(during.seen, prod('read-only'), true, 20_000).news, []);
+    assert.equal(look(during.seen, prod('read-only'), false, 20_000).news.length, 1);
+  });
+  test('keep silent about what lasts a moment, and about notices', () => {
+    const silent = overTime('good', 'read-only', 'good', 'degraded', 'notice', 'notice', 'notice', 'notice', 'notice');
+    assert.ok(silent.every((told) => told === '0'));
+  });
+});
+
+describe('links', () => {
+  test('from the system lead to a page of the app, and to nothing else', () => {
+    const link = 'ringmaster://files/nodes/pve1?cluster=prod';
+    assert.equal(linkAmong(['/usr/bin/ringmaster', '--lab=/tmp/x', link]), link);
+    assert.equal(pageOf(link), `app://ringmaster/#${link}`);
+    for (const foreign of ['https://example.org/', 'ringmaster:hosts', 'ringmaster://a b', 'ringmaster://\u202e']) {
+      assert.equal(linkAmong([foreign]), null);
+      assert.equal(pageOf(foreign), 'app://ringmaster/');
+    }
+  });
+});
+
+describe('closing the window', () => {
+  const operation = (title: string, state: OperationView['state']): OperationView => ({
+    id: title,
+    kind: 'join',
+    title,
+    state,
+    result: '',
+    error: null,
+    canRetry: false,
+    clusterId: null,
+    hostIds: [],
+    cancellable: true,
+    steps: [],
+    startedMs: 0,
+    endedMs: null,
+  });
+  test('asks while an operation runs, and names it', () => {
+    assert.equal(closingQuestion([operation('Join spare1 to prod', 'done')]), null);
+    const one = closingQuestion([operation('Join a to b', 'failed'), operation('Join spare1 to prod', 'running')]);
+    assert.equal(one?.message, '“Join spare1 to prod” is still running. Close anyway?');
+    const two = closingQuestion([operation('Join a to b', 'running'), operation('Join c to d', 'running')]);
+    assert.match(two?.detail ?? '', /Join a to b\nJoin c to d/);
+  });
+});
+
+test('the menu has copy, paste and About on every system', () => {
+  for (const platform of ['linux', 'darwin', 'win32'] as const) {
+    const showAbout = (): void => undefined;
+    const menu = menuOf(platform, { goTo: () => undefined, openManual: () => undefined, showAbout });
+    assert.ok(menu.some(({ role }) => role === 'editMenu'));
+    const withAbout = menu.filter(
+      ({ submenu }) => Array.isArray(submenu) && submenu.some(({ click }) => click === showAbout),
+    );
+    assert.deepEqual(
+      withAbout.map(({ role }) => role),
+      [platform === 'darwin' ? 'appMenu' : 'help'],
+    );
+  }
+});

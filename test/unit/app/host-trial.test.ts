@@ -1,0 +1,47 @@
+/** An apply of corosync.conf is done when every node runs the file; its operation also says how the trial ended. */
+import assert from 'node:assert/strict';
+import { after, describe, test } from 'node:test';
+import { Operations } from '../../../electron/host/operations.ts';
+import { followTrial } from '../../../electron/host/drivers/follow-trial.ts';
+
+const entry = (id: string, outcome: 'confirmed' | 'reverted') => ({
+  id,
+  version: 8,
+  outcome,
+  reason: 'nobody confirmed it in time.',
+  by: 'anna',
+});
+
+async function appliedOperation(): Promise<{ operations: Operations; id: string }> {
+  const operations = new Operations(() => undefined);
+  const plan = { kind: 'apply-conf', title: 'Apply', result: 'On trial.', cancellable: true, locks: [] } as const;
+  const id = operations.start(plan, () => Promise.resolve());
+  await new Promise(setImmediate);
+  return { operations, id };
+}
+
+describe('the operation of an apply', () => {
+  // The timers of a trial keep no process alive, and Node 22 ends a test that waits for nothing else.
+  const alive = setInterval(() => undefined, 1000);
+  after(() => clearInterval(alive));
+
+  test('is cancelled by a rollback, and not by an earlier rollback of the same version', async () => {
+    const { operations, id } = await appliedOperation();
+    const earlier = entry('first', 'reverted');
+    const answers = [[earlier], [entry('second', 'reverted'), earlier]];
+    let asked = 0;
+    await followTrial(operations, id, () => Promise.resolve(answers[asked++] ?? []), 'first', 1);
+    assert.equal(asked, 2);
+    const [view] = operations.views();
+    assert.equal(view?.state, 'cancelled');
+    assert.equal(view?.error, 'Version 8 was rolled back: nobody confirmed it in time.');
+  });
+
+  test('says who kept the changes', async () => {
+    const { operations, id } = await appliedOperation();
+    await followTrial(operations, id, () => Promise.resolve([entry('only', 'confirmed')]), null, 1);
+    const [view] = operations.views();
+    assert.equal(view?.state, 'done');
+    assert.equal(view?.result, 'Version 8 is kept on every node. Confirmed by anna.');
+  });
+});

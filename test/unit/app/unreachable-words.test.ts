@@ -1,0 +1,14 @@
+/** Tests the explanation why a host cannot be reached over SSH: for a wrong address, it must not blame the network. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { describeError } from '../../../electron/host/ssh/login-failures.ts';
+
+const said = (code: string): string =>
+  describeError(Object.assign(new Error(code), { code }), { address: '10.0.0.9', port: 22 });
+
+test('an address that no host has, a host without SSH and a missing route are told apart', () => {
+  assert.match(said('EHOSTUNREACH'), /^Nothing answers at 10\.0\.0\.9 port 22\. Check the address/);
+  assert.match(said('ETIMEDOUT'), /^Nothing answers at 10\.0\.0\.9 port 22\./);
+  assert.match(said('ECONNREFUSED'), /^A host answers at 10\.0\.0\.9 port 22, but not with SSH: connection refused/);
+  assert.match(said('ENETUNREACH'), /no route to that network/);
+});

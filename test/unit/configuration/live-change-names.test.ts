@@ -1,0 +1,33 @@
+/** Another name for a node: its line in /etc/hosts, and its files in the tree. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { withHostName } from '../../../agent/os/host-name.ts';
+import { newsFor } from '../../../agent/rollout/news/news.ts';
+import { newConf } from '../../../agent/conf/index.ts';
+
+describe('a new host name in /etc/hosts', () => {
+  test('comes before the old one, which goes on to work, and keeps the domain and the comment', () => {
+    assert.equal(
+      withHostName('127.0.0.1 localhost\n10.0.0.3  pve3.lan pve3 # rack 2\n10.0.0.33 pve33\n', 'pve3', 'web3'),
+      '127.0.0.1 localhost\n10.0.0.3 web3.lan web3 pve3.lan pve3 # rack 2\n10.0.0.33 pve33\n',
+    );
+  });
+
+  test('is not added twice', () => {
+    const once = withHostName('10.0.0.3 pve3\n', 'pve3', 'web3');
+    assert.equal(withHostName(once, 'pve3', 'web3'), once);
+  });
+});
+
+test('a node that missed its new name is told that it is a member, and not that it was removed', () => {
+  const conf = newConf({
+    clusterName: 'c',
+    transport: 'udpu',
+    secauth: 'off',
+    nodes: [{ nodeId: 3, name: 'web3', votes: 1, addresses: [{ link: 0, address: '10.0.0.3' }] }],
+  });
+  const state = { engine: 'totem', conf, from: 'pve1', key: null, rollout: null, removal: null } as const;
+  const asker = { nodeId: 3, name: 'pve3' };
+  assert.equal(newsFor(asker, { ...state, formerNames: ['pve3'] }).kind, 'member');
+  assert.equal(newsFor(asker, { ...state, formerNames: [] }).kind, 'removed');
+});

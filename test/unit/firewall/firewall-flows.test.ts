@@ -1,0 +1,167 @@
+/** Tests which flows between nodes the files of a firewall block, and what the editor says of it. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { applyEdits, newConf, setValue, withDevice } from '../../../agent/conf/index.ts';
+import { diagnoseFirewall } from '../../../agent/firewall/conf/index.ts';
+import { flowWords, lostNames, proxmoxFlows } from '../../../agent/firewall/rules/flows.ts';
+import { blockedByFiles, shadowedGiven } from '../../../agent/firewall/rules/shadowed-given.ts';
+import { usualSurroundings } from '../../../agent/firewall/rules/surroundings.ts';
+
+const IDS = [1, 2, 3];
+const CONF = newConf({
+  clusterName: 'virt',
+  transport: 'knet',
+  secauth: 'on',
+  nodes: IDS.map((nodeId) => ({
+    name: `pve${nodeId}`,
+    nodeId,
+    votes: 1,
+    addresses: [0, 1].map((link) => ({ link, address: `10.0.${link}.${nodeId}` })),
+  })),
+});
+const around = usualSurroundings({
+  nodes: IDS.flatMap((id) => [`10.0.0.${id}`, `10.0.1.${id}`]),
+  localNetwork: ['10.0.0.0/24'],
+});
+const rules = (...lines: readonly string[]): string => `[OPTIONS]\nenable: 1\n[RULES]\n${lines.join('\n')}\n`;
+const NO_WAY_OUT = '[OPTIONS]\nenable: 1\npolicy_out: DROP\n';
+
+function blocked(cluster: string, { conf = CONF, datacenter = '', ofPve2 = '' } = {}) {
+  const addresses = new Map(IDS.map((id) => [`pve${id}`, [`10.0.0.${id}`, `10.0.9.${id}`]]));
+  const named = IDS.map((id) => ({ node: `pve${id}`, address: `10.0.0.${id}` }));
+  return blockedByFiles(proxmoxFlows({ conf, datacenter, resolved: [], addresses }, named), (node) => ({
+    texts: { cluster, host: node === 'pve2' ? ofPve2 : '' },
+    around,
+  }));
+}
+const purposes = (...asked: Parameters<typeof blocked>): string[] => [
+  ...new Set(blocked(...asked).map(({ flow }) => flow.purpose)),
+];
+const warnings = (cluster: string) =>
+  shadowedGiven({
+    texts: { cluster, host: '' },
+    file: 'cluster.fw',
+    around,
+    proxmox: { node: null, blocked: blocked(cluster) },
+  });
+
+const [LINK_0, LINK_1, SSH, API] = [
+  'link 0 of the ring',
+  'link 1 of the ring',
+  'SSH with migration',
+  'the API of Proxmox VE',
+];
+
+describe('the flows between nodes of Proxmox VE', () => {
+  test('are blocked by rules that come before the given ones', () => {
+    assert.deepEqual(purposes(rules('IN SSH(ACCEPT)', 'IN DROP', 'OUT DROP')), [LINK_0, LINK_1, SSH, API]);
+    assert.deepEqual(purposes(rules('IN SSH(ACCEPT) -source 192.0.2.7', 'IN DROP')), [SSH, API]);
+    assert.deepEqual(purposes(rules('OUT DROP -p udp -sport 5406')), [LINK_1]);
+    assert.deepEqual(purposes(rules('IN DROP').replace('enable: 1', 'enable: 0')), []);
+  });
+
+  test('include link 1 of knet, which has no given rule and lives while both ends may send', () => {
+    assert.deepEqual(purposes(rules()), []);
+    assert.deepEqual(purposes(NO_WAY_OUT), [LINK_1]);
+    const udpu = { conf: setValue(CONF, 'totem', 'transport', 'udpu') };
+    assert.deepEqual(purposes(rules('IN DROP -p udp')), []);
+    assert.deepEqual(purposes(rules('IN DROP -p udp'), udpu), [LINK_0, LINK_1]);
+  });
+
+  test('include the witness and the network of migration', () => {
+    assert.deepEqual(purposes(NO_WAY_OUT, { conf: withDevice(CONF, '10.0.0.9') }), [LINK_1, 'the witness']);
+    const datacenter = 'migration: insecure,network=10.0.9.0/24\n';
+    assert.equal(
+      flowWords(blocked(rules(), { datacenter }).map(({ flow }) => flow)),
+      'migration (tcp port 22) and migration (tcp port 60000 to 60050) between pve1, pve2 and pve3',
+    );
+  });
+
+  test('include the network of replication', () => {
+    const words = (datacenter: string): string => flowWords(blocked(rules(), { datacenter }).map(({ flow }) => flow));
+    assert.equal(words(' replication: network=10.0.9.0/24'), 'replication (tcp port 22) between pve1, pve2 and pve3');
+    assert.match(
+      words('replication: insecure\nmigration: network=10.0.9.0/24'),
+      /replication \(tcp port 60000 to 60050\)/,
+    );
+    assert.equal(words('replication: insecure'), '');
+  });
+
+  test('meet other given rules on a node with the nftables firewall', () => {
+    const conf = setValue(CONF, 'totem', 'transport', 'udpu');
+    const toPve2 = (cluster: string, ofPve2: string): string[] => [
+      ...new Set(
+        blocked(cluster, { conf, ofPve2 }).flatMap(({ flow, refusals }) =>
+          refusals.some(({ node }) => node === 'pve2') ? flow.purpose : [],
+        ),
+      ),
+    ];
+    const nftables = '[OPTIONS]\nnftables: 1\n';
+    assert.deepEqual(toPve2(rules('IN DROP'), ''), [LINK_0, LINK_1, SSH, API]);
+    assert.deepEqual(toPve2(rules('IN DROP'), nftables), []);
+    assert.deepEqual(toPve2(NO_WAY_OUT, nftables), [LINK_0, LINK_1, SSH, API]);
+    const passes = (port: number): boolean => {
+      const [from, to] = [
+        { node: null, address: '10.0.7.1' },
+        { node: 'pve2', address: '10.0.7.2' },
+      ];
+      const files = { texts: { cluster: rules(), host: nftables }, around };
+      return blockedByFiles([{ purpose: 'a link', from, to, protocol: 'udp', port }], () => files).length === 0;
+    };
+    assert.deepEqual([5404, 5405, 5412, 5413].map(passes), [false, true, true, false]);
+  });
+
+  test('are blocked by the file of one node', () => {
+    const found = blocked(rules(), { ofPve2: '[RULES]\nIN SSH(REJECT)\n' });
+    assert.equal(flowWords(found.map(({ flow }) => flow)), `${SSH} (tcp port 22) from pve1 and pve3 to pve2`);
+  });
+
+  test('do not count as blocked where the files do not tell', () => {
+    assert.deepEqual(purposes(rules('IN ACCEPT -i vmbr0', 'IN DROP')), []);
+    assert.deepEqual(purposes(rules('IN ACCEPT -source +sdn/inner-all', 'IN DROP')), []);
+  });
+});
+
+describe('the editor', () => {
+  test('warns at the line that cuts the nodes off, and its fix lets them through', () => {
+    for (const [first, line] of [
+      [rules('IN SSH(ACCEPT)', 'IN DROP', 'OUT DROP'), 5],
+      [NO_WAY_OUT, 3],
+    ] as const) {
+      assert.ok(warnings(first).some((one) => one.rule === 'cuts-nodes' && one.line === line));
+      let text = first;
+      for (let turn = 0; turn < 4; turn += 1)
+        text = applyEdits(text, warnings(text).find(({ fix }) => fix !== null)?.fix?.edits ?? []);
+      assert.deepEqual(purposes(text), [], text);
+      assert.deepEqual(diagnoseFirewall(text, { file: 'cluster.fw', cluster: text, onProxmox: true }), []);
+    }
+  });
+
+  test('names the GROUP line of a rule that shadows a given one', () => {
+    const [found, ...more] = warnings(`${rules('GROUP shut')}[group shut]\nIN DROP -p tcp -dport 3128\n`);
+    assert.deepEqual([found?.line, found?.rule, more], [4, 'shadows-given', []]);
+    assert.match(found?.why ?? '', /tcp port 3128 from 10\.0\.0\.0\/24/);
+  });
+
+  test('warns on our own nodes too, unless SSH is allowed for some above', () => {
+    const lines = (cluster: string): number[] =>
+      shadowedGiven({ texts: { cluster, host: '' }, file: 'cluster.fw', around }).map(({ line }) => line);
+    assert.deepEqual(lines(rules('IN DROP')), [4]);
+    assert.deepEqual(lines(rules('IN SSH(ACCEPT) -source 192.0.2.7', 'IN SSH(DROP)')), []);
+    assert.deepEqual(lines(`${rules('IN SSH(DROP)')}[IPSET management]\n192.0.2.7\n`), [4]);
+  });
+
+  test('does not call an option of Proxmox VE useless on Proxmox VE', () => {
+    const count = (onProxmox: boolean): number =>
+      diagnoseFirewall('[OPTIONS]\nebtables: 1\n', { file: 'cluster.fw', cluster: '', onProxmox }).length;
+    assert.deepEqual([count(false), count(true)], [1, 0]);
+  });
+});
+
+test('a name is lost when it had an address, also when its resolver gives no answer', () => {
+  const before = [
+    { name: 'a', addresses: ['10.0.0.1'] },
+    { name: 'b', addresses: [] },
+  ];
+  assert.deepEqual([lostNames(before, []), lostNames(before, before)], [['a'], []]);
+});

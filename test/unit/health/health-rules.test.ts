@@ -1,0 +1,51 @@
+/** Tests the rules of agent/health on clusters with our agent. adopt-cluster.test.ts has those without it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { findingOfCheck } from '../../../agent/health/check.ts';
+import { findingText } from '../../../agent/health/finding.ts';
+import { fault } from '../../../agent/health/node/fault.ts';
+import { healthProblemOf } from '../../../agent/health/node/reported.ts';
+import type { ClusterView } from '../../../electron/host/api.ts';
+import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
+
+const view = (more: Partial<InventedCluster>): ClusterView =>
+  inventedSnapshot([{ name: 'prod', nodes: 3, ...more }]).clusters[0] ?? assert.fail();
+const messages = (more: Partial<InventedCluster>): string[] => view(more).findings.map(({ message }) => message);
+
+test('a healthy cluster has no finding, and the links of a node that is off are none', () => {
+  assert.deepEqual(messages({}), []);
+  assert.deepEqual(messages({ off: [3] }), []);
+});
+
+test('a link that is down is one finding, however many pairs it parts', () => {
+  const [found, ...others] = view({ nodes: 32, brokenLink: [5] }).findings;
+  assert.equal(found?.message, 'Link 1 between pve5 and 31 other nodes is down; the ring uses another link.');
+  assert.deepEqual([found.id, found.severity, found.nodes, others], ['link-down', 'warning', ['pve5'], []]);
+  assert.deepEqual([found.evidence.length, found.evidence[0]], [6, { node: 'pve1', text: 'No connection to pve5.' }]);
+  assert.deepEqual(messages({ detour: { between: [2, 3], through: 1 } }), [
+    'Link 0 between pve2 and pve3 is down.',
+    'Link 1 between pve2 and pve3 is down.',
+  ]);
+});
+
+test('a file that was never loaded is a finding, except while a change is under way', () => {
+  const report = { localConfigVersion: 15 };
+  assert.equal(messages({ report })[0], 'The engine on pve1 runs version 14, but its disk has version 15.');
+  assert.deepEqual(messages({ report: { ...report, underWay: 'ann is applying version 15.' } }), []);
+});
+
+test('the findings of a node arrive from an agent of any release', () => {
+  const shown = (more: Partial<InventedCluster>): string[] => (view(more).members[0]?.findings ?? []).map(findingText);
+  const findings = [fault('machine', 'disk-full', 'the disk of /var is full', 'make room there')];
+  const trouble = healthProblemOf(findings);
+  assert.deepEqual(shown({ report: { findings, trouble } }), ['The disk of /var is full. Make room there.']);
+  assert.deepEqual(shown({ report: { trouble } }), ['The disk of /var is full: make room there.']);
+  assert.deepEqual(shown({ withoutFiles: [1] }), ['/etc/pve does not work on pve1. It was killed by signal 9.']);
+});
+
+test('the states of a check are on the one scale', () => {
+  const severities = (['fail', 'warn', 'pass'] as const).map(
+    (state) => findingOfCheck({ id: 'a', title: 'A', detail: 'b', state }).severity,
+  );
+  assert.deepEqual(severities, ['error', 'warning', 'info']);
+});

@@ -1,0 +1,153 @@
+/** One incident in every form in which people save logs. The long test has journalctl's own output. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { timeAt } from '../../../agent/cli/health/since-time.ts';
+import { explainFiles } from '../../../agent/incidents/explain-files.ts';
+import { asFiles } from '../../node/incidents/judge.ts';
+import { BEGIN_MS, explained, Logs, verdicts, without } from './incident-logs.ts';
+
+process.env['TZ'] = 'UTC';
+
+const logs = new Logs()
+  .say(3, 10, 'systemd', 'Started cron.service.')
+  .lose(100, [3], false)
+  .boot(3, 200)
+  .rejoin(213, [3]);
+const clean = logs.texts();
+const RIGHT = ['2026-06-10T13:01:4 pve3: power-loss'];
+
+interface Line {
+  readonly iso: string;
+  readonly clock: string;
+  readonly host: string;
+  readonly program: string;
+  readonly message: string;
+}
+
+const eachLog = <Text>(change: (text: string) => Text, texts = clean): Record<string, Text | string> =>
+  Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, name.endsWith('.log') ? change(text) : text]));
+
+const written = (format: (line: Line) => string): Record<string, string> =>
+  eachLog((text) =>
+    text.replace(
+      /^(\S+) (\S+) ([\w-]+)(?:\[77\])?: (.*)$/gm,
+      (_, iso: string, host: string, program: string, message: string) =>
+        format({ iso, clock: iso.slice(11, 23), host, program, message }),
+    ),
+  );
+
+async function found(texts: Readonly<Record<string, string | Uint8Array>>, writtenMs?: number): Promise<string[]> {
+  const explanation = await explained(texts, writtenMs);
+  // To ten seconds: some formats have no fractions.
+  return verdicts(explanation).map(
+    (verdict, at) =>
+      `${new Date(Date.parse(explanation.incidents[at]?.begin ?? '') + 1_000).toISOString().slice(0, 18)} ${verdict}`,
+  );
+}
+
+const rest = ({ host, program, message }: Line): string => `${host} ${program}[77]: ${message}`;
+const fields = ({ iso, host, program, message }: Line): Record<string, string> => ({
+  __CURSOR: `s=${'0'.repeat(400)}`,
+  __REALTIME_TIMESTAMP: String(Date.parse(iso) * 1000),
+  _HOSTNAME: host,
+  SYSLOG_IDENTIFIER: program,
+  MESSAGE: message,
+});
+
+const FORMATS: Readonly<Record<string, (line: Line) => string>> = {
+  short: (line) => `Jun 10 ${line.clock.slice(0, 8)} ${rest(line)}`,
+  French: (line) => `juin 10 ${line.clock}000 ${rest(line)}`,
+  Russian: (line) => `июн 10 ${line.clock.slice(0, 8)} ${rest(line)}`,
+  Japanese: (line) => ` 6月 10 ${line.clock.slice(0, 8)} ${rest(line)}`,
+  'short-iso': (line) => `2026-06-10T15${line.clock.slice(2, 8)}+0200 ${rest(line)}`,
+  'short-full': (line) => `Wed 2026-06-10 09${line.clock.slice(2, 8)} EDT ${rest(line)}`,
+  'short-unix': (line) => `${(Date.parse(line.iso) / 1000).toFixed(6)} ${rest(line)}`,
+  'no host': ({ iso, program, message }) => `${iso} ${program}[77]: ${message}`,
+  'with-unit': ({ clock, host, program, message }) =>
+    `Wed 2026-06-10 ${clock.slice(0, 8)} UTC ${host} ${{ kernel: 'kernel', systemd: 'init.scope[1]' }[program] ?? `${program}.service[77]`}: ${message}`,
+  'RFC 3164': (line) => `<29>Jun 10 ${line.clock.slice(0, 8)} ${rest(line).replace(/^\S+/, '$&.example.org')}`,
+  'RFC 5424': ({ iso, host, program, message }) =>
+    `<29>1 ${iso} ${host} ${program} 77 - [timeQuality tzKnown="1"] ${message}`,
+  json: (line) => JSON.stringify(fields(line)),
+  'json-pretty': (line) => JSON.stringify(fields(line), null, '\t').replaceAll('": ', '" : '),
+  export: (line) =>
+    Object.entries(fields(line))
+      .map(([name, value]) => `${name}=${value}\n`)
+      .join(''),
+  verbose: ({ clock, host, program, message }) =>
+    `Wed 2026-06-10 ${clock}000 UTC [s=1;i=2]\n    _HOSTNAME=${host}\n    SYSLOG_IDENTIFIER=${program}\n    MESSAGE=${message}`,
+  'the files of Corosync and Pacemaker': (line) =>
+    line.program === 'corosync'
+      ? `Jun 10 ${line.clock} [77] ${line.host} corosync notice  ${line.message.trim()}`
+      : `Jun 10 ${line.clock} ${line.host} ${line.program} [77] (main) \t${line.message}`,
+};
+
+test('every format gives the same incident', async () => {
+  for (const [name, format] of Object.entries(FORMATS)) assert.deepEqual(await found(written(format)), RIGHT, name);
+});
+
+test('so does a file as editors and terminals save it', async () => {
+  const marked = eachLog((text) => text.replace(/^.*Linux version.*$/m, '-- Boot 0123456789abcdef0123456789abcdef --'));
+  for (const [name, texts] of Object.entries({
+    CRLF: eachLog((text) => `\ufeff${text.trimEnd().replaceAll('\n', '\r\n')}`),
+    'UTF-16': eachLog((text) => Buffer.from(`\ufeff${text}`, 'utf16le')),
+    'UTF-16 BE without a mark': eachLog((text) => Buffer.from(text, 'utf16le').swap16()),
+    colours: eachLog((text) => text.replace(/\]: (.*)/g, ']: \u001b[0;1;39m$1\u001b[0m')),
+    'cut at both ends': eachLog((text) => `embership (1.5) was\n${text}2026-06-10T13:0`),
+    'a boot marker': marked,
+    reversed: eachLog((text) => text.trimEnd().split('\n').reverse().join('\n'), marked),
+    'other names': {
+      'a.txt': clean['pve1.log'] ?? '',
+      'b.txt': clean['pve2.log'] ?? '',
+      'c.log.1.gz': gzipSync(clean['pve3.log'] ?? ''),
+      'notes.txt': 'pve3 again',
+      'x.png': '\0',
+    },
+    'one central file': {
+      'all.log': Object.values(without(clean, 'corosync.conf')).join('').split('\n').sort().join('\n'),
+    },
+    'the same lines twice': { ...clean, 'pve3-again.log': clean['pve3.log'] ?? '' },
+  }))
+    assert.deepEqual(await found(texts), RIGHT, name);
+});
+
+test('a log without years goes on over the new year', async () => {
+  const late = logs.texts(() => (Date.UTC(2026, 11, 31, 23, 58) - BEGIN_MS) / 1000);
+  const texts = eachLog(
+    (text) => text.replace(/^2026-12-31T(.{8})\S+/gm, 'Dec 31 $1').replace(/^2027-01-01T(.{8})\S+/gm, 'Jan  1 $1'),
+    late,
+  );
+  const [incident] = (await explained(texts, Date.UTC(2027, 2, 1))).incidents;
+  assert.deepEqual(
+    [incident?.begin.slice(0, 16), incident?.end.slice(0, 16)],
+    ['2026-12-31T23:59', '2027-01-01T00:01'],
+  );
+});
+
+test('what cannot be read is refused with the reason', async () => {
+  const refusal = async (texts: Readonly<Record<string, string>>): Promise<string> => {
+    const result = await explainFiles(asFiles(texts, 0));
+    return result.ok ? '' : result.error.message;
+  };
+  assert.match(
+    await refusal(written((line) => `[  100.000001] ${rest(line)}`)),
+    /^pve1.log counts its times from the boot.*short-iso-precise/,
+  );
+  assert.match(await refusal(written(({ message }) => message)), /^pve1.log has no line with a time/);
+  assert.match(await refusal({ 'corosync.conf': '' }), /no file NODE.log/);
+  assert.match(await refusal({ 'pve1.log.gz': 'text' }), /^pve1.log.gz cannot be read/);
+});
+
+test('--since takes the times of journalctl', () => {
+  for (const [text, seconds] of Object.entries({
+    '2h': -7_200,
+    '-90s': -90,
+    '30 min ago': -1_800,
+    '12:30': -1_800,
+    yesterday: -37 * 3_600,
+    '2026-06-10': -13 * 3_600,
+  }))
+    assert.equal(timeAt(text, BEGIN_MS), BEGIN_MS + seconds * 1000, text);
+  assert.throws(() => timeAt('5', BEGIN_MS), /It must be a time/);
+});

@@ -1,0 +1,94 @@
+/** Tests that the answer about votes agrees with the bundled engine, when a node stops in the orderly way. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { NodeFacts } from '../../../agent/health/cluster/facts.ts';
+import type { StopFacts } from '../../../agent/may-stop/facts.ts';
+import { stoppingVotes } from '../../../agent/may-stop/votes.ts';
+import type { QuorumSettings } from '../../../agent/quorum/quorum.ts';
+import { nodeId } from '../../../agent/totem/ids.ts';
+import { QuorumCluster } from '../engine/quorum-cluster.ts';
+
+const PLAIN: Omit<QuorumSettings, 'votes'> = {
+  expectedVotes: null,
+  twoNode: false,
+  waitForAll: false,
+  autoTieBreaker: false,
+  tieBreaker: 'lowest',
+  lastManStanding: false,
+  lastManStandingWindow: 10_000,
+  allowDownscale: false,
+  expectedVotesTracking: false,
+  witness: false,
+};
+
+/** Every subset of these numbers, except the whole set. */
+const someOf = (all: readonly number[]): number[][] =>
+  Array.from({ length: 2 ** all.length - 1 }, (_, bits) => all.filter((_one, index) => ((bits >> index) & 1) === 1));
+
+function compare(count: number, more: Partial<QuorumSettings>, away: readonly number[], leaver: number): void {
+  const ids = Array.from({ length: count }, (_, index) => index + 1);
+  const settings = { ...PLAIN, ...more, votes: new Map(ids.map((id) => [nodeId(id), 1])) };
+  const cluster = new QuorumCluster(settings);
+  cluster.start(...ids);
+  cluster.regroup(ids);
+  const ring = ids.filter((id) => !away.includes(id));
+  cluster.kill(...away);
+  cluster.regroup(ring);
+  const quorum = cluster.status(leaver);
+  const nodes = ids.map((id): NodeFacts => ({
+    nodeId: id,
+    name: `pve${id}`,
+    votes: 1,
+    state: away.includes(id) ? 'away' : 'works',
+  }));
+  const facts: StopFacts = {
+    kind: 'off',
+    nodeId: leaver,
+    nodes,
+    quorum,
+    deciding: 'totem',
+    hasFiles: true,
+    apart: [],
+    linksDown: [],
+    witnessAway: false,
+    underWay: [],
+    guests: [],
+    rooms: [],
+    pacemaker: null,
+  };
+  const self = nodes.find((one) => one.nodeId === leaver) ?? assert.fail();
+  const mayStop = !stoppingVotes(facts, self).some(({ severity }) => severity === 'error');
+
+  const rest = ring.filter((id) => id !== leaver);
+  cluster.stop(leaver);
+  cluster.regroup(rest);
+  const goesOn = quorum.quorate && rest.length > 0 && cluster.status(rest[0] ?? 0).quorate;
+  assert.equal(
+    mayStop,
+    goesOn,
+    `${JSON.stringify(more)}: node ${leaver} of ${count} stops while ${away.join()} are away`,
+  );
+}
+
+for (const [name, more, counts] of [
+  ['a majority', {}, [1, 2, 3, 4, 5]],
+  ['two_node', { twoNode: true }, [2]],
+  ['auto_tie_breaker', { autoTieBreaker: true }, [2, 4]],
+  ['wait_for_all', { waitForAll: true }, [3, 4]],
+  ['last_man_standing', { lastManStanding: true }, [4]],
+  ['allow_downscale', { allowDownscale: true }, [3, 4]],
+] as const)
+  test(name, () => {
+    for (const count of counts) {
+      const ids = Array.from({ length: count }, (_, index) => index + 1);
+      for (const leaver of ids)
+        for (const away of someOf(ids.filter((id) => id !== leaver))) compare(count, more, away, leaver);
+      for (const leaver of ids)
+        compare(
+          count,
+          more,
+          ids.filter((id) => id !== leaver),
+          leaver,
+        );
+    }
+  });

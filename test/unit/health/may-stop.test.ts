@@ -1,0 +1,303 @@
+/** Tests the answer to "may this node stop now?" for various clusters. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { describe, test } from 'node:test';
+import { printedAnswer } from '../../../agent/cli/health/printed-findings.ts';
+import type { NodeFacts } from '../../../agent/health/cluster/facts.ts';
+import type { StopFacts, StopGuest } from '../../../agent/may-stop/facts.ts';
+import { readForecast } from '../../../agent/may-stop/forecast.ts';
+import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
+import { spread } from '../../../agent/may-stop/spread.ts';
+
+const GIB = 1024 ** 3;
+
+interface Case {
+  readonly nodes?: number;
+  readonly away?: readonly number[];
+  readonly behind?: readonly number[];
+  readonly flags?: readonly string[];
+  readonly more?: Partial<StopFacts>;
+}
+
+/** Makes the facts about pve1. */
+function factsOf({ nodes = 3, away = [], behind = [], flags = [], more = {} }: Case): StopFacts {
+  const all = Array.from({ length: nodes }, (_, index): NodeFacts => {
+    const nodeId = index + 1;
+    const state = away.includes(nodeId) ? 'away' : behind.includes(nodeId) ? 'behind' : 'works';
+    return { nodeId, name: `pve${nodeId}`, votes: 1, state };
+  });
+  const totalVotes = nodes - away.length;
+  const quorum = flags.includes('2Node') ? 1 : Math.floor(nodes / 2) + 1;
+  return {
+    kind: 'off',
+    nodeId: 1,
+    nodes: all,
+    deciding: 'totem',
+    hasFiles: true,
+    apart: [],
+    linksDown: [],
+    quorum: { quorate: totalVotes >= quorum, expectedVotes: nodes, totalVotes, quorum, flags },
+    witnessAway: false,
+    underWay: [],
+    guests: [],
+    pacemaker: null,
+    rooms: all
+      .filter(({ nodeId, state }) => nodeId !== 1 && state === 'works')
+      .map(({ name: node }) => ({ node, free: 8 * GIB })),
+    ...more,
+  };
+}
+
+const guest = (vmid: number, more: Partial<StopGuest> = {}): StopGuest => ({
+  vmid,
+  name: `g${vmid}`,
+  kind: 'vm',
+  runs: true,
+  memory: 2 * GIB,
+  ...more,
+});
+
+const said = (facts: StopFacts): string => answerText(mayStop(facts));
+
+describe('may a node stop', () => {
+  const cases: readonly (readonly [what: string, given: Case, says: string])[] = [
+    [
+      'yes: two of three keep quorum',
+      {},
+      `Yes.
+  Without pve1 the others keep quorum: 2 of 3 votes, 2 needed.
+  Until pve1 is back, no other node may fail.
+`,
+    ],
+    [
+      'yes, and another one may fail too',
+      { nodes: 5 },
+      `Yes.
+  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+`,
+    ],
+    [
+      'no: one of three is down',
+      { away: [3], more: { guests: [guest(101)] } },
+      `No: the rest would lose quorum.
+  Without pve1 the others have 1 of 3 votes, 2 needed: /etc/pve would be read-only, and no guest could start or migrate.
+  g101 (101) stops with pve1.
+  pve3 is down already.
+`,
+    ],
+    [
+      'no: services need quorum in a cluster without our files',
+      { away: [3], more: { deciding: 'corosync', hasFiles: false } },
+      `No: the rest would lose quorum.
+  Without pve1 the others have 1 of 3 votes, 2 needed: services that need quorum would stop.
+  pve3 is down already.
+`,
+    ],
+    [
+      'no: there is no quorum, and it helps to regain it',
+      { away: [2, 3] },
+      `No: the cluster has no quorum.
+  The cluster has no quorum now (1 of 3 votes, 2 needed). Each node that stays on helps to regain it.
+  pve2 and pve3 are down already.
+`,
+    ],
+    [
+      'no: it is alone',
+      { nodes: 1 },
+      `No: no other node works.
+  The whole cluster would stop with pve1.
+`,
+    ],
+    [
+      'yes: it is away already',
+      { away: [1] },
+      `Yes.
+  pve1 is not in the ring: the others already go on without it.
+`,
+    ],
+    [
+      'no: the only other one in sync is down',
+      { behind: [2] },
+      `No: /etc/pve does not work on pve2.
+  /etc/pve does not have its latest files on pve2. The cluster needs pve1 until it has.
+  Until pve1 is back, no other node may fail.
+`,
+    ],
+    [
+      'no: a change is under way',
+      { nodes: 5, more: { underWay: ['ann adds pve6. Wait for its end.'] } },
+      `No: a change of the cluster is under way.
+  ann adds pve6. Wait for its end.
+  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+`,
+    ],
+    [
+      'yes, but a node is reached only through it',
+      { nodes: 5, more: { apart: [2, 3, 4].map((id) => [id, 5] as const) } },
+      `Yes, but pve5 would be cut off.
+  pve5 reaches the others only through pve1.
+  Without pve1 the others keep quorum: 3 of 5 votes, 3 needed.
+  Until pve1 is back, no other node may fail.
+`,
+    ],
+    [
+      'no: the others reach each other only through it',
+      { more: { apart: [[2, 3]] } },
+      `No: the rest would lose quorum.
+  pve3 reaches the others only through pve1. Without pve1 the others have 1 of 3 votes, 2 needed: /etc/pve would be read-only, and no guest could start or migrate.
+`,
+    ],
+    [
+      'yes: the bundled engine lets the second of two nodes go on when the first stops in order',
+      { nodes: 2, flags: ['2Node', 'WaitForAll'] },
+      `Yes.
+  Without pve1 the others keep quorum: 1 of 2 votes, 1 needed.
+  Until pve1 is back, no other node may fail.
+`,
+    ],
+    [
+      'no: with Corosync /etc/pve of two nodes goes on with the lower id only',
+      { nodes: 2, flags: ['2Node', 'WaitForAll'], more: { deciding: 'tree' } },
+      `No: the rest would lose quorum.
+  Without pve1 the others have 1 of 2 votes, 1 needed: /etc/pve would be read-only, and no guest could start or migrate.
+`,
+    ],
+    [
+      'yes, with a witness that is away and links that are down',
+      {
+        nodes: 4,
+        more: {
+          witnessAway: true,
+          linksDown: [
+            { nodes: [1, 2], link: 0 },
+            { nodes: [2, 3], link: 1 },
+            { nodes: [2, 4], link: 1 },
+          ],
+        },
+      },
+      `Yes.
+  Without pve1 the others keep quorum: 3 of 4 votes, 3 needed.
+  Until pve1 is back, no other node may fail.
+  The witness does not vote now.
+  Link 1 between pve2 and pve3 and 1 more are down.
+`,
+    ],
+    [
+      'yes, but guests stop, and the others have the memory for them',
+      {
+        nodes: 5,
+        more: { guests: [guest(101), guest(102, { runs: false }), guest(103, { name: null, ownStorages: ['local'] })] },
+      },
+      `Yes, but 2 guests stop.
+  g101 (101) and 103 stop with pve1.
+  The other nodes have the memory for them: migrate them first.
+  pve1 alone has disks of 103: no other node can start it until pve1 is back.
+  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+`,
+    ],
+    [
+      'yes, but one guest is too large for the others',
+      { nodes: 5, more: { guests: [guest(101), guest(102, { memory: 9 * GIB })] } },
+      `Yes, but 2 guests stop.
+  g101 (101) and g102 (102) stop with pve1.
+  The other nodes lack the memory for g102 (102).
+  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+`,
+    ],
+    [
+      'yes: high availability starts the guest again, but not the one whose disk is here',
+      {
+        nodes: 5,
+        more: {
+          guests: [
+            guest(101, { keptBy: 'HA of Proxmox VE' }),
+            guest(102, { keptBy: 'HA of Proxmox VE', ownStorages: ['local-lvm'] }),
+          ],
+          rooms: [],
+        },
+      },
+      `Yes, but 1 guest stops.
+  g102 (102) stops with pve1.
+  No other node can take it now.
+  HA of Proxmox VE starts g101 (101) again on another node.
+  pve1 alone has disks of g102 (102): no other node can start it until pve1 is back.
+  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+`,
+    ],
+    [
+      'yes, but Pacemaker has no place for a service',
+      {
+        nodes: 5,
+        more: { guests: null, pacemaker: { moves: [{ resource: 'ip', to: 'pve2' }], stops: ['disk'] } },
+      },
+      `Yes, but disk stops.
+  Pacemaker finds no other node for disk, which stops.
+  Pacemaker moves ip to pve2.
+  Which guests pve1 has is unknown.
+  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+`,
+    ],
+    [
+      'yes: guests run on while the engine restarts',
+      { nodes: 5, more: { kind: 'pause', guests: [guest(101)] } },
+      `Yes.
+  Without pve1 the others keep quorum: 4 of 5 votes, 3 needed.
+`,
+    ],
+    [
+      'yes, but its guests leave the cluster with it: of two nodes one remains, which needs its own vote only',
+      { nodes: 2, more: { kind: 'leave', guests: [guest(101, { runs: false })] } },
+      `Yes, but 1 guest leaves with it.
+  g101 (101) leaves the cluster with pve1, unless you migrate it first.
+  Without pve1 the cluster has 1 of 1 vote, 1 needed.
+`,
+    ],
+  ];
+  for (const [what, given, says] of cases) test(what, () => assert.equal(said(factsOf(given)), says));
+
+  test('a program reads the same from the fields', () => {
+    const { answer, findings } = printedAnswer(mayStop(factsOf({ away: [3] })));
+    assert.equal(answer, 'no');
+    assert.deepEqual(
+      findings.map(({ id, weight }) => `${weight} ${id}`),
+      ['prevents quorum', 'fact nodes'],
+    );
+  });
+});
+
+describe('places for the guests of a node', () => {
+  const rooms = (...free: readonly (number | null)[]) =>
+    free.map((gib, index) => ({ node: `pve${index + 2}`, free: gib === null ? null : gib * GIB }));
+  const where = (guests: readonly StopGuest[], ...free: readonly (number | null)[]): string => {
+    const { left, moves } = spread(guests, rooms(...free));
+    const placed = moves.map(({ target, vmid }) => `${vmid} ${target}`);
+    return [...placed, ...left.map(({ vmid }) => `${vmid} nowhere`)].join(', ');
+  };
+  const [large, small, off] = [guest(101, { memory: 6 * GIB }), guest(102), guest(103, { runs: false })];
+
+  test('the largest guest goes where the most memory is free', () => {
+    assert.equal(where([small, large], 5, 7), '101 pve3, 102 pve2');
+    assert.equal(where([small, large], 3, 9), '101 pve3, 102 pve2');
+    assert.equal(where([guest(101), guest(102), guest(103)], 9, 9), '101 pve2, 102 pve3, 103 pve2');
+  });
+  test('a guest that runs goes nowhere when no node has its memory; one that is off needs none', () => {
+    assert.equal(where([small, large, off], 3, 1), '102 pve2, 103 pve2, 101 nowhere');
+    assert.equal(where([off], 0), '103 pve2');
+  });
+  test('nodes whose memory is unknown take the rest in turn', () => {
+    assert.equal(where([large, small], 3, null), '101 pve3, 102 pve2');
+    assert.equal(where([guest(101), guest(102), guest(103)], null, null), '101 pve2, 102 pve3, 103 pve2');
+  });
+  test('without another node there is no place', () => {
+    assert.equal(where([small]), '102 nowhere');
+    assert.equal(where([], 4), '');
+  });
+});
+
+test('the simulation of Pacemaker 2.1.5 tells what moves and what stops', () => {
+  const printed = readFileSync(new URL('../../fixtures/crm-simulate.xml', import.meta.url), 'utf8');
+  // "ping" is a clone, and runs on every node.
+  assert.deepEqual(readForecast(printed), { moves: [{ resource: 'vm-101', to: 'pve2' }], stops: ['pinned'] });
+  assert.equal(readForecast(''), null);
+  assert.match(String(readForecast('crm_simulate: CIB query failed\n')), /could not tell/);
+});

@@ -1,0 +1,86 @@
+/** The drawing of the ring: what is not in the ring is beside it, and failures in thought count like real ones. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ClusterView } from '../../../electron/host/api.ts';
+import { CARD, hops, layOut } from '../../../renderer/topology/geometry.ts';
+import { partsOf } from '../../../renderer/topology/islands.ts';
+import { linksToBlame } from '../../../renderer/topology/member-links.ts';
+import { outcomeOf } from '../../../renderer/topology/outcome.ts';
+import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
+
+function shown(cluster: Omit<InventedCluster, 'name'>): ClusterView {
+  const [view] = inventedSnapshot([{ name: 'prod', ...cluster }]).clusters;
+  assert.ok(view !== undefined);
+  return view;
+}
+
+test('the ring passes no card of a dead node, and connects the others', () => {
+  for (const [nodes, dead] of [
+    [3, [1]],
+    [4, [2]],
+    [8, [2]],
+    [8, [3, 4]],
+    [12, [1, 2]],
+  ] as const) {
+    const layout = layOut(nodes, { width: 920, height: 780 });
+    const { width, height } = CARD[layout.density];
+    const live = layout.places.map((_, index) => !(dead as readonly number[]).includes(index));
+    const ring = hops(layout, live);
+    assert.equal(ring.length, nodes - dead.length);
+    for (const { x, y } of ring.flatMap((hop) => hop.line(0))) {
+      for (const index of dead) {
+        const place = layout.places[index];
+        assert.ok(place !== undefined);
+        const isOutside = Math.abs(x - place.x) > width / 2 || Math.abs(y - place.y) > height / 2;
+        assert.ok(isOutside, `${nodes} nodes, ${dead.join()} dead: the ring crosses ${index} at ${x}, ${y}`);
+      }
+    }
+  }
+});
+
+test('each part of a divided cluster has its votes, its quorum, and what still works', () => {
+  const parts = partsOf(shown({ nodes: 5, apart: [4, 5] }));
+  assert.deepEqual(
+    parts.map(({ nodeIds, votes, quorate, between }) => ({ nodeIds, votes, quorate, between })),
+    [
+      { nodeIds: [1, 2, 3], votes: 3, quorate: true, between: null },
+      {
+        nodeIds: [4, 5],
+        votes: 2,
+        quorate: false,
+        between: 'SSH answers, and the other nodes do not hear it on UDP port 5405',
+      },
+    ],
+  );
+});
+
+test('a link that is down at one node is that node’s problem only', () => {
+  const pairs = [1, 2, 3].map((other) => ({ nodes: [other, 4] as const, links: [1] }));
+  assert.deepEqual([...linksToBlame([1, 2, 3, 4], pairs).values()], [[], [], [], [1]]);
+});
+
+test('nodes and links that fail in thought: votes, quorum, and what stops', () => {
+  const cluster = shown({ nodes: 4 });
+  const one = outcomeOf(cluster, [], { nodeIds: [1], link: null });
+  assert.deepEqual([one.votes, one.quorate], [3, true]);
+  const two = outcomeOf(cluster, [], { nodeIds: [1, 2], link: null });
+  assert.deepEqual([two.votes, two.quorate, two.stops.length], [2, false, 2]);
+  assert.equal(outcomeOf(cluster, [], { nodeIds: [], link: 0 }).quorate, true);
+  // The other link of node 4 is down already.
+  const broken = [1, 2, 3].map((other) => ({ nodes: [other, 4] as const, links: [1] }));
+  const cut = outcomeOf(cluster, broken, { nodeIds: [], link: 0 });
+  assert.deepEqual([cut.votes, cut.quorate], [3, true]);
+});
+
+test('a second link over the same interface is no redundancy', () => {
+  const cluster = shown({ nodes: 4 });
+  const on = (names: readonly string[]): ClusterView => ({
+    ...cluster,
+    members: cluster.members.map((member) => ({
+      ...member,
+      addresses: member.addresses.map((one, at) => ({ ...one, interface: names[at] ?? '' })),
+    })),
+  });
+  assert.equal(outcomeOf(on(['eth0', 'eth1']), [], { nodeIds: [], link: 0 }).quorate, true);
+  assert.equal(outcomeOf(on(['eth0', 'eth0']), [], { nodeIds: [], link: 0 }).quorate, false);
+});

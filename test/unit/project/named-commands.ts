@@ -1,0 +1,90 @@
+/** Checks the commands and options that a page of Markdown names against the real ones. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { Help, type Command } from 'commander';
+import type { Block, Section, Span } from '../../../agent/cli/manual/sections.ts';
+
+const source = (path: string): string => readFileSync(join(import.meta.dirname, '../../..', path), 'utf8');
+const { scripts } = JSON.parse(source('package.json')) as { scripts: Record<string, string> };
+
+export const spansIn = ({ blocks }: Section): Span[] => blocks.flatMap(spansOfBlock);
+
+function spansOfBlock(block: Block): readonly Span[] {
+  switch (block.kind) {
+    case 'paragraph':
+      return block.line;
+    case 'code':
+      return block.text
+        .replace(/\\\n/g, ' ')
+        .split('\n')
+        .map((line) => ({ kind: 'code', text: line.replace(/^\w+# /, '').replace(/(^|\s)# .*/, '') }));
+    case 'list':
+      return block.items.flatMap(({ line }) => line);
+    case 'terms':
+      return block.terms.flatMap(({ meaning, term }) => [term, ...meaning].flat());
+  }
+}
+
+/** A sentence for each fault. An option that stands alone belongs to the command of its section, or else to any command. */
+export function wrongCommands(page: Section, programs: readonly Command[]): string[] {
+  const everyCommand = programs.flatMap(withAllBelow);
+  const faultsIn = (section: Section, above: readonly Command[]): string[] => {
+    const own = commandOf(section.title.split(' '), programs);
+    const owners = own === null ? above : [own.command];
+    const lines = spansIn(section).flatMap(({ kind, text }) => (kind === 'code' ? text.split(' && ') : []));
+    return [
+      ...lines.flatMap((line) => faultsOf(line.trim().split(/\s+/), programs, owners).map((one) => `${line}: ${one}`)),
+      ...section.sections.flatMap((one) => faultsIn(one, owners)),
+    ];
+  };
+  return faultsIn(page, everyCommand);
+}
+
+const withAllBelow = (command: Command): Command[] => [command, ...command.commands.flatMap(withAllBelow)];
+
+/** Hidden commands do not count, because they only say that they are not supported. */
+function commandOf(words: readonly string[], among: readonly Command[]): { command: Command; rest: string[] } | null {
+  const [first, ...rest] = words;
+  const command = among.find((one) => one.name() === first);
+  return command === undefined ? null : (commandOf(rest, new Help().visibleCommands(command)) ?? { command, rest });
+}
+
+function faultsOf(words: readonly string[], programs: readonly Command[], owners: readonly Command[]): string[] {
+  const [first = ''] = words;
+  if (first === 'npm') return faultsOfNpm(words.slice(1));
+  if (first === 'npx') return faultsOf(words.slice(1), programs, owners);
+  if (first.startsWith('--'))
+    return owners.some((owner) => faultsOfOptions(owner, [first]).length === 0) ? [] : ['no such option'];
+  const found = commandOf(words, programs);
+  if (found === null) return [];
+  const { command, rest } = found;
+  // agent/cli/main.ts answers this for every program.
+  if (command.parent === null && rest.join() === '--version') return [];
+  const isUnknown = command.commands.length > 0 && /^[a-z]/.test(rest[0] ?? '');
+  return isUnknown ? ['no such command'] : faultsOfOptions(command, rest);
+}
+
+const faultsOfOptions = (command: Command, words: readonly string[]): string[] =>
+  words.flatMap((word, index) => {
+    if (!/^--?[a-z]/.test(word) || word === '--help') return [];
+    const option = command.options.find(({ long, short }) => word === long || word === short);
+    if (option === undefined) return [`no option ${word}`];
+    const value = words[index + 1];
+    return value === undefined || (option.argChoices?.includes(value) ?? true)
+      ? []
+      : [`${word} does not take ${value}`];
+  });
+
+/** The scripts have no definitions to ask, so their words are looked for in their source. */
+function faultsOfNpm([verb = '', ...rest]: readonly string[]): string[] {
+  if (verb !== 'run' && verb !== 'start') return [];
+  const script = verb === 'run' ? (rest[0] ?? '') : verb;
+  const file = /\S+\.ts\b/.exec(scripts[script] ?? '')?.[0];
+  if (file === undefined) return Object.hasOwn(scripts, script) ? [] : ['no such script'];
+  const given = rest.includes('--') ? rest.slice(rest.indexOf('--') + 1) : [];
+  const known = new Set(source(file).split(/[^\w-]+/));
+  return given
+    .filter((word, index) => index === 0 || word.startsWith('--'))
+    .filter((word) => !known.has(word) && !known.has(word.replace(/^--/, '')))
+    .map((word) => `${file} does not know ${word}`);
+}
