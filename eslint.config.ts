@@ -39,18 +39,21 @@ const WALL_CLOCKS = "[callee.object.name=/^(Date|clock|nodeClock)$/], [callee.ob
 /** These start daemons, or sessions of a person. Neither has a time limit. */
 const RUN_WITHOUT_LIMIT = [
   'agent/guests/backup/scheduled-backups.ts',
-  'agent/cli/{pct,pmxcfs,service-keeper,ssh-root,supervise,upgrade-guard}.ts',
+  'agent/cli/*/{pct,pmxcfs,service-keeper,ssh-root,supervise,upgrade-guard}.ts',
   'agent/probe/door.ts',
   'electron/host/ssh/proxy-command.ts',
   'electron/lab/{command,ha/equipment,namespace/boot,process/*}.ts',
 ];
 
 /** The code that carries out what people ask of guests. */
-const GUEST_OPERATIONS = ['agent/changes/guests/**', 'agent/cli/{guest-*,qm*,pct,vzdump}.ts'];
+const GUEST_OPERATIONS = [
+  'agent/guests/{backup,clone,cloud-init,create,deletion,disks,options,restore}/**',
+  'agent/guests/{carry-out,container/transfer-file,power/power-guest,snapshots/*-{snapshot,guest}}.ts',
+];
 
 /** Each of their calls of node:fs is for a file of the node itself: in /run, /proc, /sys, /etc, /usr or the agent's home. */
 const NODE_FILES_ONLY = [
-  'agent/guests/{frozen-guests,needs,network,programs,volumes}.ts',
+  'agent/guests/{backup/frozen-guests,needs/needs,needs/programs,network,storages/volumes}.ts',
   'agent/guests/{cloud-init/write-drive,disks/write-image,ha/resource-agent,firewall/guest-kernel,firewall/held-files}.ts',
   'agent/guests/container/{cgroups,container-files,container-mounts,container-runner,copy-file,lxcfs,subordinate-ids}.ts',
   'agent/guests/migration/{live-copy,migration-journal}.ts',
@@ -90,7 +93,7 @@ const LOCAL_RULES = {
     'MemberExpression[property.name=/^(start|shutdown|stop|pause|resume|forget)$/]' +
       ":matches([object.name='runner'], [object.object.name='runners'], [object.object.property.name='runners']), " +
       'ImportDeclaration[source.value=/virsh\\.ts$/]',
-    'A command or a call changes a guest through an operation of agent/changes/guests/, which passes the gate.',
+    'A command or a call changes a guest through an operation of agent/guests/, which passes the gate.',
   ),
   'no-literal-spread': noLiteralSpread,
   'no-own-message': forbidden(
@@ -209,12 +212,12 @@ const config: Linter.Config[] = [
   },
   {
     files: [
-      'agent/changes/guests/**',
-      'agent/guests/{backup,conf,disks}/**',
+      ...GUEST_OPERATIONS,
+      'agent/guests/conf/**',
       'agent/guests/migration/{arrival,end-migration,migrate-guest}.ts',
     ],
-    // It removes the folder of its own socket.
-    ignores: ['agent/guests/disks/write-image.ts'],
+    // The last three remove only files that are their own: a socket, a note and a generated drive.
+    ignores: ['agent/guests/{deletion/delete,disks/write-image,backup/frozen-guests,cloud-init/write-drive}.ts'],
     rules: {
       'local/no-own-deletion': 'error',
       'no-restricted-imports': [
@@ -256,7 +259,7 @@ const config: Linter.Config[] = [
   {
     files: ['agent/**/*.ts'],
     // The commands reach a host that a person names, before the two trust each other: a member to join, or a witness.
-    ignores: ['agent/node/peers/peers.ts', 'agent/cli/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts'],
+    ignores: ['agent/node/peers/peers.ts', 'agent/cli/members/{host-key,pvecm-add,pvecm-qdevice,ssh-root}.ts'],
     rules: { 'local/no-own-ssh': 'error' },
   },
   {
@@ -272,13 +275,13 @@ const config: Linter.Config[] = [
     rules: { 'local/no-stop-past-gate': 'error' },
   },
   {
-    files: GUEST_OPERATIONS,
-    // These record tasks that belong to no guest: a backup job that cannot begin, and the operations on storages.
-    ignores: ['agent/changes/guests/{backup-job,scheduled-backups,one-step-task}.ts'],
+    files: [...GUEST_OPERATIONS, 'agent/cli/guests/{guest-*,qm*,pct,vzdump}.ts'],
+    // These record a task that belongs to no guest: a backup job that cannot begin.
+    ignores: ['agent/guests/backup/{backup-job,scheduled-backups}.ts'],
     rules: { 'local/no-change-past-gate': 'error' },
   },
   {
-    files: ['agent/guests/**/*.ts', 'agent/changes/{guests,storage}/**/*.ts'],
+    files: ['agent/guests/**/*.ts', 'agent/changes/storage/**/*.ts'],
     ignores: [...NODE_FILES_ONLY, 'agent/guests/container/root/**'],
     rules: { 'local/no-blocking-storage': 'error' },
   },

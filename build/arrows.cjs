@@ -125,13 +125,13 @@ module.exports = {
           // The app reads Pacemaker on hosts without our agent too.
           '^agent/pacemaker/(configuration|monitor|fencing/(newcomer|quorum-risk|sbd|self-fencing|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
-          '^agent/guests/own-storages\\.ts$',
+          '^agent/guests/storages/own-storages\\.ts$',
           // The page of a guest of Proxmox VE is read from the same files.
           '^agent/guests/details/(addresses|describe-guest)\\.ts$',
           // The trial of a firewall on Proxmox VE needs the servers of its storages.
           '^agent/guests/conf/storage-conf\\.ts$',
           // The schemas of what a node reports.
-          '^agent/guests/report-schemas\\.ts$',
+          '^agent/guests/reports/report-schemas\\.ts$',
           // The schemas of storages, and the script that stores uploads and downloads.
           '^agent/guests/storages/(schemas|receive-script)\\.ts$',
           // The groups of Proxmox VE's HA have the same format as its storages.

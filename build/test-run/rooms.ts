@@ -3,7 +3,7 @@
 /** Beginnings of paths below test/. A file may test several rooms. */
 export const ROOMS: Readonly<Record<string, readonly string[]>> = {
   engine: [
-    ...['sim/ring', 'sim/crowded', 'sim/many-nodes', 'sim/paths/', 'sim/defects/', 'unit/totem-', 'node/ring-'],
+    ...['sim/ring', 'sim/crowded', 'sim/many-nodes', 'sim/paths/', 'sim/defects/', 'unit/engine/', 'node/ring-'],
     ...['node/conformance', 'node/quorum-', 'node/engine-crash', 'node/lab-corosync', 'node/move-engine'],
     ...['node/sixteen-nodes', 'hosts/cluster-'],
   ],
@@ -13,7 +13,7 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
     ...['node/addresses-', 'node/rekey', 'e2e/editor'],
   ],
   members: [
-    ...['sim/witness/', 'unit/node-list-', 'node/node-list-', 'node/join-', 'node/broken-join', 'node/remove-node'],
+    ...['sim/witness/', 'unit/members/', 'node/node-list-', 'node/join-', 'node/broken-join', 'node/remove-node'],
     ...['node/leave-', 'node/last-survivor', 'node/witness-', 'node/pairs', 'hosts/witness', 'hosts/chapter'],
   ],
   guests: ['node/guest', 'node/real-', 'hosts/guests', 'hosts/first-guest', 'e2e/guest', 'e2e/storage'],
@@ -29,12 +29,12 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
   ],
   firewall: ['node/firewall', 'node/guest-firewall', 'node/proxmox-trial', 'hosts/firewall', 'e2e/firewall'],
   health: [
-    ...['node/health-', 'node/probe-', 'unit/probe-', 'node/metrics', 'node/incidents', 'node/may-stop'],
+    ...['node/health-', 'node/probe-', 'unit/health/', 'node/metrics', 'node/incidents', 'node/may-stop'],
     ...['node/checkup-', 'e2e/link-graphs'],
   ],
   adopted: ['node/adopt-', 'node/proxmox-', 'node/checkup-adopted', 'hosts/pacemaker', 'e2e/proxmox'],
   app: ['e2e/', 'node/ssh-', 'node/sudo-', 'node/lab-', 'hosts/web-service'],
-  installation: ['node/upgrade-', 'node/npm-', 'hosts/agent', 'hosts/install-', 'unit/release', 'unit/arrows'],
+  installation: ['node/upgrade-', 'node/npm-', 'hosts/agent', 'hosts/install-', 'unit/installation/', 'unit/project/'],
 };
 
 /** It has a file of every room. The first seven cross several rooms each; the others are cheap. */

@@ -14,7 +14,7 @@ import {
   webPreferences,
 } from '../../../electron/window-settings.ts';
 
-const project = join(dirname(fileURLToPath(import.meta.url)), '..', '..');
+const project = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..');
 const main = readFileSync(join(project, 'electron', 'main.ts'), 'utf8');
 const windowSource = readFileSync(join(project, 'electron', 'window.ts'), 'utf8');
 const preload = readFileSync(join(project, 'electron', 'preload.ts'), 'utf8');

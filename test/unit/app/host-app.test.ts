@@ -124,7 +124,7 @@ function writeBundle(): void {
   mkdirSync(bundle, { recursive: true });
   const wrapper =
     '#!/bin/sh\nhere=$(dirname "$(readlink -f "$0")")\nexec "$here/../../runtimes/test/node" "$here/agent.mjs" "$@"\n';
-  copyFileSync(join(here, '..', 'fixtures', 'scripted-agent.mjs'), join(home, 'agent.mjs'));
+  copyFileSync(join(here, '..', '..', 'fixtures', 'scripted-agent.mjs'), join(home, 'agent.mjs'));
   const program = archive('program', {
     'agent.mjs': readFileSync(join(home, 'agent.mjs'), 'utf8'),
     'ringmaster-agent': wrapper,

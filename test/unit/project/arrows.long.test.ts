@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'node:test';
 
-const project = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
+const project = join(dirname(fileURLToPath(import.meta.url)), '../../..');
 
 /** Runs the arrows check on a small house of the given files; returns its report. */
 function arrows(files: Record<string, string>): { code: number | null; report: string } {
@@ -68,7 +68,7 @@ fails('the engine may not know the changes above it', 'engine-knows-no-room-abov
 });
 fails('the agent may not import the desktop', 'agent-stands-alone', {
   'electron/host/app.ts': 'export const app = 1;\n',
-  'agent/cli/main.ts': "import { app } from '../../../electron/host/app.ts';\nexport const main = app;\n",
+  'agent/cli/main.ts': "import { app } from '../../electron/host/app.ts';\nexport const main = app;\n",
 });
 fails('the renderer may not import code of the host', 'renderer-takes-only-types-of-host', {
   'electron/host/api.ts': 'export const api = 1;\n',
