@@ -1,10 +1,10 @@
 /** The changes that the desktop asks for, each on one guest of this node, as procedures with steps. */
+import type { Watcher } from '../procedure.ts';
+import type { Node } from '../node/node.ts';
 import { findGuest, type GuestFile } from './guest-files.ts';
 import { migrateHaAware } from './ha/ha-aware.ts';
 import type { MigrationRequest } from './migration/migrate-guest.ts';
-import type { GuestPorts } from './power/start-guest.ts';
-import type { Watcher } from '../procedure.ts';
-import type { Node } from '../node/node.ts';
+import type { GuestPorts } from './guest-ports.ts';
 import { backUpGuest, type BackupRequest } from './backup/back-up-guest.ts';
 import { changeGuestOptions, type OptionChange } from './options/change-options.ts';
 import { cloneGuest, type CloneRequest } from './clone/clone-guest.ts';

@@ -90,3 +90,9 @@ export async function ownGuest(
 
 export const storagesOf = async (tree: TreeAccess): Promise<Storage[]> =>
   readStorages((await readOrNull(tree, 'storage.cfg')) ?? '');
+
+/** The name of a guest in messages, as Proxmox VE writes it. */
+export const nameOf = ({ kind, vmid }: Pick<GuestFile, 'kind' | 'vmid'>): string =>
+  `${kind === 'vm' ? 'VM' : 'CT'} ${vmid}`;
+
+export const toolOf = ({ kind }: Pick<GuestFile, 'kind'>): string => (kind === 'vm' ? 'qm' : 'pct');

@@ -9,7 +9,7 @@ import { behindFirewall, openFirewalls } from './firewall/open-firewalls.ts';
 import { firstClusterName } from './first-cluster-name.ts';
 import { storagesOf } from './guest-files.ts';
 import { vmRunner, type GuestHost } from './vm/vm-runner.ts';
-import type { GuestPorts } from './power/start-guest.ts';
+import type { GuestPorts } from './guest-ports.ts';
 
 export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node): GuestPorts {
   const host: GuestHost = {

@@ -2,15 +2,15 @@
 import { readSections } from '../../guests/conf/sections.ts';
 import { storageNotes, usableStorage, type Storage } from '../../guests/conf/storage-conf.ts';
 import { guestFiles } from '../../guests/guest-files.ts';
-import { needWrites } from '../../guests/power/start-guest.ts';
+import { needWrites } from '../../guests/guest-ports.ts';
 import { onStorage, ANSWERS_WITHIN_MS } from '../../guests/storages/limited-script.ts';
 import type { SharedProof } from '../../guests/storages/schemas.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull, unless } from '../../node/tree/tree-files.ts';
 import { throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
 import { quoteAll } from '../../shell-word.ts';
-import { oneStepTask } from './one-step-task.ts';
 import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
+import { oneStepTask } from './one-step-task.ts';
 import { checkShared, checkUnshared, clusterNodes, prepareStorage } from './check-shared.ts';
 import { planChange, type PlannedChange, type StorageChange } from './plan-change.ts';
 

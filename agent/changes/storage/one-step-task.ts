@@ -1,5 +1,5 @@
 /** Runs an operation on a storage as a procedure of one step, and records it in the log of tasks. */
-import type { GuestPorts } from '../../guests/power/start-guest.ts';
+import type { GuestPorts } from '../../guests/guest-ports.ts';
 import { Procedure, type Say, type Watcher } from '../../procedure.ts';
 
 interface NamedTask {

@@ -6,7 +6,7 @@ import { deleteVolumes, type DeletionPorts } from '../../guests/deletion/delete.
 import { whyUnreadable } from '../../guests/deletion/may-delete.ts';
 import { guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
 import { allPublished } from '../../guests/reports/published-guests.ts';
-import { needWrites } from '../../guests/power/start-guest.ts';
+import { needWrites } from '../../guests/guest-ports.ts';
 import { filesOn, volumesOn } from '../../guests/storages/content.ts';
 import { ANSWERS_WITHIN_MS, onStorage } from '../../guests/storages/limited-script.ts';
 import type { Node } from '../../node/node.ts';

@@ -4,7 +4,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import { TURN_STEP } from '../../guests/gate/gate.ts';
 import { openGuests } from '../../guests/open-guests.ts';
 import { NoSuchGuest, ownGuest, type GuestFile, type GuestKind } from '../../guests/guest-files.ts';
-import type { GuestPorts } from '../../guests/power/start-guest.ts';
+import type { GuestPorts } from '../../guests/guest-ports.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import type { Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';

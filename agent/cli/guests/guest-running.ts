@@ -1,13 +1,12 @@
 /** The commands of qm and pct that start, stop and migrate guests. */
 import { Option, type Command } from 'commander';
 import { powerGuest, type PowerRequest } from '../../guests/power/power-guest.ts';
-import type { GuestKind } from '../../guests/guest-files.ts';
+import { type GuestKind, nameOf } from '../../guests/guest-files.ts';
 import { migrateHaAware } from '../../guests/ha/ha-aware.ts';
-import { nameOf } from '../../guests/power/start-guest.ts';
-import { flag, notes, noteUnused, type GuestContext } from './guest-context.ts';
-import { localGuests, skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
 import { wholeNumberFrom } from '../pvecm-context.ts';
 import type { Watcher } from '../../procedure.ts';
+import { flag, notes, noteUnused, type GuestContext } from './guest-context.ts';
+import { localGuests, skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
 
 export function addRunningCommands(program: Command, context: GuestContext, kind: GuestKind): void {
   const { ports, watcher } = context;

@@ -30,7 +30,7 @@ import { readLeftCluster } from '../../node/left-cluster/left-cluster.ts';
 import { NodeEngine } from '../../node/node-engine.ts';
 import { thisNode } from '../../node/this-node.ts';
 import { TreeClient } from '../../node/tree/tree-client.ts';
-import type { GuestPorts } from '../../guests/power/start-guest.ts';
+import type { GuestPorts } from '../../guests/guest-ports.ts';
 
 const EVERY_MS = 1_000;
 const HOLDS_MS = 3_000;

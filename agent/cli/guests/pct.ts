@@ -8,17 +8,17 @@ import { createGuest } from '../../guests/create/create-guest.ts';
 import { restoreGuest } from '../../guests/restore/restore-guest.ts';
 import { transferFile, type TransferRequest } from '../../guests/container/transfer-file.ts';
 import { attachCommand, lxcCommand } from '../../guests/container/container-runner.ts';
-import { nameOf } from '../../guests/power/start-guest.ts';
+import { nameOf } from '../../guests/guest-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { SYSTEM_PATH } from '../../os/run-program.ts';
 import { readSavedText } from '../../os/saved-text.ts';
+import { addManualHelp } from '../manual/add-help.ts';
+import { askPassword } from '../terminal.ts';
 import { addChangingCommands, addGuestOptions, addUnsupported, typedIn } from './guest-changing.ts';
 import { addCloningCommands } from './guest-cloning.ts';
 import { flag, guestProgram, notes, noteUnused, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
-import { addManualHelp } from '../manual/add-help.ts';
-import { askPassword } from '../terminal.ts';
 
 export const run = (args: string[], layout: NodeLayout): Promise<number> => runGuestProgram(args, layout, pctProgram);
 

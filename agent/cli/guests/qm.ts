@@ -1,23 +1,22 @@
 /** `qm`: virtual machines, with the commands and options of Proxmox VE's qm(1). */
-import type { Command } from 'commander';
-import { Option } from 'commander';
+import { type Command, Option } from 'commander';
 import { createGuest } from '../../guests/create/create-guest.ts';
 import { restoreGuest } from '../../guests/restore/restore-guest.ts';
-import { nameOf } from '../../guests/power/start-guest.ts';
+import { nameOf } from '../../guests/guest-files.ts';
 import { serialSocket } from '../../guests/vm/domain-xml.ts';
 import { socketFolder } from '../../guests/vm/vm-runner.ts';
 import type { NodeLayout } from '../../os/layout.ts';
+import { addManualHelp } from '../manual/add-help.ts';
+import { wholeNumberFrom } from '../pvecm-context.ts';
 import { addGuestOptions, addChangingCommands, addUnsupported, typedIn } from './guest-changing.ts';
 import { addCloningCommands } from './guest-cloning.ts';
 import { flag, guestProgram, notes, noteUnused, runGuestProgram, type GuestContext } from './guest-context.ts';
 import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
-import { addManualHelp } from '../manual/add-help.ts';
 import { addCloudInitCommands } from './qm-cloud-init.ts';
 import { addDiskCommands } from './qm-disks.ts';
 import { addSnapshotCommands } from './qm-snapshots.ts';
 import { openSerial } from './serial-terminal.ts';
-import { wholeNumberFrom } from '../pvecm-context.ts';
 
 export const run = (args: string[], layout: NodeLayout): Promise<number> => runGuestProgram(args, layout, qmProgram);
 

@@ -1,6 +1,6 @@
 /** The input of a backup, for virtual machines and containers. Types only. */
 import type { HeldGuest } from '../gate/held-guest.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import type { Say } from '../../procedure.ts';
 
 /**

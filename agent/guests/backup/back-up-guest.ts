@@ -1,8 +1,6 @@
 /** Backs a guest of this node up into one file (vzdump), in the form that Proxmox VE writes and reads. */
 import { basename, join } from 'node:path';
 import { pipeline, Readable } from 'node:stream';
-import { compressor, type Compression } from './compression.ts';
-import { noteOfNumber } from './whose-backup.ts';
 import { archiveEnding, backupStem, readBackupName } from '../conf/backup-names.ts';
 import { readRetention, type Retention } from '../conf/retention.ts';
 import { aboutSize } from '../conf/sizes.ts';
@@ -13,8 +11,8 @@ import { flushDisk, openStorage } from '../disks/make-disk.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
 import { throughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { storagesOf, type NamedGuest } from '../guest-files.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { storagesOf, type NamedGuest, nameOf } from '../guest-files.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import {
   ensureFolder,
   exists,
@@ -26,6 +24,8 @@ import {
 } from '../storages/storage-files.ts';
 import { Cancelled, Procedure, type Say, type Watcher } from '../../procedure.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
+import { compressor, type Compression } from './compression.ts';
+import { noteOfNumber } from './whose-backup.ts';
 import { archiveContainer } from './archive-container.ts';
 import { archiveVm } from './archive-vm.ts';
 import type { ArchiveWork, BackupMode, BackupPhase } from './archive-work.ts';

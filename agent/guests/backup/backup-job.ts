@@ -1,6 +1,5 @@
 /** Backs several guests up, one after the other, with the options of vzdump(1) and its hook script. */
 import { dirname, resolve } from 'node:path';
-import type { Compression } from './compression.ts';
 import { guestsOfPool } from '../conf/backup-jobs.ts';
 import { listed } from '../conf/lines.ts';
 import { folderOf, usableStorage } from '../conf/storage-conf.ts';
@@ -8,14 +7,15 @@ import { wordsOf } from '../conf/tables/checks.ts';
 import { VZDUMP_TABLE } from '../conf/tables/job-table.ts';
 import { Reading } from '../conf/tables/table.ts';
 import { TURN_STEP } from '../gate/gate.ts';
-import { guestFiles, storagesOf, type GuestFile } from '../guest-files.ts';
+import { guestFiles, storagesOf, type GuestFile, nameOf } from '../guest-files.ts';
 import { tryLock, type Unlock } from '../gate/process-lock.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import { throwIfCancelled, UNWATCHED, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
+import type { Compression } from './compression.ts';
 import { backUpGuest, type BackupRequest } from './back-up-guest.ts';
 
 export interface JobOutput {

@@ -2,13 +2,13 @@
  * Thaws guests that a backup has frozen or paused, whatever happens to its command. The command leaves a note in /run first; the
  * node's service thaws the guest when the note outlives its process.
  */
+import * as z from 'zod/mini';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import * as z from 'zod/mini';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { isLiving, processMark } from '../../os/process-state.ts';
-import type { GuestFile } from '../guest-files.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { type GuestFile, nameOf } from '../guest-files.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { thawFileSystems } from '../vm/guest-agent.ts';
 import { virsh } from '../vm/virsh.ts';

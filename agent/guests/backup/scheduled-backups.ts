@@ -1,12 +1,12 @@
 /** Starts the backups of /etc/pve/jobs.cfg when they are due. Each runs in a process of its own, which outlives this one. */
+import * as z from 'zod/mini';
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
-import * as z from 'zod/mini';
 import { commandOf, dueJobs, readJobs, unreadJobs, type JobMemory } from '../conf/backup-jobs.ts';
 import { readSections } from '../conf/sections.ts';
 import { storageNotes } from '../conf/storage-conf.ts';
 import { storagesOf } from '../guest-files.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { ownCommand } from '../../os/program.ts';
 import { UNWATCHED } from '../../procedure.ts';

@@ -1,6 +1,5 @@
 /** Makes the disks of a clone: whole copies, or qcow2 images that rest on the base images of a template. */
 import { basename, dirname } from 'node:path';
-import { isBaseImage } from './base-images.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import { firstPart, volumesAmong, type NamedVolume } from '../conf/named-volumes.ts';
 import { readProperties, writeProperties } from '../conf/properties.ts';
@@ -12,13 +11,14 @@ import { runCopy } from '../disks/copy-program.ts';
 import { flushDisk, imageInfo, openStorage, type MadeDisk } from '../disks/make-disk.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
 import { runs } from '../guest-runner.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { factsOf, setMode } from '../storages/storage-files.ts';
 import { copyRunning } from '../vm/copy-running.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
 import type { Say } from '../../procedure.ts';
 import { makeCloudInitDrive, reserveFor, type DiskPlace } from '../disks/new-disks.ts';
+import { isBaseImage } from './base-images.ts';
 
 export interface Cloning {
   readonly ports: GuestPorts;

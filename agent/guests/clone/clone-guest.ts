@@ -16,22 +16,22 @@ import { prepareRoot } from '../container/prepare-root.ts';
 import { editGuest, putNewGuest, whileLocked } from '../gate/edit-guest.ts';
 import { holdGuest, holdNumber, NumberTaken, throughGate } from '../gate/gate.ts';
 import type { HeldGuest, HeldNumber } from '../gate/held-guest.ts';
-import { findGuest, storagesOf, type GuestFile, type NamedGuest } from '../guest-files.ts';
+import { findGuest, storagesOf, type GuestFile, type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
 import { migrateHaAware } from '../ha/ha-aware.ts';
 import { refuseAbsentTarget } from '../migration/migrate-guest.ts';
 import { RESERVED } from '../gate/old-locks.ts';
-import { nameOf, toolOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { Procedure, UNWATCHED, type Say, type Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
 import { makeFoldersAbove, readOrNull, toBase64 } from '../../node/tree/tree-files.ts';
-import { cloneDisks, type Cloning } from './clone-disks.ts';
 import { isGuestNumber, withNumber, type MadeGuest } from '../create/create-guest.ts';
 import { destroyGuest } from '../deletion/destroy-guest.ts';
-import { asTemplate } from './make-template.ts';
 import { makingDisks, type DiskPlace } from '../disks/new-disks.ts';
 import { prepareNode } from '../needs/prepare-node.ts';
+import { cloneDisks, type Cloning } from './clone-disks.ts';
+import { asTemplate } from './make-template.ts';
 
 export interface CloneRequest {
   /** Null for the next free number. */

@@ -1,5 +1,4 @@
 /** Converts a guest of this node to a template. The disks of a virtual machine become base images for linked clones. */
-import { futureBases, turnIntoBase } from './base-images.ts';
 import { changeGuest, withRenamedVolumes } from '../conf/guest-conf.ts';
 import { isOn } from '../conf/properties.ts';
 import { deletionView } from '../deletion/delete.ts';
@@ -7,14 +6,15 @@ import { whyNotAlone } from '../deletion/may-delete.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { storagesOf, type NamedGuest } from '../guest-files.ts';
+import { storagesOf, type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { haGuest } from '../ha/ha-guests.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
-import { nameOf, toolOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { exists } from '../storages/storage-files.ts';
 import type { Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
+import { futureBases, turnIntoBase } from './base-images.ts';
 
 export function makeTemplate(
   self: Node,

@@ -1,18 +1,18 @@
 /** Generates the cloud-init drive of a virtual machine anew, and gives it to the machine if that runs (qm cloudinit update). */
-import { drivePath, writeDrive, type SeedPlace } from './write-drive.ts';
 import { isCloudInitOption } from '../conf/cloud-init.ts';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 import { stepThroughGate } from '../gate/gate.ts';
-import { storagesOf, type NamedGuest } from '../guest-files.ts';
+import { storagesOf, type NamedGuest, nameOf } from '../guest-files.ts';
 import { firstClusterName } from '../first-cluster-name.ts';
 import { runs } from '../guest-runner.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { reinsertDisc } from '../vm/change-disc.ts';
 import { noteStartedFile, startedFile } from '../vm/started-file.ts';
 import type { Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { prepareNode } from '../needs/prepare-node.ts';
+import { drivePath, writeDrive, type SeedPlace } from './write-drive.ts';
 
 export async function seedPlace(self: Node, { node, run, tree }: GuestPorts, vmid: number): Promise<SeedPlace> {
   return { vmid, node, run, cluster: await firstClusterName(self), storages: await storagesOf(tree) };

@@ -1,9 +1,9 @@
 /** Copies a file between this node and one of its running containers (pct push, pct pull). */
-import { pullFile, pushFile, type FileCopy } from './copy-file.ts';
 import { stepThroughGate } from '../gate/gate.ts';
-import type { NamedGuest } from '../guest-files.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { type NamedGuest, nameOf } from '../guest-files.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import type { Watcher } from '../../procedure.ts';
+import { pullFile, pushFile, type FileCopy } from './copy-file.ts';
 
 export interface TransferRequest extends FileCopy {
   readonly by?: string | undefined;

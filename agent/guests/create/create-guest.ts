@@ -9,16 +9,17 @@ import { newUuid, typedOptions } from '../conf/typed-options.ts';
 import { putNewGuest } from '../gate/edit-guest.ts';
 import { newThroughGate, NumberTaken } from '../gate/gate.ts';
 import type { HeldNumber } from '../gate/held-guest.ts';
-import { storagesOf, type GuestKind } from '../guest-files.ts';
-import { nameOf, startGuest, type GuestPorts } from '../power/start-guest.ts';
-import { takenNumbers } from './taken-numbers.ts';
+import { storagesOf, type GuestKind, nameOf } from '../guest-files.ts';
+import { startGuest } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { checkOptions, nodeFacts } from '../options/check-options.ts';
-import { fillRoot, findTemplate } from './new-container.ts';
 import { makeDisks, makingDisks, type DiskPlace } from '../disks/new-disks.ts';
 import { prepareNode } from '../needs/prepare-node.ts';
 import { checkVolumes } from '../options/check-volumes.ts';
+import { takenNumbers } from './taken-numbers.ts';
+import { fillRoot, findTemplate } from './new-container.ts';
 
 export interface NewGuest {
   readonly kind: GuestKind;

@@ -10,7 +10,7 @@ import { listed } from '../conf/lines.ts';
 import { superseded, type Retention } from '../conf/retention.ts';
 import { storagesOf, volumeUsers, type GuestFile, type VolumeUser } from '../guest-files.ts';
 import { backingFile, isWithin, mounts } from '../storages/mounts.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { silentFolders } from '../storages/storage.ts';
 import { sightOf } from '../storages/prove-shared.ts';
 import { exists, findFile, namesInFolder, realPath, realPaths, removeIfEmpty } from '../storages/storage-files.ts';

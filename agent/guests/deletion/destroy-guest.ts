@@ -6,21 +6,21 @@ import { withoutGuest } from '../conf/backup-jobs.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
 import { findVolume, usableStorage, type Storage } from '../conf/storage-conf.ts';
-import { deleteVolumes } from './delete.ts';
-import { isOwnDisk, whyKeepSnapshots, whyUnreadable } from './may-delete.ts';
 import { disksOf } from '../disks/make-disk.ts';
 import { readAgain, removeGuestFile, setLock } from '../gate/edit-guest.ts';
 import { throughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { storagesOf, type GuestFile, type NamedGuest } from '../guest-files.ts';
+import { storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { haGuest } from '../ha/ha-guests.ts';
-import { nameOf, withGuest, type GuestPorts } from '../power/start-guest.ts';
+import { withGuest, publishGuests } from '../reports/published-guests.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { stopGuest } from '../power/stop-guest.ts';
 import { activate, silentFolders } from '../storages/storage.ts';
-import { publishGuests } from '../reports/published-guests.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import { editFile, readOrNull, unless } from '../../node/tree/tree-files.ts';
+import { deleteVolumes } from './delete.ts';
+import { isOwnDisk, whyKeepSnapshots, whyUnreadable } from './may-delete.ts';
 
 export interface DestroyRequest {
   /** Also remove the guest from the scheduled backups. */

@@ -8,7 +8,7 @@ import { isOn, readProperties } from '../conf/properties.ts';
 import { findGuest, type GuestFile } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import type { GuestDetails } from '../reports/report-schemas.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { VIRSH_OPTIONS } from '../vm/virsh.ts';
 import { readArpTable, readDomifaddr, readIpAddress, type SeenAddress } from './addresses.ts';

@@ -6,14 +6,14 @@ import type { ImageFormat } from '../conf/vm-disks.ts';
 import { withChange, withUnused } from '../conf/unused-disks.ts';
 import { editGuest } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
-import { storagesOf, type NamedGuest } from '../guest-files.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { storagesOf, type NamedGuest, nameOf } from '../guest-files.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { pathsOf } from '../storages/storage.ts';
 import type { Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { checkOptions, nodeFacts } from '../options/check-options.ts';
-import { isDiskSlot, makeDisk, makingDisks, type DiskPlace } from './new-disks.ts';
 import { prepareNode } from '../needs/prepare-node.ts';
+import { isDiskSlot, makeDisk, makingDisks, type DiskPlace } from './new-disks.ts';
 
 export interface ImportRequest {
   /** A volume, or an absolute path on the guest's node. */

@@ -6,19 +6,19 @@ import { formatOf } from '../conf/vm-disks.ts';
 import { readProperties, writeProperties } from '../conf/properties.ts';
 import { readSize, writeSize } from '../conf/sizes.ts';
 import { releaseContainerFiles } from '../container/container-files.ts';
-import { enlargeFileSystem } from './file-system.ts';
-import { enlargeImage, imageInfo } from './make-disk.ts';
 import { editGuest } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { storagesOf, type NamedGuest } from '../guest-files.ts';
+import { storagesOf, type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
-import { nameOf, toolOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { factsOf } from '../storages/storage-files.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { virsh } from '../vm/virsh.ts';
 import type { Watcher } from '../../procedure.ts';
+import { enlargeFileSystem } from './file-system.ts';
+import { enlargeImage, imageInfo } from './make-disk.ts';
 import { isDiskSlot } from './new-disks.ts';
 
 export interface ResizeRequest {

@@ -5,7 +5,7 @@ import { guestFiles, type GuestFile } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { isOfGuests } from '../guests.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { publishGuests, publishedBy, type PublishedFirewall } from '../reports/published-guests.ts';
 import { digestOf } from './digest.ts';
 import { firewallFiles } from './firewall-texts.ts';

@@ -9,10 +9,10 @@ import { editFile, errnoOf, makeFoldersAbove, toBase64, unless } from '../../nod
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
 import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
 import { whileInPlace } from '../ha/leave-alone.ts';
+import { publishGuests, type PublishedGuests, type PublishedLock } from '../reports/published-guests.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { endInterrupted } from './interrupted.ts';
 import { ABANDONED, RESERVED, withLock, withoutLock } from './old-locks.ts';
-import { publishGuests, type PublishedGuests, type PublishedLock } from '../reports/published-guests.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
 import { NumberTaken } from './gate.ts';
 import type { HeldGuest, HeldNumber } from './held-guest.ts';
 import { whyRefused } from './rules.ts';

@@ -7,11 +7,19 @@
 import { Procedure, throwIfCancelled, UNWATCHED, type Say, type Step, type Watcher } from '../../procedure.ts';
 import { editFile } from '../../node/tree/tree-files.ts';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
-import { findGuest, guestPath, NoSuchGuest, ownGuest, type GuestFile, type NamedGuest } from '../guest-files.ts';
+import {
+  findGuest,
+  guestPath,
+  NoSuchGuest,
+  ownGuest,
+  type GuestFile,
+  type NamedGuest,
+  nameOf,
+} from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
+import { whyReadOnly, type GuestPorts } from '../guest-ports.ts';
 import { endInterrupted } from './interrupted.ts';
 import { holderOf, tryLock, type Unlock } from './process-lock.ts';
-import { nameOf, whyReadOnly, type GuestPorts } from '../power/start-guest.ts';
 import { PASSED, type Held, type HeldGuest, type HeldNumber, type Intent } from './held-guest.ts';
 import { RULES, waits, whyRefused } from './rules.ts';
 

@@ -5,12 +5,12 @@ import { undoBases } from '../clone/base-images.ts';
 import { storagesOf, type GuestFile } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { whileUnmanaged } from '../ha/leave-alone.ts';
-import { removeOldLocks } from './old-locks.ts';
-import { withProcessLock } from './process-lock.ts';
 import { publishedBy } from '../reports/published-guests.ts';
 import { finishRollback, withoutHalfSnapshots } from '../snapshots/finish-snapshots.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { deleteAbandoned } from '../disks/unfinished-disks.ts';
+import { removeOldLocks } from './old-locks.ts';
+import { withProcessLock } from './process-lock.ts';
 
 /** `vmid`: do nothing unless this guest has such an operation. */
 export async function endInterrupted(ports: GuestPorts, vmid?: number): Promise<void> {

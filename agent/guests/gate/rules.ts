@@ -1,8 +1,7 @@
 /** The rules of the gate: which operation may change a guest in which state, and which one waits for another. Pure. */
 import type { GuestConf } from '../conf/guest-conf.ts';
 import { isProtected } from '../deletion/may-delete.ts';
-import type { GuestKind } from '../guest-files.ts';
-import { nameOf } from '../power/start-guest.ts';
+import { type GuestKind, nameOf } from '../guest-files.ts';
 import type { Intent, Operation } from './held-guest.ts';
 
 interface Rule {

@@ -1,9 +1,9 @@
 /** Removes the `lock:` of a guest of this node (qm unlock, pct unlock). */
+import { type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
+import type { GuestPorts } from '../guest-ports.ts';
+import type { Watcher } from '../../procedure.ts';
 import { setLock } from './edit-guest.ts';
 import { stepThroughGate } from './gate.ts';
-import type { NamedGuest } from '../guest-files.ts';
-import { nameOf, toolOf, type GuestPorts } from '../power/start-guest.ts';
-import type { Watcher } from '../../procedure.ts';
 
 export async function unlockGuest(ports: GuestPorts, named: NamedGuest, watcher: Watcher): Promise<void> {
   const [title, command] = [`Unlock ${nameOf(named)}`, `${toolOf(named)} unlock ${named.vmid}`];

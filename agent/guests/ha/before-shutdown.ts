@@ -3,7 +3,7 @@ import { isInstalled } from '../../pacemaker/pacemaker.ts';
 import { runTool } from '../../pacemaker/run-command.ts';
 import { messageOf } from '../../result.ts';
 import { holderOf, tryLock } from '../gate/process-lock.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { handOverForShutdown } from './moves.ts';
 
 const SHUTDOWN = 'shutdown';

@@ -4,8 +4,8 @@ import { holdsIn, putHold, removeHold, unmanages, type Hold } from '../../pacema
 import type { SeenState } from '../../pacemaker/monitor.ts';
 import { lookAtPacemaker, refreshResource } from '../../pacemaker/pacemaker.ts';
 import { messageOf } from '../../result.ts';
-import type { NamedGuest } from '../guest-files.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { type NamedGuest, nameOf } from '../guest-files.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { haGuest } from './ha-guests.ts';
 
 type Ports = Pick<GuestPorts, 'clock' | 'log' | 'node'>;

@@ -15,7 +15,7 @@ import { onlyId, onlyOnXml } from '../../pacemaker/written.ts';
 import { findGuest } from '../guest-files.ts';
 import { readJournal } from '../migration/migration-journal.ts';
 import { publishedBy } from '../reports/published-guests.ts';
-import { whyReadOnly, type GuestPorts } from '../power/start-guest.ts';
+import { whyReadOnly, type GuestPorts } from '../guest-ports.ts';
 import { endHold, lastFencedMs } from './leave-alone.ts';
 import { checkMove, settleMove } from './moves.ts';
 

@@ -16,7 +16,7 @@ import { placesAfter, presentCib, type Imagined, type Places } from '../../pacem
 import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { readGuest } from '../conf/guest-conf.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { beginHold, endHold } from './leave-alone.ts';
 
 /** Without `peers`, only the guests of this node are checked. */

@@ -8,7 +8,7 @@ import { err, messageOf, ok, type Result } from '../../result.ts';
 import { moveGuestFile, setLock } from '../gate/edit-guest.ts';
 import { holdForTakeOver } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
+import { findGuest, storagesOf, type GuestFile, nameOf } from '../guest-files.ts';
 import { endMigration } from '../migration/end-migration.ts';
 import { readJournal } from '../migration/migration-journal.ts';
 import { lockMigration } from '../migration/migration-lock.ts';
@@ -16,8 +16,8 @@ import { allRecords, decide } from '../migration/migration-record.ts';
 import { LOCK } from '../migration/migration-volumes.ts';
 import { withoutLock } from '../gate/old-locks.ts';
 import { finishRollback, withoutHalfSnapshots } from '../snapshots/finish-snapshots.ts';
-import { nameOf, withGuest, type GuestPorts } from '../power/start-guest.ts';
-import { allPublished, publishGuests, type PublishedGuests } from '../reports/published-guests.ts';
+import { withGuest, allPublished, publishGuests, type PublishedGuests } from '../reports/published-guests.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { canRunOn } from './where-it-can-run.ts';
 
 export interface TakeOverView {

@@ -4,7 +4,7 @@ import { findVolume } from '../conf/storage-conf.ts';
 import { vmSettings } from '../conf/vm-settings.ts';
 import { storagesOf, type GuestFile } from '../guest-files.ts';
 import { putIntoVlan } from '../network.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { factsOf, setOwner } from '../storages/storage-files.ts';
 import { tapName } from '../vm/domain-xml.ts';
 import { noteStartedFile, startedFile } from '../vm/started-file.ts';

@@ -7,10 +7,17 @@ import { UNWATCHED } from '../../procedure.ts';
 import { readGuest } from '../conf/guest-conf.ts';
 import { deleteArrival, deleteVolumes } from '../deletion/delete.ts';
 import { holdGuest } from '../gate/gate.ts';
-import { findGuest, guestPath, type GuestFile } from '../guest-files.ts';
+import { findGuest, guestPath, type GuestFile, nameOf } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
-import { nameOf, runningElsewhere, startGuest, withGuest, type GuestPorts } from '../power/start-guest.ts';
-import { allPublished, publishGuests, type PublishedGuests } from '../reports/published-guests.ts';
+import {
+  runningElsewhere,
+  withGuest,
+  allPublished,
+  publishGuests,
+  type PublishedGuests,
+} from '../reports/published-guests.ts';
+import { startGuest } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { existing, removeIfEmpty } from '../storages/storage-files.ts';
 import type { Receiver } from './arrival.ts';
 import { connectArrived, renameInStartedFile } from './arrived-vm.ts';

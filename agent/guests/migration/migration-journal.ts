@@ -2,11 +2,11 @@
  * Keeps the journals of this node, one file for each guest that it sends or receives: /var/lib/ringmaster/moves/100.json. A
  * journal says what was begun, so that the migration can be finished after any interruption.
  */
+import * as z from 'zod/mini';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import * as z from 'zod/mini';
 import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, syncDirectory } from '../../os/durable-file.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 
 /** Raised when an older agent would misread a journal. */
 const FORMAT = 1;

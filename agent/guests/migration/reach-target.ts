@@ -3,7 +3,7 @@ import { DATACENTER_FILE, isCidr, readMigration } from '../../conf/datacenter.ts
 import { OlderAgent, Unreachable, type Connection, type ReachOptions } from '../../node/peers/peers.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
 import type { Say } from '../../procedure.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import type { Receiver } from './arrival.ts';
 
 export type Target = Connection<Receiver>;

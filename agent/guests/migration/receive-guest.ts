@@ -11,10 +11,10 @@ import { vmSettings } from '../conf/vm-settings.ts';
 import { deleteVolumes } from '../deletion/delete.ts';
 import { flushDisk } from '../disks/make-disk.ts';
 import { protect, type FirewallHost } from '../firewall/guest-firewalls.ts';
-import { findGuest, storagesOf, type GuestFile } from '../guest-files.ts';
+import { findGuest, storagesOf, type GuestFile, nameOf } from '../guest-files.ts';
 import { bridgesFor, type GuestLink } from '../network.ts';
 import { activate } from '../storages/storage.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import {
   ensureFolder,
   existing,

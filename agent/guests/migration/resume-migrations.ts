@@ -3,8 +3,8 @@
  */
 import { UNWATCHED } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
-import { findGuest } from '../guest-files.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import { findGuest, nameOf } from '../guest-files.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { endMigration } from './end-migration.ts';
 import { migratingGuests, readJournal, writeJournal } from './migration-journal.ts';
 import { lockMigration } from './migration-lock.ts';

@@ -1,10 +1,10 @@
 /** Makes a node able to run a guest. */
-import { installGuestPrograms } from './install-programs.ts';
-import type { GuestNeeds } from './needs.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import type { Say } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
+import { installGuestPrograms } from './install-programs.ts';
+import type { GuestNeeds } from './needs.ts';
 
 export function refuseWithoutRoot({ rootless }: Pick<Node, 'rootless'>): void {
   if (rootless) throw new Error('a node of a lab without root cannot run guests');

@@ -16,18 +16,18 @@ import { whyUnreadable } from '../deletion/may-delete.ts';
 import { editGuest } from '../gate/edit-guest.ts';
 import { throughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { storagesOf, type GuestFile, type NamedGuest } from '../guest-files.ts';
+import { storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { installGuestPrograms } from '../needs/install-programs.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { activate } from '../storages/storage.ts';
 import { existing } from '../storages/storage-files.ts';
 import { changeDiscs } from '../vm/change-disc.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
+import { isDiskSlot, makeDisks, makingDisks, type DiskPlace } from '../disks/new-disks.ts';
 import { checkVolumes } from './check-volumes.ts';
 import { checkOptions, nodeFacts } from './check-options.ts';
-import { isDiskSlot, makeDisks, makingDisks, type DiskPlace } from '../disks/new-disks.ts';
 
 export interface OptionChange {
   /** New values, in the form of `qm set`: `scsi1: 'local:8'` makes a disk. */

@@ -2,11 +2,11 @@
 import { readAgain } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import type { NamedGuest } from '../guest-files.ts';
+import { type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { startHaAware, stopHaAware } from '../ha/ha-aware.ts';
 import { haGuest } from '../ha/ha-guests.ts';
-import { nameOf, toolOf, type GuestPorts } from './start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { virsh } from '../vm/virsh.ts';
 import type { Watcher } from '../../procedure.ts';

@@ -1,10 +1,10 @@
 /** Shuts a guest of this node down, or ends it at once. */
 import { throwIfCancelled } from '../../procedure.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import type { NamedGuest } from '../guest-files.ts';
-import { publishGuests } from '../reports/published-guests.ts';
+import { type NamedGuest, nameOf } from '../guest-files.ts';
+import { publishGuests, withGuest } from '../reports/published-guests.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { DOWN_S } from './start-order.ts';
-import { nameOf, withGuest, type GuestPorts } from './start-guest.ts';
 
 export interface StopOptions {
   /** Ends it at once, as if its power were cut. */

@@ -6,6 +6,7 @@ import * as z from 'zod/mini';
 import { firewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { FOLDER, makeFolder, namesIn, readOrNull, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
+import { err, ok, type Result } from '../../result.ts';
 
 /** Raised when an older agent would misread the file. */
 const FORMAT = 1;
@@ -115,3 +116,32 @@ function parsed(text: string | null): PublishedGuests {
     return NOTHING;
   }
 }
+
+/** Tells whether another node has reported that it runs the guest, and has not reported its end. Pure. */
+export function runningElsewhere(
+  published: ReadonlyMap<string, PublishedGuests>,
+  self: string,
+  vmid: number,
+  present: ReadonlySet<string>,
+): Result<null, { readonly isPresent: boolean; readonly reason: string }> {
+  const [other] = [...published].find(([node, { guests }]) => node !== self && guests[vmid]?.state === 'running') ?? [];
+  if (other === undefined) return ok(null);
+  return err(
+    present.has(other)
+      ? { isPresent: true, reason: `guest ${vmid} still runs on ${other}, which ends it now: try again in a moment` }
+      : {
+          isPresent: false,
+          reason:
+            `guest ${vmid} ran on ${other}, which is not in the ring and may still run it. ` +
+            `Make sure that ${other} is switched off, then start the guest with --skiplock`,
+        },
+  );
+}
+
+/** Makes the change for `publishGuests` that sets the guest's entry, or removes it with null. */
+export const withGuest =
+  (vmid: number, entry: PublishedGuest | null) =>
+  (present: PublishedGuests): PublishedGuests => {
+    const guests = Object.fromEntries(Object.entries(present.guests).filter(([key]) => key !== String(vmid)));
+    return { ...present, guests: entry === null ? guests : { ...guests, [vmid]: entry } };
+  };

@@ -11,8 +11,8 @@ import { shownSnapshots } from '../details/describe-guest.ts';
 import { guestFiles, storagesOf, type GuestFile, type GuestKind } from '../guest-files.ts';
 import type { GuestRunner, GuestUsage, LocalGuest } from '../guest-runner.ts';
 import { ownStorages } from '../storages/own-storages.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import type { GuestReport } from './report-schemas.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
 import { allPublished, type PublishedGuest } from './published-guests.ts';
 
 type Settings = Pick<

@@ -1,10 +1,10 @@
 /** Ends guests that run on this node although the tree has their file elsewhere (steps.ts decides). */
 import { messageOf } from '../../result.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
-import { nameOf, withGuest } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
+import { nameOf } from '../guest-files.ts';
+import { withGuest, publishGuests } from '../reports/published-guests.ts';
 import { stopPastGate } from '../power/stop-guest.ts';
 import type { GuestStep } from './steps.ts';
-import { publishGuests } from '../reports/published-guests.ts';
 
 /**
  * Wait this long after a guest's file has vanished, because an editor may remove a file for a moment before it writes the new

@@ -14,12 +14,12 @@ import {
   writeBootStarts,
   type BootStarts,
 } from '../power/boot-starts.ts';
-import { guestSteps } from './steps.ts';
 import { publishGuests, renamePublished } from '../reports/published-guests.ts';
+import type { GuestPorts } from '../guest-ports.ts';
+import { guestSteps } from './steps.ts';
 import { strayGuests, type StrayGuests } from './end-strays.ts';
 import { republished } from './republish.ts';
 import { BootStarter, guestsToStart } from './start-at-boot.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
 
 export interface ServicePorts extends GuestPorts {
   engine(): EngineStatus | null;

@@ -4,7 +4,7 @@ import { readOrNull } from '../../node/tree/tree-files.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import { CLUSTER_FILES, faultsOfFile, fileBehind } from '../conf/unreadable-files.ts';
 import { guestsOf } from '../guests.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 
 const KIND = 'read-file';
 

@@ -1,10 +1,10 @@
 /** Shuts down all guests of this node with the machine, in the reverse order of their start. Works without quorum. */
 import { messageOf } from '../../result.ts';
 import { readStartup, type Startup } from '../conf/startup.ts';
-import { guestFiles, type GuestKind } from '../guest-files.ts';
+import { guestFiles, type GuestKind, nameOf } from '../guest-files.ts';
 import { beforeShutdown } from '../ha/before-shutdown.ts';
 import { changeBootStarts } from '../power/boot-starts.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { DOWN_S, stopGroups } from '../power/start-order.ts';
 import { stopPastGate } from '../power/stop-guest.ts';
 

@@ -9,14 +9,15 @@ import { isOn } from '../conf/properties.ts';
 import { readStartup } from '../conf/startup.ts';
 import { holdGuest } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { guestFiles, type GuestFile } from '../guest-files.ts';
+import { guestFiles, type GuestFile, nameOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { haGuests } from '../ha/ha-guests.ts';
 import { endBootStart, readBootStarts } from '../power/boot-starts.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';
-import { nameOf, startGuest, withGuest, type GuestPorts } from '../power/start-guest.ts';
+import { startGuest } from '../power/start-guest.ts';
+import { withGuest, allPublished, publishGuests, type PublishedGuests } from '../reports/published-guests.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { nextToStart, type BootGuest } from '../power/start-order.ts';
-import { allPublished, publishGuests, type PublishedGuests } from '../reports/published-guests.ts';
 
 /**
  * Pauses after failed starts, because the storage or the bridge of a guest may come up later than this node. Milliseconds.

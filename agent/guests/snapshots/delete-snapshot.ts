@@ -5,16 +5,16 @@ import { deleteVolumes } from '../deletion/delete.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
-import { storagesOf, type NamedGuest } from '../guest-files.ts';
+import { storagesOf, type NamedGuest, nameOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
-import { openImages } from './disk-snapshots.ts';
-import { deleteFromDisks, snapshotPaths } from './finish-snapshots.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { forgetUnfinished, noteUnfinished } from '../disks/unfinished-disks.ts';
 import type { Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
+import { openImages } from './disk-snapshots.ts';
+import { deleteFromDisks, snapshotPaths } from './finish-snapshots.ts';
 
 export interface DeleteSnapshotRequest {
   readonly name: string;

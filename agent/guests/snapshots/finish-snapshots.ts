@@ -4,7 +4,7 @@ import { findVolume, locateVolume } from '../conf/storage-conf.ts';
 import { storagesOf, type GuestFile } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { ABANDONED } from '../gate/old-locks.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { activate, pathsOf } from '../storages/storage.ts';
 import { exists } from '../storages/storage-files.ts';
 import { noteUnfinished } from '../disks/unfinished-disks.ts';

@@ -7,19 +7,20 @@ import { deletionView } from '../deletion/delete.ts';
 import { whyNotAlone, whyUnreadable } from '../deletion/may-delete.ts';
 import { readAgain, whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
-import { storagesOf, type GuestFile, type NamedGuest } from '../guest-files.ts';
+import { storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
 import { keepRunning } from '../ha/ha-aware.ts';
 import { whileUnmanaged } from '../ha/leave-alone.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
-import { hasSnapshot } from './disk-snapshots.ts';
-import { finishRollback, snapshotPaths } from './finish-snapshots.ts';
-import { canRestore } from './memory-file.ts';
-import { nameOf, startGuest, type GuestPorts } from '../power/start-guest.ts';
+import { startGuest } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { stopGuest } from '../power/stop-guest.ts';
 import { pathsOf } from '../storages/storage.ts';
 import type { Watcher } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
+import { hasSnapshot } from './disk-snapshots.ts';
+import { finishRollback, snapshotPaths } from './finish-snapshots.ts';
+import { canRestore } from './memory-file.ts';
 
 export interface RollbackRequest {
   readonly name: string;

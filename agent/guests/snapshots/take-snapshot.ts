@@ -8,17 +8,17 @@ import { openStorage, type MadeDisk } from '../disks/make-disk.ts';
 import { whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { storagesOf, type GuestFile, type NamedGuest } from '../guest-files.ts';
+import { storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
 import { stateOf } from '../guest-runner.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
-import { hasSnapshot, openImages, takeDiskSnapshots, type OpenImages } from './disk-snapshots.ts';
-import { snapshotPaths } from './finish-snapshots.ts';
-import { runningMachine, saveMemory } from './memory-file.ts';
-import { nameOf, type GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { ensureFolder, exists } from '../storages/storage-files.ts';
 import { atOneMoment } from '../vm/copy-running.ts';
 import type { Say, Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
+import { hasSnapshot, openImages, takeDiskSnapshots, type OpenImages } from './disk-snapshots.ts';
+import { snapshotPaths } from './finish-snapshots.ts';
+import { runningMachine, saveMemory } from './memory-file.ts';
 
 export interface SnapshotRequest {
   readonly name: string;

@@ -12,7 +12,7 @@ import { locateVolume, type FolderStorage, type Storage } from '../conf/storage-
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import type { Sight } from '../deletion/may-delete.ts';
 import type { GuestFile } from '../guest-files.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { limited } from './limited-script.ts';
 import type { SharedProof } from './schemas.ts';
 

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Cancelled, type Say } from '../../procedure.ts';
 import { thawingAfter } from '../backup/frozen-guests.ts';
-import type { GuestPorts } from '../power/start-guest.ts';
+import type { GuestPorts } from '../guest-ports.ts';
 import { createNew, freeBytes, setSize, writeText } from '../storages/storage-files.ts';
 import { domainName } from './domain-xml.ts';
 import { agentAnswers, freezeFileSystems } from './guest-agent.ts';

@@ -23,7 +23,7 @@ import { takeOver } from '../../../agent/guests/ha/take-over.ts';
 import { removeOldLocks, withLock } from '../../../agent/guests/gate/old-locks.ts';
 import { publishedBy, publishGuests } from '../../../agent/guests/reports/published-guests.ts';
 import { readBootStarts, writeBootStarts } from '../../../agent/guests/power/boot-starts.ts';
-import type { GuestPorts } from '../../../agent/guests/power/start-guest.ts';
+import type { GuestPorts } from '../../../agent/guests/guest-ports.ts';
 import { taskLog } from '../../../agent/node/task-log/record-task.ts';
 import type { Task } from '../../../agent/node/task-log/task.ts';
 import { UNWATCHED } from '../../../agent/procedure.ts';
