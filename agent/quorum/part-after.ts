@@ -1,6 +1,5 @@
 /** Decides which part of a ring goes on when some of its members are gone, also where the others do not all reach each other. */
 import { afterFailures, type Deciding } from './failures.ts';
-import { connectedParts } from './parts.ts';
 
 type Ring = Parameters<typeof afterFailures>[1];
 type Votes = Parameters<typeof afterFailures>[2];
@@ -35,4 +34,15 @@ export function partAfter(ring: Ring, quorum: Votes, deciding: Deciding, loss: L
   });
   const [best] = outcomes.toSorted((a, b) => Number(b.quorate) - Number(a.quorate) || b.votes - a.votes);
   return best ?? { nodeIds: [], ...afterFailures(all, ring, quorum, deciding) };
+}
+
+/** The parts into which nodes fall when only some pairs of them reach each other. Those of a part do, if only through others. */
+function connectedParts<T>(nodes: readonly T[], isJoined: (a: T, b: T) => boolean): T[][] {
+  const parts: T[][] = [];
+  for (const node of nodes) {
+    const near = parts.filter((part) => part.some((other) => isJoined(node, other)));
+    for (const part of near) parts.splice(parts.indexOf(part), 1);
+    parts.push([...near.flat(), node]);
+  }
+  return parts;
 }

@@ -2,7 +2,7 @@
  * A program that counts the delivered messages of a group and sends as the bench orders. `totem`: with the bundled engine within it, as in
  * pmxcfs. `corosync`: through libcpg, as cpgbench does it: multicast until the answer is "try again", then dispatch.
  */
-import { engineOfPmxcfs, type PmxcfsEngine } from '../../agent/cli/file-system/pmxcfs-engine.ts';
+import { engineOfPmxcfs, type PmxcfsEngine } from '../../agent/cli/file-system/pmxcfs.ts';
 import { CS, csError, loadCorosync, type Corosync } from '../../agent/engine/corosync/libraries.ts';
 import { preferredEngine } from '../../agent/os/engine-preference.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';

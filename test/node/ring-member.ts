@@ -1,5 +1,5 @@
 /** A program that uses the node's engine as pmxcfs does, for ring-node.ts. It tells the test what the engine tells it. */
-import { engineOfPmxcfs } from '../../agent/cli/file-system/pmxcfs-engine.ts';
+import { engineOfPmxcfs } from '../../agent/cli/file-system/pmxcfs.ts';
 import type { EngineStatus, Group, View } from '../../agent/engine/engine.ts';
 import type { ServiceVerb } from '../../agent/os/engine-in-pmxcfs.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';

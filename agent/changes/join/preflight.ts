@@ -203,7 +203,7 @@ async function guests(self: Node, comeAlong: boolean): Promise<Verdict> {
     ([, { state }]) => state === 'running',
   );
   // After the join, these numbers may belong to guests of other nodes. The node would then stop its own guests at once
-  // (guests/service/steps.ts).
+  // (guests/service/end-strays.ts).
   if (running.length > 0)
     return fail(
       `guest ${running.map(([vmid]) => vmid).join(', ')} runs: shut it down before the join, and start it afterwards`,

@@ -38,7 +38,7 @@ import { nodeFiles } from '../../node/node-files.ts';
 import { whyNotInTree } from '../../changes/edit-conf/conf-refusal.ts';
 import { knownConfs, openTrial } from '../../rollout/trial-disk.ts';
 import { connectSocket } from '../../os/socket-client.ts';
-import { NO_ENGINE } from '../../os/engine-in-pmxcfs.ts';
+import { NO_ENGINE, type EngineInPmxcfs } from '../../os/engine-in-pmxcfs.ts';
 import { preferEngine, preferredEngine } from '../../os/engine-preference.ts';
 import { isLiving } from '../../os/process-state.ts';
 import { openServices } from '../../os/services.ts';
@@ -46,7 +46,7 @@ import { forgetLeftCluster, readLeftCluster } from '../../node/left-cluster/left
 import { disableSharedStorages } from '../../changes/remove/leave-alone.ts';
 import { copyTree, keepOwnFiles, setClusterFilesAside } from '../../node/left-cluster/separate.ts';
 import { withdrawNotice } from '../../node/left-cluster/take-notice.ts';
-import type { SwitchableEngine } from '../../engine/switchable-engine.ts';
+import { SwitchableEngine } from '../../engine/switchable-engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
 import { eventLog } from '../../os/event-log.ts';
 import type { FileSystemControl } from '../../pmxcfs/control.ts';
@@ -60,11 +60,13 @@ import type { NodeLayout } from '../../os/layout.ts';
 import { nodeId, type NodeId } from '../../totem/ids.ts';
 import { announceToKeeper } from '../../pmxcfs/fuse/mount-keeper.ts';
 import { messageOf } from '../../result.ts';
-import { engineOfPmxcfs } from './pmxcfs-engine.ts';
-import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-program.ts';
-import { checkFile, restore } from './pmxcfs-store.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 import { machineFacts } from '../../inspect/machine.ts';
+import { openCorosync } from '../../engine/corosync/corosync-engine.ts';
+import { OwnEngine } from '../../engine/totem/own-engine.ts';
+import { startRing } from '../../rollout/last-good/start-ring.ts';
+import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-program.ts';
+import { checkFile, restore } from './pmxcfs-store.ts';
 
 const STDERR = 2;
 /** How long the command waits for the process in the background to serve. */
@@ -379,4 +381,29 @@ async function servedBy(layout: NodeLayout): Promise<number | null> {
   } catch {
     return null;
   }
+}
+
+export interface PmxcfsEngine extends EngineInPmxcfs {
+  readonly engine: SwitchableEngine;
+}
+
+/**
+ * Opens the distribution's Corosync, or the bundled engine within this process.
+ * The bundled engine does not start before `changeEngine`.
+ */
+export function engineOfPmxcfs(layout: NodeLayout): PmxcfsEngine {
+  const log = eventLog(layout, 'engine');
+  let own: OwnEngine | null = null;
+  const engine = new SwitchableEngine((kind) => {
+    own = kind === 'corosync' ? null : new OwnEngine({ layout, log, open: () => startRing(layout, log) });
+    return own ?? openCorosync(layout);
+  }, preferredEngine(layout));
+  return {
+    engine,
+    engineState: () => {
+      const state = own?.state() ?? null;
+      return state && { name: 'engine', pid: state.state === 'running' ? process.pid : null, ...state };
+    },
+    changeEngine: (verb) => own?.[verb]() ?? Promise.resolve(),
+  };
 }

@@ -1,18 +1,19 @@
 /** The commands of qm and pct that change guests and their disks. */
 import { createHash } from 'node:crypto';
+import { statSync } from 'node:fs';
 import { Option, type Command } from 'commander';
-import { changeGuestOptions } from '../../guests/options/change-options.ts';
+import { changeGuestOptions, unlockGuest } from '../../guests/options/change-options.ts';
 import { destroyGuest } from '../../guests/deletion/destroy-guest.ts';
 import { resizeDisk } from '../../guests/disks/resize-disk.ts';
-import { unlockGuest } from '../../guests/gate/unlock-guest.ts';
 import { typedEntries } from '../../guests/conf/guest-options.ts';
 import { wordsOf } from '../../guests/conf/tables/checks.ts';
 import type { GuestKind } from '../../guests/guest-files.ts';
-import { flag, notes, noteUnused, type GuestContext } from './guest-context.ts';
-import { askedPassword, keysInFile } from './guest-login.ts';
 import { SWITCH } from '../../guests/conf/tables/table.ts';
-import { skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
 import { fullName } from '../manual/add-help.ts';
+import { readSavedText } from '../../os/saved-text.ts';
+import { askPassword } from '../terminal.ts';
+import { flag, notes, noteUnused, type GuestContext } from './guest-context.ts';
+import { skipLock, vmidArgument, type LockOption } from './guest-reading.ts';
 
 /** Adds --net0, --net1 and so on. The help shows the first of each kind, and only options that have an effect. */
 export function addGuestOptions(command: Command, kind: GuestKind): Command {
@@ -126,4 +127,24 @@ export function addUnsupported(program: Command, names: readonly string[]): void
       .action(() => {
         throw new Error(`${fullName(program)} ${name} is not supported here, and nothing was changed`);
       });
+}
+
+const MAX_KEYS_BYTES = 256 * 1024;
+
+function keysInFile(file: string): string {
+  if (file.length > 4096 || /^(?:ssh|ecdsa)-\S+ AAAA/.test(file))
+    throw new Error('sshkeys: name the file with the keys, not a key');
+  const facts = statSync(file, { throwIfNoEntry: false });
+  if (facts === undefined) throw new Error(`sshkeys: there is no file ${file}`);
+  if (facts.isDirectory() || facts.size > MAX_KEYS_BYTES)
+    throw new Error(`sshkeys: ${file} is not a file of at most 256 KiB`);
+  return readSavedText(file);
+}
+
+/** `--cipassword` without a value asks for it. */
+async function askedPassword(): Promise<string> {
+  const password = await askPassword('New cloud-init user password: ');
+  if (password === null) throw new Error('cipassword: it has no value, and there is no terminal to ask for one');
+  if ((await askPassword('Repeat password: ')) !== password) throw new Error('passwords do not match');
+  return password;
 }

@@ -1,5 +1,9 @@
 /** `qm`: virtual machines, with the commands and options of Proxmox VE's qm(1). */
-import { type Command, Option } from 'commander';
+import { once } from 'node:events';
+import { createConnection } from 'node:net';
+import { existsSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { type Command, Option, Argument } from 'commander';
 import { createGuest } from '../../guests/create/create-guest.ts';
 import { restoreGuest } from '../../guests/restore/restore-guest.ts';
 import { nameOf } from '../../guests/guest-files.ts';
@@ -8,15 +12,23 @@ import { socketFolder } from '../../guests/vm/vm-runner.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { addManualHelp } from '../manual/add-help.ts';
 import { wholeNumberFrom } from '../pvecm-context.ts';
-import { addGuestOptions, addChangingCommands, addUnsupported, typedIn } from './guest-changing.ts';
+import { messageOf } from '../../result.ts';
+import { complain, print } from '../terminal.ts';
+import { importDisk } from '../../guests/disks/import-disk.ts';
+import { IMAGE_FORMATS } from '../../guests/conf/tables/vm-table.ts';
+import type { ImageFormat } from '../../guests/conf/vm-disks.ts';
+import { seedPlace, updateCloudInit } from '../../guests/cloud-init/update-cloud-init.ts';
+import { seedOf } from '../../guests/cloud-init/nocloud.ts';
+import { nodeResolver, readSnippets } from '../../guests/cloud-init/write-drive.ts';
+import { isCloudInitOption, SEED_PARTS, type SeedPart } from '../../guests/conf/cloud-init.ts';
+import { pendingText } from '../../guests/conf/pending.ts';
+import { vmSettings } from '../../guests/conf/vm-settings.ts';
+import { addGuestOptions, addChangingCommands, addUnsupported, typedIn, addResizeCommand } from './guest-changing.ts';
 import { addCloningCommands } from './guest-cloning.ts';
 import { flag, guestProgram, notes, noteUnused, runGuestProgram, type GuestContext } from './guest-context.ts';
-import { addReadingCommands, localGuests, vmidArgument } from './guest-reading.ts';
+import { addReadingCommands, localGuests, vmidArgument, pendingOf } from './guest-reading.ts';
 import { addRunningCommands } from './guest-running.ts';
-import { addCloudInitCommands } from './qm-cloud-init.ts';
-import { addDiskCommands } from './qm-disks.ts';
 import { addSnapshotCommands } from './qm-snapshots.ts';
-import { openSerial } from './serial-terminal.ts';
 
 export const run = (args: string[], layout: NodeLayout): Promise<number> => runGuestProgram(args, layout, qmProgram);
 
@@ -89,4 +101,94 @@ export function qmProgram(context: GuestContext): Command {
   ]);
   addManualHelp(program);
   return program;
+}
+
+/**
+ * Connects this terminal to the serial port of a virtual machine.
+ * `escape`: the key that ends the connection; ^o is Ctrl-O, as in Proxmox VE. Resolves when the person has pressed it, or the
+ * guest has ended.
+ */
+async function openSerial(path: string, escape: string): Promise<void> {
+  const letter = /^\^([a-z])$/i.exec(escape)?.[1];
+  if (letter === undefined) throw new Error(`--escape: "${escape}" is not a key like ^o`);
+  const key = letter.toLowerCase().charCodeAt(0) - 96;
+  const port = createConnection(path);
+  await once(port, 'connect').catch((error: unknown) => {
+    throw new Error(`the serial port cannot be opened: ${messageOf(error)}`, { cause: error });
+  });
+  complain(`serial0 (press control-${letter.toUpperCase()} to exit)\n`);
+  const { stdin, stdout } = process;
+  if (stdin.isTTY) stdin.setRawMode(true);
+  stdin.on('data', (typed: Buffer) => {
+    const at = typed.indexOf(key);
+    port.write(at === -1 ? typed : typed.subarray(0, at));
+    if (at !== -1) port.end();
+  });
+  stdin.once('end', () => port.end());
+  port.pipe(stdout, { end: false });
+  await once(port, 'close');
+  if (stdin.isTTY) stdin.setRawMode(false);
+  stdin.pause();
+}
+
+interface ImportTyped {
+  readonly format?: ImageFormat;
+  readonly targetDisk?: string;
+}
+
+/** `qm disk`, and `qm importdisk`, the older name that most tutorials print. */
+function addDiskCommands(program: Command, context: GuestContext): void {
+  const { node, ports, watcher } = context;
+  const disk = program.command('disk').description('the disks of a virtual machine');
+  for (const command of [
+    disk.command('import').description('copy an image into a storage, as an unused disk of a virtual machine'),
+    program.command('importdisk').description('the same as "qm disk import"'),
+  ])
+    command
+      .addArgument(vmidArgument())
+      .argument('<source>', 'the image: a path, or a volume')
+      .argument('<storage>', 'the storage for the disk')
+      .addOption(
+        new Option('--format <format>', 'of the disk; qcow2 unless the storage names another').choices(IMAGE_FORMATS),
+      )
+      .option('--target-disk <slot>', 'attach it at once: scsi0')
+      .action(async (vmid: number, image: string, storage: string, { format, targetDisk: slot }: ImportTyped) => {
+        const source = /^[\w.-]+:/.test(image) && !existsSync(image) ? image : resolve(image);
+        const guest = await context.own('vm', vmid);
+        print(`${await importDisk(node, ports, guest, { source, storage, format, slot }, watcher)}\n`);
+      });
+  addResizeCommand(disk, context, 'vm');
+  addUnsupported(disk, ['move', 'rescan', 'unlink']);
+}
+
+/** `qm cloudinit`: the data that cloud-init gets in a virtual machine. */
+function addCloudInitCommands(program: Command, context: GuestContext): void {
+  const { node, ports, watcher } = context;
+  const group = program.command('cloudinit').description('the data that cloud-init gets in a virtual machine');
+  group
+    .command('dump')
+    .description('print a part of the data for cloud-init, as the next start writes it')
+    .addArgument(vmidArgument())
+    .addArgument(new Argument('<type>', 'the part').choices(SEED_PARTS))
+    .action(async (vmid: number, part: SeedPart) => {
+      const { conf, path } = await context.own('vm', vmid);
+      const settings = vmSettings(conf);
+      if (!settings.ok) throw new Error(`${path}: ${settings.error}`);
+      const place = await seedPlace(node, ports, vmid);
+      print(seedOf(settings.value, place, nodeResolver(), await readSnippets(settings.value.cloudInit, place))[part]);
+    });
+  group
+    .command('pending')
+    .description('print the options of cloud-init in the drive (cur), and those that wait (new, del)')
+    .addArgument(vmidArgument())
+    .action(async (vmid: number) =>
+      print(pendingText((await pendingOf(context, 'vm', vmid)).filter(({ key }) => isCloudInitOption(key)))),
+    );
+  group
+    .command('update')
+    .description('generate the cloud-init drive now, as each start does')
+    .addArgument(vmidArgument())
+    .action(async (vmid: number) =>
+      notes(await updateCloudInit(node, ports, await context.own('vm', vmid), {}, watcher)),
+    );
 }

@@ -4,10 +4,31 @@ import { nodeNamed } from '../../conf/named-node.ts';
 import { answerText, mayStop } from '../../may-stop/may-stop.ts';
 import { messageOf } from '../../result.ts';
 import { visibleText } from '../../visible-text.ts';
-import { printedAnswer } from './printed-findings.ts';
-import { answer, downError, EXIT_USAGE, jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
-import { readStopFacts } from './stop-facts.ts';
+import {
+  answer,
+  downError,
+  EXIT_USAGE,
+  jsonOption,
+  type JsonOption,
+  type PvecmContext,
+  type NodeState,
+} from '../pvecm-context.ts';
 import { complain } from '../terminal.ts';
+import type { MemberStatus } from '../../engine/engine.ts';
+import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
+import { ownStorages } from '../../guests/storages/own-storages.ts';
+import { settingsOf } from '../../guests/reports/report-guests.ts';
+import { runProgram } from '../../os/run-program.ts';
+import { publishedBy } from '../../guests/reports/published-guests.ts';
+import { stopFacts, type ListedGuest } from '../../may-stop/collect.ts';
+import type { StopFacts } from '../../may-stop/facts.ts';
+import { forecastScript, readForecast } from '../../may-stop/forecast.ts';
+import { measuredByPmxcfs } from '../../may-stop/measured.ts';
+import { changeUnderWay } from '../../rollout/store.ts';
+import type { Node, TreeAccess } from '../../node/node.ts';
+import { readOrNull } from '../../node/tree/tree-files.ts';
+import { printedAnswer } from './printed-findings.ts';
+import { ownFacts } from './own-facts.ts';
 
 export function addMayStopCommand(program: Command, context: PvecmContext): void {
   program
@@ -34,3 +55,35 @@ export function addMayStopCommand(program: Command, context: PvecmContext): void
       }
     });
 }
+
+/**
+ * Reads on a node what `pvecm may-stop` needs beside the facts of the cluster. Changes nothing.
+ * Rejects while this node's /etc/pve does not answer, because it has the guests and the open changes.
+ */
+export async function readStopFacts(node: Node, state: NodeState, wanted: MemberStatus): Promise<StopFacts> {
+  const { tree } = node;
+  const [rrd, guests, underWay, pacemaker] = await Promise.all([
+    readOrNull(tree, '.rrd'),
+    guestsOn(tree, wanted.name ?? `node ${wanted.nodeId}`),
+    changeUnderWay(tree),
+    askPacemaker(wanted),
+  ]);
+  const details = { ...measuredByPmxcfs(rrd ?? ''), pacemaker, ownStorages: {} };
+  return stopFacts({ cluster: ownFacts(node, state, underWay).cluster, guests, details }, wanted.nodeId, 'off');
+}
+
+async function guestsOn(tree: TreeAccess, node: string): Promise<ListedGuest[]> {
+  const [files, published, storages] = await Promise.all([
+    guestFiles(tree, node),
+    publishedBy(tree, node),
+    storagesOf(tree),
+  ]);
+  return files.map((file) => {
+    const { conf, kind, vmid } = file;
+    const state = published.guests[vmid]?.state ?? 'off';
+    return { ...settingsOf(file), vmid, kind, node, state, ownStorages: ownStorages(conf, kind, storages) };
+  });
+}
+
+const askPacemaker = ({ name, nodeId }: MemberStatus): Promise<StopFacts['pacemaker']> =>
+  runProgram('sh', ['-c', forecastScript({ name: name ?? '', nodeId })]).then(readForecast, messageOf);

@@ -28,17 +28,16 @@ import { type StartupSettings, startupSettings } from '../startup-settings.ts';
 import { Listeners } from '../listeners.ts';
 import { readBackCorosync } from '../read-back.ts';
 import { listedNodes, localNode } from '../settings.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 import { greetCorosync } from './greeting.ts';
 import { CpgGroup } from './group.ts';
 import { Connections } from './connections.ts';
-import { counterKeys, linkReading } from './link-reading.ts';
-import { linkKeys, linkStatuses, trackedLinkKeys } from './links.ts';
+import { counterKeys, linkReading, linkKeys, linkStatuses, trackedLinkKeys } from './links.ts';
 import { type Corosync, CS, csError, loadCorosync } from './libraries.ts';
 import { VOTE_FLAG, type QuorumRing, type VoteInfo } from './library-quorum.ts';
 import { reloadReport } from './reload-report.ts';
 import { tieNodeOf, votesByConf } from './votes-by-conf.ts';
 import { witnessStatus } from './witness.ts';
-import { monotonicMs } from '../../os/monotonic.ts';
 
 /** Milliseconds between attempts to connect. Corosync's sockets have abstract names, so no file shows that it started. */
 const RETRY_MS = 250;

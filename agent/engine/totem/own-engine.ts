@@ -17,13 +17,15 @@ import {
   type Group,
   type ReloadReport,
   type Unsubscribe,
+  type Delivery,
+  type View,
 } from '../engine.ts';
 import { Listeners } from '../listeners.ts';
 import { readBackTotem } from '../read-back.ts';
 import { downStatus } from './down-status.ts';
 import { DATA, groupMessage } from './group-messages.ts';
-import { JoinedGroup } from './joined-group.ts';
 import type { EngineCore, TotemEngine } from './totem-engine.ts';
+import type { GroupUser } from './group-users.ts';
 
 const [FIRST_DELAY_MS, MAX_DELAY_MS] = [250, 15_000];
 /** Bytes that wait for the ring, above which senders are told to wait. */
@@ -214,3 +216,62 @@ export class OwnEngine implements GroupEngine {
 }
 
 const TAKEN = Promise.resolve();
+
+interface GroupPort {
+  send(payload: Uint8Array): Promise<void>;
+  direct(to: NodeId, payload: Uint8Array): void;
+  leave(): Promise<void>;
+}
+
+/** A process group of the bundled engine, for the code that sends and receives in it. It can still be used after the engine was restarted. */
+class JoinedGroup implements Group, GroupUser {
+  readonly name: string;
+  readonly hasDirect = true;
+  readonly #port: GroupPort;
+  readonly #deliveries = new Listeners<Delivery>();
+  readonly #views = new Listeners<View>();
+  readonly #connections = new Listeners<boolean>();
+  /** Events from before the first listener: a node that is alone is in the group at once. */
+  #early: (() => void)[] | null = [];
+
+  constructor(name: string, port: GroupPort) {
+    this.name = name;
+    this.#port = port;
+  }
+  multicast(payload: Uint8Array): Promise<void> {
+    return this.#port.send(payload);
+  }
+  direct(to: NodeId, payload: Uint8Array): void {
+    this.#port.direct(to, payload);
+  }
+  onDeliver(handler: (message: Delivery) => void): Unsubscribe {
+    return this.#deliveries.add(handler);
+  }
+  onView(handler: (view: View) => void): Unsubscribe {
+    // In a microtask, so that the caller can add its other handlers first.
+    queueMicrotask(() => {
+      const early = this.#early ?? [];
+      this.#early = null;
+      for (const event of early) event();
+    });
+    return this.#views.add(handler);
+  }
+  onConnection(handler: (connected: boolean) => void): Unsubscribe {
+    return this.#connections.add(handler);
+  }
+  leave(): Promise<void> {
+    return this.#port.leave();
+  }
+
+  deliver(message: Delivery): void {
+    if (this.#early !== null) this.#early.push(() => this.#deliveries.call(message));
+    else this.#deliveries.call(message);
+  }
+  view(view: View): void {
+    if (this.#early !== null) this.#early.push(() => this.#views.call(view));
+    else this.#views.call(view);
+  }
+  connection(connected: boolean): void {
+    this.#connections.call(connected);
+  }
+}

@@ -4,13 +4,13 @@ import type { Range } from '../../conf/syntax.ts';
 import { readRange } from './addresses.ts';
 import { readEtherTypes } from './ether-types.ts';
 import { finding } from './finding.ts';
-import { neverReached } from './never-reached.ts';
 import { openSsh } from './open-ssh.ts';
 import { OPTIONS_OF, readLogLimit, type OptionFact } from './options.ts';
 import { parseFirewall, type FirewallFile, type Rule, type RuleOption, type Word } from './parse.ts';
-import { aliasOf, isSdnSet, resolveGroupLine, resolveRule, type Match, type Names } from './resolve.ts';
-import { linesOf, MAX_RULES } from './rule-lines.ts';
+import { aliasOf, isSdnSet, resolveGroupLine, resolveRule, type Match, type Names, membersOf } from './resolve.ts';
+import { linesOf, MAX_RULES, type RuleLine } from './rule-lines.ts';
 import type { AddressMatch } from './set-members.ts';
+import { matchesAll, shadowsOf } from './shadows.ts';
 
 export interface FirewallSubject {
   readonly file: Match['file'];
@@ -264,4 +264,59 @@ function isOff({ options: written, rules: all, sections }: FirewallFile, file: M
   const at: Word | Range = enable?.key ?? sections[0]?.header ?? { line: 1, column: 1, endLine: 1, endColumn: 1 };
   const why = `Without "enable: 1" in [OPTIONS], ${file === 'guest.fw' ? 'the guest has none' : 'no node has any'} of these rules.`;
   return [finding('info', 'firewall-off', at, 'The firewall is off.', why)];
+}
+
+/**
+ * Names the lines that no packet reaches.
+ * `later`: for a host.fw, the lines of cluster.fw, which follow its own.
+ */
+function neverReached(
+  own: FirewallFile,
+  names: Names,
+  lines: readonly RuleLine[],
+  later: readonly RuleLine[],
+): Diagnostic[] {
+  const inGroups = own.groups.flatMap(({ rules }) => {
+    const plain = rules.filter(({ group }) => group === null);
+    return hidden(linesOf(names, 'cluster.fw', plain), []);
+  });
+  return [...inGroups, ...hidden(lines, blacklistOf(names)), ...hidingCluster(lines, later)];
+}
+
+function blacklistOf(names: Names): Match[] {
+  const source = membersOf(names, 'dc/blacklist');
+  if (source === null) return [];
+  const open = { traffic: null, target: null, iface: null, log: null };
+  return [{ ...open, file: 'cluster.fw', line: 0, direction: 'in', action: 'DROP', source }];
+}
+
+function hidden(lines: readonly RuleLine[], before: readonly Match[]): Diagnostic[] {
+  // A match of a group has the line of its rule in the group. People look for the GROUP line.
+  const all = lines.flatMap(({ matches, rule }) => matches.map((match) => ({ ...match, line: rule.line })));
+  const shadows = shadowsOf([...before, ...all]);
+  let next = before.length;
+  return lines.flatMap(({ matches, rule }) => {
+    const own = shadows.slice(next, next + matches.length);
+    next += matches.length;
+    const [first = null] = own;
+    if (first === null || own.includes(null)) return [];
+    const isOne = own.every((one) => one?.line === first.line);
+    const by = !isOne
+      ? 'Earlier rules decide'
+      : first.line === 0
+        ? 'The set "blacklist" decides'
+        : `Line ${first.line} decides`;
+    return finding('warning', 'never-asked', rule, 'This rule is never reached.', `${by} about all of its packets.`);
+  });
+}
+
+function hidingCluster(lines: readonly RuleLine[], later: readonly RuleLine[]): Diagnostic[] {
+  const open = new Set(later.flatMap(({ matches }) => matches.map(({ direction }) => direction)));
+  return lines.flatMap(({ matches, rule }) =>
+    matches.flatMap((match) => {
+      if (!matchesAll(match) || !open.delete(match.direction)) return [];
+      const message = `The ${match.direction.toUpperCase()} rules of cluster.fw are never reached on this node.`;
+      return finding('warning', 'hides-cluster', rule, message, 'This line decides about every packet before them.');
+    }),
+  );
 }

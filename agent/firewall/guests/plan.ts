@@ -30,7 +30,6 @@ import {
 } from '../conf/index.ts';
 import { blacklisted, given, port, traffic } from '../rules/given.ts';
 import { levelOf, policyOf } from '../rules/plan.ts';
-import { linkLocalOf, readMac, type Mac } from './mac.ts';
 
 export interface GuestCard {
   /** net0 */
@@ -211,4 +210,16 @@ function sendersOf(names: GuestNames, { addresses, slot }: GuestCard, mac: Mac |
     ...entries([...addresses, ...(mac === null ? [] : [linkLocalOf(mac)])], false),
     ...entries(['fe80::/10'], true),
   ]);
+}
+
+type Mac = string & { readonly isMac: true };
+
+/** Only a text that was read as a MAC address may stand in a rule for nft(8). */
+const readMac = (text: string): Mac | null =>
+  /^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$/i.test(text) ? (text.toLowerCase() as Mac) : null;
+
+/** The IPv6 address that a card makes from its MAC address (RFC 4291, appendix A). */
+function linkLocalOf(mac: Mac): string {
+  const [first = '', b, c, d, e, f] = mac.split(':');
+  return `fe80::${(Number.parseInt(first, 16) ^ 2).toString(16)}${b}:${c}ff:fe${d}:${e}${f}`;
 }

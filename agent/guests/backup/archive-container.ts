@@ -3,12 +3,11 @@ import { confForArchive } from '../conf/archived-conf.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { withContainerFiles } from '../container/container-files.ts';
 import { packRoot } from '../container/root-archive.ts';
-import { thawingAfter } from './frozen-guests.ts';
 import { storagesOf } from '../guest-files.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { messageOf } from '../../result.ts';
-import type { ArchiveWork } from './archive-work.ts';
-import { whileStopped } from './while-stopped.ts';
+import { thawingAfter } from './frozen-guests.ts';
+import { type ArchiveWork, whileStopped } from './archive-work.ts';
 
 export async function archiveContainer(work: ArchiveWork): Promise<void> {
   const { excludedPaths, firewall, guest, mode, ports, reach, say, signal, store } = work;

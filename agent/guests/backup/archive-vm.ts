@@ -1,8 +1,6 @@
 /** Archives a virtual machine: its configuration file, and the contents of all its disks at one moment. */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
-import { writeVma, type ArchivedDisk } from './write-vma.ts';
-import { CLUSTER } from './vma-format.ts';
 import { confForArchive, type ArchivedPlace } from '../conf/archived-conf.ts';
 import { namedVolumes } from '../conf/named-volumes.ts';
 import type { ImageFormat } from '../conf/vm-disks.ts';
@@ -13,8 +11,9 @@ import { storagesOf } from '../guest-files.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { copyRunning } from '../vm/copy-running.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
-import type { ArchiveWork } from './archive-work.ts';
-import { whileStopped } from './while-stopped.ts';
+import { writeVma, type ArchivedDisk } from './write-vma.ts';
+import { CLUSTER } from './vma-format.ts';
+import { type ArchiveWork, whileStopped } from './archive-work.ts';
 
 interface Source {
   readonly slot: string;

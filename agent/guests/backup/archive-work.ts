@@ -1,7 +1,11 @@
-/** The input of a backup, for virtual machines and containers. Types only. */
+/** Backups of virtual machines and of containers share their input, and the mode `stop`. */
 import type { HeldGuest } from '../gate/held-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import type { Say } from '../../procedure.ts';
+import { readAgain } from '../gate/edit-guest.ts';
+import { whileUnmanaged } from '../ha/leave-alone.ts';
+import { startGuest } from '../power/start-guest.ts';
+import { stopGuest } from '../power/stop-guest.ts';
 
 /**
  * The guest during its backup: `snapshot` lets it run, `suspend` pauses it for a moment, `stop` shuts it down and starts it
@@ -28,3 +32,17 @@ export interface ArchiveWork {
   /** Writes the whole archive to the storage. */
   store(archive: AsyncIterable<Buffer>): Promise<void>;
 }
+
+/** Shuts a guest down for its backup, and starts it again whatever happens. */
+export const whileStopped = ({ guest, ports, reach }: ArchiveWork, work: () => Promise<void>): Promise<void> =>
+  whileUnmanaged(ports, guest, async () => {
+    await reach('pre-stop');
+    await stopGuest(ports, guest);
+    try {
+      await work();
+      await reach('pre-restart');
+    } finally {
+      await startGuest(ports, await readAgain(ports.tree, guest), { skipLock: true });
+    }
+    await reach('post-restart');
+  });

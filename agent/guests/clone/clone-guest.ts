@@ -2,21 +2,28 @@
 import { randomBytes } from 'node:crypto';
 import { guestFile } from '../../firewall/conf/index.ts';
 import { noteOfNumber } from '../backup/whose-backup.ts';
-import { clonedOptions, sharedAddresses } from '../conf/cloned-conf.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { changeGuest, newGuest, readGuest, type GuestConf } from '../conf/guest-conf.ts';
 import { listed } from '../conf/lines.ts';
-import { isOn } from '../conf/properties.ts';
-import { findSnapshot } from '../conf/snapshots.ts';
+import { isOn, readProperties, writeProperties } from '../conf/properties.ts';
+import { findSnapshot, keptOptions } from '../conf/snapshots.ts';
 import { usableStorage, type Storage } from '../conf/storage-conf.ts';
-import { typedOptions } from '../conf/typed-options.ts';
+import { typedOptions, newMac, newUuid, type Dice } from '../conf/typed-options.ts';
 import type { ImageFormat } from '../conf/vm-disks.ts';
 import { withContainerFiles } from '../container/container-files.ts';
 import { prepareRoot } from '../container/prepare-root.ts';
 import { editGuest, putNewGuest, whileLocked } from '../gate/edit-guest.ts';
 import { holdGuest, holdNumber, NumberTaken, throughGate } from '../gate/gate.ts';
 import type { HeldGuest, HeldNumber } from '../gate/held-guest.ts';
-import { findGuest, storagesOf, type GuestFile, type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
+import {
+  findGuest,
+  storagesOf,
+  type GuestFile,
+  type NamedGuest,
+  nameOf,
+  toolOf,
+  type GuestKind,
+} from '../guest-files.ts';
 import { migrateHaAware } from '../ha/ha-aware.ts';
 import { refuseAbsentTarget } from '../migration/migrate-guest.ts';
 import { RESERVED } from '../gate/old-locks.ts';
@@ -234,3 +241,26 @@ async function sendClone(
     throw new Error(`no clone was made: ${messageOf(error)}`, { cause: error });
   }
 }
+
+/**
+ * Makes the options of a clone from those of its source. Pure.
+ * The clone gets its own ids and network addresses. Its disks still have the names of the source's.
+ */
+export function clonedOptions(kind: GuestKind, source: GuestConf, dice: Dice): Map<string, string> {
+  const options = keptOptions(source);
+  options.delete('template');
+  for (const [slot, value] of options)
+    if (/^net[0-9]+$/.test(slot))
+      options.set(slot, value.replace(/(?<==)[0-9a-f]{2}(?::[0-9a-f]{2}){5}(?=\s*(?:,|$))/gi, newMac(dice)));
+  if (kind === 'container') return options;
+  const smbios = new Map(readProperties(options.get('smbios1') ?? '', 'uuid'));
+  options.set('smbios1', writeProperties(smbios.set('uuid', newUuid(dice)), ''));
+  if (options.get('vmgenid')?.includes('-') === true) options.set('vmgenid', newUuid(dice));
+  return options;
+}
+
+/** A sentence for each fixed IP address, which the clone shares with its source. */
+const sharedAddresses = (options: ReadonlyMap<string, string>): string[] =>
+  [...options]
+    .filter(([slot, value]) => /^(?:net|ipconfig)[0-9]+$/.test(slot) && /(?:^|,)ip6?=[^,]*\//.test(value))
+    .map(([slot]) => `${slot} has the same IP address as the source of the clone: set another one before both run`);

@@ -14,10 +14,9 @@ import { startGuest } from '../power/start-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
-import { checkOptions, nodeFacts } from '../options/check-options.ts';
+import { checkOptions, nodeFacts, checkVolumes } from '../options/check-options.ts';
 import { makeDisks, makingDisks, type DiskPlace } from '../disks/new-disks.ts';
 import { prepareNode } from '../needs/prepare-node.ts';
-import { checkVolumes } from '../options/check-volumes.ts';
 import { takenNumbers } from './taken-numbers.ts';
 import { fillRoot, findTemplate } from './new-container.ts';
 

@@ -6,9 +6,8 @@ import type { DiskFormat } from '../conf/new-disk.ts';
 import { activate } from '../storages/storage.ts';
 import { formatOf, type ImageFormat } from '../conf/vm-disks.ts';
 import { isOwnDisk } from '../deletion/may-delete.ts';
-import { copyInto, createNew, ensureFolder, exists, namesInFolder } from '../storages/storage-files.ts';
+import { copyInto, createNew, ensureFolder, exists, namesInFolder, firstBytes } from '../storages/storage-files.ts';
 import { runCopy } from './copy-program.ts';
-import { packerOf } from './packed-files.ts';
 
 export interface MadeDisk {
   /** local:100/vm-100-disk-0.qcow2 */
@@ -146,3 +145,21 @@ export const flushDisk = ({ path }: Pick<MadeDisk, 'path'>): Promise<string> =>
   runProgram('sync', [...(path.endsWith('.subvol') ? ['--file-system'] : []), '--', path, dirname(path)], {
     timeoutMs: DISK_JOB_MS,
   });
+
+/** The first bytes of each format, from its specification. An OVA file is a tar archive. */
+const SIGNATURES: readonly { readonly name: string; readonly at: number; readonly hex: string }[] = [
+  { name: 'gzip', at: 0, hex: '1f8b08' },
+  { name: 'xz', at: 0, hex: 'fd377a585a00' },
+  { name: 'zstd', at: 0, hex: '28b52ffd' },
+  { name: 'bzip2', at: 4, hex: '314159265359' },
+  { name: 'zip', at: 0, hex: '504b0304' },
+  { name: 'tar', at: 257, hex: '7573746172' },
+];
+
+/**
+ * Names the program that has packed a file, or returns null. QEMU takes such a file for a raw image, and the disk would not boot.
+ */
+export async function packerOf(path: string): Promise<string | null> {
+  const buffer = await firstBytes(path, 512);
+  return SIGNATURES.find(({ at, hex }) => buffer.toString('hex', at, at + hex.length / 2) === hex)?.name ?? null;
+}

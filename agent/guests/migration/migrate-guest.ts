@@ -27,8 +27,7 @@ import type { Arrival } from './arrival.ts';
 import { allocatedBytes, measured, sendFile } from './copied-files.ts';
 import { endMigration } from './end-migration.ts';
 import { copyLive, liveForwards } from './live-copy.ts';
-import { newJournal, readJournal, writeJournal } from './migration-journal.ts';
-import { lockMigration } from './migration-lock.ts';
+import { newJournal, readJournal, writeJournal, lockMigration } from './migration-journal.ts';
 import { openRecord } from './migration-record.ts';
 import {
   asItRuns,

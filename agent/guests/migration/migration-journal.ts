@@ -5,8 +5,10 @@
 import * as z from 'zod/mini';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { createHash } from 'node:crypto';
 import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, syncDirectory } from '../../os/durable-file.ts';
 import type { GuestPorts } from '../guest-ports.ts';
+import { tryLock, type Unlock } from '../gate/process-lock.ts';
 
 /** Raised when an older agent would misread a journal. */
 const FORMAT = 1;
@@ -96,4 +98,14 @@ export function forgetJournal({ journals }: Pick<GuestPorts, 'journals'>, vmid: 
 export function migratingGuests({ journals }: Pick<GuestPorts, 'journals'>): ReadonlySet<number> {
   const names = existsSync(journals) ? readdirSync(journals) : [];
   return new Set(names.flatMap((name) => (/^[1-9][0-9]*\.json$/.test(name) ? [Number.parseInt(name, 10)] : [])));
+}
+
+/**
+ * Lets only one process of this node work on the migration of a guest: the one that leads it, or the node's service.
+ * Resolves to a function that releases the lock, or to null while another process has it.
+ */
+export function lockMigration(journals: string, vmid: number): Promise<Unlock | null> {
+  // Lab nodes without root share one space of names, so the name has a short digest of the folder.
+  const place = createHash('sha256').update(journals).digest('hex').slice(0, 16);
+  return tryLock(`move-${place}-${vmid}`);
 }

@@ -31,8 +31,7 @@ import { parseArrival, type Arrival, type Receiver } from './arrival.ts';
 import { arrivalFolder, measured } from './copied-files.ts';
 import { endMigration, machineOf } from './end-migration.ts';
 import { hasArrivedWhole, migrationSockets } from './live-copy.ts';
-import { newJournal, readJournal, writeJournal, type StoredMigration } from './migration-journal.ts';
-import { lockMigration } from './migration-lock.ts';
+import { newJournal, readJournal, writeJournal, type StoredMigration, lockMigration } from './migration-journal.ts';
 import { readRecord } from './migration-record.ts';
 import { inUnits } from './progress.ts';
 

@@ -6,8 +6,7 @@ import { messageOf } from '../../result.ts';
 import { findGuest, nameOf } from '../guest-files.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { endMigration } from './end-migration.ts';
-import { migratingGuests, readJournal, writeJournal } from './migration-journal.ts';
-import { lockMigration } from './migration-lock.ts';
+import { migratingGuests, readJournal, writeJournal, lockMigration } from './migration-journal.ts';
 import { allRecords, removeRecord } from './migration-record.ts';
 import { isSpent } from './migration-steps.ts';
 

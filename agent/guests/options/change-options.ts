@@ -13,10 +13,10 @@ import { typedOptions } from '../conf/typed-options.ts';
 import { withChange, withKeptDisks, withMeantDisks } from '../conf/unused-disks.ts';
 import { deleteVolumes } from '../deletion/delete.ts';
 import { whyUnreadable } from '../deletion/may-delete.ts';
-import { editGuest } from '../gate/edit-guest.ts';
-import { throughGate } from '../gate/gate.ts';
+import { editGuest, setLock } from '../gate/edit-guest.ts';
+import { throughGate, stepThroughGate } from '../gate/gate.ts';
 import type { HeldGuest } from '../gate/held-guest.ts';
-import { storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
+import { storagesOf, type GuestFile, type NamedGuest, nameOf, toolOf } from '../guest-files.ts';
 import { runs } from '../guest-runner.ts';
 import { installGuestPrograms } from '../needs/install-programs.ts';
 import type { GuestPorts } from '../guest-ports.ts';
@@ -26,8 +26,7 @@ import { changeDiscs } from '../vm/change-disc.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { isDiskSlot, makeDisks, makingDisks, type DiskPlace } from '../disks/new-disks.ts';
-import { checkVolumes } from './check-volumes.ts';
-import { checkOptions, nodeFacts } from './check-options.ts';
+import { checkVolumes, checkOptions, nodeFacts } from './check-options.ts';
 
 export interface OptionChange {
   /** New values, in the form of `qm set`: `scsi1: 'local:8'` makes a disk. */
@@ -211,4 +210,12 @@ async function reachUnused(guest: GuestFile, remove: readonly string[], storages
     const found = findVolume(storages, guest.conf.options.get(slot) ?? '', guest.node);
     if (found.ok && found.value.storage !== null) await activate(found.value.storage);
   }
+}
+
+/** Removes the `lock:` of a guest of this node (qm unlock, pct unlock). */
+export async function unlockGuest(ports: GuestPorts, named: NamedGuest, watcher: Watcher): Promise<void> {
+  const [title, command] = [`Unlock ${nameOf(named)}`, `${toolOf(named)} unlock ${named.vmid}`];
+  // With skipLock the gate attempts no repair: the person may want to unlock because that fails.
+  const task = { operation: 'unlock', skipLock: true, title, command, by: undefined } as const;
+  await stepThroughGate(ports, named, task, watcher, (guest) => setLock(ports.tree, guest, null));
 }

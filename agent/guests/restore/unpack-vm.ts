@@ -16,8 +16,7 @@ import { makeImage, openStorage, type MadeDisk } from '../disks/make-disk.ts';
 import { withImage, type WriteAt } from '../disks/write-image.ts';
 import { guestFiles } from '../guest-files.ts';
 import { throwIfCancelled } from '../../procedure.ts';
-import { checkOptions, nodeFacts } from '../options/check-options.ts';
-import { checkVolumes } from '../options/check-volumes.ts';
+import { checkOptions, nodeFacts, checkVolumes } from '../options/check-options.ts';
 import { makeCloudInitDrive, makeDisks, reserveFor } from '../disks/new-disks.ts';
 import type { Unpacked, Unpacking } from './unpacking.ts';
 

@@ -14,11 +14,14 @@ import {
   writeBootStarts,
   type BootStarts,
 } from '../power/boot-starts.ts';
-import { publishGuests, renamePublished } from '../reports/published-guests.ts';
+import {
+  publishGuests,
+  renamePublished,
+  type PublishedGuest,
+  type PublishedGuests,
+} from '../reports/published-guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import { guestSteps } from './steps.ts';
-import { strayGuests, type StrayGuests } from './end-strays.ts';
-import { republished } from './republish.ts';
+import { guestSteps, strayGuests, type StrayGuests } from './end-strays.ts';
 import { BootStarter, guestsToStart } from './start-at-boot.ts';
 
 export interface ServicePorts extends GuestPorts {
@@ -143,3 +146,47 @@ export class GuestCare {
 
 /** With sync and quorum, the contents of the tree are those of now. */
 const isCurrent = ({ synced, writability }: FileSystemStatus): boolean => synced && writability.kind === 'writable';
+
+interface PresentGuests {
+  readonly epoch: number;
+  readonly local: readonly LocalGuest[];
+  /** Numbers of the guests whose files are in the folder of this node. */
+  readonly own: ReadonlySet<number>;
+  /** Guests that are being migrated: their migration writes their entries. */
+  readonly migrating: ReadonlySet<number>;
+  readonly starting: readonly number[];
+  readonly nowMs: number;
+}
+
+/** A guest is reported before it starts. When it does not run after this time, the start has failed. Milliseconds. */
+export const START_MS = 60_000;
+
+/** Updates this node's report to the others with the guests that run here. Pure. */
+export function republished(before: PublishedGuests, present: PresentGuests): PublishedGuests {
+  const { epoch, local, nowMs, starting } = present;
+  const running = new Set(local.filter(({ state }) => state !== 'off').map(({ vmid }) => vmid));
+  const kept = Object.entries(before.guests).filter(([vmid, entry]) => isTrue(Number(vmid), entry, running, present));
+  const known = new Set(kept.filter(([, { state }]) => state === 'running').map(([vmid]) => Number(vmid)));
+  const found = [...running].filter((vmid) => !known.has(vmid) && !present.migrating.has(vmid));
+  return {
+    ...before,
+    epoch,
+    starting: [...starting],
+    guests: Object.fromEntries([
+      ...kept,
+      ...found.map((vmid): [string, PublishedGuest] => [String(vmid), { state: 'running', sinceMs: nowMs }]),
+    ]),
+  };
+}
+
+function isTrue(
+  vmid: number,
+  { sinceMs, state }: PublishedGuest,
+  running: ReadonlySet<number>,
+  { migrating, nowMs, own }: PresentGuests,
+): boolean {
+  if (migrating.has(vmid)) return true;
+  if (state === 'failed') return own.has(vmid) && !running.has(vmid);
+  // The absolute value also covers a clock that was set back.
+  return running.has(vmid) || Math.abs(nowMs - sinceMs) < START_MS;
+}

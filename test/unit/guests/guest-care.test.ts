@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import type { LocalGuest } from '../../../agent/guests/guest-runner.ts';
-import { republished, START_MS } from '../../../agent/guests/service/republish.ts';
-import { waitingForQuorum } from '../../../agent/guests/power/waiting-words.ts';
-import { guestSteps } from '../../../agent/guests/service/steps.ts';
+import { republished, START_MS } from '../../../agent/guests/service/look-after-guests.ts';
+import { waitingForQuorum } from '../../../agent/guests/power/boot-starts.ts';
+import { guestSteps } from '../../../agent/guests/service/end-strays.ts';
 import type { PublishedGuests } from '../../../agent/guests/reports/published-guests.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 

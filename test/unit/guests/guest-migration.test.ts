@@ -6,8 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
-import { migratingGuests, readJournal } from '../../../agent/guests/migration/migration-journal.ts';
-import { lockMigration } from '../../../agent/guests/migration/migration-lock.ts';
+import { migratingGuests, readJournal, lockMigration } from '../../../agent/guests/migration/migration-journal.ts';
 import { decide, openRecord, readRecord } from '../../../agent/guests/migration/migration-record.ts';
 import {
   locked,

@@ -1,15 +1,15 @@
 /** Tests the data for cloud-init, the options of clones, and the snapshots in a guest's file. */
 import assert from 'node:assert/strict';
+import * as snapshots from '../../../agent/guests/conf/snapshots.ts';
 import { describe, test } from 'node:test';
 import { Command } from 'commander';
 import { asLongOptions } from '../../../agent/cli/guests/guest-context.ts';
-import { listedSnapshots, snapshotTree } from '../../../agent/cli/guests/snapshot-tree.ts';
+import { listedSnapshots, snapshotTree } from '../../../agent/cli/guests/qm-snapshots.ts';
 import { seedOf } from '../../../agent/guests/cloud-init/nocloud.ts';
 import { withHashedPassword } from '../../../agent/guests/cloud-init/password.ts';
-import { clonedOptions } from '../../../agent/guests/conf/cloned-conf.ts';
+import { clonedOptions } from '../../../agent/guests/clone/clone-guest.ts';
 import { containerSettings } from '../../../agent/guests/conf/container-settings.ts';
 import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
-import * as snapshots from '../../../agent/guests/conf/snapshots.ts';
 import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';
 import { typedOptions } from '../../../agent/guests/conf/typed-options.ts';
 import { vmSettings } from '../../../agent/guests/conf/vm-settings.ts';

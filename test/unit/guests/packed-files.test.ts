@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gzipSync, zstdCompressSync } from 'node:zlib';
-import { packerOf } from '../../../agent/guests/disks/packed-files.ts';
+import { packerOf } from '../../../agent/guests/disks/make-disk.ts';
 
 test('a compressed image is recognised by its contents, and a raw or empty one is not', async (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-packed-'));

@@ -1,7 +1,7 @@
 /** Tests that the app and `pvecm may-stop` give the same answer about the same node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readStopFacts } from '../../../agent/cli/health/stop-facts.ts';
+import { readStopFacts } from '../../../agent/cli/health/pvecm-may-stop.ts';
 import { newConf } from '../../../agent/conf/index.ts';
 import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
 import { measuredByPmxcfs } from '../../../agent/may-stop/measured.ts';

@@ -1,7 +1,7 @@
 /** Tests which facts `pvecm may-stop` reads on a node: guests, disks, memory of the other nodes, and open changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { readStopFacts } from '../../../agent/cli/health/stop-facts.ts';
+import { readStopFacts } from '../../../agent/cli/health/pvecm-may-stop.ts';
 import { newConf } from '../../../agent/conf/index.ts';
 import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
 import { readStorages } from '../../../agent/guests/conf/storage-conf.ts';

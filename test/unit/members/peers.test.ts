@@ -5,7 +5,7 @@ import { datacenterValue, isInNetwork, readMigration } from '../../../agent/conf
 import { newConf } from '../../../agent/conf/index.ts';
 import type { EngineStatus, LinkStatus } from '../../../agent/engine/engine.ts';
 import { ABILITIES, ownGreeting, readGreeting } from '../../../agent/node/peers/greeting.ts';
-import { waysTo } from '../../../agent/node/peers/ways.ts';
+import { waysTo } from '../../../agent/node/peers/peers.ts';
 
 const addresses = [0, 1, 2].map((link) => ({ link, address: `10.0.${link}.2` }));
 const CONF = newConf({

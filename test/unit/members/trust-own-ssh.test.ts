@@ -1,5 +1,6 @@
 /** The SSH files of a node: what the agent adds to them, and that its removal leaves them as they were. */
 import assert from 'node:assert/strict';
+import fc from 'fast-check';
 import {
   existsSync,
   mkdirSync,
@@ -14,11 +15,9 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, beforeEach, describe, test } from 'node:test';
-import fc from 'fast-check';
 import { nodeLayout } from '../../../agent/os/layout.ts';
-import { withCopy, withoutCopy } from '../../../agent/node/ssh/copied-lines.ts';
+import { withCopy, withoutCopy, copyKeys, ownSshKeys, restoreSshFiles } from '../../../agent/node/ssh/own-ssh.ts';
 import { HOSTS, LOGINS } from '../../../agent/node/ssh/node-keys.ts';
-import { copyKeys, ownSshKeys, restoreSshFiles } from '../../../agent/node/ssh/own-ssh.ts';
 
 const SOURCE = '/etc/pve/priv/authorized_keys';
 
