@@ -107,7 +107,7 @@ void backend
   .publicKeys()
   .catch(() => [])
   .then((own) => (keys.value = own));
-const login = reactive<LoginForm>({ user: '', key: null, address: '', gateway: '' });
+const login = reactive<LoginForm>({ user: '', key: null, address: '', gateway: '', nameServers: '' });
 const proposedUser = computed(() => usualUser(template.value?.name ?? volume.value));
 watch(
   proposedUser,

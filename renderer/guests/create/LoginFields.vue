@@ -55,4 +55,11 @@ watchEffect(() => {
       :error="problems?.gateway ?? null"
     />
   </div>
+  <TextField
+    v-if="asksAddress && form.address.trim() !== ''"
+    v-model="form.nameServers"
+    :label="texts.nameServers"
+    :placeholder="texts.nodesNameServers"
+    :error="problems?.nameServers ?? null"
+  />
 </template>

@@ -8,6 +8,8 @@ export interface LoginForm {
   /** With its prefix; '' for DHCP. */
   address: string;
   gateway: string;
+  /** Name servers for a fixed address; '' for those of the node. */
+  nameServers: string;
 }
 
 /** The users that the cloud images of these systems have. */
@@ -27,6 +29,9 @@ function keyProblem(key: string): string | null {
   return /^(?:ssh|ecdsa|sk)-[\w@.-]+\s+AAAA[A-Za-z0-9+/]{16,}={0,2}(?:\s|$)/.test(key) ? null : texts.notAKey;
 }
 
+const nameServersOf = (form: LoginForm | null): string[] =>
+  form === null || form.address.trim() === '' ? [] : form.nameServers.split(/[\s,;]+/).filter((one) => one !== '');
+
 export function loginProblems(form: LoginForm): Readonly<Record<keyof LoginForm, string | null>> {
   const [address, gateway] = [form.address.trim(), form.gateway.trim()];
   const [, ip = '', prefix = ''] = /^(.+)\/([0-9]{1,3})$/.exec(address) ?? [];
@@ -38,6 +43,7 @@ export function loginProblems(form: LoginForm): Readonly<Record<keyof LoginForm,
     key: form.key === null ? null : keyProblem(form.key.trim()),
     address: address === '' || isAddress ? null : texts.notAnAddress,
     gateway: address === '' || gateway === '' || isIp(gateway) ? null : texts.notAGateway,
+    nameServers: nameServersOf(form).every((one) => IPV4.test(one) || isIpv6(one)) ? null : texts.notNameServers,
   };
 }
 
@@ -49,8 +55,13 @@ export function addressParts(form: LoginForm | null): string {
   return `ip${family}=${address}${gateway === '' ? '' : `,gw${family}=${gateway}`}`;
 }
 
+/** Machines and containers have the same option. */
+export const nameServerOption = (form: LoginForm | null): Record<string, string> =>
+  nameServersOf(form).length === 0 ? {} : { nameserver: nameServersOf(form).join(' ') };
+
 export const cloudInitOptions = (form: LoginForm): Record<string, string> => ({
   ciuser: form.user.trim(),
   ipconfig0: addressParts(form),
+  ...nameServerOption(form),
   ...(form.key !== null && { sshkeys: form.key.trim() }),
 });

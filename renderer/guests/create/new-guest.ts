@@ -1,7 +1,7 @@
 /** The options of a new guest, as Proxmox VE names them, from what a person has chosen. Pure. */
 import type { GuestDetails, GuestsRequest, GuestView } from '../../../electron/host/api.ts';
 import type { PlacedVolume } from '../images.ts';
-import { addressParts, cloudInitOptions, type LoginForm } from './login.ts';
+import { addressParts, cloudInitOptions, nameServerOption, type LoginForm } from './login.ts';
 
 export interface Size {
   readonly cores: number;
@@ -46,7 +46,11 @@ export function creation(choice: GuestChoice): Extract<GuestsRequest, { readonly
     const own = { ostemplate: image.volume, rootfs: `${storage}:${disk}`, unprivileged: '1' };
     const key = login?.key?.trim();
     const keys = key === undefined ? {} : { 'ssh-public-keys': key };
-    return { ...rest, guest: 'container', options: { ...common, ...own, ...keys, ...(bridge !== null && { net0 }) } };
+    return {
+      ...rest,
+      guest: 'container',
+      options: { ...common, ...own, ...keys, ...(bridge !== null && { net0, ...nameServerOption(login) }) },
+    };
   }
   const isDisc = image.kind === 'iso';
   const options = {

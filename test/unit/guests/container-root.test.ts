@@ -23,6 +23,7 @@ import {
   setsUpNetwork,
   setUpRoot,
 } from '../../../agent/guests/container/set-up-root.ts';
+import { nodeServers } from '../../../agent/guests/container/root/names.ts';
 
 const scratch = mkdtempSync(join(tmpdir(), 'ringmaster-root-'));
 after(() => rmSync(scratch, { recursive: true }));
@@ -243,6 +244,38 @@ describe('the network of a container', () => {
       assert.match(setUpRoot(root, settingsOf(NEAR), true).join('\n'), sentence);
       assert.ok(!setsUpNetwork(root, settingsOf(NEAR)));
     });
+
+  test("the netplan file of Ubuntu's template makes way for the container's own address", () => {
+    // From lxc-ci, images/ubuntu.yaml.
+    const text = 'network:\n  version: 2\n  ethernets:\n    eth0:\n      dhcp4: true\n      dhcp-identifier: mac\n';
+    const file = 'etc/netplan/10-lxc.yaml';
+    const enabled = { 'etc/systemd/system/multi-user.target.wants/systemd-networkd.service': '-> /x' };
+    const stays = (files: Record<string, string>, card: string, isNew: boolean): boolean => {
+      const root = rootWith({ ...UBUNTU, [file]: text, ...files });
+      const notes = setUpRoot(root, settingsOf(card), isNew);
+      const isThere = existsSync(join(root, file));
+      assert.equal(notes.join().includes('10-lxc.yaml'), isThere);
+      assert.equal(setsUpNetwork(root, settingsOf(card)), !isThere);
+      return isThere;
+    };
+    assert.ok(!stays({}, NEAR, true));
+    assert.ok(!stays(enabled, NEAR, false));
+    assert.ok(stays({ ...enabled, [file]: `${text}      mtu: 9000\n` }, NEAR, false), 'its owner has edited it');
+    assert.ok(stays(enabled, 'net0: name=eth0,bridge=vmbr0,ip=dhcp', false), 'it would get another lease');
+    assert.ok(stays({}, NEAR, false), 'nothing else would start the network');
+    assert.ok(stays({ 'etc/netplan/.pve-ignore.10-lxc.yaml': '' }, NEAR, true));
+  });
+
+  test('a node with systemd-resolved gives its guests the servers behind the stub', () => {
+    const root = rootWith({
+      stub: 'nameserver 127.0.0.53\noptions edns0 trust-ad\n',
+      real: 'nameserver 192.0.2.53\nnameserver fe80::1%2\nnameserver 2001:db8::53\n',
+      plain: 'nameserver 192.0.2.9\n',
+    });
+    const servers = (...names: string[]): string[] => nodeServers(names.map((name) => join(root, name)));
+    assert.deepEqual(servers('stub', 'missing', 'real'), ['192.0.2.53', '2001:db8::53']);
+    assert.deepEqual(servers('plain', 'real'), ['192.0.2.9']);
+  });
 
   test('protected files and unmanaged containers stay as they are', () => {
     const root = rootWith({

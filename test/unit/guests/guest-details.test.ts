@@ -122,7 +122,13 @@ test('an older agent is not asked for what it would ignore, and this one refuses
 });
 
 test('a login is checked, and the agent accepts the options that it becomes', () => {
-  const login = { user: 'debian', key: KEY, address: '192.0.2.40/24', gateway: '192.0.2.1' };
+  const login = {
+    user: 'debian',
+    key: KEY,
+    address: '192.0.2.40/24',
+    gateway: '192.0.2.1',
+    nameServers: '192.0.2.53, 2001:db8::53',
+  };
   const wrong = (more: Partial<typeof login>): string[] =>
     Object.entries(loginProblems({ ...login, ...more })).flatMap(([field, why]) => (why === null ? [] : [field]));
   assert.deepEqual(wrong({ address: '192.0.2.40', user: 'a b', key: 'x', gateway: '1' }), [
@@ -131,6 +137,7 @@ test('a login is checked, and the agent accepts the options that it becomes', ()
     'address',
     'gateway',
   ]);
+  assert.deepEqual(wrong({ nameServers: '192.0.2.53 dns' }), ['nameServers']);
   for (const more of [{}, { address: '' }, { address: '2001:db8::40/64', gateway: '2001:db8::1' }])
     for (const kind of ['disk', 'template'] as const) {
       assert.deepEqual(wrong(more), []);
@@ -139,6 +146,7 @@ test('a login is checked, and the agent accepts the options that it becomes', ()
       const made = creation({ ...place, image, size: SIZES.small, login: { ...login, ...more } });
       const { ostemplate: _, 'ssh-public-keys': keys, ...rest } = made.options;
       assert.equal(keys ?? rest['sshkeys'], KEY);
+      assert.equal(rest['nameserver'], more.address === '' ? undefined : '192.0.2.53 2001:db8::53');
       const typed = typedOptions(made.guest, rest, new Map(), randomBytes);
       assert.ok(typed.ok, typed.ok ? '' : typed.error);
       const facts = { memory: Infinity, whyNoBridge: () => null };

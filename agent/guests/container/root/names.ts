@@ -17,11 +17,22 @@ export const dnsOf = ({ nameserver, searchDomain }: ContainerSettings): Dns => (
   domains: listIn(searchDomain),
 });
 
-/** Name servers of this node that a guest can reach too. */
-export const nodeServers = (): string[] =>
-  linesOf(readFileOrNull('/etc/resolv.conf')?.toString() ?? null).flatMap(
-    (line) => /^nameserver\s+(?!127\.|::1\b)(\S+)/.exec(line)?.[1] ?? [],
-  );
+/** A node that asks a resolver of its own has the real servers in another file: systemd-resolved(8), NetworkManager.conf(5). */
+const NODE_RESOLVERS = [
+  '/etc/resolv.conf',
+  '/run/systemd/resolve/resolv.conf',
+  '/run/NetworkManager/no-stub-resolv.conf',
+];
+
+/** Name servers of this node that a guest can reach too. An address with a zone names a card that only the node has. */
+export const nodeServers = (files: readonly string[] = NODE_RESOLVERS): string[] =>
+  files
+    .map((file) =>
+      linesOf(readFileOrNull(file)?.toString() ?? null).flatMap(
+        (line) => /^nameserver\s+(?!127\.|::1(?!\S))([^\s%]+)(?!\S)/.exec(line)?.[1] ?? [],
+      ),
+    )
+    .find((servers) => servers.length > 0) ?? [];
 
 export function setUpName(files: RootFiles, settings: ContainerSettings, isNew: boolean): string[] {
   const { name, networks, searchDomain } = settings;

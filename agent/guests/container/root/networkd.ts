@@ -20,18 +20,39 @@ export const networkd: NetworkSystem = {
 function plan({ cards, dns, files, isNew }: NetworkRequest): NetworkPlan {
   const all = cards.map((card) => ({ path: `${FOLDER}/${card.name}.network`, text: unitText(card, dns) }));
   const owners = all.filter(({ path }) => !isNew && files.obstacle(path) === null && isOwners(files.read(path)));
+  const replaced = replacesTemplate({ cards, files, isNew }) ? [TEMPLATE_NETPLAN] : [];
+  const rivalsOf = (card: string): string[] => netplanFilesOf(files, card).filter((path) => !replaced.includes(path));
   return {
-    wanted: withRemovals(files, FOLDER, all).filter(({ path }) => !owners.some((one) => one.path === path)),
+    wanted: [
+      ...withRemovals(files, FOLDER, all).filter(({ path }) => !owners.some((one) => one.path === path)),
+      ...replaced.map((path) => ({ path, text: null })),
+    ],
     notes: [
       ...owners.map(
         ({ path }) => `the container has its own ${path}: delete that file to let the node set up the card`,
       ),
       ...cards.flatMap(({ name }) =>
-        netplanFilesOf(files, name).map((path) => `${path} in the container sets up ${name} instead: remove it there`),
+        rivalsOf(name).map((path) => `${path} in the container sets up ${name} instead: remove it there`),
       ),
     ],
-    isTakenOver: owners.length > 0 || cards.some(({ name }) => netplanFilesOf(files, name).length > 0),
+    isTakenOver: owners.length > 0 || cards.some(({ name }) => rivalsOf(name).length > 0),
   };
+}
+
+/** Ubuntu's templates from linuxcontainers.org have this file, with these lines (lxc-ci, images/ubuntu.yaml). */
+const TEMPLATE_NETPLAN = '/etc/netplan/10-lxc.yaml';
+const TEMPLATE_LINES = /^network: version: 2 ethernets: eth0: dhcp4: true(?: dhcp-identifier: mac)?$/;
+
+/**
+ * Proxmox VE deletes that file in a new container (PVE/LXC/Setup/Ubuntu.pm). In an older container it goes only when nobody has edited
+ * it, it keeps eth0 from a fixed address, and systemd-networkd starts without it.
+ */
+function replacesTemplate({ cards, files, isNew }: Omit<NetworkRequest, 'dns'>): boolean {
+  const [card, text] = [cards.find(({ name }) => name === 'eth0'), files.read(TEMPLATE_NETPLAN)];
+  if (card === undefined || text === null || files.obstacle(TEMPLATE_NETPLAN) !== null) return false;
+  if (isNew) return [card.v4, card.v6].some((one) => one !== null && one.method !== 'manual');
+  const isUnedited = TEMPLATE_LINES.test(text.trim().replace(/\s+/g, ' '));
+  return isUnedited && staticsOf(card).length > 0 && isEnabled(files, SERVICE);
 }
 
 /** Proxmox VE signs its files in their description. */
