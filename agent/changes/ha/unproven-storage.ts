@@ -1,6 +1,7 @@
 /** Proves the shared storages of guests, before HA relies on them. */
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';
+import { whyNoFailover } from '../../guests/storages/nfs.ts';
 import { whyNotShared } from '../../guests/storages/prove-shared.ts';
 import type { Node } from '../../node/node.ts';
 import { proofPorts } from '../storage/check-shared.ts';
@@ -15,7 +16,9 @@ export async function unprovenStorage(
   const found = new Map<number, string>();
   for (const guest of await guestFiles(self.tree, null)) {
     if (!vmids.includes(guest.vmid)) continue;
-    const why = await whyNotShared(proofPorts(self), guest, storages, possibleNodes(guest, storages, reached).nodes);
+    const [ports, { nodes }] = [proofPorts(self), possibleNodes(guest, storages, reached)];
+    const why =
+      (await whyNoFailover(ports, guest, storages, nodes)) ?? (await whyNotShared(ports, guest, storages, nodes));
     if (why !== null) found.set(guest.vmid, why);
   }
   return found;

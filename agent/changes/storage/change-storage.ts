@@ -3,15 +3,18 @@ import { readSections } from '../../guests/conf/sections.ts';
 import { storageNotes, usableStorage, type Storage } from '../../guests/conf/storage-conf.ts';
 import { guestFiles } from '../../guests/guest-files.ts';
 import { needWrites } from '../../guests/guest-ports.ts';
+import { nfsSource } from '../../guests/storages/storage.ts';
+import { whyNoAccess } from '../../guests/storages/nfs.ts';
 import { onStorage, ANSWERS_WITHIN_MS } from '../../guests/storages/limited-script.ts';
 import type { SharedProof } from '../../guests/storages/schemas.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull, unless } from '../../node/tree/tree-files.ts';
 import { throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
 import { quoteAll } from '../../shell-word.ts';
-import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
 import { oneStepTask } from './one-step-task.ts';
-import { checkShared, checkUnshared, clusterNodes, prepareStorage } from './check-shared.ts';
+import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
+import { checkShared, checkUnshared, clusterNodes, nodesWithMount, onlineNodes } from './check-shared.ts';
+import { prepareStorage, proofPorts } from './check-shared.ts';
 import { planChange, type PlannedChange, type StorageChange } from './plan-change.ts';
 
 const FILE = 'storage.cfg';
@@ -37,7 +40,8 @@ export function changeStorage(
     refuseWithoutRoot(self);
     await needWrites(self.tree);
     const { storage } = await plan(self, change);
-    const shared = kind === 'remove' ? null : await tryOut(self, change, storage, say);
+    const shared =
+      kind === 'remove' ? null : await withMounts(self, change, storage, say, () => tryOut(self, change, storage, say));
     throwIfCancelled(watcher.signal);
     // The proof takes time, in which others may have changed the file or a guest.
     for (let isWritten = false; !isWritten;) {
@@ -69,24 +73,68 @@ async function plan(self: Node, change: StorageChange): Promise<PlannedChange & 
   return { ...planned.value, contents };
 }
 
+/**
+ * A mount keeps its options for as long as it exists. So new options need a new mount, and the mounts of a refused change must go: the
+ * next try would use them.
+ */
+async function withMounts<T>(
+  self: Node,
+  change: StorageChange,
+  storage: Storage,
+  say: Say,
+  work: () => Promise<T>,
+): Promise<T> {
+  const { id, nfs, path } = storage;
+  if (nfs === null || path === null || (change.kind !== 'add' && !hasNewOptions(change))) return work();
+  const nodes = onlineNodes(self, storage);
+  const source = nfsSource(nfs);
+  const isRemounted = change.kind === 'set' || nfs.options !== null;
+  const kept = await nodesWithMount(self, nodes, { path, source, unmounts: isRemounted });
+  try {
+    const result = await work();
+    if (isRemounted && kept.length > 0)
+      say(
+        `${path} is in use on ${kept.join(', ')}, and keeps its former options there. Stop or migrate the guests that use it, ` +
+          `and run "pvesm set ${id} ${nfs.options === null ? '--delete options' : `--options ${nfs.options}`}" again`,
+      );
+    return result;
+  } catch (error) {
+    const made = nodes.filter((node) => !kept.includes(node));
+    await nodesWithMount(self, made, { path, source, unmounts: true });
+    throw error;
+  }
+}
+
+const hasNewOptions = (change: StorageChange): boolean => change.kind === 'set' && 'options' in change.options;
+
 /** Activates a new storage here, as Proxmox VE does, and tests which nodes share it when the change says so anew. */
 async function tryOut(self: Node, change: StorageChange, storage: Storage, say: Say): Promise<SharedProof | null> {
   const { id, isDisabled, isShared, makesFolder, path } = storage;
   if (isDisabled || path === null) return null;
   const isClaimed =
     change.kind === 'add' ||
-    (change.kind === 'set' && ['shared', 'nodes', 'disable'].some((key) => key in change.options));
+    (change.kind === 'set' && ['shared', 'nodes', 'disable', 'options'].some((key) => key in change.options));
   if ((change.kind === 'add' || (isShared && isClaimed)) && usableStorage([storage], id, self.hostname).ok) {
     await prepareStorage(self, storage, say);
     if (makesFolder) await onStorage(id, 'exec mkdir -p -- "$1"', [path], ANSWERS_WITHIN_MS);
   }
-  if (!isClaimed) return null;
+  const refuseWithoutAccess = async (): Promise<void> => {
+    const why = await whyNoAccess(proofPorts(self), { ...storage, path }, onlineNodes(self, storage));
+    if (why !== null)
+      throw new Error(`${why}. A storage with "--content iso,vztmpl,import" needs none of this. Nothing was changed`);
+  };
+  if (!isClaimed) {
+    if (change.kind === 'set' && 'content' in change.options) await refuseWithoutAccess();
+    return null;
+  }
   if (!isShared) {
+    await refuseWithoutAccess();
     const common = await checkUnshared(self, { ...storage, path });
     if (common !== null) say(common);
     return null;
   }
   const proof = await checkShared(self, { ...storage, path });
+  await refuseWithoutAccess();
   if (proof.verdict === 'refuted')
     throw new Error(`${proof.sentence}. Mount it there first, or leave such nodes out. Nothing was changed`);
   return proof;

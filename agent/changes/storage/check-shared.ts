@@ -4,7 +4,8 @@ import type { FolderStorage, Storage } from '../../guests/conf/storage-conf.ts';
 import { mounts } from '../../guests/storages/mounts.ts';
 import { canMountNfs } from '../../guests/needs/programs.ts';
 import { activate, nfsSource } from '../../guests/storages/storage.ts';
-import { proveShared, reasonOf, whyShared, type ProofPorts } from '../../guests/storages/prove-shared.ts';
+import { limited } from '../../guests/storages/limited-script.ts';
+import { proveShared, reasonOf, runOnNode, whyShared, type ProofPorts } from '../../guests/storages/prove-shared.ts';
 import type { SharedProof } from '../../guests/storages/schemas.ts';
 import { namesInFolder } from '../../guests/storages/storage-files.ts';
 import type { Node } from '../../node/node.ts';
@@ -38,15 +39,34 @@ export async function prepareStorage({ packages }: Node, storage: Storage, say: 
   await activate(storage);
 }
 
-/** A sentence when nodes have the folder of a storage in common that is not marked as shared; otherwise null. */
-export function checkUnshared(self: Node, storage: FolderStorage): Promise<string | null> {
+/** The nodes that are to have the storage, and are in the ring. */
+export function onlineNodes(self: Node, storage: Storage): string[] {
   const members = self.engine.status()?.members ?? [];
-  const nodes = clusterNodes(self).filter(
+  return clusterNodes(self).filter(
     (node) =>
       (storage.nodes.length === 0 || storage.nodes.includes(node)) &&
       (node === self.hostname || members.some(({ name, state }) => name === node && state === 'member')),
   );
-  return whyShared(proofPorts(self), storage, nodes);
+}
+
+/** A sentence when nodes have the folder of a storage in common that is not marked as shared; otherwise null. */
+export const checkUnshared = (self: Node, storage: FolderStorage): Promise<string | null> =>
+  whyShared(proofPorts(self), storage, onlineNodes(self, storage));
+
+/** Ends with 0 when nothing from the source is mounted at the path any more. umount(8) refuses a mount that is in use. */
+const UNMOUNT = `mounted=$(findmnt -n -o SOURCE -M "$1" | tail -n 1)
+[ "\${mounted%/}" != "\${2%/}" ] || { [ "$3" = 1 ] && umount -- "$1"; }`;
+const UNMOUNT_MS = 10_000;
+
+/** Resolves to the nodes that still have this mount, or did not answer. `unmounts`: each one first tries to end it. */
+export async function nodesWithMount(
+  self: Node,
+  nodes: readonly string[],
+  { path, source, unmounts }: { readonly path: string; readonly source: string; readonly unmounts: boolean },
+): Promise<string[]> {
+  const command = limited(UNMOUNT, [path, source, unmounts ? '1' : '0'], UNMOUNT_MS);
+  const ends = await Promise.all(nodes.map((node) => runOnNode(proofPorts(self), node, command)));
+  return nodes.filter((_, index) => ends[index]?.code !== 0);
 }
 
 /** This node must have activated the storage. `mounts`: the other nodes mount it first. */
@@ -62,7 +82,7 @@ export async function checkShared(self: Node, storage: FolderStorage, mounts = t
   const input = withNewSection(Buffer.alloc(0), type, id, options).toString('utf8');
   const unmounted = await Promise.all(
     (nfs === null || !mounts ? [] : present.filter((node) => node !== self.hostname)).map(async (node) => {
-      const why = await ports.peers.runAgent(node, ['mount-storage', id], { input, timeoutMs: MOUNT_MS }).then(
+      const why = await new Peers(self).runAgent(node, ['mount-storage', id], { input, timeoutMs: MOUNT_MS }).then(
         (ran) => (ran.code === 0 ? null : reasonOf(ran)),
         (error: unknown) => (error instanceof OlderAgent ? 'its agent is older' : messageOf(error)),
       );

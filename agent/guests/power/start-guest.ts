@@ -7,6 +7,7 @@ import type { HeldGuest } from '../gate/held-guest.ts';
 import { type GuestFile, nameOf } from '../guest-files.ts';
 import type { RunOptions } from '../guest-runner.ts';
 import { allPublished, publishGuests, runningElsewhere, withGuest } from '../reports/published-guests.ts';
+import { withNfsCause } from '../storages/nfs.ts';
 import { type GuestPorts, whyReadOnly } from '../guest-ports.ts';
 
 export interface StartOptions extends RunOptions {
@@ -38,7 +39,8 @@ export async function startGuest(
     const notes = await runner.start(guest, options);
     log('notice', `${nameOf(guest)} was started`);
     return notes;
-  } catch (error) {
+  } catch (thrown) {
+    const error = await withNfsCause(ports, thrown, guest.kind === 'vm' ? 'images' : 'rootdir');
     const detail = messageOf(error);
     await publishGuests(tree, node, withGuest(guest.vmid, { state: 'failed', sinceMs: clock.now(), detail }));
     log('error', `${nameOf(guest)} did not start: ${detail}`);

@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import { basename, dirname } from 'node:path';
+import type { Peers } from '../../node/peers/peers.ts';
 import { tryProgram, type Ran } from '../../os/run-program.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
@@ -12,11 +13,13 @@ import { locateVolume, type FolderStorage, type Storage } from '../conf/storage-
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import type { Sight } from '../deletion/may-delete.ts';
 import type { GuestFile } from '../guest-files.ts';
-import type { GuestPorts } from '../guest-ports.ts';
 import { limited } from './limited-script.ts';
 import type { SharedProof } from './schemas.ts';
 
-export type ProofPorts = Pick<GuestPorts, 'node' | 'peers'>;
+export interface ProofPorts {
+  readonly node: string;
+  readonly peers: Pick<Peers, 'run'>;
+}
 
 const SCRIPT_MS = 10_000;
 const SSH_MS = 10_000;

@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Cancelled, type Say } from '../../procedure.ts';
 import { thawingAfter } from '../backup/frozen-guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';
+import { withNfsCause } from '../storages/nfs.ts';
 import { createNew, freeBytes, setSize, writeText } from '../storages/storage-files.ts';
 import { domainName } from './domain-xml.ts';
 import { agentAnswers, freezeFileSystems } from './guest-agent.ts';
@@ -59,7 +60,7 @@ export async function copyRunning(
     // Look for a full disk, because libvirt says only that the copy has failed.
     throw (await freeBytes(folder).catch(() => Infinity)) < FULL
       ? new Error(`there is no space left for the copy of the disks in ${folder}`, { cause: error })
-      : error;
+      : await withNfsCause(ports, error, 'backup');
   });
   return copies;
 }
