@@ -9,6 +9,8 @@ export interface HaState {
   readonly reason: string | null;
   /** False when a stopped Pacemaker has never run on this node. An older agent does not say. */
   readonly isSetUp?: boolean;
+  /** Pacemaker does not run on this node, and was seen to run on another one. */
+  readonly runsElsewhere?: boolean;
   /** Pacemaker leaves everything as it is and fences no node, while it is in maintenance mode ("pvecm ha pause"). */
   readonly isPaused: boolean;
   /** Without quorum nothing is started. */
@@ -29,6 +31,8 @@ export interface HaNode {
    * Pacemaker leaves alone what runs there.
    */
   readonly state: 'online' | 'pending' | 'standby' | 'maintenance' | 'offline' | 'unclean';
+  /** It is in the ring, and was seen to run no Pacemaker. A check says why. */
+  readonly isOutside?: boolean;
 }
 
 export interface HaResource {
@@ -53,6 +57,8 @@ export interface HaResource {
   readonly isManaged: boolean;
   /** The only nodes on which it may run, for a guest with disks that others do not have; null for all. */
   readonly onlyOn: readonly string[] | null;
+  /** The storages of its disks that do not answer on its node now. A check says more. */
+  readonly awayStorages?: readonly string[];
   /** The newest first. */
   readonly failures: readonly HaFailure[];
 }

@@ -9,7 +9,7 @@ import TextField from '../ui/TextField.vue';
 import { texts } from '../words/texts/ha.ts';
 import { LAB_AGENT, type FenceField } from './fence-fields.ts';
 import FenceInput from './FenceInput.vue';
-import { formFor, keyOf, WATCHDOG_TIMEOUT, type FencingForm } from './fencing-form.ts';
+import { formFor, isWatchdog, keyOf, WATCHDOG_TIMEOUT, type FencingForm } from './fencing-form.ts';
 import { wayWords } from './ha-words.ts';
 
 /** Asks how a failed node is fenced, and for the fields of that device. */
@@ -46,7 +46,7 @@ const hiddenFault = computed(() => more.value.find(({ key }) => key in faults));
     <SelectInput :id="id" v-model="way" :options="options" :aria-describedby="describedBy" data-testid="ha-fencing" />
   </Field>
   <TextField
-    v-if="way === 'watchdog'"
+    v-if="isWatchdog(way)"
     :model-value="form.values[WATCHDOG_TIMEOUT] ?? ''"
     :label="texts.watchdogTimeout"
     :hint="texts.watchdogTimeoutHint"

@@ -4,7 +4,7 @@ import { texts } from '../words/texts/ha.ts';
 import type { FenceField } from './fence-fields.ts';
 
 export interface FencingForm {
-  /** `choose`, `keep` for the fencing that the cluster has, `watchdog`, or the name of a fence agent. */
+  /** `choose`, `keep` for the fencing that the cluster has, `watchdog`, `softdog`, or the name of a fence agent. */
   readonly way: string;
   /** The address and the login differ from node to node. */
   readonly isSeparate: boolean;
@@ -13,6 +13,7 @@ export interface FencingForm {
 }
 
 export const isAgent = (way: string): boolean => way.startsWith('fence_');
+export const isWatchdog = (way: string): boolean => way === 'watchdog' || way === 'softdog';
 export const keyOf = (name: string, node: string | null): string => (node === null ? name : `${node}:${name}`);
 export const WATCHDOG_TIMEOUT = 'timeout';
 
@@ -45,7 +46,7 @@ export function faultsOf(
   fields: readonly FenceField[],
   nodes: readonly string[],
 ): Readonly<Record<string, string>> {
-  if (form.way === 'watchdog')
+  if (isWatchdog(form.way))
     return /^([1-9]\d{0,2})?$/.test(timeoutOf(form)) ? {} : { [WATCHDOG_TIMEOUT]: texts.notATimeout };
   return Object.fromEntries(
     entriesOf(form, fields, nodes).flatMap((entry) => {
@@ -67,8 +68,12 @@ export function fencingOf(
   fields: readonly FenceField[],
   nodes: readonly string[],
 ): FencingRequest | null {
-  if (form.way === 'watchdog')
-    return timeoutOf(form) === '' ? { kind: 'watchdog' } : { kind: 'watchdog', timeoutS: Number(timeoutOf(form)) };
+  if (isWatchdog(form.way))
+    return {
+      kind: 'watchdog',
+      ...(timeoutOf(form) !== '' && { timeoutS: Number(timeoutOf(form)) }),
+      ...(form.way === 'softdog' && { softdog: true }),
+    };
   if (!isAgent(form.way)) return null;
   const given = entriesOf(form, fields, nodes).filter(({ value }) => value !== '');
   const optionsOf = (owner: string | null): Record<string, string> =>

@@ -36,7 +36,8 @@ export function useSetUp(clusterId: string, names: Ref<readonly string[] | null>
     const first = hasFencing && steps.includes('storage') ? 'keep' : 'choose';
     const agents = offeredAgents(found?.agents ?? []);
     const isInLab = agents.includes(LAB_AGENT);
-    ways.value = [first, ...(found?.hasWatchdogs === false ? [] : ['watchdog']), ...agents];
+    const watchdogs = found?.hasSoftdog === true ? ['softdog'] : found?.hasWatchdogs === false ? [] : ['watchdog'];
+    ways.value = [first, ...watchdogs, ...agents];
     const draft = first === 'keep' ? undefined : drafts.get(clusterId);
     form.value =
       draft !== undefined && ways.value.includes(draft.way)

@@ -251,7 +251,9 @@ export const SBD: Dependent = {
     },
     join: underHa(({ names }, { configuration }) =>
       fencingKind(configuration) === 'watchdog'
-        ? follows(`${listed(names)} gets sbd with the timeout of the others, and needs /dev/watchdog for it.`)
+        ? follows(
+            `${listed(names)} gets sbd with the timeout of the others, and needs /dev/watchdog or softdog for it.`,
+          )
         : [],
     ),
     'rename-node': underHa((_change, _ha, facts) => besideSbd(facts, 'Pacemaker must restart on all nodes.')),

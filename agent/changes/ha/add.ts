@@ -5,6 +5,7 @@
 import { guestFiles, storagesOf } from '../../guests/guest-files.ts';
 import { readStartup } from '../../guests/conf/startup.ts';
 import { DOWN_S } from '../../guests/power/start-order.ts';
+import { SOFTDOG_LIMIT } from '../../pacemaker/fencing/softdog.ts';
 import { isInstalled, lookAtPacemaker, presentConfiguration, putIntoConfiguration } from '../../pacemaker/pacemaker.ts';
 import { groupXml, guestXml, onlyOnXml, serviceXml } from '../../pacemaker/written.ts';
 import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
@@ -105,6 +106,7 @@ export function addToHa(
           });
           await step('ha-watchdog', async () => {
             if (watchdogs !== null) running = await prepareWatchdogs(reached, watchdogs);
+            if (watchdogs?.softdog === true) say(SOFTDOG_LIMIT);
           });
           await step('ha-install', () => install(reached, running));
           await step('ha-fencing', async () => {

@@ -7,14 +7,14 @@ import type { HaApi } from './ha-requests.ts';
 import { removeFromHa } from './remove.ts';
 import { setHaRule } from './rules.ts';
 import { standbyHa } from './standby.ts';
-import { haState, pauseHa } from './state.ts';
+import { pauseHa, polledHaState } from './state.ts';
 
 /** `operate`: runs a procedure under the operation's id. */
 export const haCalls = (
   node: Node,
   operate: <T>(operation: string, work: (watcher: Watcher) => Promise<T>) => Promise<T>,
 ): HaApi => ({
-  haState: () => haState(node),
+  haState: polledHaState(node),
   planHa: (request) => planHa(node, request),
   fenceParameters,
   addToHa: (operation, request) => operate(operation, (watcher) => addToHa(node, request, watcher)),

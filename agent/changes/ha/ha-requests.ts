@@ -16,6 +16,8 @@ export type FencingRequest =
       readonly kind: 'watchdog';
       /** Seconds after which a node resets itself. Without it, they follow from the timeouts of the cluster. */
       readonly timeoutS?: number;
+      /** A node without a watchdog card loads the kernel's softdog. */
+      readonly softdog?: boolean;
     }
   | {
       readonly kind: 'agent';
@@ -35,7 +37,12 @@ export interface HaPlan {
   /** Empty when there is nothing left to do. */
   readonly steps: readonly PlannedStep[];
   /** The ways of fencing that all nodes have. An older agent does not say. */
-  readonly offer?: { readonly agents: readonly string[]; readonly hasWatchdogs: boolean };
+  readonly offer?: {
+    readonly agents: readonly string[];
+    readonly hasWatchdogs: boolean;
+    /** Some nodes have no watchdog, and each of them can load softdog. An older agent does not say. */
+    readonly hasSoftdog?: boolean;
+  };
 }
 
 export type HaRuleRequest =

@@ -14,6 +14,7 @@ import { askDevice, fenceAgents, hasFenceAgent, ownController } from '../../pace
 import type { DeviceAnswer } from '../../pacemaker/fencing/judge-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { SBD_FILE, watchdogSettings, type Sbd } from '../../pacemaker/fencing/sbd.ts';
+import { ensureWatchdog, ownMachine, type Watchdog } from '../../pacemaker/fencing/softdog.ts';
 import type { FencingTimes } from '../../pacemaker/fencing/times.ts';
 import { isInstalled, leavePacemaker, lookAtPacemaker } from '../../pacemaker/pacemaker.ts';
 import { UNWATCHED, type Say } from '../../procedure.ts';
@@ -29,6 +30,8 @@ export interface HaNodeFacts {
   readonly whyByHand: string | null;
   /** The node has /dev/watchdog. This is looked up without opening the device, because opening arms it. */
   readonly hasWatchdog: boolean;
+  /** An older agent does not say. */
+  readonly watchdog?: Watchdog;
   readonly supervision: 'systemd' | 'self';
   readonly fenceAgents: readonly string[];
   /** Services that were asked for and that systemd of this node does not have. */
@@ -50,9 +53,9 @@ export interface HaNodePart {
   lengthenWait(times: FencingTimes): Promise<boolean>;
   /**
    * Sets up sbd, so that the node resets itself when it loses the others. Takes effect at the next start of Corosync or
-   * Pacemaker. An older agent gives no timeout.
+   * Pacemaker. An older agent gives no timeout. `softdog`: a node without a watchdog loads that one.
    */
-  useWatchdog(timeoutS?: number): Promise<void>;
+  useWatchdog(timeoutS?: number, softdog?: boolean): Promise<void>;
   restartEngine(author: string): Promise<void>;
   /** Resolves when Pacemaker answers here. */
   startPacemaker(): Promise<void>;
@@ -83,6 +86,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
       node: hostname,
       hasPacemaker: isInstalled(),
       hasWatchdog: existsSync('/dev/watchdog'),
+      watchdog: await ownMachine.look(),
       supervision: services.supervision,
       fenceAgents: fenceAgents(),
       whyByHand: packages.hasProgram('apt-get')
@@ -111,12 +115,14 @@ export function nodePart(node: Node, say: Say): HaNodePart {
         throw new Error(`${packages.osName()} has no ${agent} on ${hostname}: install its package by hand`);
     },
     lengthenWait,
-    useWatchdog: async (timeoutS) => {
+    useWatchdog: async (timeoutS, softdog = false) => {
       if (timeoutS === undefined)
         throw new Error(
           `this agent is older than that of ${hostname}, and would choose unsafe timeouts: upgrade it first`,
         );
-      if (!existsSync('/dev/watchdog')) throw new Error(`${hostname} has no /dev/watchdog`);
+      // A node of a lab has no systemd of its own, and shares the kernel of its host.
+      if (services.supervision !== 'systemd') throw new Error(`${hostname} has no systemd, which starts sbd`);
+      if (await ensureWatchdog(ownMachine, hostname, softdog)) say(`${hostname} loads softdog at every boot`);
       if (!packages.hasProgram('sbd')) await installByApt(packages, SBD, say, null);
       const text = readFileOrNull(SBD_FILE)?.toString('utf8') ?? '';
       const next = watchdogSettings(text, timeoutS);

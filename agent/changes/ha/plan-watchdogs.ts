@@ -1,6 +1,7 @@
 /** Plans watchdog fencing: the timeouts for this cluster, and the nodes that need them. Pure. */
 import { watchdogWaitOf, type Configuration } from '../../pacemaker/configuration.ts';
 import { isArmed } from '../../pacemaker/fencing/self-fencing.ts';
+import { isSoftdog, SOFTDOG_LIMIT, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
 import { fencingTimes, type FencingTimes } from '../../pacemaker/fencing/times.ts';
 import type { Check } from '../../procedure.ts';
 import type { FencingRequest } from './ha-requests.ts';
@@ -14,6 +15,8 @@ export interface WatchdogWork {
   readonly enabled: readonly string[];
   /** False when new nodes only get what the others have: Pacemaker's way of fencing then stays. */
   readonly isRequested: boolean;
+  /** Some of the nodes rely on softdog, and those without a watchdog load it. */
+  readonly softdog: boolean;
 }
 
 interface Known {
@@ -39,8 +42,9 @@ export function planWatchdogs(
   // Pacemaker ends on a node without sbd (pcmk__valid_sbd_timeout), so a new node gets it also without a request.
   const lacks = ({ hasPacemaker, sbd }: HaNodeFacts): boolean => (sbd === undefined ? !hasPacemaker : !sbd?.runs);
   const wanted = isRequested ? nodes : nodes.filter(lacks);
+  const mayLoad = acceptsSoftdog(request, nodes);
   for (const node of wanted) {
-    const why = whyNoSbd(node);
+    const why = whyNoSbd(node, mayLoad);
     if (why !== null) return said('fail', why);
   }
   const presentS = (isRequested ? nodes.flatMap(({ sbd }) => sbd ?? []) : armed).map(({ timeoutS }) => timeoutS);
@@ -60,21 +64,32 @@ export function planWatchdogs(
   const effect = `A node resets itself ${watchdogS} s after it lost quorum, and the others take over after ${times.waitS} s.`;
   if (wanted.length === 0) return said('pass', effect);
   const names = wanted.map(({ node }) => node);
+  const soft = wanted.flatMap(({ hasWatchdog, node, watchdog }) => (!hasWatchdog || isSoftdog(watchdog) ? node : []));
+  const limit =
+    soft.length === 0 ? '' : ` From now on softdog is loaded at every boot of ${soft.join(', ')}. ${SOFTDOG_LIMIT}`;
   return said(
     'warn',
-    `${isRequested ? '' : `${names.join(', ')} gets sbd before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cost the quorum are refused from then on.`,
+    `${isRequested ? '' : `${names.join(', ')} gets sbd before Pacemaker starts there. `}${effect} sbd cannot be disarmed, so changes that may cost the quorum are refused from then on.${limit}`,
     {
       times,
       nodes: names,
       enabled: wanted.flatMap(({ node, sbd }) => (sbd?.isEnabled === true ? [node] : [])),
       isRequested,
+      softdog: soft.length > 0,
     },
   );
 }
 
-function whyNoSbd({ hasWatchdog, node, sbd, supervision }: HaNodeFacts): string | null {
+/** A cluster in which a node relies on softdog already has accepted it, also for a node that joins. */
+export const acceptsSoftdog = (request: FencingRequest | null, nodes: readonly HaNodeFacts[]): boolean =>
+  (request?.kind === 'watchdog' && request.softdog === true) ||
+  nodes.some(({ sbd, watchdog }) => isSoftdog(watchdog) && sbd?.runs === true);
+
+function whyNoSbd({ hasWatchdog, node, sbd, supervision, watchdog }: HaNodeFacts, mayLoad: boolean): string | null {
   if (sbd === undefined) return `The agent of ${node} is older and would choose its own timeout: upgrade it first.`;
-  if (!hasWatchdog) return `${node} has no /dev/watchdog, and Pacemaker would end there without sbd.`;
+  const why = whyNoSoftdog(watchdog);
+  if (!hasWatchdog && (why !== null || !mayLoad))
+    return `${node} has no /dev/watchdog, and Pacemaker would end there without sbd. ${why === null ? `"pvecm ha add --fence softdog" gives it the kernel's softdog.` : `It ${why}.`}`;
   if (supervision !== 'systemd') return `${node} has no systemd, which starts sbd with Corosync.`;
   if (sbd?.hasDisk === true)
     return `sbd on ${node} has a disk (SBD_DEVICE), so the node would not reset itself without quorum. Remove the disk, or use fence_sbd.`;

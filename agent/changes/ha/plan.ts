@@ -10,13 +10,15 @@ import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';
 import { fencingKind, guestOf, type Configuration } from '../../pacemaker/configuration.ts';
 import { whyNotOptions } from '../../pacemaker/fencing/device-options.ts';
 import { devicesOf } from '../../pacemaker/fencing/node-devices.ts';
+import { SOFTDOG_LIMIT, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
 import type { Seen } from '../../pacemaker/pacemaker.ts';
 import { guestId, serviceId } from '../../pacemaker/written.ts';
 import type { Check, PlannedStep } from '../../procedure.ts';
+import { whyNotInHa, type Answers } from './ask-members.ts';
 import type { FencingRequest, HaRequest, HaPlan } from './ha-requests.ts';
 import type { HaName } from './names.ts';
 import type { HaNodeFacts } from './node-part.ts';
-import { planWatchdogs, type WatchdogWork } from './plan-watchdogs.ts';
+import { acceptsSoftdog, planWatchdogs, type WatchdogWork } from './plan-watchdogs.ts';
 
 export interface HaKnown {
   readonly status: EngineStatus;
@@ -100,7 +102,16 @@ export function checkFencing(
       : warn('fencing', title, `${request.agent} will be installed on ${listed(without)}, and each device is asked.`);
   }
   const bare = nodes.filter(({ hasWatchdog }) => !hasWatchdog);
-  if (bare.length > 0) return fail('fencing', title, `${listed(bare)} has no /dev/watchdog. ${waysToFence(nodes)}`);
+  const [unable] = bare.flatMap(({ node, watchdog }) => {
+    const why = whyNoSoftdog(watchdog);
+    return why === null ? [] : ` ${node} ${why}.`;
+  });
+  if (bare.length > 0 && (unable !== undefined || !acceptsSoftdog(request, nodes)))
+    return fail(
+      'fencing',
+      title,
+      `${listed(bare)} ${bare.length === 1 ? 'has' : 'have'} no /dev/watchdog.${unable ?? ''} ${waysToFence(nodes)}`,
+    );
   const unsupervised = nodes.filter(({ supervision }) => supervision !== 'systemd');
   if (unsupervised.length > 0)
     return fail('fencing', title, `${listed(unsupervised)} has no systemd, which starts sbd with Corosync.`);
@@ -110,18 +121,23 @@ export function checkFencing(
 const withoutDevice = (configuration: Configuration, nodes: readonly HaNodeFacts[]): HaNodeFacts[] =>
   nodes.filter(({ node }) => devicesOf(configuration, node).length === 0);
 
+/** The nodes of the ring on which Pacemaker does not take part. */
+export const outsideHa = ({ members }: Pick<EngineStatus, 'members'>, nodes: Seen['nodes']): string[] =>
+  members.flatMap(({ name, state }) => {
+    const known = nodes.find((one) => one.name.toLowerCase() === name?.toLowerCase())?.state ?? 'pending';
+    return state === 'member' && (known === 'pending' || known === 'offline') ? (name ?? []) : [];
+  });
+
 /** Holds a running Pacemaker against the members of the cluster, of which it may not know all. */
 export function checkMembers(
   { members }: Pick<EngineStatus, 'members'>,
   { configuration, nodes }: Pick<Seen, 'configuration' | 'nodes'>,
+  answers: Answers = new Map(),
 ): Check[] {
   const names = members.flatMap(({ name }) => name ?? []);
   const bare =
     fencingKind(configuration) === 'devices' ? names.filter((name) => devicesOf(configuration, name).length === 0) : [];
-  const lacking = members.flatMap(({ name, state }) => {
-    const known = nodes.find((one) => one.name.toLowerCase() === name?.toLowerCase())?.state ?? 'pending';
-    return state === 'member' && known === 'pending' ? (name ?? []) : [];
-  });
+  const lacking = outsideHa({ members }, nodes);
   const title = 'Pacemaker on every node';
   return [
     bare.length === 0
@@ -136,7 +152,7 @@ export function checkMembers(
       : fail(
           'nodes',
           title,
-          `It does not run on ${lacking.join(', ')}, or is just starting. Setting up the fencing again starts it there.`,
+          lacking.map((name) => whyNotInHa(name, answers.get(name), fencingKind(configuration))).join(' '),
         ),
   ];
 }
@@ -146,18 +162,22 @@ const listed = (nodes: readonly HaNodeFacts[]): string => nodes.map(({ node }) =
 const offerOf = (nodes: readonly HaNodeFacts[]): PlannedHa['offer'] => ({
   agents: nodes[0]?.fenceAgents.filter((agent) => nodes.every((one) => one.fenceAgents.includes(agent))) ?? [],
   hasWatchdogs: nodes.length > 0 && nodes.every(({ hasWatchdog }) => hasWatchdog),
+  hasSoftdog:
+    nodes.some(({ hasWatchdog }) => !hasWatchdog) &&
+    nodes.every(({ hasWatchdog, watchdog }) => hasWatchdog || whyNoSoftdog(watchdog) === null),
 });
 
 function waysToFence(nodes: readonly HaNodeFacts[]): string {
-  const { agents: common, hasWatchdogs } = offerOf(nodes);
+  const { agents: common, hasSoftdog = false, hasWatchdogs } = offerOf(nodes);
   const names = nodes.length === 0 || nodes.length > 4 ? ['NODE'] : nodes.map(({ node }) => node);
   const addresses = names.map((name) => `${name}:ip=ADDRESS`).join(' ');
   const ways = [
     ...(hasWatchdogs ? ['--fence watchdog'] : []),
+    ...(hasSoftdog ? ['--fence softdog'] : []),
     `--fence fence_ipmilan username=NAME password= ${addresses}`,
   ];
   const others = common.length > 0 && common.length <= 8 ? ` The nodes have ${common.join(', ')}.` : '';
-  return `Add ${ways.join(', or ')}.${others}`;
+  return `Add ${ways.join(', or ')}.${others}${hasSoftdog ? ` ${SOFTDOG_LIMIT}` : ''}`;
 }
 
 function checkNodes({ nodes, status, unreached }: HaKnown): Check {

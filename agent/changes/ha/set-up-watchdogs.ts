@@ -16,7 +16,7 @@ export async function prepareWatchdogs(
   const own = reached.filter(({ name }) => work.nodes.includes(name));
   const running: string[] = [];
   for (const { name, part } of own) if (await part.lengthenWait(work.times)) running.push(name);
-  for (const { part } of own) await part.useWatchdog(work.times.watchdogS);
+  for (const { part } of own) await part.useWatchdog(work.times.watchdogS, work.softdog);
   return running;
 }
 

@@ -2,12 +2,12 @@
 import { err, ok, type Result } from '../../result.ts';
 import type { FencingRequest } from './ha-requests.ts';
 
-/** `words`: watchdog; or fence_ipmilan username=admin pve1:ip=10.0.0.11 pve2:ip=10.0.0.12, where pve1: is for that node alone. */
+/** `words`: watchdog or softdog; or fence_ipmilan username=admin pve1:ip=10.0.0.11 pve2:ip=10.0.0.12, where pve1: is for that node alone. */
 export function readFencing(words: readonly string[]): Result<FencingRequest, string> {
   const [agent = '', ...pairs] = words;
-  if (agent === 'watchdog') return readWatchdog(pairs);
+  if (agent === 'watchdog' || agent === 'softdog') return readWatchdog(pairs, agent === 'softdog');
   if (!/^fence_[a-z0-9_]+$/.test(agent))
-    return err(`"${agent}" is neither watchdog nor an agent such as fence_ipmilan`);
+    return err(`"${agent}" is neither watchdog, softdog nor an agent such as fence_ipmilan`);
   const options: Record<string, string> = {};
   const nodeOptions: Record<string, Record<string, string>> = {};
   for (const pair of pairs) {
@@ -21,14 +21,15 @@ export function readFencing(words: readonly string[]): Result<FencingRequest, st
   return ok({ kind: 'agent', agent, options, nodeOptions });
 }
 
-function readWatchdog([first, ...more]: readonly string[]): Result<FencingRequest, string> {
-  if (first === undefined) return ok({ kind: 'watchdog' });
+function readWatchdog([first, ...more]: readonly string[], softdog: boolean): Result<FencingRequest, string> {
+  const request = { kind: 'watchdog', ...(softdog && { softdog }) } as const;
+  if (first === undefined) return ok(request);
   const seconds = /^timeout=([1-9][0-9]{0,2})$/.exec(first)?.[1];
   return seconds === undefined || more.length > 0
     ? err(
         `a watchdog takes only timeout=SECONDS, from 1 to 999, and not ${seconds === undefined ? first : more.join(' ')}`,
       )
-    : ok({ kind: 'watchdog', timeoutS: Number(seconds) });
+    : ok({ ...request, timeoutS: Number(seconds) });
 }
 
 const OURS = ['action', 'pcmk_host_list', 'pcmk_host_check', 'pcmk_host_map'];

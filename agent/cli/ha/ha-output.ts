@@ -4,6 +4,7 @@ import { formatChecks, time } from '../pvecm-output.ts';
 
 export function haText(state: HaState): string {
   const missing = state.checks.filter(({ state: verdict }) => verdict !== 'pass');
+  if (state.runsElsewhere === true) return formatChecks(missing);
   if (state.pacemaker === 'absent')
     return `High availability is not set up: "pvecm ha add GUEST --plan" says what it takes.\n${formatChecks(missing)}`;
   if (state.pacemaker === 'stopped') return `Pacemaker does not run on this node: ${state.reason ?? ''}\n`;
@@ -16,7 +17,7 @@ export function haText(state: HaState): string {
     ...(isPaused && fencing.kind === 'watchdog' ? ['The watchdog still resets a node that loses quorum.'] : []),
     ...(isQuorate ? [] : ['Without quorum Pacemaker starts nothing.']),
     formatChecks(missing).trimEnd(),
-    table(nodes.map(({ name, state: node }) => [name, NODE_WORDS[node]])),
+    table(nodes.map(({ isOutside = false, name, state: node }) => [name, isOutside ? 'not in HA' : NODE_WORDS[node]])),
     table(resources.map((one) => [one.name, resourceWords(one), one.group === null ? '' : `in ${one.group}`])),
     ...resources.flatMap(({ failures: [last], name, state: now }) =>
       last === undefined || now === 'running' || now === 'moving'
@@ -58,10 +59,11 @@ const STATE_WORDS: Readonly<Record<HaResource['state'], string>> = {
   blocked: 'FAILED, and needs a person',
 };
 
-function resourceWords({ isManaged, isWanted, nodes, onlyOn, state }: HaResource): string {
+function resourceWords({ awayStorages = [], isManaged, isWanted, nodes, onlyOn, state }: HaResource): string {
   const place = nodes.length === 0 ? '' : ` on ${nodes.join(', ')}`;
   return [
     `${STATE_WORDS[state]}${place}`,
+    ...awayStorages.map((id) => `its storage ${id} is AWAY`),
     ...(isWanted ? [] : ['stopped by a person']),
     ...(isManaged ? [] : ['left alone']),
     ...(onlyOn === null ? [] : [`can run on ${onlyOn.join(', ')} only`]),

@@ -39,7 +39,7 @@ function addAdd(group: Command, context: PvecmContext): void {
     .description('add guests and services to HA; several run on one node, and start in this order')
     .option(
       '--fence <way...>',
-      'fencing, which stops a failed node for certain: watchdog [timeout=SECONDS], or AGENT NAME=VALUE ...',
+      'fencing, which stops a failed node for certain: watchdog or softdog [timeout=SECONDS], or AGENT NAME=VALUE ...',
     )
     .option('--plan', 'say what is missing and what would be done, and do nothing')
     .addOption(jsonOption)

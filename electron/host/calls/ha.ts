@@ -14,7 +14,11 @@ const haRequest = z.object({
   names: z.array(resourceName).max(100),
   fencing: z.union([
     z.null(),
-    z.object({ kind: z.literal('watchdog'), timeoutS: z.int().min(1).max(999).exactOptional() }),
+    z.object({
+      kind: z.literal('watchdog'),
+      timeoutS: z.int().min(1).max(999).exactOptional(),
+      softdog: z.boolean().exactOptional(),
+    }),
     z.object({
       kind: z.literal('agent'),
       agent: fenceAgent,

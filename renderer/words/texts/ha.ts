@@ -5,6 +5,7 @@ const WAYS: Readonly<Record<string, string>> = {
   choose: 'Choose…',
   keep: 'The fencing that the cluster has',
   watchdog: 'The watchdog of each node',
+  softdog: "The kernel's softdog, where a node has no watchdog",
   fence_lab: 'The fence device of the lab',
   fence_ipmilan: 'IPMI: the management controller of each node',
   fence_redfish: 'Redfish: the management controller of each node',
@@ -12,6 +13,8 @@ const WAYS: Readonly<Record<string, string>> = {
 };
 const WAY_HINTS: Readonly<Record<string, string>> = {
   watchdog: 'A node that loses the others resets itself.',
+  softdog:
+    'A node that loses the others resets itself. softdog is loaded at every boot. It cannot reset a node whose kernel has frozen.',
   fence_lab: 'It kills a node of this lab, and starts it again ten seconds later.',
 };
 /** Labels for the parameters that most fence agents have. */

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { HaRequest } from '../../../agent/changes/ha/ha-requests.ts';
 import { readNames } from '../../../agent/changes/ha/names.ts';
 import type { HaNodeFacts } from '../../../agent/changes/ha/node-part.ts';
-import { planFrom, type HaKnown } from '../../../agent/changes/ha/plan.ts';
+import { checkMembers, planFrom, type HaKnown } from '../../../agent/changes/ha/plan.ts';
 import { formerOptions } from '../../../agent/changes/ha/set-up-fencing.ts';
 import { readFencing } from '../../../agent/changes/ha/typed-fencing.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
@@ -18,6 +18,9 @@ import { prepareWatchdogs } from '../../../agent/changes/ha/set-up-watchdogs.ts'
 import { withDevice } from '../../../agent/conf/index.ts';
 import { layered, storedOptions } from '../../../agent/pacemaker/fencing/device-options.ts';
 import { watchdogSettings, type Sbd } from '../../../agent/pacemaker/fencing/sbd.ts';
+import { ensureWatchdog, type Watchdog } from '../../../agent/pacemaker/fencing/softdog.ts';
+import { checkSoftdogs } from '../../../agent/changes/ha/ask-members.ts';
+import { err, ok, type Result } from '../../../agent/result.ts';
 import { plugsIn } from '../../../agent/pacemaker/fencing/ask-device.ts';
 import { judgeDevice, sharedDevice, type TriedDevice } from '../../../agent/pacemaker/fencing/judge-device.ts';
 import { deviceXml, guestXml } from '../../../agent/pacemaker/written.ts';
@@ -141,7 +144,7 @@ void test('the plan names the nodes that lack Pacemaker, and what all nodes offe
   const { checks, offer, steps } = plan({ nodes }, ['100']);
   assert.match(checks.find(({ id }) => id === 'nodes')?.detail ?? '', /^It is missing on pve2,/);
   assert.match(steps.find(({ id }) => id === 'ha-install')?.title ?? '', /^Install Pacemaker on pve2,/);
-  assert.deepEqual(offer, { agents: ['fence_wti'], hasWatchdogs: false });
+  assert.deepEqual(offer, { agents: ['fence_wti'], hasWatchdogs: false, hasSoftdog: false });
 });
 
 void test('the window gets the checks without flags, and an answer of a device without its password', () => {
@@ -355,6 +358,83 @@ void test('a node that joined later gets sbd before Pacemaker, also when nobody 
   assert.equal(plan({ nodes: bare, configuration }, ['100']).states['watchdog'], 'fail');
   const whole = plan({ nodes: withSbd(sbd(), sbd(), sbd()), configuration }, ['100']);
   assert.deepEqual([whole.states['watchdog'], whole.watchdogs], ['pass', null]);
+});
+
+const SOFTDOG = { kind: 'watchdog', softdog: true } as const;
+const withWatchdogs = (...all: readonly Watchdog[]): HaNodeFacts[] =>
+  all.map((watchdog, index) => facts(`pve${index + 1}`, { watchdog, hasWatchdog: /^(card|softdog)/.test(watchdog) }));
+
+void test('softdog is offered with its limit, and is loaded only on request', () => {
+  const nodes = withWatchdogs('card', 'loadable', 'loadable');
+  for (const fencing of [null, WATCHDOG]) {
+    const { checks, isPossible, offer } = plan({ nodes }, ['100'], fencing);
+    assert.deepEqual([isPossible, offer.hasSoftdog], [false, true]);
+    assert.match(checks.find(({ id }) => id === 'fencing')?.detail ?? '', /--fence softdog.*kernel has frozen/);
+  }
+  assert.deepEqual(readFencing(['softdog', 'timeout=35']), ok({ ...SOFTDOG, timeoutS: 35 }));
+  const { checks, isPossible, watchdogs } = plan({ nodes }, ['100'], SOFTDOG);
+  assert.deepEqual([isPossible, watchdogs?.softdog], [true, true]);
+  assert.match(checks.find(({ id }) => id === 'watchdog')?.detail ?? '', /every boot of pve2, pve3\. .*has frozen/);
+  assert.equal(plan({ nodes: withWatchdogs('card', 'card', 'card') }, ['100'], SOFTDOG).watchdogs?.softdog, false);
+});
+
+void test('softdog is refused in a container, without the module, and beside an older agent', () => {
+  const able = withWatchdogs('loadable', 'loadable');
+  for (const [more, why] of [
+    [{ watchdog: 'container' }, /pve3 is a container/],
+    [{ watchdog: 'none' }, /pve3 has no module softdog/],
+    [{}, /pve3 has an older agent/],
+  ] as const) {
+    const { checks, isPossible, offer } = plan({ nodes: [...able, facts('pve3', more)] }, ['100'], SOFTDOG);
+    assert.deepEqual([isPossible, offer.hasSoftdog], [false, false]);
+    assert.match(checks.find(({ id }) => id === 'fencing')?.detail ?? '', why);
+  }
+});
+
+void test('a node that joins loads softdog only where the cluster relies on it already', () => {
+  const joined = (others: Watchdog) => {
+    const nodes = withWatchdogs(others, others, 'loadable').map((one) => ({
+      ...one,
+      sbd: one.hasWatchdog ? sbd({ timeoutS: 35 }) : null,
+    }));
+    return plan({ nodes, configuration: waiting('70s') }, ['100']);
+  };
+  assert.deepEqual([joined('softdog').watchdogs?.nodes, joined('softdog').watchdogs?.softdog], [['pve3'], true]);
+  assert.match(joined('card').checks.find(({ state }) => state === 'fail')?.detail ?? '', /--fence softdog/);
+});
+
+void test('a node loads softdog into its own kernel only, and from then on before each start of sbd', async () => {
+  const done = async (first: Watchdog, mayLoad: boolean): Promise<string> => {
+    const calls: string[] = [];
+    const machine = {
+      look: () => Promise.resolve<Watchdog>(calls.includes('load') ? 'softdog until reboot' : first),
+      load: () => Promise.resolve(calls.push('load')),
+      write: (path: string, text: string) =>
+        Promise.resolve(calls.push(/sbd\.service\.d/.test(path) && /modprobe softdog/.test(text) ? 'at boot' : path)),
+    };
+    await ensureWatchdog(machine, 'pve1', mayLoad).catch(() => calls.push('refused'));
+    return calls.join(', ');
+  };
+  assert.equal(await done('loadable', true), 'load, at boot');
+  assert.equal(await done('softdog until reboot', false), 'at boot');
+  assert.equal(await done('card', true), '');
+  assert.equal(await done('loadable', false), 'refused');
+  for (const watchdog of ['container', 'none'] as const) assert.equal(await done(watchdog, true), 'refused');
+});
+
+void test('the status says why a node of the ring is not in HA, and which softdog would not return', () => {
+  const why = (answer: Result<string, string>): string => {
+    const nodes = NODES.map((name) => ({ name, state: name === 'pve3' ? 'pending' : 'online' }) as const);
+    const seen = { configuration: waiting('28s'), nodes };
+    return checkMembers(status('corosync'), seen, new Map([['pve3', answer]])).at(-1)?.detail ?? '';
+  };
+  assert.match(why(ok('watchdog loadable\n')), /^pve3 is not in HA: it has no \/dev\/watchdog.*--fence softdog/);
+  assert.match(why(ok('watchdog card\n')), /^pve3 is not in HA: Pacemaker is not installed/);
+  assert.match(why(ok('watchdog card\npacemaker installed\n')), /^pve3 is not in HA: Pacemaker is stopped/);
+  assert.match(why(ok('watchdog card\npacemaker runs\n')), /has not joined the others yet/);
+  assert.match(why(err('timed out')), /could not be asked: timed out/);
+  const answers = new Map(Object.entries({ a: ok('watchdog softdog\n'), b: ok('watchdog softdog until reboot\n') }));
+  assert.match(checkSoftdogs(answers)[0]?.detail ?? '', /^Nothing loads softdog when b boots/);
 });
 
 void test('Pacemaker waits longer before any node has the longer timeout', async () => {

@@ -259,7 +259,7 @@ void describe('a join under HA', () => {
         .filter(({ state }) => state === 'fail')
         .map(({ detail }) => detail.split(/[.,]/)[0] ?? '');
     assert.deepEqual(failed(3), []);
-    assert.deepEqual(failed(4), ['No device fences pve4', 'It does not run on pve4']);
+    assert.deepEqual(failed(4), ['No device fences pve4', 'Pacemaker has not heard from pve4']);
   });
 });
 

@@ -1,0 +1,144 @@
+/**
+ * Asks the nodes for what Pacemaker does not know: why it is missing on one, whether a watchdog returns after a reboot, and whether the
+ * storages of guests answer. The nodes need only a shell, so older agents answer too.
+ */
+import type { FolderStorage } from '../../guests/conf/storage-conf.ts';
+import { ANSWERS_WITHIN_MS } from '../../guests/storages/limited-script.ts';
+import { MOUNT_OF, readNfsMount, whyLockStays } from '../../guests/storages/nfs.ts';
+import { reasonOf, runOnNode, type ProofPorts } from '../../guests/storages/prove-shared.ts';
+import { readWatchdog, WATCHDOG_SHELL, whyNoSoftdog } from '../../pacemaker/fencing/softdog.ts';
+import type { HaFencing } from '../../pacemaker/ha-state.ts';
+import type { Check } from '../../procedure.ts';
+import { err, ok, type Result } from '../../result.ts';
+
+/** The arguments are the folders of storages, which are asked at once. NFS answers statfs(2) from no cache. */
+const MEMBER_SHELL = `${WATCHDOG_SHELL}
+if pidof pacemakerd >/dev/null 2>&1; then echo pacemaker runs; elif command -v pacemakerd >/dev/null; then echo pacemaker installed; fi
+if pidof sbd >/dev/null 2>&1; then echo sbd runs; fi
+${MOUNT_OF}
+index=0
+for folder; do
+  (
+    said=$(timeout -s KILL ${ANSWERS_WITHIN_MS / 1000} stat -f -- "$folder" 2>&1)
+    case $? in
+      0) echo "mount $index $(mount_of "$folder")" ;;
+      124 | 137) echo "away $index does not answer within ${ANSWERS_WITHIN_MS / 1000} s" ;;
+      *) echo "away $index fails with \\"\${said##*: }\\"" ;;
+    esac
+  ) 2>/dev/null &
+  index=$((index + 1))
+done
+wait`;
+
+/** An HA guest that runs, with the storages that may go away under it. */
+export interface PlacedGuest {
+  /** vm:100 */
+  readonly name: string;
+  readonly node: string;
+  /** It is a machine that may start on other nodes. */
+  readonly needsLocks: boolean;
+  readonly storages: readonly FolderStorage[];
+}
+
+/** What each node has printed, or why it has not. */
+export type Answers = ReadonlyMap<string, Result<string, string>>;
+
+const storagesOn = (guests: readonly PlacedGuest[], node: string): FolderStorage[] => [
+  ...new Map(
+    guests.flatMap((guest) => (guest.node === node ? guest.storages : [])).map((one) => [one.id, one]),
+  ).values(),
+];
+
+export async function askMembers(
+  ports: ProofPorts,
+  nodes: readonly string[],
+  guests: readonly PlacedGuest[],
+): Promise<Answers> {
+  const answers = nodes.map(async (node) => {
+    const folders = storagesOn(guests, node).map(({ path }) => path);
+    const ran = await runOnNode(ports, node, ['sh', '-c', MEMBER_SHELL, 'sh', ...folders]);
+    return [node, ran.code === 0 ? ok(ran.stdout) : err(reasonOf(ran))] as const;
+  });
+  return new Map(await Promise.all(answers));
+}
+
+const said = (answer: string, words: string): string | undefined =>
+  new RegExp(`^${words} (.*)$`, 'm').exec(answer)?.[1];
+
+export const runsPacemaker = (answer: Result<string, string> | undefined): boolean =>
+  answer?.ok === true && said(answer.value, 'pacemaker') === 'runs';
+
+/** A node on which sbd runs is fenced by its watchdog. Null when the answer does not tell. */
+export const fencingOn = (answer: Result<string, string> | undefined): 'watchdog' | null =>
+  answer?.ok === true && said(answer.value, 'sbd') === 'runs' ? 'watchdog' : null;
+
+/** Sentences on a node of the ring that Pacemaker does not have. `fencing`: null when it is not known. */
+export function whyNotInHa(
+  node: string,
+  answer: Result<string, string> | undefined,
+  fencing: HaFencing['kind'] | null,
+): string {
+  if (answer?.ok !== true)
+    return `Pacemaker has not heard from ${node}, which could not be asked${answer === undefined ? '' : `: ${answer.error}`}.`;
+  if (runsPacemaker(answer)) return `Pacemaker runs on ${node}, and has not joined the others yet.`;
+  const watchdog = readWatchdog(answer.value);
+  if (fencing === 'watchdog' && /^(?:loadable|container|none)$/.test(watchdog)) {
+    const why = whyNoSoftdog(watchdog);
+    return why === null
+      ? `${node} is not in HA: it has no /dev/watchdog. "pvecm ha add --fence softdog" gives it the kernel's softdog, and then Pacemaker.`
+      : `${node} is not in HA: it has no /dev/watchdog, and ${why}. Give it a watchdog, and set up the fencing again.`;
+  }
+  return said(answer.value, 'pacemaker') === 'installed'
+    ? `${node} is not in HA: Pacemaker is stopped there, and "journalctl -u pacemaker -u sbd" may say why. Setting up the fencing again starts it.`
+    : `${node} is not in HA: Pacemaker is not installed there. Setting up the fencing again installs and starts it.`;
+}
+
+export function checkSoftdogs(answers: Answers): Check[] {
+  const nodes = [...answers].flatMap(([node, answer]) =>
+    answer.ok && readWatchdog(answer.value) === 'softdog until reboot' ? node : [],
+  );
+  const detail =
+    `Nothing loads softdog when ${nodes.join(', ')} boots, and without a watchdog neither sbd nor Corosync starts. ` +
+    'Run "pvecm ha add --fence softdog".';
+  return nodes.length === 0 ? [] : [{ id: 'softdog', title: 'softdog at every boot', state: 'warn', detail }];
+}
+
+/** `away`: the storages that have failed each guest, by its name. */
+export function checkStorages(
+  guests: readonly PlacedGuest[],
+  answers: Answers,
+): { readonly checks: Check[]; readonly away: ReadonlyMap<string, readonly string[]> } {
+  const [checks, away] = [[] as Check[], new Map<string, string[]>()];
+  for (const [node, answer] of answers)
+    for (const [index, storage] of storagesOn(guests, node).entries()) {
+      const { id, nfs } = storage;
+      const own = guests.filter((guest) => guest.node === node && guest.storages.some((one) => one.id === id));
+      const add = (state: Check['state'], named: readonly PlacedGuest[], detail: string): unknown =>
+        checks.push({
+          id: `storage-${id}-${node}`,
+          title: `The storage of ${named.map(({ name }) => name).join(', ')}`,
+          state,
+          detail,
+        });
+      if (!answer.ok) {
+        add('warn', own, `It is not known whether ${id} answers on ${node}: ${answer.error}.`);
+        continue;
+      }
+      const fault = said(answer.value, `away ${index}`);
+      if (fault !== undefined) {
+        const source = nfs === null ? storage.path : `NFS from ${nfs.server}`;
+        add(
+          'fail',
+          own,
+          `On ${node}, ${id} (${source}) ${fault}. The disks on it stand still, and HA moves no guest for that.`,
+        );
+        for (const { name } of own) away.set(name, [...(away.get(name) ?? []), id]);
+        continue;
+      }
+      const mount = readNfsMount(said(answer.value, `mount ${index}`) ?? '');
+      const lock = mount === null ? null : whyLockStays(storage, mount, node);
+      const locking = own.filter(({ needsLocks }) => needsLocks);
+      if (lock !== null && locking.length > 0) add('fail', locking, `${lock}.`);
+    }
+  return { checks, away };
+}

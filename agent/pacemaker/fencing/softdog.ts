@@ -1,0 +1,94 @@
+/** Finds a node's watchdog, and gives a node without a card the kernel's softdog, to which Proxmox VE falls back too. */
+import { existsSync, mkdirSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { replaceFile } from '../../os/durable-file.ts';
+import { runProgram } from '../../os/run-program.ts';
+
+/**
+ * `card`: another driver has /dev/watchdog. `softdog`: softdog has it, and returns at each boot. `softdog until reboot`: somebody has loaded
+ * it by hand. Without the device, `loadable`: the kernel has the module; `container`: the kernel is not the node's own; `none`: neither.
+ */
+export type Watchdog = 'card' | 'softdog' | 'softdog until reboot' | 'loadable' | 'container' | 'none';
+
+const WATCHDOGS: readonly Watchdog[] = ['card', 'softdog', 'softdog until reboot', 'loadable', 'container', 'none'];
+
+const DROP_IN = '/etc/systemd/system/sbd.service.d/ringmaster-softdog.conf';
+
+/** modules-load.d(5) would obey Ubuntu's blacklist of watchdogs, and would load softdog beside a card that is added later. */
+const DROP_IN_TEXT = `# Written by Ringmaster: this node has no watchdog card, so sbd feeds the kernel's softdog.
+[Service]
+ExecStartPre=/bin/sh -c '[ -e /dev/watchdog ] || modprobe softdog'
+`;
+
+/**
+ * Prints "watchdog" and a `Watchdog`. It opens no device, because opening arms it, and loads nothing. The first namespace of processes
+ * has a fixed inode (PROC_PID_INIT_INO in linux/proc_ns.h). A node of a lab has a network of its own.
+ */
+export const WATCHDOG_SHELL = `if [ -e /dev/watchdog ]; then
+  if [ ! -d /sys/module/softdog ] || [ "$(cat /sys/class/watchdog/watchdog0/identity 2>/dev/null || echo Software Watchdog)" != 'Software Watchdog' ]
+  then echo watchdog card
+  elif [ -f ${DROP_IN} ] || [ ! -e /sys/module/softdog/initstate ] ||
+    grep -qsE '^[[:space:]]*softdog([[:space:]]|$)' /etc/modules /etc/modules-load.d/*.conf /usr/lib/modules-load.d/*.conf
+  then echo watchdog softdog
+  else echo watchdog softdog until reboot; fi
+elif [ "$(readlink /proc/self/ns/pid)" != 'pid:[4026531836]' ] || [ "$(readlink /proc/self/ns/net)" != "$(readlink /proc/1/ns/net)" ] ||
+  [ "$(systemd-detect-virt --container 2>/dev/null)" != none ]
+then echo watchdog container
+elif modinfo softdog >/dev/null 2>&1; then echo watchdog loadable
+else echo watchdog none; fi`;
+
+/** `answer`: what WATCHDOG_SHELL prints, among other lines. */
+export const readWatchdog = (answer: string): Watchdog =>
+  WATCHDOGS.find((one) => answer.split('\n').includes(`watchdog ${one}`)) ?? 'none';
+
+export const isSoftdog = (watchdog: Watchdog | undefined): boolean => watchdog?.startsWith('softdog') === true;
+
+export const SOFTDOG_LIMIT =
+  'softdog is a timer in the kernel: it resets a node that is cut off or whose programs hang, but not one whose kernel has frozen. ' +
+  'If such a node wakes up, its guests may run twice for a moment.';
+
+/** The parts of the node that `ensureWatchdog` touches. */
+export interface WatchdogMachine {
+  look(): Promise<Watchdog>;
+  load(): Promise<unknown>;
+  write(path: string, text: string): Promise<unknown>;
+}
+
+export const ownMachine: WatchdogMachine = {
+  look: async () =>
+    existsSync('/run/systemd/system') || existsSync('/dev/watchdog')
+      ? readWatchdog(await runProgram('sh', ['-c', WATCHDOG_SHELL]))
+      : 'none',
+  load: () => runProgram('modprobe', ['softdog']),
+  write: (path, text) => {
+    mkdirSync(dirname(path), { recursive: true });
+    replaceFile(path, text);
+    return runProgram('systemctl', ['daemon-reload']);
+  },
+};
+
+/** A clause that follows the name of a node without /dev/watchdog; null when it can load softdog. Undefined: an older agent. */
+export function whyNoSoftdog(watchdog: Watchdog | undefined): string | null {
+  if (watchdog === undefined) return 'has an older agent, which cannot load softdog';
+  if (watchdog === 'container') return 'is a container, in which softdog would reset the host';
+  return watchdog === 'none' ? 'has no module softdog' : null;
+}
+
+/**
+ * Gives the node a /dev/watchdog that is there whenever sbd starts. `mayLoad`: a person has accepted softdog. Resolves to true when the
+ * node relies on softdog.
+ */
+export async function ensureWatchdog(machine: WatchdogMachine, node: string, mayLoad: boolean): Promise<boolean> {
+  let watchdog = await machine.look();
+  if (watchdog === 'loadable' && mayLoad) {
+    await machine.load();
+    watchdog = await machine.look();
+  }
+  if (watchdog === 'card') return false;
+  if (!isSoftdog(watchdog)) {
+    const why = mayLoad ? whyNoSoftdog(watchdog) : null;
+    throw new Error(`${node} has no /dev/watchdog${why === null ? '' : `, and ${why}`}`);
+  }
+  await machine.write(DROP_IN, DROP_IN_TEXT);
+  return true;
+}
