@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { tryLock } from '../guests/gate/process-lock.ts';
 import { authorOf, type Node } from '../node/node.ts';
 import type { TaskBegun } from '../node/task-log/record-task.ts';
-import { waitFor } from '../node/wait-for.ts';
+import { waitAtMost } from '../node/wait-for.ts';
 import { UNWATCHED } from '../procedure.ts';
 import { asNextRollout, withClusterLock, type Waiting } from '../rollout/wait-turn.ts';
 import type { HaRuleRequest } from './ha/ha-requests.ts';
@@ -50,7 +50,7 @@ async function withNodeLock<T>(node: Node, { say, signal, withinMs }: Waiting, w
   const other = `another pvecm is changing ${node.hostname}`;
   let unlock = await tryLock(name);
   if (unlock === null) say(`Waiting for another change, for at most ${withinMs / 1000} s: ${other}.`);
-  unlock ??= await waitFor(node, signal, withinMs, 'another change has not ended', async () => {
+  unlock ??= await waitAtMost(node, signal, withinMs, 'another change has not ended', async () => {
     const found = await tryLock(name);
     return found === null ? { missing: other } : { found };
   });

@@ -2,10 +2,11 @@
 import { InvalidArgumentError, Option } from 'commander';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
+import { withinOr } from '../os/wait.ts';
 import { guestsWaiting } from '../guests/power/boot-starts.ts';
 import { NodeEngine } from '../node/node-engine.ts';
 import type { Node } from '../node/node.ts';
-import type { Watcher } from '../procedure.ts';
+import { throwIfCancelled, type Watcher } from '../procedure.ts';
 import { readLeftCluster, removedWords, WAYS_ON } from '../node/left-cluster/left-cluster.ts';
 import { openTrial } from '../rollout/trial-disk.ts';
 import { thisNode } from '../node/this-node.ts';
@@ -24,6 +25,9 @@ import { complain, print } from './terminal.ts';
 
 /** How long a command waits for the engine's first answer. */
 export const ANSWER_MS = 3_000;
+
+/** A command that needs the engine waits so long for one that is starting, or that runs and is silent. */
+const SLOW_ENGINE_MS = 20_000;
 
 /** This node is in no cluster, or the command line is wrong. */
 export const EXIT_USAGE = 2;
@@ -68,7 +72,7 @@ export const downError = ({ status, trouble, waysOut: ways }: NodeState): Error 
 export const withoutQuorumWords = ({ trouble, waysOut: ways }: NodeState): string =>
   [`this node has no quorum${trouble === null ? '.' : `: ${healthProblemWords(trouble)}`}`, ...ways].join('\n');
 
-const reasonIn = ({ state }: EngineStatus): string => (state.kind === 'down' ? state.reason : state.kind);
+const reasonIn = ({ state }: EngineStatus): string => ('reason' in state ? state.reason : 'the ring is being formed');
 
 export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmContext {
   const engine = new NodeEngine(layout);
@@ -86,11 +90,13 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
     return status;
   };
   const look = async (): Promise<NodeState> => {
-    const status = await engineStatus();
+    const first = await engineStatus();
     const [fileSystem, services] = await Promise.all([
-      Promise.race([tree.status(), node.clock.sleep(ANSWER_MS).then(() => null)]),
+      withinOr(tree.status(), ANSWER_MS, null),
       node.services.list().catch(notSupervised),
     ]);
+    // A slow engine may have answered meanwhile.
+    const status = engine.status() ?? first;
     const findings = await nodeInspector(layout, node)({ status, services, fileSystem });
     const trouble = healthProblemOf(findings);
     const present = quorateWithTree(presentStatus(status, trouble), fileSystem);
@@ -109,8 +115,14 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
     look,
     clusterStatus: async () => {
       const status = await engineStatus();
-      if (status.state.kind === 'down') throw downError(await look());
-      return status;
+      if (status.state.kind !== 'down') return status;
+      for (const end = node.clock.monotonic() + SLOW_ENGINE_MS; ; await node.clock.sleep(100)) {
+        const seen = await look();
+        if (seen.status.state.kind !== 'down') return seen.status;
+        const isSlow = seen.findings.some(({ id }) => id === 'starting' || id === 'silent');
+        throwIfCancelled(signal);
+        if (!isSlow || node.clock.monotonic() >= end) throw downError(seen);
+      }
     },
     watcher: ({ json = false }) => ({
       signal,

@@ -8,40 +8,60 @@ const POLL_MS = 100;
 /** The awaited value, or the end of a sentence that says what is missing. */
 export type Look<T> = { readonly found: T } | { readonly missing: string; readonly cause?: Cause };
 
-/**
- * Calls `look` until it finds something. After `deadlineMs` it rejects with `${what} within N s: ${missing}`; when
- * cancelled it rejects at once.
- */
-export async function waitFor<T>(
+/** However much progresses, a wait lasts no more than so many times its deadline. */
+const MOST_DEADLINES = 4;
+
+type Waiting = <T>(
   node: Pick<Node, 'clock'>,
   signal: AbortSignal,
   deadlineMs: number,
   what: string,
   look: () => Promise<Look<T>> | Look<T>,
-): Promise<T> {
-  const end = node.clock.monotonic() + deadlineMs;
-  for (;;) {
-    const seen = await look();
-    if ('found' in seen) return seen.found;
-    throwIfCancelled(signal);
-    if (node.clock.monotonic() >= end) {
-      throw new Failure(`${what} within ${Math.round(deadlineMs / 1000)} s: ${seen.missing}`, seen.cause);
-    }
-    await node.clock.sleep(POLL_MS, signal);
-  }
-}
+) => Promise<T>;
 
-/** A running engine always answers sooner. */
+const waiting =
+  (isPatient: boolean): Waiting =>
+  async ({ clock }, signal, deadlineMs, what, look) => {
+    const begun = clock.monotonic();
+    const known = new Set<string>();
+    let [before, pauseMs, allowedMs] = [begun, 0, deadlineMs];
+    for (; ; await clock.sleep(POLL_MS, signal)) {
+      const seen = await look();
+      if ('found' in seen) return seen.found;
+      throwIfCancelled(signal);
+      const now = clock.monotonic();
+      if (isPatient) pauseMs = Math.max(pauseMs, now - before - POLL_MS);
+      before = now;
+      const waitedMs = now - begun - pauseMs;
+      if (isPatient && !known.has(seen.missing))
+        allowedMs = Math.min(waitedMs + deadlineMs, MOST_DEADLINES * deadlineMs);
+      known.add(seen.missing);
+      if (waitedMs >= allowedMs)
+        throw new Failure(`${what} within ${Math.round(allowedMs / 1000)} s: ${seen.missing}`, seen.cause);
+    }
+  };
+
+/**
+ * Calls `look` until it finds something. After `deadlineMs` without progress it rejects with `${what} within N s: ${missing}`; when
+ * cancelled it rejects at once. A sentence in `missing` that it has not seen before is progress. The longest time between two looks does
+ * not count, because this process may have stood still.
+ */
+export const waitFor = waiting(true);
+
+/** Like `waitFor`, by a fixed clock: for a time that a rollback timer or a person has set. */
+export const waitAtMost = waiting(false);
+
+/** A running engine answers sooner. */
 const ANSWER_MS = 3_000;
 
 /**
  * The engine's status. Waits for the first answer when the connection is new, for instance right after a cluster was created.
  */
 export async function engineStatus(node: Pick<Node, 'engine' | 'clock'>): Promise<EngineStatus | null> {
-  const end = node.clock.monotonic() + ANSWER_MS;
-  for (;;) {
+  // It counts looks and not time, because this process may stand still meanwhile.
+  for (let left = ANSWER_MS / POLL_MS; ; left -= 1) {
     const status = node.engine.status();
-    if (status === null || status.state.kind !== 'down' || node.clock.monotonic() >= end) return status;
+    if (status === null || status.state.kind !== 'down' || left === 0) return status;
     await node.clock.sleep(POLL_MS);
   }
 }

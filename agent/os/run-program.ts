@@ -1,6 +1,7 @@
 /** Runs other programs, each with a time limit. Secrets go through standard input: everybody sees the arguments of a process. */
 import { spawn, spawnSync, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { Cancelled } from '../procedure.ts';
+import { patientTimer } from './wait.ts';
 
 /** The agent may have been started with a short PATH, and that of an ordinary account lacks the sbin folders. */
 export const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
@@ -106,9 +107,9 @@ export function startProgram(program: string, args: readonly string[], options: 
     else giveUp();
   };
   const cancel = (): void => stop(() => new Cancelled());
-  const limit = setTimeout(() => stop(() => tooLate(program, timeoutMs, { stderr })), timeoutMs).unref();
+  const limit = patientTimer(() => stop(() => tooLate(program, timeoutMs, { stderr })), timeoutMs).unref();
   const unwatch = (): void => {
-    clearTimeout(limit);
+    clearInterval(limit);
     signal?.removeEventListener('abort', cancel);
   };
   const onClose = (code: number | null): void => {

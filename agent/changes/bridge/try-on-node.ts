@@ -1,6 +1,6 @@
 /** Leads the trial of a bridge on one node: confirms it when the node is as reachable as before, and else sees it roll back. */
 import type { Clock } from '../../node/node.ts';
-import { waitFor, type Look } from '../../node/wait-for.ts';
+import { waitAtMost, type Look } from '../../node/wait-for.ts';
 import { fullSentence, throwIfCancelled, UNWATCHED, type Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { withoutPrefix } from './card.ts';
@@ -31,7 +31,7 @@ function watch<T>(
   what: string,
   look: () => Promise<Look<T>>,
 ): Promise<T> {
-  return waitFor(trial, signal, ms, what, async () => {
+  return waitAtMost(trial, signal, ms, what, async () => {
     await trial.clock.sleep(PAUSE_MS);
     return look().catch((error: unknown) => ({ missing: messageOf(error) }));
   });

@@ -2,6 +2,7 @@
 import { plannedChanges } from '../../conf/index.ts';
 import { messageOf } from '../../result.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
+import { EngineDown } from '../../engine/engine.ts';
 import { versionOf } from '../../node/conf-write.ts';
 import type { ConfPartPorts } from './conf-ports.ts';
 import type { ConfTrial } from './conf-trial.ts';
@@ -11,7 +12,7 @@ import { keepsAddresses, silentLinks } from '../../rollout/links.ts';
 import { isByHand, type ConfRollout, type Stage } from '../../rollout/record.ts';
 import { textOf, type ApplyMethod, type ConfChange } from '../../rollout/kinds/conf-change.ts';
 
-/** A node fails when it does not run the file within this time after the request to load it. */
+/** A node has at least this time to run the file after the request to load it. */
 const LOAD_MS: Readonly<Record<ApplyMethod, number>> = {
   reload: 10_000,
   'rolling-restart': 40_000,
@@ -53,6 +54,8 @@ export class ConfLoading {
     const { engine, monotonic, witness } = this.#ports;
     const text = textOf(rollout.change, stage);
     const lateMs = forMs - allowanceOf(engine.status());
+    // No node gives up while the others still wait for it: a slow engine and the client of a witness have the whole stage.
+    const isLate = lateMs >= LOAD_MS[rollout.change.method] && forMs >= stage.withinMs - ANSWER_MS;
     const key = `${rollout.id} ${rollout.stage}`;
     if (isByHand(rollout) && engine.kind() === 'corosync' && isRefusedLive(rollout.change))
       return { state: 'done', detail: `version ${versionOf(text) ?? '?'} waits until a person restarts Corosync` };
@@ -64,7 +67,9 @@ export class ConfLoading {
         await this.#tellEngine(rollout, stage);
       } catch (error) {
         // The person may restart the engines already, as the manual says. They start with the new file.
-        if (isByHand(rollout) && engine.status().state.kind === 'down' && lateMs < LOAD_MS[rollout.change.method]) {
+        const isRestarted = isByHand(rollout) && engine.status().state.kind === 'down';
+        const isSilent = rollout.change.method === 'reload' && error instanceof EngineDown;
+        if ((isRestarted || isSilent) && !isLate) {
           this.#loaded = '';
           return null;
         }
@@ -75,19 +80,14 @@ export class ConfLoading {
     // An edit by hand may have settings that wait until a person restarts the engines.
     const unread = isByHand(rollout) && this.#hasTaken(text) ? [] : await engine.readBack(text);
     const missing = unread.length > 0 ? unread : await witness.take(rollout.change);
-    if (missing.length > 0) {
-      // The client of a witness has the whole time of the stage.
-      const hasTime = unread.length === 0 && forMs < stage.withinMs - ANSWER_MS;
-      const isLate = !hasTime && lateMs >= LOAD_MS[rollout.change.method];
-      return isLate ? { state: 'failed', detail: `not in effect: ${missing.join('; ')}` } : null;
-    }
+    if (missing.length > 0) return isLate ? { state: 'failed', detail: `not in effect: ${missing.join('; ')}` } : null;
     const runs = `version ${versionOf(text) ?? '?'} runs`;
     if (steadyMs === undefined) return { state: 'done', detail: runs };
     const silent = silentLinks(text, engine.status(), rollout.nodes);
     this.#steadySince = silent.length > 0 ? null : (this.#steadySince ?? monotonic());
     if (this.#steadySince === null) {
       const detail = `${silent.join('; ')}. This change needs every link: check the address, cable and firewall there, and try again`;
-      return lateMs < MEET_MS ? null : { state: 'failed', detail };
+      return lateMs < MEET_MS || !isLate ? null : { state: 'failed', detail };
     }
     if (monotonic() - this.#steadySince < steadyMs) return null;
     return { state: 'done', detail: `${runs}, and every other node answers on every link` };

@@ -53,6 +53,8 @@ export interface WitnessClientPorts {
  */
 const FIRST_REPAIR_MS = 4_000;
 const REPAIR_MS = 30_000;
+/** A restart would only set back a client that is still connecting. */
+const CLIENT_START_MS = 15_000;
 const CONNECT_MS = 3_000;
 
 export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
@@ -91,7 +93,9 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
   const start = async (device: QuorumDevice): Promise<void> => {
     const lacking = await equip();
     if (lacking !== null) return say('warning', `the witness ${device.host} cannot be asked: ${lacking}`);
-    if (engine.kind() === 'corosync') await services.restart('qdevice');
+    if (engine.kind() !== 'corosync') return;
+    await services.restart('qdevice');
+    repairAt = Math.max(repairAt ?? 0, monotonic() + CLIENT_START_MS);
   };
 
   const follow = async (text: string): Promise<void> => {

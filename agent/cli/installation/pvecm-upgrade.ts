@@ -7,7 +7,7 @@ import { agentVersion } from '../../os/program.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { fullSentence, Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
-import { engineStatus, waitFor, whyNotWritable, type Look } from '../../node/wait-for.ts';
+import { engineStatus, waitAtMost, whyNotWritable, type Look } from '../../node/wait-for.ts';
 import { afterFailures, decidingOn } from '../../quorum/failures.ts';
 import { quote, quoteAll } from '../../shell-word.ts';
 import { agentParts, packedAgent } from './packed-agent.ts';
@@ -95,7 +95,7 @@ async function goOnWithout(
   other: OtherNode,
   rest: readonly OtherNode[],
 ): Promise<void> {
-  await waitFor(node, signal, WITHIN_MS, 'the cluster was not whole', () => isWhole(node, rest));
+  await waitAtMost(node, signal, WITHIN_MS, 'the cluster was not whole', () => isWhole(node, rest));
   const status = await engineStatus(node);
   if (status === null) throw new Error('this node belongs to no cluster');
   const { quorate } = afterFailures(
@@ -143,7 +143,7 @@ async function upgradeOne(
       await asRoot(installScript(parts.version, folders), await packedAgent(parts, folders));
     });
     await procedure.step(`back-${name}`, () =>
-      waitFor(node, watcher.signal, WITHIN_MS, `${name} did not return`, () => isWhole(node, [other])),
+      waitAtMost(node, watcher.signal, WITHIN_MS, `${name} did not return`, () => isWhole(node, [other])),
     );
     return true;
   } catch (error) {

@@ -47,7 +47,7 @@ test('a program is ended at its time limit, or when it is cancelled', async () =
 });
 
 test('a program that ignores SIGTERM is killed', async (t) => {
-  t.mock.timers.enable({ apis: ['setTimeout'] });
+  t.mock.timers.enable({ apis: ['setTimeout', 'setInterval'] });
   const { child, ended } = startProgram('sh', ['-c', 'trap "" TERM; echo ready; exec sleep 20']);
   await once(child.stdout, 'data');
   t.mock.timers.tick(60_000);
