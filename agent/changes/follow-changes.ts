@@ -73,6 +73,7 @@ export interface OpenFollower {
   confWritten(attempt: ConfAttempt): void;
   /** A path of the tree was changed by any node. */
   treeChanged(path: string): void;
+  readonly answerCall: Follower['answerCall'];
   close(): Promise<void>;
 }
 
@@ -379,6 +380,7 @@ export function openFollower(layout: NodeLayout, options: FollowerOptions): Open
   return {
     regularly: idle.regularly,
     confChanged: look,
+    answerCall: (call) => follower.answerCall(call),
     confWritten: (attempt) => {
       if (attempt.refusal !== null) return;
       conf.wroteHere(attempt.text, writerOf(attempt, layout.hostname));

@@ -13,7 +13,7 @@ import type { EngineControl, NodeFiles } from './node.ts';
 import { isExampleConf } from './packages/install.ts';
 import { steadyDeadline } from '../os/stored-deadline.ts';
 
-/** How long the host has for its join, in milliseconds. The members wait a little less for it (joining.ts). */
+/** How long a host has for its join when its leading process has died, in milliseconds. The members wait a little less (joining.ts). */
 export const COME_MS = 30_000;
 
 /** Number of the stored format: raised when an older agent would misread the note. */

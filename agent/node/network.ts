@@ -5,6 +5,7 @@ import { isIP, isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import type { OwnAddress } from '../os/network-addresses.ts';
 import type { NodeNetwork } from './node.ts';
+import { callMembers } from './peers/join-calls.ts';
 
 /** Addresses of this machine's interfaces, with the lengths of their prefixes. */
 const ownAddresses = (): OwnAddress[] =>
@@ -27,6 +28,7 @@ export function localNetwork(rootless: boolean): NodeNetwork {
       }
     },
     sourceFor,
+    callMembers,
     addresses: ownAddresses,
     // The whole network 127.0.0.0/8 is local, although the interface lists 127.0.0.1 only.
     isLocal: (address) => (rootless && address.startsWith('127.')) || localAddresses().includes(address),

@@ -12,6 +12,7 @@ import type { OwnAddress } from '../os/network-addresses.ts';
 import type { Services } from '../os/services.ts';
 import type { Say } from '../procedure.ts';
 import type { Login } from '../os/login.ts';
+import type { Caller, JoinCalls } from './peers/join-calls.ts';
 import type { TaskLog } from './task-log/record-task.ts';
 
 /** The parts of a machine that the installation of Corosync uses. */
@@ -106,6 +107,8 @@ export interface NodeNetwork {
   isLocal(address: string): boolean;
   /** null when this UDP port of the address can be bound, else the reason. */
   udpPortTaken(address: string, port: number): Promise<string | null>;
+  /** Begins to tell the members that this node is on its way. The caller ends it. */
+  callMembers(ticket: Caller): JoinCalls;
 }
 
 /** Public keys as `ssh-ed25519 AAAA...`, without a comment. */

@@ -1,10 +1,11 @@
 /**
  * Hears of the network tests that other nodes of the cluster begin, also while the ring is broken. Each node's part runs in a
  * process of its own, so that it delays neither the tree nor the ring. Only a holder of the cluster's key can begin a test.
+ * The calls of a joining node come to the same port.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
 import type { KeyObject } from 'node:crypto';
-import { createSocket, type Socket } from 'node:dgram';
+import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isIP, isIPv6 } from 'node:net';
 import { endpointsOf } from '../engine/totem/udp/link-sockets.ts';
 import { listedNodes } from '../engine/settings.ts';
@@ -15,7 +16,8 @@ import type { NodeFiles } from '../node/node.ts';
 import { localAddresses } from '../node/network.ts';
 import { isLoopback } from '../conf/valid-names.ts';
 import { comingPacket, decodePacket, invitedTo, testKeyOf } from './packet.ts';
-import { DOOR_PORT, type ProbePlan } from './plan.ts';
+import { answerPacket, DOOR_PORT, type JoinAnswer, type JoinCall } from '../node/peers/join-calls.ts';
+import type { ProbePlan } from './plan.ts';
 
 /** How often the addresses and the key are read again. Milliseconds. */
 const POLL_MS = 5_000;
@@ -26,13 +28,15 @@ export interface DoorOptions {
   readonly self: number;
   readonly regularly: typeof regularly;
   readonly files: Pick<NodeFiles, 'readConf' | 'readAuthkey'>;
+  readonly answerCall: (call: JoinCall) => JoinAnswer | null;
   readonly log: (severity: 'info' | 'warning', message: string) => void;
 }
 
-export function openDoor({ self, files, log, regularly }: DoorOptions): { close(): void } {
+export function openDoor({ self, answerCall, files, log, regularly }: DoorOptions): { close(): void } {
   const sockets = new Map<string, Socket>();
   const known = new Set<string>();
   let testKey: KeyObject | null = null;
+  let authkey: string | null = null;
   let readFrom = '';
   let running: ChildProcess | null = null;
   let runningTest = '';
@@ -63,8 +67,10 @@ export function openDoor({ self, files, log, regularly }: DoorOptions): { close(
     socket.send(comingPacket(key, plan.id, self, link), to.port, to.address, () => undefined);
   };
 
-  const take = (socket: Socket, bytes: Uint8Array): void => {
-    if (testKey === null) return;
+  const take = (socket: Socket, bytes: Buffer, from: RemoteInfo): void => {
+    if (testKey === null || authkey === null) return;
+    const answer = answerPacket(authkey, bytes, self, answerCall);
+    if (answer !== null && from.port > 0) return socket.send(answer, from.port, from.address, () => undefined);
     const packet = decodePacket(testKey, bytes);
     const plan = invitedTo(packet?.text ?? '');
     if (packet === null || plan === null) return;
@@ -75,7 +81,7 @@ export function openDoor({ self, files, log, regularly }: DoorOptions): { close(
   const listen = (address: string): void => {
     const socket = createSocket(isIPv6(address) ? 'udp6' : 'udp4');
     sockets.set(address, socket);
-    socket.on('message', (bytes) => take(socket, bytes));
+    socket.on('message', (bytes, from) => take(socket, bytes, from));
     socket.on('error', (error) => {
       log('warning', `this node does not hear of network tests on ${address}: ${messageOf(error)}`);
       socket.close();
@@ -90,6 +96,7 @@ export function openDoor({ self, files, log, regularly }: DoorOptions): { close(
     const read = [key, conf, ...local].join(' ');
     if (read === readFrom) return;
     readFrom = read;
+    authkey = key;
     testKey = key === null ? null : testKeyOf(Buffer.from(key, 'base64'));
     const own = conf === null || key === null ? [] : listedNodes(conf).nodes.filter(({ nodeId }) => nodeId === self);
     const wanted = new Set((await endpointsOf(own, 'ipv4-6').catch(() => [])).map(({ ip }) => ip));

@@ -10,8 +10,6 @@ import { bundledLinks, bundledTransport, model, parse } from '../conf/index.ts';
  * it, as that of Proxmox VE, allow these two as well; hardly any cluster has a link 6 or 7.
  */
 export const TEST_PORT = 5411;
-/** The UDP port on which nodes hear of a test that another node begins (door.ts). */
-export const DOOR_PORT = 5412;
 
 /** Packets that a host sends in one second at most, to all others together. */
 const MAX_EACH_SECOND = 5_000;

@@ -4,7 +4,7 @@
  * A node that hears nothing rolls back by its own clock: a change that cuts the network must not need the network to be
  * rolled back. Pure.
  */
-import { SYNC_MS } from './joining.ts';
+import { SILENCE_MS, SYNC_MS } from './joining.ts';
 import {
   isByHand,
   isOpen,
@@ -30,6 +30,8 @@ export interface Progress {
   readonly answers: ReadonlyMap<number, Answer>;
   /** Ids of the joining nodes that are in the ring and in sync. */
   readonly arrived: ReadonlySet<number>;
+  /** When a joining node last called to say that it is still starting. */
+  readonly calledAt?: number | undefined;
   /** The tree's corosync.conf; null when it is not known. */
   readonly treeConf: string | null;
   readonly nameOf: (node: number) => string;
@@ -40,7 +42,7 @@ export interface Progress {
 /** The next change of the record. */
 export type Course =
   | { readonly kind: 'stage'; readonly stage: number; readonly turn: number | null }
-  | { readonly kind: 'turn'; readonly turn: number }
+  | { readonly kind: 'turn'; readonly turn: number | null }
   | { readonly kind: 'undo'; readonly by: string | null; readonly reason: string }
   | { readonly kind: 'end'; readonly outcome: Outcome['kind']; readonly by: string | null; readonly reason: string };
 
@@ -49,7 +51,7 @@ const ROLLBACK_MS = 60_000;
 
 /** Returns null while nodes are still working. `by` is null when a time limit decides. */
 export function steer(rollout: Rollout, progress: Progress): Course | null {
-  const { answers, nameOf, now, ring, since, spares } = progress;
+  const { answers, calledAt = -Infinity, nameOf, now, ring, since, spares } = progress;
   const { nodes, undo } = rollout;
   const stage = stageOf(rollout);
   const waited = now - since;
@@ -80,12 +82,14 @@ export function steer(rollout: Rollout, progress: Progress): Course | null {
   // The next change of the record would fail because of it, and that may be an hour away.
   if (stage.name === 'confirm' && isReplaced(rollout, progress.treeConf))
     return { kind: 'undo', by: null, reason: REPLACED };
-  if (stage.name === 'confirm' && joining.length > 0) return welcome(joining, waited - stage.withinMs, progress);
+  const lateMs = Math.min(waited - stage.withinMs, now - calledAt - SILENCE_MS);
+  if (stage.name === 'confirm' && joining.length > 0)
+    return welcome(joining, lateMs, progress) ?? renewal(rollout, joining, progress);
   if (stage.name === 'confirm')
     return waited > stage.withinMs ? { kind: 'undo', by: null, reason: 'nobody confirmed it in time' } : null;
   if (waiting.length === 0 && away.length === 0) return onward(rollout);
   const turn = stage.inTurn === true && away.length === 0 ? nextTurn(waiting) : null;
-  if (turn !== null || waited <= stage.withinMs) return turn;
+  if (turn !== null || lateMs <= 0) return turn;
   return { kind: 'undo', by: null, reason: lateWords(stage, waiting, away, progress) };
 }
 
@@ -100,6 +104,17 @@ function welcome(joining: Joining, lateMs: number, { arrived, ring }: Progress):
   if (joining.every(({ nodeId }) => arrived.has(nodeId)))
     return { kind: 'end', outcome: 'confirmed', by: null, reason: `${namesOf(joining)} joined` };
   return lateMs > allowedMs(joining, ring) ? { kind: 'undo', by: null, reason: notJoined(joining, arrived) } : null;
+}
+
+const RENEW_MS = 4_000;
+
+/**
+ * Passes the calls of a starting node on to the members that do not hear them. Every release sets its clock anew when `turn` changes, which
+ * means nothing else in this stage.
+ */
+function renewal({ turn }: Rollout, [first]: Joining, { calledAt = -Infinity, now, since }: Progress): Course | null {
+  const isDue = calledAt - since >= RENEW_MS && now - calledAt < RENEW_MS;
+  return isDue ? { kind: 'turn', turn: turn === null ? (first?.nodeId ?? null) : null } : null;
 }
 
 const namesOf = (nodes: Joining): string => nodes.map(({ name }) => name).join(', ');
@@ -200,7 +215,7 @@ export function nextStep(seen: Seen): NextStep {
 
 /** The step that the trial on this node needs, whatever the record's stage; null when the record decides. */
 function byOwnClock(seen: Seen, trial: Trial): NextStep | null {
-  const { arrived, deadline, now, ring, rollout, treeConf } = seen;
+  const { arrived, calledAt = -Infinity, deadline, now, ring, rollout, treeConf } = seen;
   const mine = rollout?.id === trial.id ? rollout : null;
   if (trial.undone) return isOpen(mine) || rollout === null ? null : { kind: 'end-trial', kept: false };
   if (mine?.outcome?.kind === 'confirmed') return { kind: 'end-trial', kept: true };
@@ -212,7 +227,7 @@ function byOwnClock(seen: Seen, trial: Trial): NextStep | null {
       : { kind: 'undo', why: 'its rollout has ended and was not kept' };
   }
   const joining = mine === null ? [] : isByHand(mine) ? addedBy(trial.change) : joiningOf(mine);
-  if (deadline === null || now < deadline + allowedMs(joining, ring)) return null;
+  if (deadline === null || now < Math.max(deadline, calledAt + SILENCE_MS) + allowedMs(joining, ring)) return null;
   if (joining.length > 0 && trial.loaded) return { kind: 'undo', why: notJoined(joining, arrived) };
   if (trial.confirming) return { kind: 'undo', why: 'nobody confirmed it in time' };
   const isWhole = mine?.nodes.every((node) => ring.has(node)) ?? false;

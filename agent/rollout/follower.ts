@@ -8,11 +8,21 @@ import { IDLE_POLL_MS, type Idle } from '../os/idle.ts';
 import type { ExpectedFile } from '../pmxcfs/control.ts';
 import { messageOf } from '../result.ts';
 import type { Clock, TreeAccess } from '../node/node.ts';
+import type { JoinAnswer, JoinCall } from '../node/peers/join-calls.ts';
 import { TREE_CONF } from '../node/conf-write.ts';
 import { errnoOf, readOrNull } from '../node/tree/tree-files.ts';
 import { nextStep, REPLACED, steer, steered, type Course, type Seen } from './decide.ts';
-import { arrivedIn } from './joining.ts';
-import { isOpen, titleOf, type Answer, type NodeFacts, type Rollout, type Stage, type Trial } from './record.ts';
+import { arrivedIn, LONGEST_START_MS } from './joining.ts';
+import {
+  isOpen,
+  joiningOf,
+  titleOf,
+  type Answer,
+  type NodeFacts,
+  type Rollout,
+  type Stage,
+  type Trial,
+} from './record.ts';
 import { allFacts, changeRecord, readRecord, writeFacts, type RecordRead } from './store.ts';
 
 /**
@@ -100,6 +110,10 @@ export class Follower {
   /** Since when the record could go on and does not. */
   #dueSince: number | null = null;
   #answer: Answer | undefined;
+  /** The record at the last look. */
+  #rollout: Rollout | null = null;
+  /** When the nodes of this join called first and last. */
+  #calls: { readonly id: string; readonly first: number; readonly last: number } | null = null;
   #told = '';
   #said = '';
   #waking = new AbortController();
@@ -132,6 +146,20 @@ export class Follower {
       this.#isLookPlanned = false;
       this.look();
     });
+  }
+
+  /** Answers a node that joins. Null when this node knows of no such join. */
+  answerCall({ isStarting, nodeId }: JoinCall): JoinAnswer | null {
+    const rollout = this.#rollout;
+    if (rollout === null || !joiningOf(rollout).some((one) => one.nodeId === nodeId)) return null;
+    const own = this.#answer?.id === rollout.id && this.#answer.state === 'back' ? this.#answer.detail : null;
+    const rolledBack = rollout.outcome?.kind === 'confirmed' ? null : (rollout.undo?.reason ?? own);
+    if (rolledBack === null && isStarting) {
+      const now = this.#ports.monotonic();
+      const first = this.#calls?.id === rollout.id ? this.#calls.first : now;
+      if (now - first <= LONGEST_START_MS) this.#calls = { id: rollout.id, first, last: now };
+    }
+    return { rolledBack };
   }
 
   async close(): Promise<void> {
@@ -202,6 +230,7 @@ export class Follower {
     const { members, quorum } = status();
     const treeStatus = await tree.status();
     const rollout = treeStatus === null ? null : (await readRecord(tree)).rollout;
+    this.#rollout = rollout;
     const key = JSON.stringify([rollout?.id, rollout?.stage, rollout?.turn, rollout?.undo, rollout?.outcome]);
     if (key !== this.#record.key) {
       this.#record = { key, since: now };
@@ -225,6 +254,7 @@ export class Follower {
       rollout,
       now,
       since: this.#record.since,
+      calledAt: this.#calls?.id === rollout?.id ? this.#calls?.last : undefined,
       facts,
       answers,
       trial: conf.trial,

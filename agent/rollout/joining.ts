@@ -8,8 +8,14 @@ import type { EngineKind } from '../os/engine-preference.ts';
 import { isOpen, joiningOf, type Rollout, type Stage } from './record.ts';
 import type { ConfChange } from './kinds/conf-change.ts';
 
+/** The members wait so long for a node that does not call them (node/peers/join-calls.ts). Older agents hear no calls. */
+export const ARRIVAL_MS = 25_000;
+/** They wait so long after the last call of a node that is still starting, so that a dead node is out of the file within 30 seconds. */
+export const SILENCE_MS = 20_000;
+/** Calls count for so long at most: the cluster may be read-only meanwhile. */
+export const LONGEST_START_MS = 180_000;
 /** Agents of the first release know it as a file that rolls back unless it is confirmed. */
-const ARRIVAL: Stage = { name: 'confirm', withinMs: 25_000, steadyMs: 0 };
+const ARRIVAL: Stage = { name: 'confirm', withinMs: ARRIVAL_MS, steadyMs: 0 };
 /**
  * The engines take the file within a second. Where that costs the quorum, this is also the time for the arrival: this and the
  * margin of each node's clock (decide.ts) stay below the 30 seconds after which a member can be written to again.
@@ -17,6 +23,8 @@ const ARRIVAL: Stage = { name: 'confirm', withinMs: 25_000, steadyMs: 0 };
 const LOAD_MS = 20_000;
 /** A node that is in the ring may take this much longer to get the tree. */
 export const SYNC_MS = 120_000;
+/** By then the members have ended every join, one way or the other. */
+export const LONGEST_JOIN_MS = LONGEST_START_MS + ARRIVAL_MS + SYNC_MS;
 
 /** Every node checks the file, has it on its disk and runs it. */
 export const voteStages = (): Stage[] => [

@@ -1,6 +1,6 @@
 /**
  * Tests that a new node may lose its power at any moment of its join: the members accept writes again within 30 s, and the host
- * is a member or what it was before. Runs on both engines.
+ * is a member or what it was before. A node that is only slow joins. Runs on both engines.
  */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
@@ -51,13 +51,27 @@ function brokenJoin(engine: EngineKind): void {
     assert.equal(isWritable(), true);
   });
 
-  test('it can join then, and a power cut after that leaves it a member', async () => {
-    nodes.run('spare1', `pvecm add ${address}`);
+  test('it can join then, although it needs 35 s to stop its pmxcfs, and a power cut after that leaves it a member', async () => {
+    const supervisor = nodes.run('spare1', 'pgrep -f "agent.mjs supervis[e]"').trim();
+    const joining = nodes.begin('spare1', `pvecm add ${address}`);
+    await until('the member to run the new file', 60_000, () => nodes.status('pve1')?.members.length === 2);
+    nodes.run('spare1', `kill -STOP ${supervisor}`);
+    await sleep(35_000);
+    nodes.run('spare1', `kill -CONT ${supervisor}`);
+    const { code, err } = await joining.ended;
+    assert.equal(code, 0, err);
     assert.equal(nodes.quorate('pve1', 2), true);
     await lab?.kill('spare1');
     await lab?.start('spare1');
     await until('both votes', 60_000, () => nodes.quorate('pve1', 2) && nodes.quorate('spare1', 2));
     assert.equal(listed(), '2');
+  });
+
+  test('a command waits for an engine that answers late', () => {
+    const pid = nodes.run('pve1', engine === 'totem' ? 'pgrep -x pmxcfs' : 'pgrep -x corosync').trim();
+    const paused = `kill -STOP ${pid}; (sleep 8; kill -CONT ${pid}) & pvecm link status; code=$?; wait; exit $code`;
+    const { code, err } = nodes.on('pve1', paused);
+    assert.equal(code, 0, err);
   });
 }
 

@@ -3,6 +3,7 @@ import { allowanceOf } from '../../engine/allowance.ts';
 import { readTreeConf } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 import { Failure, throwIfCancelled, type Say } from '../../procedure.ts';
+import { LONGEST_JOIN_MS } from '../../rollout/joining.ts';
 import { isOpen, joiningOf } from '../../rollout/record.ts';
 import { lastRollout, openRolloutText, readRecord, refuseNewer } from '../../rollout/store.ts';
 import { whyNotWritable } from '../../node/wait-for.ts';
@@ -12,8 +13,6 @@ import { whyNotWritable } from '../../node/wait-for.ts';
  * seconds. An apply that waits for a person's confirmation may take longer; the error then names that person.
  */
 const TURN_MS = 20_000;
-/** Hosts join one after the other, and each waits for the one before it. */
-const JOIN_TURN_MS = 90_000;
 const POLL_MS = 250;
 
 interface WritableConf {
@@ -29,8 +28,9 @@ export async function writableConf(node: Node, signal: AbortSignal, say: Say): P
     const found = await confIfWritable(node);
     if (typeof found !== 'string') return found;
     const open = await lastRollout(node.tree).catch(() => null);
+    // Hosts join one after the other. The members end a join by themselves as soon as it makes no progress.
     if (isOpen(open) && open.id !== joining && joiningOf(open).length > 0)
-      [end, joining] = [node.clock.monotonic() + JOIN_TURN_MS + 2 * allowance, open.id];
+      [end, joining] = [node.clock.monotonic() + LONGEST_JOIN_MS + 2 * allowance, open.id];
     throwIfCancelled(signal);
     if (node.clock.monotonic() >= end) {
       const message = `the cluster cannot be changed now: ${found}`;

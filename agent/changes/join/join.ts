@@ -3,7 +3,6 @@ import { deviceOf, hasHalves, restingHost } from '../../conf/index.ts';
 import { counted } from '../../counted.ts';
 import { messageOf } from '../../result.ts';
 import { allowanceMs } from '../../engine/allowance.ts';
-import { formatRingId } from '../../totem/ids.ts';
 import type { JoinTicket } from './add-node.ts';
 import { bringBelongings, readBelongings } from './belongings.ts';
 import { isEncrypted, modelOf } from '../../node/conf-write.ts';
@@ -22,13 +21,10 @@ import {
 import { refuseUnfitNewcomer } from '../../pacemaker/fencing/joining-node.ts';
 import { hasConfiguration, leavePacemaker } from '../../pacemaker/pacemaker.ts';
 import { enterHa } from '../ha/follow-members.ts';
-import { isOpen, joiningOf } from '../../rollout/record.ts';
-import { lastRollout } from '../../rollout/store.ts';
+import type { JoinCalls } from '../../node/peers/join-calls.ts';
+import { refuseRolledBack, untilInSync, untilMember } from './arrival.ts';
 import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
-import { waitFor, type Look } from '../../node/wait-for.ts';
-
-/** Real Corosync needs 3.8 s from a restart until all nodes are online (measured); the transfer of the tree comes on top. */
-const JOIN_DEADLINE_MS = 60_000;
+import { waitFor } from '../../node/wait-for.ts';
 
 /** With Corosync the node installs corosync-qdevice in this time. */
 const WITNESS_MS: Readonly<Record<EngineKind, number>> = { totem: 30_000, corosync: 120_000 };
@@ -62,20 +58,32 @@ export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasWi
 /**
  * Joins the cluster of the ticket. Resolves when this node is a member of a quorate ring and its tree is
  * in sync. On failure it restores the node's former state and rejects with a sentence for a person. `author`: the person, where
- * the caller knows more than this node.
+ * the caller knows more than this node. `calls`: those that the caller has begun when it got the ticket.
  */
-export async function joinCluster(node: Node, ticket: JoinTicket, watcher: Watcher, author?: string): Promise<void> {
-  refuseForeign(node);
-  const title = `Join the cluster ${ticket.clusterName} with ${node.hostname}`;
-  await node.tasks.record({ kind: 'join', title, by: author }, watcher, (watched) => join(node, ticket, watched));
+export async function joinCluster(
+  node: Node,
+  ticket: JoinTicket,
+  watcher: Watcher,
+  author?: string,
+  calls = node.network.callMembers(ticket),
+): Promise<void> {
+  try {
+    refuseForeign(node);
+    const title = `Join the cluster ${ticket.clusterName} with ${node.hostname}`;
+    await node.tasks.record({ kind: 'join', title, by: author }, watcher, (watched) =>
+      join(node, ticket, watched, calls),
+    );
+  } finally {
+    calls.end();
+  }
 }
 
-async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<void> {
+async function join(node: Node, ticket: JoinTicket, watcher: Watcher, calls: JoinCalls): Promise<void> {
   const { paths, services } = node;
   const hasWitness = deviceOf(ticket.conf) !== null || restingHost(ticket.conf) !== null;
   const procedure = new Procedure(joinSteps(node, ticket.engine, { hasHa: ticket.hasHa, hasWitness }), watcher);
   const allowance = allowanceMs(ticket.engine, modelOf(ticket.conf).nodelist.length);
-  const withinMs = JOIN_DEADLINE_MS + allowance;
+  const arrival = { node, ticket, calls, allowance, signal: watcher.signal };
   let isChanged = false;
   try {
     await procedure.step('check', async (say) => {
@@ -94,6 +102,7 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
       return files;
     });
     await procedure.step('stop', async (say) => {
+      refuseRolledBack(calls);
       node.files.noteJoin(ticket.nodeId, allowance);
       isChanged = true;
       await services.stop('pmxcfs');
@@ -123,30 +132,9 @@ async function join(node: Node, ticket: JoinTicket, watcher: Watcher): Promise<v
       await services.start('pmxcfs');
       say('started');
     });
-    const begun = node.clock.monotonic();
-    await procedure.step('member', async (say) => {
-      const ring = await waitFor(node, watcher.signal, withinMs, 'this node did not become a member', () =>
-        lookForMembership(node, ticket.nodeId),
-      );
-      say(`member of ring ${ring}`);
-    });
-    await procedure.step('sync', async (say) => {
-      const left = Math.max(withinMs - (node.clock.monotonic() - begun), 10_000);
-      const entries = await waitFor(node, watcher.signal, left, 'the tree was not in sync', async () => {
-        const tree = await node.tree.status();
-        if (tree === null) return { missing: 'pmxcfs does not answer' };
-        if (tree.mode === 'local') return { missing: 'pmxcfs runs in local mode' };
-        const rollout = await lastRollout(node.tree);
-        const isOpenJoin = isOpen(rollout) && joiningOf(rollout).some(({ nodeId }) => nodeId === ticket.nodeId);
-        // The members drop this node when they roll back, so it may be out of sync when it reads their reason.
-        if (isOpenJoin && rollout.undo !== null) throw new Error(rollout.undo.reason);
-        if (!tree.synced) return { missing: whyNotSynced(node, ticket.nodeId) };
-        if (tree.writability.kind === 'read-only') return { missing: tree.writability.reason };
-        if (isOpenJoin) return { missing: 'the members have not confirmed that it is there' };
-        return { found: tree.entries };
-      });
-      say(`${entries} entries`);
-    });
+    await procedure.step('member', async (say) => say(`member of ring ${await untilMember(arrival)}`));
+    await procedure.step('sync', async (say) => say(`${await untilInSync(arrival)} entries`));
+    calls.end();
     if (node.ssh !== null) await procedure.step('trust', (say) => introduce(node, say));
     await procedure.step('arrival', async (say) => {
       for (const words of await bringBelongings(node, own)) say(words);
@@ -216,35 +204,6 @@ function checkTicket(self: Node, ticket: JoinTicket): void {
     throw new Error('the ticket lacks the cluster key');
   }
 }
-
-function lookForMembership(node: Node, nodeId: number): Look<string> {
-  const status = node.engine.status();
-  if (status === null) return { missing: `${node.paths.conf} is gone` };
-  if (status.state.kind === 'down') return { missing: `the cluster engine does not answer: ${status.state.reason}` };
-  const own = status.members.find((member) => member.nodeId === nodeId);
-  const others = status.members.filter((member) => member.state === 'member' && member.nodeId !== nodeId);
-  if (own?.state !== 'member' || status.ringId === null) return { missing: 'the ring has not formed' };
-  // A node with several votes could be quorate alone without having joined.
-  if (others.length === 0) {
-    return {
-      missing: 'no other member was heard. Is UDP between the nodes let through by every firewall?',
-      cause: { code: 'network' },
-    };
-  }
-  if (!status.quorum.quorate) {
-    return {
-      missing: `${status.quorum.totalVotes} of ${status.quorum.quorum} needed votes are present`,
-      cause: { code: 'no-quorum' },
-    };
-  }
-  return { found: formatRingId(status.ringId) };
-}
-
-/** The members roll a join back at their deadline. A node that enters the ring just then drops out again, and never gets the tree. */
-const whyNotSynced = (node: Node, nodeId: number): string =>
-  'found' in lookForMembership(node, nodeId)
-    ? 'the state of the cluster has not arrived'
-    : 'this node is out of the ring again. The members roll a join back when the node comes too late';
 
 /** Resolves to a sentence that says whether it worked. */
 async function putBack(node: Node, procedure: Procedure): Promise<string> {

@@ -47,8 +47,6 @@ export interface JoinPorts {
   };
   readonly hosts: readonly JoiningHost[];
   check(): Promise<Findings>;
-  /** Checks the ticket right before a host is changed. */
-  checkTicket?(ticket: JoinTicket): Promise<void>;
   readonly onlookers: readonly Onlooker[];
   readonly clock: Clock;
   /** `where`: the name of the host that the step is about. */
@@ -130,7 +128,7 @@ interface Failed {
 
 /** Adds the hosts of one rollout: either all of them arrive, or the members and the hosts roll back. */
 async function joinTogether(
-  { checkTicket, member, signal }: JoinPorts,
+  { member, signal }: JoinPorts,
   hosts: readonly JoiningHost[],
 ): Promise<{ readonly joined: readonly Joined[]; readonly failure: Failed | null }> {
   const [first, ...more] = hosts.map(({ request }) => request);
@@ -158,7 +156,6 @@ async function joinTogether(
   };
   try {
     throwIfCancelled(signal);
-    await checkTicket?.(ticket);
     await Promise.all(
       nodes.map((node) => {
         const host = hosts.find(({ request }) => request.name === node.name);
@@ -184,36 +181,42 @@ async function untilSeen(
 ): Promise<void> {
   if (onlookers.length === 0) return;
   const names = namesOf(nodes);
-  const step = {
-    id: 'verify',
-    title: `Check that every member sees ${names}`,
-    command: 'pvecm nodes',
-    cause: { code: 'network' } as const,
-  };
+  const step = { id: 'verify', title: `Check that every member sees ${names}`, command: 'pvecm nodes' };
   const output: string[] = [];
   const say = (state: Step['state']): void => onStep(member.name, { ...step, state, output: [...output] });
   say('running');
-  const end = clock.monotonic() + (VISIBLE_MS + allowanceMs(engine ?? 'corosync', onlookers.length)) * nodes.length;
+  const withinMs = (VISIBLE_MS + allowanceMs(engine ?? 'corosync', onlookers.length)) * nodes.length;
   const pollMs = Math.max(POLL_MS, POLL_PER_NODE_MS * onlookers.length);
   const blind: string[] = [];
+  const silent: string[] = [];
   await Promise.all(
     onlookers.map(async ({ name, voters }) => {
-      let missing = nodes;
-      for (; missing.length > 0 && clock.monotonic() < end; await clock.sleep(pollMs)) {
+      let missing: readonly Joined[] | null = nodes;
+      for (let end = clock.monotonic() + withinMs; ; await clock.sleep(pollMs)) {
+        // Only a look that began after the deadline ends the wait.
+        const isLast = clock.monotonic() >= end;
         const seen = await voters();
-        if (seen === null) break;
-        missing = nodes.filter(({ nodeId }) => !seen.includes(nodeId));
-        if (missing.length === 0) break;
+        const before: number = missing.length;
+        missing = seen === null ? null : nodes.filter(({ nodeId }) => !seen.includes(nodeId));
+        if (missing === null || missing.length === 0 || isLast) break;
+        if (missing.length < before) end = clock.monotonic() + withinMs;
       }
-      output.push(missing.length === 0 ? `${name} sees ${names}` : `${name} does not see ${namesOf(missing)}`);
-      if (missing.length > 0) blind.push(name);
+      if (missing === null) {
+        silent.push(name);
+        output.push(`${name} could not be asked`);
+      } else if (missing.length > 0) {
+        blind.push(name);
+        output.push(`${name} does not see ${namesOf(missing)}`);
+      } else output.push(`${name} sees ${names}`);
       say('running');
     }),
   );
-  say(blind.length > 0 ? 'failed' : 'done');
-  if (blind.length === 0) return;
-  const [those, it] = [listed(blind), nodes.length === 1 ? 'it' : 'all of them'];
-  throw new Error(
-    `${haveJoined(nodes)} But ${those} ${blind.length === 1 ? 'does' : 'do'} not see ${it}. Check the network between them.`,
-  );
+  say(blind.length + silent.length > 0 ? 'failed' : 'done');
+  const it = nodes.length === 1 ? 'it' : 'all of them';
+  const faults = [
+    ...(blind.length > 0 ? [`${listed(blind)} ${blind.length === 1 ? 'does' : 'do'} not see ${it} with a vote`] : []),
+    ...(silent.length > 0 ? [`${listed(silent)} could not be asked`] : []),
+  ];
+  if (faults.length > 0)
+    throw new Error(`${haveJoined(nodes)} But ${faults.join(', and ')}. "pvecm status" there shows the ring.`);
 }

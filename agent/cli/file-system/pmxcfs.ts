@@ -234,7 +234,8 @@ async function inForeground(options: ServeOptions, layout: NodeLayout): Promise<
       log,
     );
     holdWithQuorum(layout, { log, tree: ownTree(() => pmxcfs.calls) });
-    if (clustered) probeDoor = openDoor({ self, files: nodeFiles(layout), ...checks });
+    if (following)
+      probeDoor = openDoor({ self, files: nodeFiles(layout), answerCall: following.answerCall, ...checks });
     const endReading = clustered ? regularly(READ_EVERY_MS, () => links.look()) : null;
     keepCode();
     const endReturning = returnSpareMemory();

@@ -3,6 +3,7 @@ import type { EngineKind } from '../../os/engine-preference.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
 import { modelOf } from '../../node/conf-write.ts';
 import { addressOfHostname, refuseForeign } from '../../changes/create/create.ts';
+import { refuseRolledBack } from '../../changes/join/arrival.ts';
 import { joinCluster, joinSteps } from '../../changes/join/join.ts';
 import { leadJoin } from '../../changes/join/lead-join.ts';
 import { offer, type AddNodeRequest, type LinkAddress } from '../../changes/join/new-node.ts';
@@ -56,14 +57,10 @@ export async function addThisNode(ports: Node, request: AddThisNode, watcher: Wa
         {
           request: await addRequestFor(ports, request),
           installCorosync: () => installProcedure(ports, watcher),
-          join: (ticket) => joinCluster(ports, ticket, watcher),
+          join: (ticket) => testAndJoin(ports, request, ticket, watcher),
         },
       ],
       check: async () => ({ checks: await ownChecks(ports, request), engine: request.engine, isTogether: true }),
-      checkTicket: async (ticket) => {
-        refuseOtherEngine(request, ticket);
-        await refuseBadNetwork(ticket, watcher);
-      },
       // Nobody else has to see the new node: `joinCluster` already waits for a quorate ring.
       onlookers: [],
       clock: ports.clock,
@@ -74,11 +71,27 @@ export async function addThisNode(ports: Node, request: AddThisNode, watcher: Wa
   });
 }
 
+/** The members wait from the ticket on, so the calls begin before the network test. */
+async function testAndJoin(ports: Node, request: AddThisNode, ticket: JoinTicket, watcher: Watcher): Promise<void> {
+  refuseOtherEngine(request, ticket);
+  const calls = ports.network.callMembers(ticket);
+  try {
+    await refuseBadNetwork(ticket, watcher).catch((error: unknown) => {
+      // Members that have rolled back no longer know this node, so their silence says nothing about the network.
+      refuseRolledBack(calls);
+      throw error;
+    });
+    await joinCluster(ports, ticket, watcher, undefined, calls);
+  } finally {
+    calls.end();
+  }
+}
+
 const NEEDS_COROSYNC = 'needs corosync';
 
 /**
  * Asks the member to add this node, and returns the ticket. If the cluster runs Corosync, this node installs it first: the members wait
- * less than a minute for a new node, and the download may take longer. One SSH login both checks the engine and adds the node, because
+ * three minutes at most for a new node, and the download may take longer. One SSH login both checks the engine and adds the node, because
  * each login may ask for a password.
  */
 async function ticketFor(

@@ -42,6 +42,21 @@ describe('a rollout', () => {
       assert.ok(tookMs < 30_000, `it ended after ${tookMs} ms`);
       assert.equal(cluster.nodes.filter((node) => cluster.isQuorate(node)).length, nodes);
     });
+
+    test(`of ${name} waits for slow hosts while one member hears their calls, but not for ever and not for a dead one`, async () => {
+      const end = async (ms: number, heardBy: number[], neverCome: number[] = []) => {
+        const scenario = { ...(SCENARIOS[name] ?? assert.fail()), slow: { ms, heardBy }, neverCome };
+        const { rollout } = await carryOut(scenario, 1, null);
+        assert.ok(rollout?.outcome);
+        return { kind: rollout.outcome.kind, tookMs: rollout.outcome.atMs - rollout.startedMs };
+      };
+      for (const member of new Set([1, nodes])) assert.equal((await end(90_000, [member])).kind, 'confirmed');
+      assert.equal((await end(90_000, [])).kind, 'reverted');
+      const [dead, endless] = [await end(60_000, [1], [away]), await end(300_000, [1])];
+      assert.deepEqual([dead.kind, endless.kind], ['reverted', 'reverted']);
+      assert.ok(dead.tookMs > 60_000 && dead.tookMs < 90_000, `it ended after ${dead.tookMs} ms`);
+      assert.ok(endless.tookMs < 210_000, `it ended after ${endless.tookMs} ms`);
+    });
   }
 
   test('never leaves two groups of nodes with quorum, and the simulation would notice them', async () => {

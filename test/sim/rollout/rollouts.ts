@@ -68,6 +68,8 @@ export interface Scenario extends Partial<WatchedOptions> {
   readonly isConfirmed?: boolean;
   /** Hosts that lose their power as soon as they have their files, for longer than any node waits for them. */
   readonly neverCome?: readonly number[];
+  /** The joining hosts need so long to start, and call these members meanwhile. The others stand for older agents. */
+  readonly slow?: { readonly ms: number; readonly heardBy: readonly number[] };
   /** Nodes that a person adds to the file and starts. Where the file is rolled back, they are in no cluster. */
   readonly byPerson?: readonly number[];
   /** The end of the rollout when nothing fails. `none`: there is no rollout. */
@@ -141,7 +143,7 @@ export interface Ended {
 const MAX_MS = 420_000;
 
 export async function carryOut(scenario: Scenario, seed: number, fault: Fault | null): Promise<Ended> {
-  const { change, isConfirmed = false, neverCome = [], longestMs = MAX_MS, byPerson, ...options } = scenario;
+  const { change, isConfirmed = false, neverCome = [], longestMs = MAX_MS, byPerson, slow, ...options } = scenario;
   const byHand = typeof change === 'object' && change.kind === 'by-hand' ? change : null;
   const conf = options.conf ?? (typeof change === 'object' && options.engine === 'corosync' ? KNET : CONF);
   const cluster = new RolloutCluster({ ...options, seed, conf, fault });
@@ -182,6 +184,12 @@ export async function carryOut(scenario: Scenario, seed: number, fault: Fault | 
       rollout = newRollout({ ...started, change: file, stages: joinStages() });
       await beginRollout(tree, rollout);
       while (first.engine.text !== after) await schedule.sleep(100);
+      for (let waitedMs = 0; slow !== undefined && waitedMs < slow.ms; waitedMs += 1_000) {
+        for (const { follower } of nodes.filter(({ id }) => slow.heardBy.includes(id)))
+          for (const nodeId of change.joining) follower?.answerCall({ nodeId, isStarting: true });
+        await schedule.sleep(1_000);
+      }
+      if (first.engine.text !== after) return;
       for (const host of nodes) {
         if (!change.joining.includes(host.id)) continue;
         takeTicket(host, newcomersConf(file, engine));

@@ -277,13 +277,52 @@ describe('joining, on the new node', () => {
     const watcher = stepWatcher();
     await assert.rejects(
       joinCluster(node.ports, await ticketFor('pve2'), watcher),
-      /no other member was heard.*put back as it was before the join/,
+      /No other member was heard\. Check that UDP port 5405 passes.*put back as it was before the join/,
     );
     assert.equal(node.conf, null);
     assert.equal(node.tree?.get('datacenter.cfg'), 'old');
     assert.equal(node.setAside.size, 0);
     assert.deepEqual(node.running, { engine: false, pmxcfs: true });
     assert.deepEqual(watcher.states().slice(-4), ['member failed', 'sync skipped', 'arrival skipped', 'undo done']);
+  });
+
+  /** A node whose pmxcfs needs this long to stop. */
+  function slowNode(stopMs: number): { readonly node: MemoryNode; readonly ports: Readonly<Node> } {
+    const node = memoryNode('pve2');
+    const { clock, services } = node.ports;
+    const stop: typeof services.stop = (name) => clock.sleep(stopMs).then(() => services.stop(name));
+    return { node, ports: { ...node.ports, services: { ...services, stop } } };
+  }
+
+  test('that was too slow for members that hear no calls says so, and does not suspect the network', async () => {
+    const failure = await joinCluster(slowNode(40_000).ports, await ticketFor('pve2'), stepWatcher()).catch(String);
+    assert.match(`${failure}`, /This node needed 40 s to start\. .* older agents do, wait only 25 s/);
+    assert.doesNotMatch(`${failure}`, /5405|firewall/);
+  });
+
+  test('ends as soon as all members say that they have rolled back, with their reason', async () => {
+    const { node, ports } = slowNode(0);
+    const [waits, gone] = [{ rolledBack: null }, { rolledBack: 'pve3: its disk is full' }];
+    const begun = ports.clock.monotonic();
+    node.answers = () => [gone, ports.clock.monotonic() - begun < 3_000 ? waits : gone];
+    const failure = await joinCluster(ports, await ticketFor('pve2'), stepWatcher()).catch(String);
+    assert.match(
+      `${failure}`,
+      /rolled the join back: pve3: its disk is full\. No other member was heard\. This node was put/,
+    );
+    assert.equal(ports.clock.monotonic() - begun, 3_000);
+  });
+
+  test('waits for the tree as long as the members wait for a node in their ring', async () => {
+    const { node, ports } = slowNode(0);
+    node.others = [1];
+    const syncedAt = ports.clock.monotonic() + 100_000;
+    const status: typeof ports.tree.status = async () => {
+      const found = await ports.tree.status();
+      return found && { ...found, synced: ports.clock.monotonic() >= syncedAt };
+    };
+    await joinCluster({ ...ports, tree: { ...ports.tree, status } }, await ticketFor('pve2'), stepWatcher());
+    assert.notEqual(node.conf, null);
   });
 
   test('restores the node when it is cancelled', async () => {

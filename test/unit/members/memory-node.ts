@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
 import type { ServiceName } from '../../../agent/os/supervisor-control.ts';
 import type { Node } from '../../../agent/node/node.ts';
+import type { JoinAnswer } from '../../../agent/node/peers/join-calls.ts';
 import type { Watcher } from '../../../agent/procedure.ts';
 import { noteJoin, rollBackJoin, type JoinDisk, type JoinNote } from '../../../agent/node/join-note.ts';
 import { isOpen, readRollout, RECORD_FILE } from '../../../agent/rollout/record.ts';
@@ -50,6 +51,8 @@ export interface MemoryNode {
   readonly printed: { code: number; output: string }[];
   addresses: Record<string, string[]>;
   owns: string[];
+  /** The members' answers to the calls of its join. */
+  answers: () => readonly JoinAnswer[];
 }
 
 export function memoryNode(hostname: string): MemoryNode {
@@ -177,6 +180,7 @@ export function memoryNode(hostname: string): MemoryNode {
     takesReloads: true,
     runningVersion: 0,
     others: [],
+    answers: () => [],
     expected: null,
     failing: new Set(),
     calls: [],
@@ -352,6 +356,13 @@ export function memoryNode(hostname: string): MemoryNode {
         addresses: () => node.owns.map((address) => ({ address, prefix: 24 })),
         isLocal: (address) => node.owns.includes(address),
         udpPortTaken: async () => null,
+        callMembers: () => ({
+          begunAt: now,
+          answers: () => node.answers(),
+          longestPauseMs: () => 0,
+          started: () => undefined,
+          end: () => undefined,
+        }),
       },
       pid: 1,
       login: { user: 'ann', from: '192.0.2.9' },
