@@ -69,6 +69,9 @@ export const given = (
   ...about,
 });
 
+/** The check-up pings the other nodes, to find paths that lose large packets. */
+const PINGS = [traffic(ICMP, { icmpType: 8 }), traffic(ICMPV6, { icmpType: 128 })];
+
 /** The ring sends to a multicast group with the transport udp. */
 const MULTICAST = addresses(['224.0.0.0/4', 'ff00::/8']);
 
@@ -100,6 +103,7 @@ export function alwaysLetThrough(around: Surroundings, ndp: boolean): Match[] {
     given(direction, CLUSTER, { ...ring, ...(direction === 'in' ? fromNear : toNear) }),
     ...(around.usesSctp ? [given(direction, CLUSTER, { ...sctp, ...(direction === 'in' ? fromNear : toNear) })] : []),
     given(direction, CLUSTER, { ...others, ...(direction === 'in' ? fromNodes : toNodes) }),
+    ...PINGS.map((ping) => given(direction, CLUSTER, { traffic: ping, ...(direction === 'in' ? fromNodes : toNodes) })),
     ...(migration === null
       ? []
       : [

@@ -58,6 +58,9 @@ describe('the rules of a node', () => {
       ['172.16.0.1', '5405/udp', 'DROP'],
       ['fd99::1', '22', 'ACCEPT'],
       ['172.16.0.1', 'ping', 'DROP'],
+      // The check-up pings the other nodes.
+      ['10.0.0.2', 'ping', 'ACCEPT'],
+      ['10.0.0.77', 'ping', 'DROP'],
     ] as const)
       assert.equal(ask(plan, source, port).action, action, `${source} ${port}`);
     assert.equal(ask(planOf(ON, '', { ...AROUND, isWitness: true }), '172.16.0.1', '5403').action, 'ACCEPT');
