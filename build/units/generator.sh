@@ -18,6 +18,9 @@ for unit in /etc/systemd/system /usr/lib/systemd/system /lib/systemd/system; do
   [ -f "$unit/corosync.service" ] || continue
   mkdir -p "$1/corosync.service.d"
   cat > "$1/corosync.service.d/ringmaster-one-engine.conf" << 'END'
+[Unit]
+Before=ringmaster-pmxcfs.service
+
 [Service]
 ExecCondition=/bin/sh -c '! grep -qsx totem /var/lib/ringmaster/engine'
 END
