@@ -39,7 +39,7 @@ describe('guests on a host with systemd', { skip: whyNoHosts() }, () => {
   test('the first guest brings both', async () => {
     const { code, stderr, stdout } = await host.attempt('qm create 200 --memory 16');
     assert.equal(code, 0, stdout + stderr);
-    assert.match(stdout, /Setting up libvirt-daemon-system/);
+    assert.match(stdout, /installed the packages libvirt-daemon-system/);
     for (const name of ['ringmaster-guests', 'pve-guests', 'pve-manager'])
       assert.equal(await host.run(`systemctl is-active ${name}`), 'active\n');
     // The host is itself a container, so libvirt cannot use its cgroups.

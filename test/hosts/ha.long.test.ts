@@ -84,7 +84,7 @@ describe('services and guests that HA manages on hosts with systemd', { skip: wh
     const before = await processes();
     const { code, stderr, stdout } = await hosts[0].attempt('pvecm ha add service:ticker --fence fence_test');
     assert.equal(code, 0, stdout + stderr);
-    assert.match(stderr, /Setting up pacemaker /);
+    assert.match(stderr, /installed the packages? pacemaker/);
     const running = (await processes()).filter((pid) => pid !== '0\n');
     assert.equal(running.length, 1, 'it runs once');
     assert.ok(before.includes(running[0] ?? ''), 'it was not interrupted there');

@@ -47,7 +47,7 @@ describe('Corosync is installed by "pvecm create"', { skip: whyNoHosts() }, () =
     await host.run(`cp /root/sources.list ${SOURCES}`);
     const { code, stdout, stderr } = await host.attempt('pvecm create lab --engine corosync');
     assert.equal(code, 0, stdout + stderr);
-    assert.match(stderr, /Setting up corosync \(3\./);
+    assert.match(stderr, /installing the package corosync with apt-get/);
     assert.match(stderr, /removed the package's example of corosync\.conf/);
     assert.match(await host.run('corosync-quorumtool -s'), /Quorate: +Yes/);
     assert.match(await host.run('cat /etc/corosync/corosync.conf'), /cluster_name: lab[\s\S]*transport: knet/);
@@ -81,7 +81,7 @@ describe('Corosync is installed by "pvecm create"', { skip: whyNoHosts() }, () =
     const { code, stdout, stderr } = await host.attempt('pvecm create again --engine corosync');
     assert.equal(code, 0, stdout + stderr);
     assert.match(stderr, /Corosync 3\.\S+ is installed/);
-    assert.doesNotMatch(stderr, /Setting up corosync/);
+    assert.doesNotMatch(stderr, /with apt-get/);
     assert.match(await host.run('corosync-cmapctl -g totem.cluster_name'), /= again/);
   });
 });

@@ -1,4 +1,5 @@
-/** Installs packages with apt-get: what it prints goes to a person, and its failures are told in one sentence. */
+/** Installs packages with apt-get. A person sees a few of its lines, and its failures are told in one sentence. */
+import { monotonicMs } from '../../os/monotonic.ts';
 import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
 import type { Packages } from '../node.ts';
 
@@ -29,8 +30,13 @@ export async function installByApt(
   say: Say,
   signal: AbortSignal | null,
 ): Promise<void> {
+  if (!packages.hasProgram('apt-get'))
+    throw new Error(
+      `${wanted.what} cannot be installed automatically on ${packages.osName()}: install by hand what Debian has in the ${listed(wanted.names)}`,
+    );
   await download(packages, wanted, say, signal);
   await aptGetOrThrow(packages, installLine(wanted.names), wanted, say, null);
+  say(`installed the ${listed(wanted.names)}`);
 }
 
 export async function download(
@@ -39,6 +45,7 @@ export async function download(
   say: Say,
   signal: AbortSignal | null,
 ): Promise<void> {
+  say(`installing the ${listed(wanted.names)} with apt-get, which logs to /var/log/apt`);
   // One repository that refuses (an expired subscription) does not mean that no other has the package.
   const update = await aptGet(packages, UPDATE, say, signal);
   if (update.code !== 0) say('some lists of packages could not be updated; going on with those that are there');
@@ -50,14 +57,24 @@ export async function download(
 
 type Ended = Awaited<ReturnType<Packages['aptGet']>>;
 
+/** Errors, warnings, and the size of a download. */
+const TELLING = /^([EW]: |Need to get [1-9])/;
+/** Of the other lines one in this time shows that a long installation goes on. */
+const PROGRESS_MS = 30_000;
+
 async function aptGet(
   packages: Packages,
   args: readonly string[],
   say: Say,
   signal: AbortSignal | null,
 ): Promise<Ended> {
-  say(`$ ${asTyped(args)}`);
-  const ended = await packages.aptGet(args, say, signal);
+  let saidAt = monotonicMs();
+  const sayFew: Say = (line) => {
+    if (!TELLING.test(line) && monotonicMs() - saidAt < PROGRESS_MS) return;
+    saidAt = monotonicMs();
+    say(line);
+  };
+  const ended = await packages.aptGet(args, sayFew, signal);
   if (signal?.aborted === true) throw new Cancelled();
   return ended;
 }
