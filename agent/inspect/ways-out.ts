@@ -3,10 +3,9 @@ import { listed, nameOrId } from '../conf/named-node.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import { fault, type NodeFinding } from '../health/node/fault.ts';
-import { modelOf } from '../node/conf-write.ts';
+import { isExampleConf, modelOf } from '../node/conf-write.ts';
 import { localAddresses } from '../node/network.ts';
 import type { Node } from '../node/node.ts';
-import { isExampleConf } from '../node/packages/install.ts';
 import { quoteAll } from '../shell-word.ts';
 import { endpointFacts } from './alone.ts';
 

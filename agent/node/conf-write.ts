@@ -19,6 +19,15 @@ const RELOAD_DEADLINE_MS = 15_000;
 
 export const modelOf = remembered((text): CorosyncConf => model(parse(text)));
 
+/** Is this the example that Debian's package installs as corosync.conf? It has one node, on loopback: no cluster. */
+export function isExampleConf({ totem, nodelist }: Pick<CorosyncConf, 'totem' | 'nodelist'>): boolean {
+  const addresses = nodelist.flatMap((node) => node.addresses.map(({ address }) => address));
+  return totem.clusterName === 'debian' && nodelist.length === 1 && addresses.join() === '127.0.0.1';
+}
+
+/** Does this text of /etc/corosync/corosync.conf make the host a member of a cluster? */
+export const isClusterConf = (text: string | null): text is string => text !== null && !isExampleConf(modelOf(text));
+
 /** Does the engine need the cluster's key for this file? */
 export function isEncrypted(text: string, engine: EngineKind): boolean {
   if (engine === 'totem') {

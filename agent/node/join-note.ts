@@ -8,9 +8,8 @@ import * as z from 'zod/mini';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
 import type { NodeLayout } from '../os/layout.ts';
-import { modelOf } from './conf-write.ts';
+import { isExampleConf, modelOf } from './conf-write.ts';
 import type { EngineControl, NodeFiles } from './node.ts';
-import { isExampleConf } from './packages/install.ts';
 import { steadyDeadline } from '../os/stored-deadline.ts';
 
 /** How long a host has for its join when its leading process has died, in milliseconds. The members wait a little less (joining.ts). */
@@ -113,8 +112,8 @@ export function rollBackJoin(disk: JoinDisk, files: OwnFiles, engine: Pick<Engin
   else if (!known.hadTree) files.removeTree();
   if (!hasOwnConf(known, files)) {
     // The file of a cluster that the host had left does not come back.
+    files.removeConf();
     if (known.conf !== null && isExampleConf(modelOf(known.conf))) files.writeConf(known.conf);
-    else files.removeConf();
   }
   if (known.authkey === null) files.removeAuthkey();
   else files.writeAuthkey(known.authkey);

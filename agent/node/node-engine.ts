@@ -4,9 +4,20 @@ import { preferEngine, preferredEngine, type EngineKind } from '../os/engine-pre
 import type { Engine, EngineStatus, Unsubscribe } from '../engine/engine.ts';
 import { openEngine } from '../engine/open-engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
+import { localConf } from '../os/local-conf.ts';
+import { isClusterConf } from './conf-write.ts';
 import { until } from '../os/wait.ts';
 import type { EngineControl } from './node.ts';
 import { readLeftCluster } from './left-cluster/left-cluster.ts';
+
+export function hasClusterConf(layout: NodeLayout): boolean {
+  try {
+    return isClusterConf(localConf(layout).read());
+  } catch {
+    // The engine says why the file cannot be read.
+    return existsSync(layout.corosyncConf);
+  }
+}
 
 export class NodeEngine implements EngineControl {
   readonly #layout: NodeLayout;
@@ -51,7 +62,7 @@ export class NodeEngine implements EngineControl {
   }
 
   #engine(): Engine | null {
-    const isMember = existsSync(this.#layout.corosyncConf) && readLeftCluster(this.#layout) === null;
+    const isMember = hasClusterConf(this.#layout) && readLeftCluster(this.#layout) === null;
     const wanted = isMember ? this.choice() : null;
     if (this.#open !== null && this.#open.kind !== wanted) void this.close();
     if (wanted !== null && this.#open === null) {

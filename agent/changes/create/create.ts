@@ -2,9 +2,17 @@
 import { diagnose, newConf } from '../../conf/index.ts';
 import { messageOf } from '../../result.ts';
 import { formatRingId } from '../../totem/ids.ts';
-import { ConfChanged, modelOf, readTreeConf, replaceTreeConf, TREE_CONF, versionOf } from '../../node/conf-write.ts';
+import {
+  isExampleConf,
+  ConfChanged,
+  modelOf,
+  readTreeConf,
+  replaceTreeConf,
+  TREE_CONF,
+  versionOf,
+} from '../../node/conf-write.ts';
 import type { LinkAddress } from '../join/new-node.ts';
-import { installCorosync, installStep, isExampleConf } from '../../node/packages/install.ts';
+import { installCorosync, installStep } from '../../node/packages/install.ts';
 import { removedWords, WAYS_ON } from '../../node/left-cluster/left-cluster.ts';
 import type { Node } from '../../node/node.ts';
 import { type PlannedStep, Procedure, type Say, type Watcher } from '../../procedure.ts';

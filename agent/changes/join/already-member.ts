@@ -1,9 +1,8 @@
 /** Recognises a repeated `pvecm create` or `pvecm add`, so that scripts can run them again. */
 import type { EngineKind } from '../../os/engine-preference.ts';
-import { modelOf } from '../../node/conf-write.ts';
+import { isExampleConf, modelOf } from '../../node/conf-write.ts';
 import type { LinkAddress } from './new-node.ts';
 import type { Node } from '../../node/node.ts';
-import { isExampleConf } from '../../node/packages/install.ts';
 
 /** The settings that the command asks for. A null, or a link that is left out, accepts any setting. */
 export interface WantedMembership {

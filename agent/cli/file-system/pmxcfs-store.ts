@@ -5,6 +5,7 @@ import { eventLog } from '../../os/event-log.ts';
 import { backupsIn, DATABASE } from '../../pmxcfs/store/backups.ts';
 import { restoreFrom } from '../../pmxcfs/store/restore.ts';
 import { checkDatabase, holderOf, type CheckReport } from '../../pmxcfs/store/store-check.ts';
+import { hasClusterConf } from '../../node/node-engine.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { UNWATCHED } from '../../procedure.ts';
 import { ownTaskLog } from '../../node/task-log/record-task.ts';
@@ -56,13 +57,13 @@ async function fromBackup(backup: string, layout: NodeLayout): Promise<number> {
   note(layout, `the database was replaced by ${backup}; the former one is ${aside ?? 'not there: there was none'}`);
   say(backup, report);
   out(`It is restored. ${aside === null ? 'There was no database before.' : `The former database is ${aside}.`}`);
-  if (existsSync(layout.corosyncConf)) out(RESTORE_IN_CLUSTER);
+  if (hasClusterConf(layout)) out(RESTORE_IN_CLUSTER);
   return EXIT.good;
 }
 
 async function fromOthers(layout: NodeLayout): Promise<number> {
-  if (!existsSync(layout.corosyncConf)) {
-    complain(`This node is in no cluster (${layout.corosyncConf} is not there): nobody could give it the tree.`);
+  if (!hasClusterConf(layout)) {
+    complain(`This node is in no cluster (${layout.corosyncConf} names none): nobody could give it the tree.`);
     return EXIT.bad;
   }
   const aside = await recorded(layout, `Empty the database of ${layout.hostname}`, () =>

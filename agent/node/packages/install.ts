@@ -2,9 +2,8 @@
  * Installs the distribution's package of Corosync with apt-get, unless it is there. On a system without apt-get it says
  * which command to type.
  */
-import type { CorosyncConf } from '../../conf/index.ts';
 import { messageOf } from '../../result.ts';
-import { modelOf } from '../conf-write.ts';
+import { isExampleConf, modelOf } from '../conf-write.ts';
 import { APT_OPTIONS, aptGetOrThrow, asTyped, download, installByApt, installLine } from './apt-get.ts';
 import type { Node, NodeFiles, Packages } from '../node.ts';
 import { Procedure, type PlannedStep, type Say, type Watcher } from '../../procedure.ts';
@@ -130,12 +129,6 @@ async function install(ports: InstallPorts, watcher: Watcher): Promise<void> {
     ports.log('error', `installing Corosync failed: ${messageOf(error)}`);
     throw error;
   }
-}
-
-/** Is this the example that Debian's package installs as corosync.conf? It has one node, on loopback: no cluster. */
-export function isExampleConf({ totem, nodelist }: Pick<CorosyncConf, 'totem' | 'nodelist'>): boolean {
-  const addresses = nodelist.flatMap((node) => node.addresses.map(({ address }) => address));
-  return totem.clusterName === 'debian' && nodelist.length === 1 && addresses.join() === '127.0.0.1';
 }
 
 function refuseOld(version: string): void {

@@ -18,7 +18,7 @@ import { followKey, keyDisk } from '../../node/key-files.ts';
 import { joinDisk } from '../../node/join-note.ts';
 import { putBackOverdue, trialOn } from '../trial-disk.ts';
 import { localAddresses } from '../../node/network.ts';
-import { versionOf } from '../../node/conf-write.ts';
+import { isClusterConf, versionOf } from '../../node/conf-write.ts';
 import { faultOfStarts, faultWords, isKept, startWith, type Candidate } from './choose-conf.ts';
 import { readConfRecord, writeConfRecord } from '../../node/conf-record.ts';
 import { startFault } from './start-check.ts';
@@ -95,14 +95,15 @@ function makeLogFolder({ root }: NodeLayout, text: string, log: Log): void {
 }
 
 /**
- * The text of this node's corosync.conf, or null when this node is in no cluster. If a member's file is missing, restores
- * the last good one: the node must not start alone, with a tree that is writable without quorum.
+ * The text of this node's corosync.conf, or null when this node is in no cluster. If a member's file is missing, or Debian's example
+ * has taken its place, restores the last good one: the node must not start alone, with a tree that is writable without quorum.
  */
 export function restoreMissingConf(layout: NodeLayout, log: Log): string | null {
   const conf = localConf(layout);
   const text = conf.read();
-  if (text !== null) return text;
-  const [last] = readConfRecord(layout).proven;
+  if (isClusterConf(text)) return text;
+  // Earlier agents ran the example, and noted it.
+  const last = readConfRecord(layout).proven.find((one) => isClusterConf(one.text));
   if (last === undefined) return null;
   conf.replace(last.text);
   log('warning', 'corosync.conf of this node was gone; the last one that worked is in its place again');

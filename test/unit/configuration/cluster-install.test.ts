@@ -3,8 +3,8 @@ import { describe, test } from 'node:test';
 import { createCluster } from '../../../agent/changes/create/create.ts';
 import { joinCluster } from '../../../agent/changes/join/join.ts';
 import { whyFailed } from '../../../agent/node/packages/apt-get.ts';
-import { installCorosync, installStep, isExampleConf, whyNoQdevice } from '../../../agent/node/packages/install.ts';
-import { modelOf } from '../../../agent/node/conf-write.ts';
+import { installCorosync, installStep, whyNoQdevice } from '../../../agent/node/packages/install.ts';
+import { isExampleConf, modelOf } from '../../../agent/node/conf-write.ts';
 import { memoryNode, stepWatcher } from '../members/memory-node.ts';
 
 describe('where Corosync cannot be installed automatically', () => {
@@ -95,6 +95,25 @@ describe('the step that installs', () => {
     assert.equal(node.conf, null);
   });
 
+  test('shows the size of the download and the warnings of apt, and none of its other lines', async () => {
+    const node = memoryNode('pve1');
+    node.corosync = null;
+    const unpacking = Array.from({ length: 200 }, (_, index) => `Unpacking lib${index} (1.0) ...`).join('\n');
+    node.printed.push(
+      { code: 0, output: 'Hit:1 http://packages.example bookworm InRelease\nW: a key has expired' },
+      { code: 0, output: 'Reading package lists...\nNeed to get 1,024 kB of archives.' },
+      { code: 0, output: `Need to get 0 B/1,024 kB of archives.\n${unpacking}` },
+    );
+    const lines: string[] = [];
+    await installCorosync(node.ports, say(lines), never);
+    assert.deepEqual(lines, [
+      'installing the package corosync with apt-get, which logs to /var/log/apt',
+      'W: a key has expired',
+      'Need to get 1,024 kB of archives.',
+      'Corosync 3.1.7 is installed',
+    ]);
+  });
+
   test('continues when one repository refuses, and releases the service when the installation fails', async () => {
     const node = memoryNode('pve1');
     node.corosync = null;
@@ -111,7 +130,8 @@ describe('the step that installs', () => {
     const node = memoryNode('pve1');
     node.corosync = null;
     const cancel = new AbortController();
-    const whenFetching = (line: string): void => (/--download-only/.test(line) ? cancel.abort() : undefined);
+    node.printed.push({ code: 0, output: '' }, { code: 0, output: 'Need to get 1,024 kB of archives.' });
+    const whenFetching = (line: string): void => (/^Need to get/.test(line) ? cancel.abort() : undefined);
     await assert.rejects(installCorosync(node.ports, whenFetching, cancel.signal), /cancelled/);
     assert.ok(!node.calls.includes('apt-get install'));
   });
