@@ -147,5 +147,31 @@ describe('the Debian package of the agent', { skip: whyNoHosts() }, () => {
     );
     assert.deepEqual(await states('is-enabled'), ['enabled', 'enabled', 'enabled']);
     assert.equal((await states('is-active'))[0], 'inactive');
+    await host.run(
+      `test ! -e /etc/pve && systemctl daemon-reload && systemctl start ${MOUNT_POINT} && findmnt /etc/pve`,
+    );
+    assert.doesNotMatch(
+      await host.run('systemd-analyze verify --generators multi-user.target 2>&1 || true'),
+      /dropped/,
+    );
+  });
+
+  test("beside Debian's example of corosync.conf the host is in no cluster, and can create one", async () => {
+    const example =
+      'totem {\n version: 2\n cluster_name: debian\n}\nnodelist {\n node {\n name: node1\n nodeid: 1\n ring0_addr: 127.0.0.1\n }\n}';
+    await host.run(`mkdir -p /etc/corosync && echo '${example}' > /etc/corosync/corosync.conf`);
+    await host.run(`systemctl start ${PMXCFS} && echo own > /etc/pve/own`);
+    const { code, stderr } = await host.attempt('pvecm status');
+    assert.equal(code, 2);
+    assert.match(stderr, /this node belongs to no cluster/);
+    await host.run('pvecm create packaged && grep -qx own /etc/pve/own');
+  });
+
+  test('on another distribution its installation says what works there', async () => {
+    assert.doesNotMatch(await host.run(INSTALL), /note:/);
+    await host.run(
+      `printf 'ID=ubuntu\\nID_LIKE=debian\\nPRETTY_NAME="Ubuntu 24.04 LTS"\\n' > /tmp/os && mv /tmp/os /etc/os-release`,
+    );
+    assert.match(await host.run(INSTALL), /note: Ringmaster was never tried on Ubuntu 24\.04 LTS/);
   });
 });

@@ -9,7 +9,7 @@ import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { buildAgentPackage } from '../../build/agent-package.ts';
 import { removeAgent } from '../../electron/host/agent/bootstrap.ts';
 import { otherAgent } from '../node/broken-agent.ts';
-import { connect, installAgent, installAgentOn, presentAgent } from './app-on-host.ts';
+import { appOn, connect, installAgent, installAgentOn, presentAgent } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 
@@ -88,6 +88,28 @@ describe('the agent on a real host', { skip: whyNoHosts() }, () => {
       await host.run('test -e /etc/pve/there');
       await servesMetrics();
     });
+  });
+
+  test('says in the app what does not work on another distribution', async () => {
+    const settings = mkdtempSync(join(tmpdir(), 'ringmaster-settings-'));
+    const app = await appOn(lab, settings, await presentAgent());
+    await host.run(`printf 'ID="rocky"\\nID_LIKE="rhel centos fedora"\\nPRETTY_NAME="Rocky Linux 9.4"\\n' > /tmp/os`);
+    await host.run('mount --bind /tmp/os /etc/os-release');
+    try {
+      await leavesNoTrace(async () => {
+        assert.ok(await until(() => app.snapshot().hosts[0]?.connection.kind === 'connected', 30_000, 200));
+        const { operation } = await app.api.installAgent(app.snapshot().hosts[0]?.id ?? '');
+        const seen = () => app.snapshot().operations.find(({ id }) => id === operation);
+        await until(() => seen()?.state !== 'running', 180_000, 200);
+        const warnings = seen()?.steps.flatMap(({ checks = [] }) => checks.map(({ detail }) => detail));
+        assert.match(`${warnings}`, /never tried on Rocky Linux 9\.4.*Virtual machines do not run here/);
+        app.close();
+      });
+    } finally {
+      app.close();
+      await host.run('umount /etc/os-release');
+      rmSync(settings, { recursive: true });
+    }
   });
 
   for (const engine of ['totem', 'corosync'])

@@ -43,9 +43,9 @@ export async function installAgentOn(lab: HostLab): Promise<void> {
 }
 
 /** The app's back end with all hosts of the lab. `settings` is an empty folder. */
-export async function appOn(lab: HostLab, settings: string): Promise<HostApp> {
+export async function appOn(lab: HostLab, settings: string, bundleDirectory = settings): Promise<HostApp> {
   const { identityFile, knownHostsFile } = lab;
-  const folders = { settingsDirectory: settings, bundleDirectory: settings };
+  const folders = { settingsDirectory: settings, bundleDirectory };
   const app = new HostApp({ ...folders, knownHostsFile, lab: null, shell: 'browser' });
   for (const { name, address } of lab.hosts)
     await app.api.addHost({ name, address, port: 22, user: 'root', identityFile });

@@ -31,6 +31,7 @@ import { MountKeeper } from '../../pmxcfs/fuse/mount-keeper.ts';
 import { whyNoMount } from '../../pmxcfs/fuse/mountpoint.ts';
 import { installFiles } from './installed-files.ts';
 import { greet, startDetached } from './supervise.ts';
+import { platformNotes, thisPlatform } from './platform.ts';
 import { guardUpgrade, tellGuard } from './upgrade-guard.ts';
 
 export const UNIT_FOLDER = '/etc/systemd/system';
@@ -80,6 +81,10 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     process.stderr.write(`install: ${folder} is not an unpacked agent; it must be in ${agents}/VERSION\n`);
     return 2;
   }
+  // These come first, because they may explain why the services do not start. The app shows the lines with this prefix.
+  if (layout.root === '')
+    for (const note of platformNotes(await thisPlatform(), { home: layout.home, isWitness: onlyWitness }))
+      process.stderr.write(`install: note: ${note}\n`);
   const before = currentVersion(layout);
   if (!isPackaged()) linkRuntimeModules(folder);
   switchCurrent(layout, folder);
@@ -94,7 +99,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
     process.stdout.write('ringmaster-agent: without systemd, start it by "ringmaster-agent supervise --detach"\n');
     return 0;
   }
-  if (!isPackaged()) for (const note of installFiles(layout)) process.stderr.write(`install: ${note}\n`);
+  if (!isPackaged()) for (const note of installFiles(layout)) process.stderr.write(`install: note: ${note}\n`);
   const former = before === null || before === version || isPackaged() ? null : await guardUpgrade(layout, before);
   const begin = (): Promise<number> =>
     underSystemd(layout) ? runUnderSystemd(folder, layout, before) : runSupervised(layout);

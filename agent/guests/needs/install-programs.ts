@@ -5,6 +5,7 @@ import { installByApt } from '../../node/packages/apt-get.ts';
 import type { Node } from '../../node/node.ts';
 import { hasLxcfs } from '../container/lxcfs.ts';
 import { storagesOf } from '../guest-files.ts';
+import { canRun, whyNoPrograms } from './programs.ts';
 import { missingPackages, type GuestNeeds } from './needs.ts';
 import { withProcessLock } from '../gate/process-lock.ts';
 import { prepareLibvirt } from '../vm/libvirt-daemon.ts';
@@ -25,10 +26,12 @@ export async function installGuestPrograms(
   const names = missingPackages(guest, storages);
   const what = names.join(', ');
   if (names.length > 0) {
-    if (!packages.hasProgram('apt-get'))
+    if (!packages.hasProgram('apt-get')) {
+      const lack = canRun(guest.kind) ? '' : `${whyNoPrograms(guest.kind, hostname)}; `;
       throw new Error(
-        `packages cannot be installed automatically on ${packages.osName()}: install by hand what Debian has in ${what}`,
+        `${lack}packages cannot be installed automatically on ${packages.osName()}: install by hand what Debian has in ${what}`,
       );
+    }
     await inTurn(
       async () => missingPackages(guest, storages).length === 0 || installByApt(packages, { names, what }, say, signal),
     );

@@ -17,7 +17,14 @@ export const canRun = (kind: GuestKind): boolean => FILES[kind].every((file) => 
 
 export const canWriteIso = (): boolean => existsSync('/usr/bin/genisoimage');
 
-export const whyNoPrograms = (kind: GuestKind, node: string): string =>
-  `${kind === 'vm' ? 'libvirt and QEMU are' : 'lxc is'} not installed on ${node}: "apt-get install ${GUEST_PACKAGES[kind].join(' ')}"`;
+/** Red Hat's family has QEMU here. Ringmaster was never tried with that build, and does not use it. */
+export const OTHER_QEMU = '/usr/libexec/qemu-kvm';
+
+export function whyNoPrograms(kind: GuestKind, node: string): string {
+  const lack = `${kind === 'vm' ? 'libvirt and QEMU are' : 'lxc is'} not installed on ${node}`;
+  if (existsSync('/usr/bin/apt-get')) return `${lack}: "apt-get install ${GUEST_PACKAGES[kind].join(' ')}"`;
+  const missing = `${node} lacks ${FILES[kind].filter((file) => !existsSync(file)).join(', ')}`;
+  return kind === 'vm' && existsSync(OTHER_QEMU) ? `${missing}, and Ringmaster cannot use ${OTHER_QEMU}` : missing;
+}
 
 export const canMountNfs = (): boolean => ['/sbin/mount.nfs', '/usr/sbin/mount.nfs'].some((file) => existsSync(file));

@@ -25,7 +25,7 @@ const APT_ENVIRONMENT = { DEBIAN_FRONTEND: 'noninteractive', RUNLEVEL: '1' };
 export function nodePackages(layout: NodeLayout): Packages {
   return {
     installedCorosync,
-    osName,
+    osName: () => osRelease()['PRETTY_NAME'] ?? 'Linux',
     hasProgram: (name) => programPath(name) !== null,
     aptGet,
     holdService: async () => {
@@ -53,7 +53,7 @@ async function installedCorosync(): Promise<string | null> {
   }
 }
 
-function programPath(name: string): string | null {
+export function programPath(name: string): string | null {
   for (const folder of SYSTEM_PATH.split(':')) {
     const path = join(folder, name);
     try {
@@ -66,17 +66,17 @@ function programPath(name: string): string | null {
   return null;
 }
 
-/** `PRETTY_NAME` of os-release(5). */
-function osName(): string {
+/** The fields of os-release(5). */
+export function osRelease(): Readonly<Record<string, string>> {
   for (const file of ['/etc/os-release', '/usr/lib/os-release']) {
     try {
-      const line = /^PRETTY_NAME=(.*)$/m.exec(readFileSync(file, 'utf8'))?.[1];
-      if (line !== undefined) return line.replace(/^(["'])(.*)\1$/, '$2');
+      const lines = [...readFileSync(file, 'utf8').matchAll(/^(\w+)=(["']?)(.*)\2$/gm)];
+      return Object.fromEntries(lines.map(([, name = '', , value = '']) => [name, value]));
     } catch {
       continue;
     }
   }
-  return 'Linux';
+  return {};
 }
 
 /** Without systemd the supervisor runs Corosync, so the package's own start script must not. */

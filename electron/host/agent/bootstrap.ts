@@ -41,6 +41,9 @@ interface InstalledAgent {
   readonly foreign: ForeignSoftware | null;
 }
 
+/** A line of agent/cli/installation/install.ts. */
+const NOTE = /^install: note: (.*)\n/gm;
+
 /** Separates the two parts of the output. */
 const SIGNS = 'signs of other software:';
 
@@ -67,14 +70,14 @@ ${SIGNS_SCRIPT}`,
 
 /**
  * Installs and starts the bundled version. `fraction` is the uploaded part of all bytes; `fresh` is true when there was
- * no agent before. Fails with a sentence that says what to do.
+ * no agent before; `notes` say what does not work on this host. Fails with a sentence that says what to do.
  */
 export async function bootstrapAgent(
   connection: SshConnection,
   bundleDirectory: string,
   onProgress: (doing: string, fraction: number) => void,
   fetchRuntime?: FetchRuntime,
-): Promise<Result<{ version: string; fresh: boolean }, string>> {
+): Promise<Result<{ version: string; fresh: boolean; notes: readonly string[] }, string>> {
   const incoming = `${AGENT_HOME}/incoming/${randomBytes(8).toString('hex')}`;
   try {
     onProgress(words.checkingHost, 0);
@@ -90,7 +93,7 @@ export async function bootstrapAgent(
     const unsupported = whyUnsupported(found, Object.keys(manifest.runtimes));
     if (unsupported !== null) return err(unsupported);
     if (found.packaged === true && found.version !== null) {
-      if (found.version === manifest.version) return ok({ version: manifest.version, fresh: false });
+      if (found.version === manifest.version) return ok({ version: manifest.version, fresh: false, notes: [] });
       return err(words.belongsToPackage(manifest.version));
     }
     const runtime = manifest.runtimes[ARCHITECTURES[found.machine] ?? ''];
@@ -131,11 +134,11 @@ export async function bootstrapAgent(
       before += part.bytes;
     }
     onProgress(words.startingAgent, 1);
-    await expectSuccess(
-      connection.exec(`RINGMASTER_AUTHOR=${quote(author())} ${programHome}/ringmaster-agent install`),
-      words.toInstallAgent,
-    );
-    return ok({ version: manifest.version, fresh: found.version === null });
+    const done = await connection.exec(`RINGMASTER_AUTHOR=${quote(author())} ${programHome}/ringmaster-agent install`);
+    const notes = [...done.stderr.matchAll(NOTE)].map(([, note = '']) => note);
+    if (done.code === 0) return ok({ version: manifest.version, fresh: found.version === null, notes });
+    const failure = lastOutput({ ...done, stderr: done.stderr.replaceAll(NOTE, '') });
+    return err([words.couldNot(words.toInstallAgent, failure), ...notes].join('\n'));
   } catch (error) {
     return err(messageOf(error));
   } finally {

@@ -205,8 +205,9 @@ export class RemoteHost {
     this.reconnect();
   }
 
-  /** Installs or upgrades the agent, and waits until it answers. Rejects with the reason. */
-  async install(onProgress: (doing: string, fraction: number) => void = () => undefined): Promise<void> {
+  /** Installs or upgrades the agent, and waits until it answers. Resolves to its notes on the host. Rejects with the reason. */
+  async install(onProgress: (doing: string, fraction: number) => void = () => undefined): Promise<readonly string[]> {
+    let notes: readonly string[] = [];
     await this.#replaceAgent(async (ssh) => {
       const tell = (doing: string, fraction: number): void => {
         this.#setAgent({ kind: 'installing', doing, fraction });
@@ -214,7 +215,9 @@ export class RemoteHost {
       };
       const done = await bootstrapAgent(ssh, this.#options.bundleDirectory, tell, this.#options.fetchRuntime);
       if (!done.ok) throw new Error(done.error);
+      ({ notes } = done.value);
     });
+    return notes;
   }
 
   /** Goes back to a version of the agent that is still there, and waits until it answers. Rejects with the reason. */

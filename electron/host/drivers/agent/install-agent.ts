@@ -19,14 +19,15 @@ export async function installStep({ step }: Pick<Running, 'step'>, host: RemoteH
   let percent = -1;
   step({ ...shown, state: 'running', output: [] });
   try {
-    await host.install((doing, fraction) => {
+    const notes = await host.install((doing, fraction) => {
       const now = Math.floor(fraction * 100);
       if (now === percent) return;
       percent = now;
       step({ ...shown, state: 'running', output: [`${doing}: ${now} %`] });
     });
     const version = host.agent.kind === 'running' ? host.agent.version : 'unknown';
-    step({ ...shown, state: 'done', output: [words.versionRuns(version)] });
+    const checks = notes.map((detail, at) => ({ id: `note-${at}`, title: entry.name, state: 'warn', detail }) as const);
+    step({ ...shown, state: 'done', output: [words.versionRuns(version)], checks });
   } catch (error) {
     step({ ...shown, state: 'failed', output: [messageOf(error)] });
     throw error;

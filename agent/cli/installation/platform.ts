@@ -1,0 +1,108 @@
+/** Says at the installation what works on this host and what does not, where it differs from the systems that are tested. */
+import { existsSync } from 'node:fs';
+import { canRun, OTHER_QEMU } from '../../guests/needs/programs.ts';
+import { osRelease, programPath } from '../../node/packages/node-packages.ts';
+import { readFileOrNull } from '../../os/durable-file.ts';
+import { tryProgram } from '../../os/run-program.ts';
+
+export interface Platform {
+  /** The fields of os-release(5). */
+  readonly release: Readonly<Record<string, string>>;
+  readonly isArm: boolean;
+  readonly hasApt: boolean;
+  readonly hasVmPrograms: boolean;
+  readonly hasOtherQemu: boolean;
+  readonly isSelinuxEnforcing: boolean;
+  /** It runs, or starts at the next boot. */
+  readonly firewall: 'firewalld' | 'ufw' | null;
+}
+
+const TESTED_DEBIANS = ['12', '13'];
+
+function textOf(path: string): string {
+  try {
+    return readFileOrNull(path)?.toString() ?? '';
+  } catch {
+    return '';
+  }
+}
+
+/** Asks no systemctl, because that of the Debian package does nothing, and an image has no running systemd. */
+async function firewallHere(): Promise<Platform['firewall']> {
+  const state = await tryProgram('firewall-cmd', ['--state'], { timeoutMs: 10_000 }).catch(() => null);
+  if (state?.code === 0 || existsSync('/etc/systemd/system/multi-user.target.wants/firewalld.service'))
+    return 'firewalld';
+  return /^ENABLED=["']?yes/m.test(textOf('/etc/ufw/ufw.conf')) && programPath('ufw') !== null ? 'ufw' : null;
+}
+
+export const thisPlatform = async (): Promise<Platform> => ({
+  release: osRelease(),
+  isArm: process.arch === 'arm64',
+  hasApt: programPath('apt-get') !== null,
+  hasVmPrograms: canRun('vm'),
+  hasOtherQemu: existsSync(OTHER_QEMU),
+  isSelinuxEnforcing: textOf('/sys/fs/selinux/enforce').trim() === '1',
+  firewall: await firewallHere(),
+});
+
+function ofDistribution({ hasApt, release }: Platform): string[] {
+  const { ID: id = '', PRETTY_NAME: name = 'this distribution', VERSION_ID: version = '' } = release;
+  if (id === 'debian' && TESTED_DEBIANS.includes(version)) return [];
+  const packages = hasApt
+    ? "Corosync, HA and the programs for guests are installed with apt-get, by the names of Debian's packages."
+    : 'Without apt-get nothing is installed automatically: install by hand what you use of Corosync, Pacemaker, sbd, nftables, lxc and the client for NFS.';
+  return [
+    `Ringmaster was never tried on ${name}, only on Debian ${TESTED_DEBIANS.join(' and ')}. A cluster on the bundled engine and /etc/pve need no package of the distribution. ${packages}`,
+    ...(id === 'debian'
+      ? []
+      : [
+          'Where netplan or NetworkManager configures the network, "pvecm bridge" changes nothing, and prints the files to write.',
+        ]),
+  ];
+}
+
+function ofMachines({ hasApt, hasOtherQemu, hasVmPrograms, isArm, release }: Platform): string[] {
+  // Fedora is "like" nothing, and has QEMU where Debian has it.
+  const isEnterprise = hasOtherQemu || /\b(rhel|centos)\b/.test(`${release['ID']} ${release['ID_LIKE']}`);
+  if (!hasVmPrograms && isEnterprise)
+    return [
+      `Virtual machines do not run here: Ringmaster needs /usr/bin/qemu-system-x86_64, and this distribution has its QEMU in ${OTHER_QEMU}.`,
+    ];
+  return [
+    ...(hasVmPrograms || hasApt
+      ? []
+      : [
+          "Virtual machines need libvirtd, virsh, qemu-system-x86_64 and qemu-img, and for UEFI the firmware at Debian's paths.",
+        ]),
+    ...(isArm
+      ? [
+          'This host is arm64, which has never been a node. Virtual machines are x86 and get no KVM here: they are emulated, and slow. Containers need templates for arm64.',
+        ]
+      : []),
+  ];
+}
+
+/** The ports are those of the page "Network" of the manual. */
+const OPEN_PORTS = {
+  firewalld:
+    'firewall-cmd --permanent --add-port=5405-5412/udp --add-port=5403/tcp --add-port=5405/tcp && firewall-cmd --reload',
+  ufw: 'ufw allow 5405:5412/udp && ufw allow 5403,5405/tcp',
+} as const;
+
+/** Empty on a system that is tested. A host that is only a witness runs no guests and installs no packages. */
+export function platformNotes(platform: Platform, { home, isWitness }: { home: string; isWitness: boolean }): string[] {
+  const { firewall, isSelinuxEnforcing } = platform;
+  return [
+    ...(isWitness ? [] : [...ofDistribution(platform), ...ofMachines(platform)]),
+    ...(isSelinuxEnforcing
+      ? [
+          `SELinux is enforcing, and Ringmaster has no policy for it. The usual policy lets systemd start no program in /var/lib, so without a label expect the services to fail with 203/EXEC. This is the usual remedy, which was never tried with Ringmaster: semanage fcontext -a -t bin_t '${home}/(agents|runtimes|current)(/.*)?' && restorecon -R ${home}. Then install again; "ausearch -m avc" shows what is denied.`,
+        ]
+      : []),
+    ...(firewall === null
+      ? []
+      : [
+          `${firewall} is on, and Ringmaster neither changes nor overrides its rules. Unless it lets the other nodes in already, open the ports of the cluster: ${OPEN_PORTS[firewall]}`,
+        ]),
+  ];
+}
