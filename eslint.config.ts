@@ -20,19 +20,6 @@ const pureRooms = [
   'agent/replica',
 ];
 
-const SIGNS = [
-  ...['(', ')', ',', '.', '?', '+', '-', '/', '%', ':', '·', '–', '→', '↑', '↓', '⌫', '$', '$ ', 's'],
-  ...['Esc', 'Enter', 'Tab', 'ssh-keygen -lf', 'npm start', '*.example.org'],
-];
-
-/**
- * A sentence: it begins with a capital letter and goes on in lower case (`The host`, `Not found`), or its last words end with a
- * full stop (`${name} is not connected.`). Shell scripts and names of programs are neither.
- */
-const BEGINS = "/^[A-Z][a-z’']+,? [a-z(]/";
-const ENDS = '/[a-z] [a-z]+[.!?]$/';
-const message = 'Texts for people are in electron/words: name this one there, and use words.<name> here.';
-
 /** `Date.now()`, `clock.now()` and `node.clock.now()`. */
 const WALL_CLOCKS = "[callee.object.name=/^(Date|clock|nodeClock)$/], [callee.object.property.name='clock']";
 
@@ -169,12 +156,8 @@ const config: Linter.Config[] = [
     rules: {
       'vue/multi-word-component-names': 'off',
       'no-undef': 'off',
-      // All texts of the page are in renderer/words. Signs, keys and commands may stand where they are shown.
-      'vue/no-bare-strings-in-template': ['error', { allowlist: SIGNS }],
     },
   },
-  // Here a sentence that is used once stands where it is shown.
-  { files: ['renderer/topology/Leftovers.vue'], rules: { 'vue/no-bare-strings-in-template': 'off' } },
   {
     files: ['renderer/**/*.{ts,vue}'],
     ignores: ['renderer/words/time.ts'],
@@ -186,27 +169,6 @@ const config: Linter.Config[] = [
             'MemberExpression[property.name=/^(DateTimeFormat|toLocale(Date|Time)?String|to(Date|Time)String)$/]',
           message: 'All times are written by one clock: use a function of renderer/words/time.ts.',
         },
-      ],
-    },
-  },
-  {
-    // All texts of the back end and the window are in electron/words. A lab speaks to developers only.
-    files: ['electron/*.ts', 'electron/host/**/*.ts'],
-    ignores: [
-      // The strings in this file are field names of corosync-quorumtool, not texts for users.
-      'electron/host/inspect/read-tools.ts',
-      // In these a sentence that is used once stands where it is shown.
-      'electron/host/drivers/adopted/proxmox/{clean-up,firewall,firewall-flows,firewall-trial,leftovers,remove-node}.ts',
-    ],
-    rules: {
-      'no-restricted-syntax': [
-        'error',
-        ...[
-          `Literal[value=${BEGINS}]`,
-          `Literal[value=${ENDS}]`,
-          `TemplateLiteral > TemplateElement:first-child[value.cooked=${BEGINS}]`,
-          `TemplateElement[tail=true][value.cooked=${ENDS}]`,
-        ].map((selector) => ({ selector, message })),
       ],
     },
   },

@@ -153,12 +153,6 @@ module.exports = {
       { path: '^renderer/' },
     ),
     forbid(
-      'words-are-only-words',
-      'The texts of the back end and the window import nothing but the rule for plurals.',
-      { path: '^electron/words/' },
-      { pathNot: ['^electron/words/', '^agent/counted\\.ts$'] },
-    ),
-    forbid(
       'host-does-not-know-lab-inside',
       "The desktop's back end uses a lab through its interface only.",
       { path: '^electron/host/' },

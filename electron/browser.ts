@@ -16,7 +16,17 @@ import { HostApp } from './host/app.ts';
 import { LOGIN_GROUP, Logins, checkSystemUser, whyNoLogins } from './host/web/login.ts';
 import { serveBrowser, type BrowserServer } from './host/web/server.ts';
 import { onUsualPort } from './host/web/usual-port.ts';
-import { words } from './words/index.ts';
+
+const USAGE = `usage: ringmaster [--port PORT] [--demo]
+       ringmaster --service [--port 8443] [--certificate FILE --key FILE] [--state DIRECTORY]
+
+  --demo         start the demo: a cluster of simulated nodes inside the app
+  --service      serve other machines over HTTPS. Root and members of the group ${LOGIN_GROUP} can log in
+                 with their password on this machine, and work with the SSH keys of the service
+  --certificate  a certificate and its key (PEM); without them one is made at the first start
+  --state        hosts, known host keys and the certificate (/var/lib/ringmaster-service)
+  --version      print the version
+`;
 
 /** Beside this program in the packaged folder, in dist/ of a checkout. */
 const files = existsSync(join(import.meta.dirname, 'renderer', 'index.html'))
@@ -36,14 +46,14 @@ async function main(): Promise<void> {
       help: { type: 'boolean', short: 'h' },
     },
   });
-  if (values.help === true) return console.log(words.usage(LOGIN_GROUP));
-  if (values.version === true) return console.log(words.version(packageFile.version));
+  if (values.help === true) return console.log(USAGE);
+  if (values.version === true) return console.log(`Ringmaster ${packageFile.version}`);
   const isService = values.service === true;
   const own = join(process.env['XDG_CONFIG_HOME'] ?? join(homedir(), '.config'), 'ringmaster');
   const state = values.state ?? (isService ? '/var/lib/ringmaster-service' : own);
   mkdirSync(state, { recursive: true, mode: 0o700 });
   const why = isService ? whyNoLogins() : null;
-  if (why !== null) throw new Error(words.nobodyCanLogIn(why));
+  if (why !== null) throw new Error(`Nobody can log in: ${why}.`);
   const entrance = isService
     ? {
         ...certificateOf(state, values.certificate, values.key),
@@ -68,11 +78,11 @@ async function main(): Promise<void> {
       : onUsualPort(state, serve));
   if (entrance === undefined) {
     const address = server.address();
-    console.log(words.runsAt(address));
+    console.log(`Ringmaster runs at an address that works once:\n\n    ${address}\n\nCtrl-C ends it.`);
     await openInBrowser(address);
   } else {
-    console.log(words.serves(hostname(), server.port));
-    console.log(words.fingerprint(new X509Certificate(entrance.certificate).fingerprint256));
+    console.log(`Ringmaster serves https://${hostname()}:${server.port}/`);
+    console.log(`SHA-256 of its certificate: ${new X509Certificate(entrance.certificate).fingerprint256}`);
     // "systemctl start" waits for this, so that it reports a failure, and the journal has the address afterwards.
     if (process.env['NOTIFY_SOCKET'] !== undefined)
       runProgramSync('systemd-notify', ['--ready'], { inheritsEnv: true });

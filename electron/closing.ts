@@ -1,6 +1,5 @@
 /** The question before the window closes while operations run: they are led by this program and stop with it. */
 import type { OperationView } from './host/api.ts';
-import { words } from './words/index.ts';
 
 interface ClosingQuestion {
   readonly message: string;
@@ -12,10 +11,14 @@ export function closingQuestion(operations: readonly OperationView[]): ClosingQu
   const running = operations.filter(({ state }) => state === 'running');
   const [first, ...others] = running;
   if (first === undefined) return null;
-  const detail = words.mayStopHalfway;
-  if (others.length === 0) return { message: words.isRunning(first.title), detail };
+  const detail = 'Ringmaster runs it from this computer. If you close now, it may stop halfway.';
+  if (others.length === 0) return { message: `“${first.title}” is still running. Close anyway?`, detail };
   return {
-    message: words.areRunning(running.length),
-    detail: [...running.map(({ title }) => title), '', words.mayAllStopHalfway].join('\n'),
+    message: `${running.length} operations are still running. Close anyway?`,
+    detail: [
+      ...running.map(({ title }) => title),
+      '',
+      'Ringmaster runs them from this computer. If you close now, they may stop halfway.',
+    ].join('\n'),
   };
 }

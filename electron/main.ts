@@ -34,7 +34,6 @@ import {
   schemePrivileges,
   webPreferences,
 } from './window-settings.ts';
-import { words } from './words/index.ts';
 
 /** dist/: this file is bundled to dist/electron/main.cjs. */
 const dist = join(import.meta.dirname, '..');
@@ -47,7 +46,7 @@ const FETCH_WITHIN_MS = 2 * 3_600_000;
 
 // This comes before the lock of the single instance, so that it also answers while the app is open.
 if (process.argv.includes('--version')) {
-  writeSync(1, `${words.version(app.getVersion())}\n`);
+  writeSync(1, `Ringmaster ${app.getVersion()}\n`);
   process.exit(0);
 }
 
@@ -96,7 +95,7 @@ async function start(): Promise<void> {
   protocol.handle(SCHEME, async ({ url }) => {
     const file = isOwnPage(url) ? await staticFile(join(dist, 'renderer'), new URL(url).pathname) : null;
     return file === null
-      ? new Response(words.notFound, { status: 404, headers: SECURITY_HEADERS })
+      ? new Response('Not found', { status: 404, headers: SECURITY_HEADERS })
       : new Response(new Uint8Array(file.body), { headers: { ...SECURITY_HEADERS, 'Content-Type': file.type } });
   });
 

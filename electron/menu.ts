@@ -1,7 +1,6 @@
 /** The native menu. On Linux and Windows it appears with the Alt key; its shortcuts always work. */
 import type { ContextMenuParams, MenuItemConstructorOptions } from 'electron';
 import { MANUAL } from '../agent/conf/manual.ts';
-import { words } from './words/index.ts';
 
 interface MenuActions {
   /** Opens a page of the app, such as `hosts`. */
@@ -10,12 +9,22 @@ interface MenuActions {
   readonly showAbout: () => void;
 }
 
+const PAGE_LABELS = {
+  topology: 'Topology',
+  configuration: 'Configuration',
+  network: 'Network',
+  files: 'Files',
+  timeline: 'Timeline',
+  'timeline/log': 'What people did',
+  hosts: 'Hosts',
+};
+
 export function menuOf(
   platform: NodeJS.Platform,
   { goTo, openManual, showAbout }: MenuActions,
 ): MenuItemConstructorOptions[] {
   const isMac = platform === 'darwin';
-  const about = { label: words.about, click: showAbout };
+  const about = { label: 'About Ringmaster', click: showAbout };
   const line = { type: 'separator' } as const;
   // The usual items of the role appMenu, whose own About has no notices.
   const ofMac: MenuItemConstructorOptions[] = [
@@ -32,13 +41,13 @@ export function menuOf(
   const manual = Object.values(MANUAL).map(({ title, url }) => ({ label: title, click: () => openManual(url) }));
   return [
     ...(isMac ? [{ role: 'appMenu' as const, submenu: ofMac }] : []),
-    { label: words.fileMenu, submenu: [isMac ? { role: 'close' } : { role: 'quit' }] },
+    { label: '&File', submenu: [isMac ? { role: 'close' } : { role: 'quit' }] },
     // Without these roles the shortcuts for copy and paste do nothing on a Mac.
     { role: 'editMenu' },
     {
-      label: words.viewMenu,
+      label: '&View',
       submenu: [
-        ...Object.entries(words.pages).map(([page, label], index) => ({
+        ...Object.entries(PAGE_LABELS).map(([page, label], index) => ({
           label,
           accelerator: `CommandOrControl+${index + 1}`,
           click: () => goTo(page),

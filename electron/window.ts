@@ -8,7 +8,6 @@ import { closingQuestion } from './closing.ts';
 import type { Snapshot } from './host/api.ts';
 import { placeOn, readPlace, savePlace } from './window-place.ts';
 import type { Rectangle } from './window-place.ts';
-import { words } from './words/index.ts';
 
 /** Beside this file's bundle (build/electron-shell.ts). */
 export const ICON = join(import.meta.dirname, 'icon.png');
@@ -49,7 +48,7 @@ export function askBeforeClosing(window: BrowserWindow, state: () => Snapshot): 
     event.preventDefault();
     if (asking) return;
     asking = true;
-    const buttons = [words.keepOpen, words.closeAnyway];
+    const buttons = ['Keep open', 'Close anyway'];
     const options = { type: 'warning', buttons, defaultId: 0, cancelId: 0, noLink: true, title: 'Ringmaster' } as const;
     void dialog.showMessageBox(window, { ...options, ...question }).then(({ response }) => {
       asking = false;
@@ -75,10 +74,14 @@ export function askBeforeLosingEdits(window: BrowserWindow): void {
       return;
     }
     const leave = isClosing ? (): void => window.destroy() : (): void => webContents.reload();
-    const buttons = [words.keepOpen, isClosing ? words.closeAnyway : words.reloadAnyway];
+    const buttons = ['Keep open', isClosing ? 'Close anyway' : 'Reload anyway'];
     isClosing = false;
     const options = { type: 'warning', buttons, defaultId: 0, cancelId: 0, noLink: true, title: 'Ringmaster' } as const;
-    const question = { message: words.editWouldBeLost, detail: words.secretsStayInMemory };
+    const question = {
+      message: 'An edit is not saved and would be lost.',
+      detail:
+        'Edits of files with keys or passwords, and very large ones, are not written to the disk of this computer.',
+    };
     void dialog.showMessageBox(window, { ...options, ...question }).then(({ response }) => {
       if (response !== 1) return;
       isAllowed = true;
@@ -114,7 +117,7 @@ export function notifyOfHealth(window: BrowserWindow, state: () => Snapshot, ope
       shown = found.unhealthy;
       // On a Mac and in some Linux desktops; the others have a mark on the window's icon.
       app.setBadgeCount(shown);
-      if (process.platform === 'win32') window.setOverlayIcon(shown > 0 ? dot : null, shown > 0 ? words.trouble : '');
+      if (process.platform === 'win32') window.setOverlayIcon(shown > 0 ? dot : null, shown > 0 ? 'Trouble' : '');
       if (process.platform === 'linux') window.setIcon(shown > 0 ? marked : plain);
     }
     if (found.news.length === 0 || window.isFocused()) return;

@@ -5,9 +5,9 @@ import { PassThrough, Writable } from 'node:stream';
 import { MessageChannel, Worker } from 'node:worker_threads';
 import { err, messageOf, ok, type Result } from '../../agent/result.ts';
 import type { ConnectFailure, OpenedCommand, SshConnection } from '../host/ssh/connection.ts';
+import { CONNECTION_CLOSED } from '../host/ssh/login-failures.ts';
 import type { Lab, LabStatus } from '../lab/lab.ts';
-import { words } from '../words/index.ts';
-import { DEMO_PROGRAM, LINKS, MACHINES, type DemoNode, type Order } from './plan.ts';
+import { DEMO_PROGRAM, hostIsSimulated, LINKS, MACHINES, type DemoNode, type Order } from './plan.ts';
 
 export class Demo implements Lab {
   readonly #thread: Worker;
@@ -21,7 +21,7 @@ export class Demo implements Lab {
     // The program is passed as text, because Electron keeps the file in an archive.
     this.#thread = new Worker(programIn(directory), { eval: true, name: 'demo', execArgv: [] });
     this.#thread.on('error', (error) => {
-      this.#failure = words.demoFailed(messageOf(error));
+      this.#failure = `The demo cannot run: ${messageOf(error)}`;
       for (const end of this.#connections.keys()) end(this.#failure);
     });
     this.#change([], () => ({}));
@@ -48,7 +48,7 @@ export class Demo implements Lab {
 
   async kill(...names: readonly string[]): Promise<void> {
     this.#change(names, () => ({ state: 'stopped' }));
-    for (const [end, name] of this.#connections) if (names.includes(name)) end(words.demoNodeIsOff(name));
+    for (const [end, name] of this.#connections) if (names.includes(name)) end(`${name} is switched off.`);
   }
 
   async start(...names: readonly string[]): Promise<void> {
@@ -60,7 +60,7 @@ export class Demo implements Lab {
   }
 
   async cutLink(name: string, link: number): Promise<void> {
-    if (!LINKS.includes(link)) throw new Error(words.demoHasNoLink(link));
+    if (!LINKS.includes(link)) throw new Error(`The demo has no link ${link}.`);
     this.#change([name], ({ cutLinks }) => ({
       cutLinks: LINKS.filter((one) => one === link || cutLinks.includes(one)),
     }));
@@ -77,27 +77,27 @@ export class Demo implements Lab {
   async connect(name: string): Promise<Result<SshConnection, ConnectFailure>> {
     const isOn = this.#nodes.some((node) => node.name === name && node.state === 'running');
     if (!isOn || this.#failure !== null)
-      return err({ kind: 'unreachable', reason: this.#failure ?? words.demoNodeIsOff(name) });
+      return err({ kind: 'unreachable', reason: this.#failure ?? `${name} is switched off.` });
     const { promise: closed, resolve } = Promise.withResolvers<string>();
     const end = (reason: string): void => {
       this.#connections.delete(end);
       resolve(reason);
     };
     this.#connections.set(end, name);
-    const refuse = (): Promise<never> => Promise.reject(new Error(words.hostIsSimulated(name)));
+    const refuse = (): Promise<never> => Promise.reject(new Error(hostIsSimulated(name)));
     return ok({
       closed,
       usesSudo: false,
       exec: refuse,
       terminal: refuse,
       open: async (command) => (command.endsWith('/ringmaster-agent rpc') ? this.#rpc(name, closed) : refuse()),
-      close: () => end(words.connectionClosed),
+      close: () => end(CONNECTION_CLOSED),
     });
   }
 
   /** Ends the machines. Nothing of them is left. */
   close(): void {
-    for (const end of this.#connections.keys()) end(words.connectionClosed);
+    for (const end of this.#connections.keys()) end(CONNECTION_CLOSED);
     void this.#thread.terminate();
   }
 
@@ -122,7 +122,7 @@ export class Demo implements Lab {
   #change(names: readonly string[], change: (node: DemoNode) => Partial<DemoNode>): void {
     if (this.#failure !== null) throw new Error(this.#failure);
     const unknown = names.find((name) => !this.#nodes.some((node) => node.name === name));
-    if (unknown !== undefined) throw new Error(words.demoHasNoNode(unknown));
+    if (unknown !== undefined) throw new Error(`The demo has no node ${unknown}.`);
     this.#nodes = this.#nodes.map((node) => (names.includes(node.name) ? { ...node, ...change(node) } : node));
     this.#thread.postMessage({ kind: 'state', nodes: this.#nodes } satisfies Order);
   }
@@ -132,6 +132,6 @@ function programIn(directory: string): string {
   try {
     return readFileSync(join(directory, DEMO_PROGRAM), 'utf8');
   } catch (error) {
-    throw new Error(words.demoFailed(messageOf(error)), { cause: error });
+    throw new Error(`The demo cannot run: ${messageOf(error)}`, { cause: error });
   }
 }

@@ -33,3 +33,8 @@ export type Order =
   | { readonly kind: 'state'; readonly nodes: readonly DemoNode[] }
   /** Runs `ringmaster-agent rpc`. The port carries its standard input and output, and closes when it ends. */
   | { readonly kind: 'rpc'; readonly name: string; readonly port: MessagePort };
+
+export const hostIsSimulated = (name: string): string => `${name} is simulated. This needs a real machine.`;
+
+export const clusterIsSimulated = (name: string): string =>
+  `The cluster ${name} is simulated. This needs real machines.`;

@@ -6,7 +6,6 @@ import { randomBytes } from 'node:crypto';
 import { StringDecoder } from 'node:string_decoder';
 import type { ConsoleOutput, TerminalSize } from './api.ts';
 import type { Terminal } from './ssh/terminal.ts';
-import { words } from '../words/index.ts';
 
 /** Characters that are kept of each console. */
 const MAX_SCROLLBACK = 400_000;
@@ -30,6 +29,8 @@ interface Console {
   readMs: number;
   readonly waiting: Set<() => void>;
 }
+
+const CONSOLE_CLOSED = 'This console was closed.';
 
 export class Consoles {
   readonly #open = new Map<string, Console>();
@@ -63,7 +64,7 @@ export class Consoles {
     };
     output.on('data', (chunk: Buffer) => take(decoder.write(chunk)));
     void terminal.ended.then((reason) => {
-      one.ended = reason ?? words.shellEnded;
+      one.ended = reason ?? 'The shell has ended.';
       take(decoder.end());
     });
     return id;
@@ -72,7 +73,7 @@ export class Consoles {
   /** Output from the position `from` on. Waits until there is some. */
   async read(id: string, from: number): Promise<ConsoleOutput> {
     const one = this.#open.get(id);
-    if (one === undefined) return { at: from, text: '', ended: words.consoleClosed };
+    if (one === undefined) return { at: from, text: '', ended: CONSOLE_CLOSED };
     one.readMs = performance.now();
     one.shown = Math.max(one.shown, Math.min(from, endOf(one)));
     if (endOf(one) - one.shown <= AHEAD) one.terminal.output.resume();
@@ -94,7 +95,7 @@ export class Consoles {
     const one = this.#open.get(id);
     if (one === undefined) return;
     this.#open.delete(id);
-    one.ended ??= words.consoleClosed;
+    one.ended ??= CONSOLE_CLOSED;
     // Its channel closes only after all output has been read.
     one.terminal.output.resume();
     one.terminal.close();

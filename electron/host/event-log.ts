@@ -1,7 +1,6 @@
 /** The newest events of all hosts, and a rate limit for the events of each host. */
 import type { EventEntry } from '../../agent/rpc/api.ts';
 import type { HostEvent } from './api.ts';
-import { words } from '../words/index.ts';
 
 const MAX_EVENTS = 1000;
 
@@ -40,6 +39,9 @@ export function emptyEventLog(): EventLog {
 const BURST = 100;
 const PER_SECOND = 10;
 
+const eventsLeftOut = (count: number): string =>
+  `${count === 1 ? '1 event is' : `${count} events are`} not shown here, because this host sends too many. Its own log has all of them.`;
+
 /** Limits the events of one host: a node that logs thousands a second must not freeze the page. */
 export class EventLimiter {
   #allowance = BURST;
@@ -63,6 +65,6 @@ export class EventLimiter {
     const count = this.#dropped;
     this.#dropped = 0;
     if (count === 0) return null;
-    return words.eventsLeftOut(count);
+    return eventsLeftOut(count);
   }
 }

@@ -3,7 +3,6 @@ import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../agent/result.ts';
 import type { Step } from '../../agent/rpc/api.ts';
 import type { OperationKind, OperationView } from './api.ts';
-import { words } from '../words/index.ts';
 
 /** A step with the name of the host it runs on, and the host's id where it is known. */
 export type PlacedStep = Step & {
@@ -47,6 +46,8 @@ interface Entry {
 /** Ended operations kept in the list. */
 const MAX_ENDED = 30;
 
+const stillRunning = (title: string): string => `"${title}" is still running. Wait until it ends, or cancel it.`;
+
 export class Operations {
   readonly #entries = new Map<string, Entry>();
   readonly #changed: () => void;
@@ -88,7 +89,7 @@ export class Operations {
   start(plan: OperationPlan, work: (running: Running) => Promise<void>): string {
     for (const { view, holds } of this.#entries.values()) {
       if (view.state === 'running' && holds.some((id) => plan.locks.includes(id))) {
-        throw new Error(words.stillRunning(view.title));
+        throw new Error(stillRunning(view.title));
       }
     }
     const id = `op${randomBytes(8).toString('hex')}`;
@@ -147,7 +148,7 @@ export class Operations {
   cancel(id: string): void {
     const entry = this.#entries.get(id);
     if (entry?.view.state !== 'running') return;
-    if (!entry.view.cancellable) throw new Error(words.cannotBeCancelled(entry.view.title));
+    if (!entry.view.cancellable) throw new Error(`"${entry.view.title}" cannot be cancelled.`);
     entry.abort.abort();
     entry.view = { ...entry.view, cancellable: false };
     this.#changed();
@@ -156,7 +157,8 @@ export class Operations {
   /** Returns the id of the new operation, which takes the place of the old one. */
   retry(id: string): string {
     const entry = this.#entries.get(id);
-    if (entry === undefined || entry.again === null || !entry.view.canRetry) throw new Error(words.cannotBeRetried);
+    if (entry === undefined || entry.again === null || !entry.view.canRetry)
+      throw new Error('This operation cannot be repeated. Start a new one.');
     const started = entry.again();
     this.#entries.delete(id);
     return started;
@@ -164,7 +166,7 @@ export class Operations {
 
   dismiss(id: string): void {
     const view = this.#entries.get(id)?.view;
-    if (view?.state === 'running') throw new Error(words.stillRunning(view.title));
+    if (view?.state === 'running') throw new Error(stillRunning(view.title));
     this.#entries.delete(id);
     this.#changed();
   }

@@ -5,7 +5,6 @@ import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:f
 import { dirname } from 'node:path';
 import { appendLine } from '../../agent/os/durable-file.ts';
 import { messageOf } from '../../agent/result.ts';
-import { words } from '../words/index.ts';
 
 /**
  * A lock that is older than this was left behind, because no write takes that long: its process has ended, or ran on another
@@ -59,7 +58,7 @@ export function saving<T>(path: string, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw new Error(words.notSaved(path, reasonOf(error)), { cause: error });
+    throw new Error(`${path} cannot be saved, and stays as it is: ${reasonOf(error)}.`, { cause: error });
   }
 }
 

@@ -8,7 +8,6 @@ import { readFileOrNull, replaceFile } from '../../agent/os/durable-file.ts';
 import { CLUSTER_COLOURS, type SavedMark } from './cluster-marks.ts';
 import type { HostAddress } from './api.ts';
 import { oneAtATime, reasonOf, saving } from './saving.ts';
-import { words } from '../words/index.ts';
 
 type SavedHost = Inferred<typeof hosts>[number];
 
@@ -63,11 +62,17 @@ export function loadSettings(directory: string): Saved & {
     const found = read(path);
     if (found === null) return { ...EMPTY, warning: null };
     if (typeof found !== 'string') return { ...found, warning: null };
-    return { ...EMPTY, warning: words.settingsPutAside(path, found, putAside(path, found)) };
+    return {
+      ...EMPTY,
+      warning: `${path} ${found}. It is kept as ${putAside(path, found)}; the list of hosts is empty now.`,
+    };
   } catch (error) {
-    return { ...EMPTY, warning: words.settingsUnreadable(path, reasonOf(error)) };
+    return { ...EMPTY, warning: `${path} cannot be read: ${reasonOf(error)}.` };
   }
 }
+
+const writtenByNewer = (found: number, known: number): string =>
+  `has format ${found}, and this version of Ringmaster reads format ${known}. To use it, install the newer version and give the file its former name`;
 
 /**
  * Renames a file of secrets that is damaged or of a newer version, because the app then begins a new one. Returns a sentence.
@@ -78,10 +83,10 @@ export function unusableSecrets(directory: string): string | null {
     const text = readFileOrNull(path)?.toString('utf8') ?? '{}';
     const newer = newerFormat(text, SECRETS_VERSION);
     if (newer === null && isJson(text)) return null;
-    const why = newer === null ? words.wasDamaged : words.writtenByNewer(newer, SECRETS_VERSION);
-    return words.secretsPutAside(path, why, putAside(path, why));
+    const why = newer === null ? 'was damaged' : writtenByNewer(newer, SECRETS_VERSION);
+    return `${path} ${why}. It is kept as ${putAside(path, why)}; remembered passwords are asked for again.`;
   } catch (error) {
-    return words.settingsUnreadable(path, reasonOf(error));
+    return `${path} cannot be read: ${reasonOf(error)}.`;
   }
 }
 
@@ -103,12 +108,12 @@ function read(path: string): Saved | string | null {
     return { hosts: listed, marks: marked, maintenance };
   } catch {
     const newer = newerFormat(text, VERSION);
-    return newer === null ? words.wasDamaged : words.writtenByNewer(newer, VERSION);
+    return newer === null ? 'was damaged' : writtenByNewer(newer, VERSION);
   }
 }
 
 function putAside(path: string, why: string): string {
-  const aside = `${path}.${why === words.wasDamaged ? 'damaged' : 'newer'}-${Date.now()}`;
+  const aside = `${path}.${why === 'was damaged' ? 'damaged' : 'newer'}-${Date.now()}`;
   renameSync(path, aside);
   return aside;
 }

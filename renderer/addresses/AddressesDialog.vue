@@ -9,8 +9,6 @@ import Dialog from '../ui/Dialog.vue';
 import { commonNetworks, linksOf, newLink, requestFrom, rowsFor } from './choices.ts';
 import { useLiveChange } from './live-change.ts';
 import LivePlanView from './LivePlanView.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/addresses.ts';
 
 /** Changes the addresses of a link, or adds or removes a link, while the cluster runs. */
 const { clusterId, link } = defineProps<{ clusterId: string; link: number | null }>();
@@ -18,7 +16,7 @@ const emit = defineEmits<{ close: [] }>();
 
 const fleet = useFleet();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
-const name = computed(() => cluster.value?.name ?? everywhere.cluster);
+const name = computed(() => cluster.value?.name ?? 'the cluster');
 const created = computed(() => (cluster.value === null ? null : newLink(cluster.value)));
 const isOnlyLink = computed(() => cluster.value === null || linksOf(cluster.value).length < 2);
 const rows = computed(() => (cluster.value === null ? [] : rowsFor(cluster.value, fleet.hosts, link)));
@@ -29,9 +27,12 @@ const request = computed(() => requestFrom(link, created.value, rows.value, chos
 const { planned, planning, starting, plan, start } = useLiveChange(clusterId, () => emit('close'));
 
 const title = computed(() =>
-  link === null ? texts.addLinkTo(created.value ?? '', name.value) : texts.addressesOfOnLink(name.value, link),
+  link === null ? `Add link ${created.value ?? ''} to ${name.value}` : `Addresses of ${name.value} on link ${link}`,
 );
-const about = link === null ? texts.anotherNetworkBetweenNodes : texts.oldAddressesStayInUse;
+const about =
+  link === null
+    ? 'Another network between the nodes. When one link fails, the other carries the ring.'
+    : 'The old addresses stay in use until every node has met every other at the new ones.';
 function chooseNetwork(network: string): void {
   for (const [nodeId, address] of networks.value.get(network) ?? []) chosen.set(nodeId, address);
 }
@@ -63,7 +64,7 @@ watch(
     </div>
     <div v-else class="stack">
       <div v-if="networks.size > 0" class="row-2 wraps">
-        <span class="muted">{{ link === null ? texts.useNetwork : texts.moveEveryNodeTo }}</span>
+        <span class="muted">{{ link === null ? 'Use network' : 'Move every node to' }}</span>
         <button
           v-for="network in networks.keys()"
           :key="network"
@@ -79,9 +80,9 @@ watch(
       <table class="table full-table">
         <thead>
           <tr>
-            <th scope="col">{{ everywhere.node }}</th>
-            <th v-if="link !== null" scope="col">{{ texts.now }}</th>
-            <th scope="col">{{ link === null ? texts.address : texts.newIt }}</th>
+            <th scope="col">Node</th>
+            <th v-if="link !== null" scope="col">Now</th>
+            <th scope="col">{{ link === null ? 'Address' : 'New' }}</th>
           </tr>
         </thead>
         <tbody>
@@ -92,8 +93,8 @@ watch(
               <AddressField
                 :value="chosen.get(row.nodeId) ?? row.now ?? ''"
                 :offers="row.offers"
-                :label="texts.newAddressOf(row.name)"
-                :placeholder="texts.chooseAddress"
+                :label="`New address of ${row.name}`"
+                placeholder="choose an address"
                 @set="(address) => chosen.set(row.nodeId, address)"
               />
               <span v-if="row.hint !== null" class="hint">{{ row.hint }}</span>
@@ -107,20 +108,14 @@ watch(
     </div>
     <template #actions>
       <template v-if="planned !== null">
-        <Button @click="planned = null">{{ texts.back }}</Button>
+        <Button @click="planned = null">Back</Button>
         <Button
           variant="primary"
           :busy="starting.busy.value"
           data-testid="change-addresses"
           @click="start(planned.request)"
         >
-          {{
-            planned.request.kind === 'remove-link'
-              ? texts.removeLink
-              : link === null
-                ? texts.addLink
-                : texts.changeAddresses
-          }}
+          {{ planned.request.kind === 'remove-link' ? 'Remove link' : link === null ? 'Add link' : 'Change addresses' }}
         </Button>
       </template>
       <template v-else>
@@ -132,9 +127,9 @@ watch(
           data-testid="remove-link"
           @click="plan({ kind: 'remove-link', link })"
         >
-          {{ texts.removeLinkMenu(link) }}
+          Remove link {{ link }}…
         </Button>
-        <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+        <Button @click="emit('close')">Cancel</Button>
         <Button
           variant="primary"
           :disabled="request === null"
@@ -142,7 +137,7 @@ watch(
           data-testid="review-addresses"
           @click="request !== null && plan(request)"
         >
-          {{ texts.review }}
+          Review
         </Button>
       </template>
     </template>

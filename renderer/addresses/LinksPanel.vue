@@ -7,7 +7,6 @@ import { brokenIn } from '../topology/member-links.ts';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
 import { linksOf, newLink } from './choices.ts';
-import { texts } from '../words/texts/addresses.ts';
 
 /** The name of the cluster and the addresses of its links, and the way to change them. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -27,12 +26,12 @@ const links = computed(() =>
 </script>
 
 <template>
-  <section class="side-section" :aria-label="texts.nameAndLinks">
-    <h3 class="title-m">{{ texts.nameAndLinks }}</h3>
+  <section class="side-section" aria-label="Name and links">
+    <h3 class="title-m">Name and links</h3>
     <p class="line">
       <span class="about">
         <Name :text="cluster.name" />
-        <span class="muted words">{{ texts.nameOfCluster }}</span>
+        <span class="muted words">Name of the cluster</span>
       </span>
       <Button
         size="s"
@@ -41,12 +40,12 @@ const links = computed(() =>
         data-testid="rename-cluster"
         @click="dialogs.open({ kind: 'rename', clusterId: cluster.id, nodeId: null })"
       >
-        {{ texts.rename }}
+        Rename
       </Button>
     </p>
     <p v-for="{ link, words, down } in links" :key="link" class="line">
       <span class="about">
-        <span>{{ texts.link(link) }}<span v-if="down" class="down"> {{ texts.partlyDown }}</span></span>
+        <span>Link {{ link }}<span v-if="down" class="down"> · partly down</span></span>
         <span class="muted words truncate">{{ words }}</span>
       </span>
       <Button
@@ -56,7 +55,7 @@ const links = computed(() =>
         :data-testid="`change-link-${link}`"
         @click="dialogs.open({ kind: 'addresses', clusterId: cluster.id, link })"
       >
-        {{ texts.change }}
+        Change
       </Button>
     </p>
     <Button
@@ -69,7 +68,7 @@ const links = computed(() =>
       data-testid="add-link-to-ring"
       @click="dialogs.open({ kind: 'addresses', clusterId: cluster.id, link: null })"
     >
-      {{ texts.addLink }}
+      Add link
     </Button>
   </section>
 </template>

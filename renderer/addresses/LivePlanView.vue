@@ -3,7 +3,6 @@ import { ArrowRight } from '@lucide/vue';
 import { computed } from 'vue';
 import type { LivePlan } from '../../electron/host/api.ts';
 import DependentAnswers from '../apply/DependentAnswers.vue';
-import { texts } from '../words/texts/addresses.ts';
 
 /** The plan of a change of addresses, links or names: before and after, and its steps. */
 const { plan } = defineProps<{ plan: LivePlan }>();
@@ -18,9 +17,9 @@ const sentences = computed(() => ('nodes' in plan ? plan.sentences.slice(-1) : p
       <tbody>
         <tr v-for="{ nodeId, name, before, after } in nodes" :key="nodeId" :class="{ same: before === after }">
           <th scope="row">{{ name }}</th>
-          <td>{{ before ?? texts.noAddress }}</td>
-          <td><ArrowRight v-if="before !== after" class="icon" :aria-label="texts.becomes" /></td>
-          <td>{{ before === after ? 'unchanged' : (after ?? texts.noAddress) }}</td>
+          <td>{{ before ?? 'no address' }}</td>
+          <td><ArrowRight v-if="before !== after" class="icon" aria-label="becomes" /></td>
+          <td>{{ before === after ? 'unchanged' : (after ?? 'no address') }}</td>
         </tr>
       </tbody>
     </table>

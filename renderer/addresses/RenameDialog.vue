@@ -7,8 +7,6 @@ import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';
 import { useLiveChange } from './live-change.ts';
 import LivePlanView from './LivePlanView.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/addresses.ts';
 
 /** Gives a node or the cluster another name. `nodeId`: null for the cluster. */
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number | null }>();
@@ -30,7 +28,7 @@ function review(): void {
 
 <template>
   <Dialog
-    :title="texts.renameWith(nodeId === null ? everywhere.cluster : texts.node, from)"
+    :title="`Rename ${nodeId === null ? 'the cluster' : 'the node'} ${from}`"
     :width="560"
     data-testid="rename-dialog"
     @close="emit('close')"
@@ -40,18 +38,18 @@ function review(): void {
       <Banner v-if="starting.error.value !== null" tone="bad">{{ starting.error.value }}</Banner>
     </div>
     <form v-else class="stack" @submit.prevent="isChanged && review()">
-      <TextField v-model="to" :label="texts.newName" autofocus data-testid="new-name" />
+      <TextField v-model="to" label="New name" autofocus data-testid="new-name" />
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
     </form>
     <template #actions>
       <template v-if="planned !== null">
-        <Button @click="planned = null">{{ texts.back }}</Button>
+        <Button @click="planned = null">Back</Button>
         <Button variant="primary" :busy="starting.busy.value" data-testid="rename-now" @click="start(planned.request)">
-          {{ texts.rename }}
+          Rename
         </Button>
       </template>
       <template v-else>
-        <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+        <Button @click="emit('close')">Cancel</Button>
         <Button
           variant="primary"
           :disabled="!isChanged"
@@ -59,7 +57,7 @@ function review(): void {
           data-testid="review-name"
           @click="review()"
         >
-          {{ texts.review }}
+          Review
         </Button>
       </template>
     </template>

@@ -2,7 +2,6 @@
 import { plainAddress } from '../../agent/conf/index.ts';
 import type { ClusterView, HostView, LiveRequest } from '../../electron/host/api.ts';
 import { machineOf, offersFor, type Offer } from '../configuration/form/address-offers.ts';
-import { texts } from '../words/texts/addresses.ts';
 
 export interface Row {
   readonly nodeId: number;
@@ -19,7 +18,11 @@ export const rowsFor = (cluster: ClusterView, hosts: readonly HostView[], link: 
   cluster.members.map((member) => {
     const machine = machineOf(member, cluster, hosts);
     const hint =
-      machine.addresses === null ? texts.notConnectedItsInterfaces : machine.old ? texts.unreachableLastKnown : null;
+      machine.addresses === null
+        ? 'Not connected: its interfaces are unknown.'
+        : machine.old
+          ? 'Unreachable: last known.'
+          : null;
     return {
       nodeId: member.nodeId,
       name: member.name,

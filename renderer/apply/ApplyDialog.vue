@@ -10,8 +10,6 @@ import Dialog from '../ui/Dialog.vue';
 import Loading from '../ui/Loading.vue';
 import PlanView from './PlanView.vue';
 import TrialTime from './TrialTime.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/apply.ts';
 
 /** Shows the plan and starts the apply. Its steps are then in the drawer, and every page asks for a confirmation. */
 const { cluster, text, digest } = defineProps<{
@@ -56,33 +54,33 @@ const refusal = computed(() => {
 });
 
 const title = computed(() =>
-  plan.value === null ? texts.applyTo(cluster.name) : texts.applyVersionTo(plan.value.version, cluster.name),
+  plan.value === null ? `Apply to ${cluster.name}` : `Apply version ${plan.value.version} to ${cluster.name}`,
 );
 </script>
 
 <template>
   <Dialog
     :title="title"
-    :description="texts.everyNodeRollsBack"
+    description="Every node rolls back to the old file by itself unless you confirm the new one."
     :width="660"
     data-testid="apply-dialog"
     @close="emit('close')"
   >
     <div class="stack">
-      <Loading v-if="planning.busy.value" :text="texts.checkingEveryNode" />
+      <Loading v-if="planning.busy.value" text="Checking every node" />
       <Banner v-if="planning.error.value !== null" tone="bad" data-testid="apply-refused">
-        {{ texts.nothingWasChanged(planning.error.value) }}
-        <template #action><Button size="s" @click="look()">{{ everywhere.tryAgain }}</Button></template>
+        Nothing was changed. {{ planning.error.value }}
+        <template #action><Button size="s" @click="look()">Try again</Button></template>
       </Banner>
       <Banner v-if="refusal !== null" tone="bad" data-testid="refused-while-armed">{{ refusal }}</Banner>
       <PlanView v-if="plan !== null" v-model:disarm-ha="disarmHa" :plan="plan" />
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">
-        {{ texts.nothingWasChanged(starting.error.value) }}
+        Nothing was changed. {{ starting.error.value }}
       </Banner>
     </div>
     <template #actions>
       <TrialTime v-model="within" />
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         variant="primary"
         :disabled="plan === null || refusal !== null"
@@ -90,7 +88,7 @@ const title = computed(() =>
         data-testid="apply-go"
         @click="go()"
       >
-        {{ texts.applyWithAutomaticRollback }}
+        Apply with automatic rollback
       </Button>
     </template>
   </Dialog>

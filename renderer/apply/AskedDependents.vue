@@ -5,7 +5,6 @@ import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
-import { texts } from '../words/texts/topology.ts';
 import DependentAnswers from './DependentAnswers.vue';
 
 /** Shows what an upgrade or a dissolve would do to guests, HA and the rest. Without answers, as from older agents, it shows the slot. */
@@ -21,7 +20,7 @@ void run(async () => {
 
 <template>
   <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
-  <Loading v-else-if="answers === null" :text="texts.checkingCluster" />
+  <Loading v-else-if="answers === null" text="Checking the cluster" />
   <DependentAnswers v-else-if="answers.length > 0" :answers="answers" />
   <slot v-else />
 </template>

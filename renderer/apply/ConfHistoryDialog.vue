@@ -13,8 +13,6 @@ import Dialog from '../ui/Dialog.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
 import { shortDate } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/apply.ts';
 import FoldMark from '../ui/FoldMark.vue';
 
 /** Every change applied to this cluster, with its author, time and outcome. */
@@ -41,26 +39,26 @@ function showLog(): void {
 
 const OUTCOME = {
   confirmed: { tone: 'good', words: 'confirmed' },
-  reverted: { tone: 'warn', words: texts.rolledBack },
+  reverted: { tone: 'warn', words: 'rolled back' },
   refused: { tone: 'bad', words: 'refused' },
 } as const;
 </script>
 
 <template>
   <Dialog
-    :title="texts.historyOf(clusterName)"
-    :description="texts.everyChangeAppliedToCorosync"
+    :title="`History of ${clusterName}`"
+    description="Every version of corosync.conf, newest first: applied, moved in by hand, or written by a join."
     :width="860"
     data-testid="history-dialog"
     @close="emit('close')"
   >
-    <Loading v-if="entries === null && loading.error.value === null" :text="texts.readingHistory" />
+    <Loading v-if="entries === null && loading.error.value === null" text="Reading the history" />
     <Banner v-if="loading.error.value !== null" tone="bad">
       {{ loading.error.value }}
-      <template #action><Button size="s" @click="load()">{{ everywhere.tryAgain }}</Button></template>
+      <template #action><Button size="s" @click="load()">Try again</Button></template>
     </Banner>
-    <EmptyState v-if="entries !== null && entries.length === 0" :icon="History" :title="texts.nothingAppliedYet">
-      {{ texts.changesThatYouOrOthers }}
+    <EmptyState v-if="entries !== null && entries.length === 0" :icon="History" title="Nothing applied yet">
+      Changes that you or others apply are listed here, with the file before and after.
     </EmptyState>
     <ul v-else-if="entries !== null" class="list stack-0">
       <li v-for="entry in entries" :key="entry.id" class="entry">
@@ -73,16 +71,16 @@ const OUTCOME = {
           <FoldMark :open="chosen === entry.id" />
           <span class="version">{{ entry.fromVersion }} → {{ entry.version }}</span>
           <span class="stack-0 fills breaks">
-            {{ entry.changes[0] ?? texts.onlyCommentsOrderOrSpacing }}
-            <template v-if="entry.changes.length > 1">{{ texts.andMore(entry.changes.length - 1) }}</template>
-            <span class="faint">{{ texts.on(entry.author, entry.leader, shortDate(entry.startedMs)) }}</span>
+            {{ entry.changes[0] ?? 'Only comments, order or spacing change.' }}
+            <template v-if="entry.changes.length > 1">And {{ entry.changes.length - 1 }} more.</template>
+            <span class="faint">{{ entry.author }} on {{ entry.leader }}, {{ shortDate(entry.startedMs) }}</span>
           </span>
           <Badge :tone="OUTCOME[entry.outcome].tone">{{ OUTCOME[entry.outcome].words }}</Badge>
-          <span class="open">{{ texts.differences(chosen === entry.id ? texts.hide : texts.show) }}</span>
+          <span class="open">{{ chosen === entry.id ? 'Hide' : 'Show' }} differences</span>
         </button>
         <div v-if="chosen === entry.id" class="more">
           <p v-if="entry.outcome !== 'confirmed'">
-            {{ texts.versionWas(entry.version, OUTCOME[entry.outcome].words, entry.reason.replace(/\.$/, '')) }}
+            Version {{ entry.version }} was {{ OUTCOME[entry.outcome].words }}: {{ entry.reason.replace(/\.$/, '') }}.
           </p>
           <ul v-if="entry.changes.length > 1">
             <li v-for="change in entry.changes" :key="change">{{ change }}</li>
@@ -91,21 +89,21 @@ const OUTCOME = {
             <DiffPane
               :before="entry.before"
               :after="entry.after"
-              :names="[texts.version(entry.fromVersion), texts.versionWith(entry.version)]"
+              :names="[`Version ${entry.fromVersion}`, `Version ${entry.version}`]"
             />
           </div>
           <div class="tools">
-            <Button size="s" data-testid="history-take" @click="emit('take', entry.before)">{{
-              texts.editOldVersion
-            }}</Button>
-            <Button size="s" @click="emit('take', entry.after)">{{ texts.editNewVersion }}</Button>
+            <Button size="s" data-testid="history-take" @click="emit('take', entry.before)">
+              Edit the old version
+            </Button>
+            <Button size="s" @click="emit('take', entry.after)">Edit the new version</Button>
           </div>
         </div>
       </li>
     </ul>
     <template #actions>
-      <Button variant="ghost" data-testid="history-log" @click="showLog()">{{ texts.openLog }}</Button>
-      <Button @click="emit('close')">{{ everywhere.close }}</Button>
+      <Button variant="ghost" data-testid="history-log" @click="showLog()">Open the log</Button>
+      <Button @click="emit('close')">Close</Button>
     </template>
   </Dialog>
 </template>

@@ -2,7 +2,6 @@
 import { computed } from 'vue';
 import type { DependentAnswer } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
-import { texts } from '../words/texts/apply.ts';
 
 /** What a change means to guests, HA and all else that depends on the cluster. Older agents and adopted clusters give no answers. */
 const { answers = [] } = defineProps<{ answers?: readonly DependentAnswer[] | undefined }>();
@@ -21,7 +20,7 @@ const [warning, following, unconcerned] = [those('warns'), those('follows'), tho
         <dt>{{ title }}</dt>
         <dd>{{ detail }}</dd>
       </template>
-      <dt class="muted">{{ texts.notConcerned }}</dt>
+      <dt class="muted">Not concerned</dt>
       <dd class="muted">{{ unconcerned.map(({ title }) => title).join(', ') }}</dd>
     </dl>
   </div>

@@ -10,9 +10,7 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';
 import { count } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
 import { nameList } from '../words/health-words.ts';
-import { texts } from '../words/texts/apply.ts';
 import GoneNodes from './GoneNodes.vue';
 
 /** Changes a cluster that has no quorum. States the risks, and asks for the cluster's name. */
@@ -57,9 +55,9 @@ const isReady = computed(
 const action = computed(
   () =>
     ({
-      votes: texts.expectFewerVotes,
-      nodes: gone.value.length === 0 ? texts.removeNodes : texts.removeWith(goneNames.value),
-      file: texts.replaceFileOn(names(reachable.value)),
+      votes: 'Expect fewer votes',
+      nodes: gone.value.length === 0 ? 'Remove nodes' : `Remove ${goneNames.value}`,
+      file: `Replace the file on ${names(reachable.value)}`,
     })[way.value],
 );
 
@@ -76,11 +74,7 @@ async function act(): Promise<void> {
       // On every node: nodes of one ring must expect the same number of votes.
       for (const { hostId } of reachable.value)
         if (hostId !== null) await backend.expectVotes(hostId, Number(votes.value));
-      done.value = texts.nowIfThatGivesQuorum(
-        names(reachable.value),
-        reachable.value.length === 1 ? 'expects' : 'expect',
-        count(Number(votes.value), 'vote'),
-      );
+      done.value = `${names(reachable.value)} now ${reachable.value.length === 1 ? 'expects' : 'expect'} ${count(Number(votes.value), 'vote')}. If that gives quorum, /etc/pve is writable again: edit and apply as usual, then start the absent nodes.`;
     }
     emit('done');
   });
@@ -89,8 +83,8 @@ async function act(): Promise<void> {
 
 <template>
   <Dialog
-    :title="texts.hasNoQuorum(cluster.name)"
-    :description="texts.changeNowCanSplitCluster"
+    :title="`${cluster.name} has no quorum`"
+    description="A change now can split the cluster. Continue only if the absent nodes cannot come back."
     :width="620"
     data-testid="emergency-dialog"
     @close="emit('close')"
@@ -99,36 +93,39 @@ async function act(): Promise<void> {
       <Banner v-if="done !== null" tone="good" data-testid="emergency-done">{{ done }}</Banner>
       <template v-else>
         <Banner tone="bad">
-          {{ texts.ifTwoHalvesOfCluster }}
-          <strong>{{ unseen.length === 0 ? texts.noOtherNode : names(unseen) }}</strong>
-          {{
-            texts.notJustUnreachableFromHere(
-              unseen.length === 0 ? texts.isRunning : unseen.length === 1 ? texts.isSwitchedOff : texts.areSwitchedOff,
-            )
-          }}
+          If two halves of the cluster both have quorum, they change the same files independently, and two nodes may run
+          the same guest. Make sure that
+          <strong>{{ unseen.length === 0 ? 'no other node' : names(unseen) }}</strong>
+          {{ unseen.length === 0 ? 'is running' : unseen.length === 1 ? 'is switched off' : 'are switched off' }}, not
+          just unreachable from here.
         </Banner>
         <fieldset class="ways">
-          <legend class="muted">{{ texts.chooseWhatToDo }}</legend>
+          <legend class="muted">Choose what to do</legend>
           <label class="way">
             <input v-model="way" type="radio" value="votes" data-testid="emergency-votes" />
             <span>
-              <strong>{{ texts.expectFewerVotes }}</strong>
+              <strong>Expect fewer votes</strong>
               <span class="muted">
                 {{
-                  apart.length > 0 ? texts.runsApart(names(apart)) : texts.runsPvecmExpected(votes, names(reachable))
+                  apart.length > 0
+                    ? `Not possible now: the engine runs on ${names(apart)}, outside this ring, and both parts could get quorum. Repair the network, or switch one part off.`
+                    : `Runs "pvecm expected ${votes}" on ${names(reachable)}. Quorum returns, and /etc/pve becomes writable. Nothing restarts, and absent nodes stay in the cluster.`
                 }}
               </span>
             </span>
           </label>
           <div v-if="way === 'votes' && apart.length === 0" class="details">
-            <TextField v-model="votes" :label="texts.expectedVotes" />
+            <TextField v-model="votes" label="Expected votes" />
           </div>
           <template v-if="cluster.capabilities.removeWithoutQuorum && absent.length > 0">
             <label class="way">
               <input v-model="way" type="radio" value="nodes" data-testid="emergency-nodes" />
               <span>
-                <strong>{{ texts.removeNodesThatNeverComeBack }}</strong>
-                <span class="muted">{{ texts.othersGoOnAlone }}</span>
+                <strong>Remove the nodes that never come back</strong>
+                <span class="muted"
+                  >The others are a cluster of their own, with quorum, and /etc/pve becomes writable. A removed node
+                  that is switched on again neither votes nor writes.</span
+                >
               </span>
             </label>
             <GoneNodes v-if="way === 'nodes'" v-model="gone" class="below" :cluster="cluster" />
@@ -142,14 +139,14 @@ async function act(): Promise<void> {
               data-testid="emergency-file"
             />
             <span>
-              <strong>{{ texts.installEditedFileOnEvery }}</strong>
+              <strong>Install the edited file on every reachable node</strong>
               <span class="muted">
                 {{
                   !changed
-                    ? texts.editFileFirst
+                    ? 'Edit the file first.'
                     : errors > 0
-                      ? texts.fixErrorsInYourEdit
-                      : texts.onWritesItToEtc(names(reachable))
+                      ? 'Fix the errors in your edit first.'
+                      : `On ${names(reachable)}: writes it to /etc/corosync, compares the copies byte for byte, and restarts the engine. The old file is kept as a backup. There is no trial and no rollback. Guests and HA cannot refuse the file: the steps name their objections.`
                 }}
               </span>
             </span>
@@ -157,8 +154,8 @@ async function act(): Promise<void> {
         </fieldset>
         <TextField
           v-model="typed"
-          :label="texts.typeToConfirm(cluster.name)"
-          :hint="texts.nameOfCluster"
+          :label="`Type ${cluster.name} to confirm`"
+          hint="The name of the cluster, so that this does not happen by accident."
           data-testid="emergency-name"
           autofocus
         />
@@ -167,7 +164,7 @@ async function act(): Promise<void> {
     </div>
     <template #actions>
       <template v-if="done === null">
-        <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+        <Button @click="emit('close')">Cancel</Button>
         <Button
           variant="danger"
           :disabled="!isReady"
@@ -178,7 +175,7 @@ async function act(): Promise<void> {
           {{ action }}
         </Button>
       </template>
-      <Button v-else @click="emit('close')">{{ everywhere.close }}</Button>
+      <Button v-else @click="emit('close')">Close</Button>
     </template>
   </Dialog>
 </template>

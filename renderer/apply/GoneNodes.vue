@@ -7,7 +7,6 @@ import { useFleet } from '../stores/fleet.ts';
 import RemovalVotes from '../topology/RemovalVotes.vue';
 import Banner from '../ui/Banner.vue';
 import { nameList } from '../words/health-words.ts';
-import { texts } from '../words/texts/apply.ts';
 
 /** The absent nodes of a cluster without quorum: the user says which ones never come back, and sees the votes without them. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -58,18 +57,22 @@ watch(
 
 <template>
   <div class="stack-3">
-    <div class="nodes" role="group" :aria-label="texts.neverComeBack">
+    <div class="nodes" role="group" aria-label="Nodes that never come back">
       <label v-for="member in absent" :key="member.nodeId" class="node">
         <input v-model="chosen" type="checkbox" :value="member.nodeId" :data-testid="`gone-${member.name}`" />
         {{ member.name }}
       </label>
     </div>
     <Banner v-for="member in absent.filter(runs)" :key="member.nodeId" tone="warn">
-      {{ texts.isSwitchedOn(member.name) }}
+      {{ member.name }} is switched on: this app reaches it. Do not remove it; repair the network between the nodes.
     </Banner>
-    <Banner v-if="planning.error.value !== null" tone="warn" data-testid="gone-refused">{{
-      isTooFew ? texts.stillNoQuorum(names) : planning.error.value
-    }}</Banner>
+    <Banner v-if="planning.error.value !== null" tone="warn" data-testid="gone-refused">
+      {{
+        isTooFew
+          ? `Without ${names} the cluster still has no quorum. Tick every node that never comes back.`
+          : planning.error.value
+      }}
+    </Banner>
     <template v-else-if="plan !== null">
       <RemovalVotes :plan="plan" :names="names" />
       <ul class="muted warnings">

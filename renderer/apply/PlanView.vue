@@ -5,7 +5,6 @@ import DependentAnswers from './DependentAnswers.vue';
 import ChangeList from '../configuration/ChangeList.vue';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
-import { texts } from '../words/texts/apply.ts';
 
 /** Shows the changes of an apply, and its effect on each node. */
 const { plan } = defineProps<{ plan: ConfPlan }>();
@@ -13,16 +12,17 @@ const { plan } = defineProps<{ plan: ConfPlan }>();
 const disarmHa = defineModel<boolean>('disarmHa', { required: true });
 const warnings = computed(() => plan.warnings.filter((one) => !plan.dependents?.some(({ detail }) => detail === one)));
 const METHODS = {
-  reload: { tone: 'good', name: 'No restart', words: texts.everyNodeLoadsFileNothing },
+  reload: { tone: 'good', name: 'No restart', words: 'Every node loads the file. Nothing restarts.' },
   'rolling-restart': {
     tone: 'warn',
     name: 'Rolling restart',
-    words: texts.nodesRestartTheirEngineOne,
+    words: 'The nodes restart their engine one after the other. The cluster keeps quorum.',
   },
   'whole-restart': {
     tone: 'bad',
-    name: texts.restartOfAllNodes,
-    words: texts.allNodesRestartTheirEngine,
+    name: 'Restart of all nodes',
+    words:
+      'All nodes restart their engine at once. Until the ring has formed again there is no quorum, and /etc/pve is read-only.',
   },
 } as const;
 </script>
@@ -34,7 +34,7 @@ const METHODS = {
       <p v-if="plan.ha.advice !== null">{{ plan.ha.advice }}</p>
       <label v-if="plan.ha.canDisarm" class="disarm">
         <input v-model="disarmHa" type="checkbox" data-testid="disarm-ha" />
-        {{ texts.disarmHaDuringTrialNodes }}
+        Disarm HA during the trial. The nodes arm it again by themselves.
       </label>
     </Banner>
     <p class="method">
@@ -42,27 +42,27 @@ const METHODS = {
       <span>{{ METHODS[plan.method].words }}</span>
     </p>
     <Banner v-if="plan.merged" tone="accent">
-      {{ texts.somebodyElseHasChangedFile }}
+      Somebody else has changed the file since you opened it. This plan contains both changes.
     </Banner>
     <section>
-      <h3>{{ texts.whatChanges }}</h3>
+      <h3>What changes</h3>
       <ChangeList :differences="plan.changes" :from-version="plan.fromVersion" :to-version="plan.version" />
     </section>
     <section>
-      <h3>{{ texts.whatHappensOnEachNode }}</h3>
+      <h3>What happens on each node</h3>
       <ul class="stack-1">
         <li v-for="node in plan.nodes" :key="node.nodeId" :data-testid="`plan-node-${node.name}`">
           <strong>{{ node.name }}</strong> {{ node.effect }}
-          <span v-if="node.drift !== null" class="drift">{{ texts.it(node.drift) }}</span>
+          <span v-if="node.drift !== null" class="drift">It {{ node.drift }}.</span>
         </li>
       </ul>
     </section>
     <section v-if="plan.dependents !== undefined">
-      <h3>{{ texts.whatDependsOnIt }}</h3>
+      <h3>What depends on it</h3>
       <DependentAnswers :answers="plan.dependents" />
     </section>
     <section v-if="warnings.length > 0">
-      <h3>{{ texts.warnings }}</h3>
+      <h3>Warnings</h3>
       <ul class="stack-1">
         <li v-for="warning in warnings" :key="warning">{{ warning }}</li>
       </ul>

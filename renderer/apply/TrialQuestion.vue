@@ -3,7 +3,6 @@ import { computed, ref, useTemplateRef, watch } from 'vue';
 import { useNow } from '../design/environment.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/apply.ts';
 
 /** Shows on every page how far a change on trial is, and at last asks whether it shall stay. The slots have the words. */
 const { atMs, confirms, label, remainingMs, keep, rollBack } = defineProps<{
@@ -57,7 +56,9 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
     :aria-label="label"
     data-testid="trial-bar"
   >
-    <p v-if="confirms && isOver" class="words fills" role="status">{{ texts.timeIsOver }}</p>
+    <p v-if="confirms && isOver" class="words fills" role="status">
+      The trial has ended without a confirmation. Every node rolls back.
+    </p>
     <template v-else-if="confirms">
       <p class="clock" role="timer" aria-live="off" data-testid="trial-countdown">
         {{ left }}<span class="unit">s</span>
@@ -68,16 +69,17 @@ async function end(title: string, work: () => Promise<unknown>): Promise<void> {
         <slot name="warnings" />
       </div>
       <div class="answers">
-        <Button :busy="ending" data-testid="trial-back" @click="end(texts.couldNotRollBack, rollBack)">{{
-          texts.rollBackNow
-        }}</Button>
+        <Button :busy="ending" data-testid="trial-back" @click="end('Could not roll back', rollBack)">
+          Roll back now
+        </Button>
         <Button
           variant="primary"
           :busy="ending"
           data-testid="trial-keep"
-          @click="end(texts.couldNotKeepChanges, keep)"
-          >{{ texts.keepChanges }}</Button
+          @click="end('Could not keep the changes', keep)"
         >
+          Keep changes
+        </Button>
       </div>
     </template>
     <p v-else class="words fills" role="status"><slot name="progress" /></p>

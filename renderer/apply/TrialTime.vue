@@ -1,6 +1,5 @@
 <script setup lang="ts">
 import SelectInput from '../ui/SelectInput.vue';
-import { texts } from '../words/texts/apply.ts';
 
 /** After how many seconds every node rolls back unless the change is kept. */
 const within = defineModel<'30' | '60' | '120' | '300'>({ required: true });
@@ -14,7 +13,7 @@ const CHOICES = [
 
 <template>
   <label class="within">
-    <span class="muted">{{ texts.rollBackAfter }}</span>
+    <span class="muted">Roll back after</span>
     <SelectInput v-model="within" :options="CHOICES" data-testid="apply-within" />
   </label>
 </template>

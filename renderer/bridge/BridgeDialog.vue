@@ -12,7 +12,6 @@ import Field from '../ui/Field.vue';
 import Fold from '../ui/Fold.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
-import { texts } from '../words/texts/bridge.ts';
 import BridgeFiles from './BridgeFiles.vue';
 
 /** Asks for the card of each node, and makes the bridge on trial. */
@@ -34,7 +33,7 @@ function choose(node: string, card: string): Promise<void> {
   return look();
 }
 const optionsOf = ({ cards }: NodeBridgePlan) =>
-  cards.map(({ addresses, name }) => ({ value: name, text: texts.card(name, addresses) }));
+  cards.map(({ addresses, name }) => ({ value: name, text: `${name} · ${addresses.join(', ') || 'no address'}` }));
 
 const possible = computed(() => plan.value?.nodes.filter(({ state }) => state === 'possible') ?? []);
 const isReady = computed(
@@ -51,29 +50,29 @@ async function create(): Promise<void> {
 
 <template>
   <ActionDialog
-    :title="texts.title(bridge)"
-    :description="texts.why"
+    :title="`Create the bridge ${bridge}`"
+    description="The addresses of the card move to the bridge, on one node after the other. A node that is not reached afterwards rolls back within a minute."
     :width="560"
     data-testid="bridge-dialog"
-    :action="texts.create"
+    action="Create"
     action-test-id="bridge-ok"
     :disabled="!isReady"
     :act="create"
     @close="emit('close')"
   >
     <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
-    <Loading v-else-if="plan === null" :text="texts.reading" />
+    <Loading v-else-if="plan === null" text="Reading the network cards" />
     <template v-if="plan !== null">
       <Banner v-if="plan.refusal !== null" tone="bad">{{ plan.refusal }}</Banner>
       <Banner v-for="warning in plan.warnings" :key="warning" tone="warn">{{ warning }}</Banner>
       <template v-for="one in plan.nodes" :key="one.node">
-        <p v-if="one.state === 'present'" class="muted">{{ texts.present(one.node) }}</p>
-        <Banner v-else-if="one.state === 'refused'" tone="warn">{{ texts.refused(one.node, one.reason ?? '') }}</Banner>
+        <p v-if="one.state === 'present'" class="muted">{{ one.node }} has this bridge.</p>
+        <Banner v-else-if="one.state === 'refused'" tone="warn">{{ one.node }} is left out: {{ one.reason }}.</Banner>
         <Field
           v-else
           v-slot="{ id, describedBy }"
           :label="one.node"
-          :hint="one.state === 'by-hand' ? texts.byHand(one.reason ?? '') : ''"
+          :hint="one.state === 'by-hand' ? `This node is not changed: ${one.reason ?? ''}.` : ''"
         >
           <SelectInput
             :id="id"
@@ -83,13 +82,13 @@ async function create(): Promise<void> {
             @update:model-value="(card) => choose(one.node, card)"
           />
         </Field>
-        <Fold v-if="one.state === 'by-hand'" :text="texts.filesToWrite" :icon="FileText">
+        <Fold v-if="one.state === 'by-hand'" text="Files to write by hand" :icon="FileText">
           <BridgeFiles :plan="one" />
-          <p class="note muted">{{ texts.addOtherSettings }}</p>
+          <p class="note muted">Add the name servers and other settings of the card.</p>
         </Fold>
       </template>
       <DependentAnswers :answers="plan.dependents" />
-      <Fold v-if="possible.length > 0" :text="texts.newFiles" :icon="FileText">
+      <Fold v-if="possible.length > 0" text="The new files" :icon="FileText">
         <BridgeFiles v-for="one in possible" :key="one.node" :plan="one" />
       </Fold>
     </template>

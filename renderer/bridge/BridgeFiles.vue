@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import type { NodeBridgePlan } from '../../electron/host/api.ts';
 import CopyButton from '../ui/CopyButton.vue';
-import { texts } from '../words/texts/bridge.ts';
 
 const { plan } = defineProps<{ plan: NodeBridgePlan }>();
 </script>
@@ -9,7 +8,7 @@ const { plan } = defineProps<{ plan: NodeBridgePlan }>();
 <template>
   <figure v-for="{ path, text } in plan.files" :key="path">
     <figcaption class="row-2">
-      <span class="fills breaks muted">{{ texts.fileOf(plan.node, path) }}</span>
+      <span class="fills breaks muted">{{ plan.node }}: {{ path }}</span>
       <CopyButton :text="text" />
     </figcaption>
     <pre tabindex="0">{{ text }}</pre>

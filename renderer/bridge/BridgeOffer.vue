@@ -3,7 +3,6 @@ import { computed, ref } from 'vue';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/bridge.ts';
 import BridgeDialog from './BridgeDialog.vue';
 
 /** Shows nothing while every node has the bridge. */
@@ -28,9 +27,9 @@ const lacking = computed(() => nodes.filter(({ bridges }) => !bridges.includes(b
 
 <template>
   <Banner v-if="isCluster && lacking.length > 0" data-testid="bridge-offer">
-    {{ texts.missing(bridge, lacking) }}
+    The bridge {{ bridge }}, which connects guests to the network, is missing on {{ lacking.join(', ') }}.
     <template #action>
-      <Button size="s" @click="isOpen = true">{{ texts.offer }}</Button>
+      <Button size="s" @click="isOpen = true">Create a bridge…</Button>
     </template>
   </Banner>
   <BridgeDialog

@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import type { Effect } from '../../agent/conf/index.ts';
 import Badge from '../ui/Badge.vue';
-import { texts } from '../words/texts/configuration.ts';
 
 /** The changes in plain sentences, each with its effect on the running nodes. */
 const { differences, fromVersion, toVersion } = defineProps<{
@@ -11,10 +10,10 @@ const { differences, fromVersion, toVersion } = defineProps<{
 }>();
 
 const EFFECT = {
-  live: { tone: 'good', words: texts.appliesLive },
-  'rolling-restart': { tone: 'warn', words: texts.restartNodeByNode },
-  'whole-restart': { tone: 'bad', words: texts.restartOfAllAtOnce },
-  none: { tone: 'quiet', words: texts.noEffect },
+  live: { tone: 'good', words: 'applies live' },
+  'rolling-restart': { tone: 'warn', words: 'restart, node by node' },
+  'whole-restart': { tone: 'bad', words: 'restart of all at once' },
+  none: { tone: 'quiet', words: 'no effect' },
 } as const;
 </script>
 
@@ -28,12 +27,12 @@ const EFFECT = {
       <Badge :tone="EFFECT[one.effect].tone">{{ EFFECT[one.effect].words }}</Badge>
     </li>
     <li v-if="differences.length === 0" class="change">
-      <span class="sentence">{{ texts.onlyCommentsOrderOrSpacing }}</span>
-      <Badge tone="quiet">{{ texts.noEffect }}</Badge>
+      <span class="sentence">Only comments, order or spacing change.</span>
+      <Badge tone="quiet">no effect</Badge>
     </li>
     <li class="change muted">
-      <span class="sentence">{{ texts.configVersionChangesFromTo(fromVersion, toVersion) }}</span>
-      <Badge tone="accent">{{ texts.automatic }}</Badge>
+      <span class="sentence">config_version changes from {{ fromVersion }} to {{ toVersion }}.</span>
+      <Badge tone="accent">automatic</Badge>
     </li>
   </ul>
 </template>

@@ -6,7 +6,6 @@ import type { OpenedConf } from '../../electron/host/api.ts';
 import SelectInput from '../ui/SelectInput.vue';
 import { count } from '../words/time.ts';
 import DiffPane from './editor/DiffPane.vue';
-import { texts } from '../words/texts/configuration.ts';
 
 /** Compares the edit with the cluster's file, or with the file on one node. */
 const { opened, edit } = defineProps<{
@@ -17,14 +16,14 @@ const { opened, edit } = defineProps<{
 const against = ref('');
 
 const options = computed(() => [
-  { value: '', text: texts.clusterVersion(opened.file.configVersion ?? '?') },
+  { value: '', text: `Cluster: version ${opened.file.configVersion ?? '?'}` },
   ...opened.nodes.flatMap(({ nodeName, local, runningVersion }) =>
     local === null
       ? []
       : [
           {
             value: nodeName,
-            text: texts.versionOnDiskRunning(nodeName, local.configVersion ?? '?', runningVersion ?? '?'),
+            text: `${nodeName}: version ${local.configVersion ?? '?'} on disk, ${runningVersion ?? '?'} running`,
           },
         ],
   ),
@@ -33,26 +32,28 @@ const before = computed(
   () => opened.nodes.find(({ nodeName }) => nodeName === against.value)?.local?.text ?? opened.file.text,
 );
 const after = computed(() => edit ?? opened.file.text);
-const versionOf = (version: number | null): string => texts.version(version ?? '?');
+const versionOf = (version: number | null): string => `version ${version ?? '?'}`;
 const names = computed((): readonly [string, string] => {
   const local = opened.nodes.find(({ nodeName }) => nodeName === against.value)?.local ?? null;
-  const cluster = texts.cluster(versionOf(opened.file.configVersion));
+  const cluster = `Cluster, ${versionOf(opened.file.configVersion)}`;
   return [
     local === null ? cluster : `${against.value}, ${versionOf(local.configVersion)}`,
-    edit === null ? cluster : texts.yourEditTitle,
+    edit === null ? cluster : 'Your edit',
   ];
 });
 const drift = computed(() => {
   if (before.value === opened.file.text) return '';
   const changes = plannedChanges(before.value, opened.file.text).length;
-  return changes === 0 ? texts.differsFromClustersFileOnly : texts.differsFromClustersFileIn(count(changes, 'setting'));
+  return changes === 0
+    ? 'Differs from the cluster’s file only in comments, spacing or version.'
+    : `Differs from the cluster’s file in ${count(changes, 'setting')}.`;
 });
 </script>
 
 <template>
   <div class="stack-0 full-height">
     <label class="bar">
-      <span class="muted">{{ texts.compareWith }}</span>
+      <span class="muted">Compare with</span>
       <SelectInput v-model="against" :options="options" data-testid="compare-with" />
       <span class="muted">{{ drift }}</span>
     </label>
@@ -60,11 +61,8 @@ const drift = computed(() => {
       <CircleCheck class="icon" aria-hidden="true" />
       {{
         edit === null && against === ''
-          ? texts.youHaveNotChangedAnything
-          : texts.isIdenticalTo(
-              against === '' ? texts.clustersFile : texts.fileOn(against),
-              edit === null ? texts.clusters : texts.yourEdit,
-            )
+          ? 'You have not changed anything. Choose a node to compare its file with the cluster’s.'
+          : `${against === '' ? 'The cluster’s file' : `The file on ${against}`} is identical to ${edit === null ? 'the cluster’s' : 'your edit'}.`
       }}
     </p>
     <div class="diff"><DiffPane :before="before" :after="after" :names="names" /></div>

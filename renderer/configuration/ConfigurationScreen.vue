@@ -36,8 +36,6 @@ import OldDialect from './OldDialect.vue';
 import OpenMenu from './OpenMenu.vue';
 import Outline from './Outline.vue';
 import ProblemList from './ProblemList.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/configuration.ts';
 
 defineOptions({ name: 'ConfigurationScreen' });
 
@@ -89,11 +87,12 @@ const form = useTemplateRef<InstanceType<typeof FormPane>>('form');
 const version = computed(() => opened.value?.file.configVersion ?? null);
 const readOnly = computed(() => cluster.value?.writability === 'read-only');
 const whyNotApply = computed(() => {
-  if (!changed.value) return texts.noChangesToApply;
-  if (errors.value > 0) return texts.fixErrorsFirst;
-  if (readOnly.value) return texts.clusterIsReadOnlySentence;
-  if (theirs.value !== null) return texts.somebodyElseChangedFileMerge;
-  if (cluster.value !== null && cluster.value.apply !== null) return texts.anotherVersionIsOnTrial;
+  if (!changed.value) return 'No changes to apply.';
+  if (errors.value > 0) return 'Fix the errors first.';
+  if (readOnly.value) return 'The cluster is read-only.';
+  if (theirs.value !== null) return 'Somebody else changed the file. Merge or discard your edit first.';
+  if (cluster.value !== null && cluster.value.apply !== null)
+    return 'Another version is on trial. Keep it or roll it back first.';
   return null;
 });
 const rejectedConf = computed(() => cluster.value?.rejectedConf ?? null);
@@ -112,11 +111,11 @@ const working = computed(() => {
 /** The bundled engine reads redundant rings, so a cluster that has them may keep them. */
 const keepsRings = computed(() => cluster.value?.engine === 'totem' && isOldDialect(opened.value?.file.text ?? ''));
 const tabs = computed(() => [
-  { value: 'form' as const, text: texts.form, testId: 'form-tab' },
-  { value: 'edit' as const, text: texts.text, testId: 'edit-tab' },
+  { value: 'form' as const, text: 'Form', testId: 'form-tab' },
+  { value: 'edit' as const, text: 'Text', testId: 'edit-tab' },
   {
     value: 'review' as const,
-    text: texts.compare,
+    text: 'Compare',
     testId: 'review-tab',
     ...(changed.value ? { note: String(differences.value.length || 1) } : {}),
   },
@@ -237,62 +236,58 @@ onBeforeUnmount(stop);
 </script>
 
 <template>
-  <ScreenFrame
-    :title="texts.configuration"
-    :subtitle="cluster === null ? '' : texts.etcPveCorosyncConfOf(cluster.name)"
-  >
+  <ScreenFrame title="Configuration" :subtitle="cluster === null ? '' : `/etc/pve/corosync.conf of ${cluster.name}`">
     <template v-if="opened !== null" #actions>
       <span class="version" data-testid="conf-version">
-        {{ texts.configVersion }}
+        config_version
         <Badge>{{ version ?? 'none' }}</Badge>
         <template v-if="changed">→ <Badge tone="accent">{{ raised.version }}</Badge></template>
       </span>
       <OpenMenu @take="(other) => (text = other)" />
-      <Button variant="ghost" :icon="History" data-testid="conf-history" @click="showHistory = true">{{
-        texts.history
-      }}</Button>
-      <Button variant="ghost" :icon="RotateCcw" :disabled="!changed" @click="draft.discard()">{{
-        texts.discardChanges
-      }}</Button>
+      <Button variant="ghost" :icon="History" data-testid="conf-history" @click="showHistory = true">History</Button>
+      <Button variant="ghost" :icon="RotateCcw" :disabled="!changed" @click="draft.discard()">Discard changes</Button>
       <Button
         variant="primary"
         :icon="Send"
         :disabled="whyNotApply !== null"
-        :title="whyNotApply ?? texts.reviewPlanBeforeAnything"
+        :title="whyNotApply ?? 'Review the plan before anything is written'"
         data-testid="apply"
         @click="apply()"
       >
-        {{ texts.apply }}
+        Apply…
       </Button>
     </template>
 
-    <EmptyState v-if="cluster === null" :icon="FileCog" :title="texts.noClusterYet">
-      {{ texts.createClusterOrAddHost }}
+    <EmptyState v-if="cluster === null" :icon="FileCog" title="No cluster yet">
+      Create a cluster, or add a host that already belongs to one, to edit its corosync.conf here.
       <template #action><NextStep /></template>
     </EmptyState>
-    <Loading v-else-if="!isOpen && opening.error.value === null" :text="texts.openingCorosyncConf" />
-    <EmptyState v-else-if="!isOpen || opened === null" :icon="FileX" :title="texts.corosyncConfCouldNotBe" tone="bad">
+    <Loading v-else-if="!isOpen && opening.error.value === null" text="Opening corosync.conf" />
+    <EmptyState
+      v-else-if="!isOpen || opened === null"
+      :icon="FileX"
+      title="corosync.conf could not be opened"
+      tone="bad"
+    >
       {{ opening.error.value }}
-      <template #action><Button :icon="RefreshCw" @click="open()">{{ everywhere.tryAgain }}</Button></template>
+      <template #action><Button :icon="RefreshCw" @click="open()">Try again</Button></template>
     </EmptyState>
-    <EditorLayout v-else :side-label="texts.aboutThisFile">
+    <EditorLayout v-else side-label="About this file">
       <DropArea @take="(other) => (text = other)">
         <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster?.engine ?? 'totem'" class="banner" />
         <Banner v-if="readOnly" tone="quiet" class="banner" data-testid="emergency-banner">
-          {{ texts.clusterIsReadOnly }}
-          <template #action
-            ><Button size="s" data-testid="break-glass" @click="showEmergency = true">{{
-              texts.breakGlass
-            }}</Button></template
-          >
+          Start the absent nodes to apply changes. Break the glass only if they are gone for good.
+          <template #action>
+            <Button size="s" data-testid="break-glass" @click="showEmergency = true">Break glass</Button>
+          </template>
         </Banner>
         <RejectedConf v-if="rejectedConf !== null" :conf="rejectedConf" class="banner">
-          <Button v-if="rejectedLine !== null" size="s" @click="revealLine(rejectedLine)">{{
-            texts.showLine(rejectedLine)
-          }}</Button>
-          <Button v-if="working !== null" size="s" data-testid="take-working" @click="loadVersion(working.text)">{{
-            texts.restoreVersion(working.configVersion ?? '?')
-          }}</Button>
+          <Button v-if="rejectedLine !== null" size="s" @click="revealLine(rejectedLine)">
+            Show line {{ rejectedLine }}
+          </Button>
+          <Button v-if="working !== null" size="s" data-testid="take-working" @click="loadVersion(working.text)">
+            Restore version {{ working.configVersion ?? '?' }}
+          </Button>
         </RejectedConf>
         <div v-if="earlier !== null && theirs === null" class="banner">
           <EarlierDraft
@@ -304,17 +299,21 @@ onBeforeUnmount(stop);
         </div>
         <Banner v-if="theirs !== null" tone="warn" class="banner" data-testid="conf-overtaken">
           <template v-if="conflicts > 0">
-            {{ texts.yourEditConflictsWithTheirs(count(conflicts, 'place')) }}
+            Your edit conflicts with theirs in {{ count(conflicts, 'place') }}. Copy what you need, then open their
+            version and edit it.
           </template>
-          <template v-else>{{ texts.somebodyChangedFileWhileYou(theirs.file.configVersion ?? '?') }}</template>
+          <template v-else>
+            Somebody changed the file while you were editing it (now version
+            {{ theirs.file.configVersion ?? '?' }}).
+          </template>
           <template #action>
-            <Button v-if="conflicts === 0" size="s" data-testid="conf-merge" @click="merge()">{{
-              texts.mergeIntoMyEdit
-            }}</Button>
-            <Button size="s" @click="(draft.discard(), open())">{{ texts.discardMyEditOpenTheirs }}</Button>
+            <Button v-if="conflicts === 0" size="s" data-testid="conf-merge" @click="merge()">
+              Merge into my edit
+            </Button>
+            <Button size="s" @click="(draft.discard(), open())">Discard my edit, open theirs</Button>
           </template>
         </Banner>
-        <Tabs v-model="tab" :tabs="tabs" :keep="['edit']" :label="texts.view" class="tabs">
+        <Tabs v-model="tab" :tabs="tabs" :keep="['edit']" label="View" class="tabs">
           <template #edit>
             <EditorPane
               ref="editor"
@@ -345,19 +344,19 @@ onBeforeUnmount(stop);
       </DropArea>
       <template #side>
         <section v-if="changed && errors === 0">
-          <h2>{{ texts.whatChanges }}</h2>
+          <h2>What changes</h2>
           <ChangeList :differences="differences" :from-version="version ?? 0" :to-version="raised.version" />
         </section>
         <section v-if="tab === 'edit'">
-          <h2>{{ texts.outline }}</h2>
+          <h2>Outline</h2>
           <Outline :items="outline(text)" @reveal="(line) => editor?.reveal(line, 1)" />
         </section>
         <section>
-          <h2>{{ texts.problems }}</h2>
+          <h2>Problems</h2>
           <ProblemList :problems="problems" :brief="tab === 'form'" @reveal="reveal" @fix="fix" />
         </section>
         <section v-if="cluster !== null">
-          <h2>{{ texts.nodes }}</h2>
+          <h2>Nodes</h2>
           <NodeVersions :cluster="cluster" :version="version" :read-only="readOnly" :changed="changed" />
         </section>
       </template>

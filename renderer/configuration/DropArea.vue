@@ -2,7 +2,6 @@
 import { ref } from 'vue';
 import { useToasts } from '../stores/toasts.ts';
 import { readConf } from './draft.ts';
-import { texts } from '../words/texts/configuration.ts';
 
 /** Loads a dropped file into the editor. Undo restores the old text. */
 const emit = defineEmits<{ take: [text: string] }>();
@@ -24,7 +23,7 @@ async function drop(event: DragEvent): Promise<void> {
   over.value = false;
   const file = event.dataTransfer?.files[0];
   if (file === undefined) return;
-  await toasts.attempt(texts.couldNotOpenFile, async () => emit('take', await readConf(file)));
+  await toasts.attempt('Could not open the file', async () => emit('take', await readConf(file)));
 }
 </script>
 
@@ -38,7 +37,7 @@ async function drop(event: DragEvent): Promise<void> {
     @drop.capture="drop"
   >
     <slot />
-    <p v-if="over" class="hint">{{ texts.dropToLoadThisFile }}</p>
+    <p v-if="over" class="hint">Drop to load this file into the editor. Nothing is written until you apply.</p>
   </div>
 </template>
 

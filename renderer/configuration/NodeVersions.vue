@@ -5,7 +5,6 @@ import { linksOf } from '../addresses/choices.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import Button from '../ui/Button.vue';
 import NameWithState from '../ui/NameWithState.vue';
-import { texts } from '../words/texts/configuration.ts';
 
 /** The config_version that each node has on disk, and the one its engine runs. Below: the way to change their addresses. */
 const { cluster, version, readOnly, changed } = defineProps<{
@@ -25,13 +24,13 @@ const rows = computed(() =>
     const current = version !== null && diskVersion === version && runningVersion === version;
     const words = !known
       ? member.state === 'absent'
-        ? texts.notInRing
+        ? 'Not in the ring'
         : member.hostId === null
-          ? texts.notAsked
-          : texts.unreachable
+          ? 'Not asked'
+          : 'Unreachable'
       : diskVersion === runningVersion
-        ? texts.runs(runningVersion ?? '?')
-        : texts.runsOnDisk(runningVersion ?? '?', diskVersion ?? '?');
+        ? `Version ${runningVersion ?? '?'}`
+        : `Version ${runningVersion ?? '?'}, on disk ${diskVersion ?? '?'}`;
     return { member, words, tone: current ? ('good' as const) : known ? ('warn' as const) : ('quiet' as const) };
   }),
 );
@@ -48,11 +47,11 @@ const rows = computed(() =>
     size="s"
     class="addresses"
     :disabled="readOnly || changed"
-    :title="changed ? texts.applyOrDiscardYourEdit : texts.whileClusterRuns"
+    :title="changed ? 'Apply or discard your edit first.' : 'While the cluster runs'"
     data-testid="open-addresses"
     @click="dialogs.open({ kind: 'addresses', clusterId: cluster.id, link: linksOf(cluster)[0] ?? 0 })"
   >
-    {{ texts.changeAddresses }}
+    Change addresses…
   </Button>
 </template>
 

@@ -4,7 +4,6 @@ import { isOldDialect, rrpToKnet } from '../../agent/conf/index.ts';
 import type { EngineKind } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/configuration.ts';
 
 /** Offers to convert the redundant rings of Corosync 2 to knet links, and lists what was converted. */
 const { engine } = defineProps<{ engine: EngineKind }>();
@@ -27,20 +26,19 @@ function convert(): void {
 
 <template>
   <Banner v-if="old" tone="warn" data-testid="old-dialect">
+    This file uses the redundant rings of Corosync 2.
     {{
-      texts.thisFileUsesRedundantRings(
-        engine === 'totem' ? texts.bundledEngineSupportsThemCorosync : texts.corosync3DoesNotSupport,
-      )
+      engine === 'totem'
+        ? 'The bundled engine supports them, Corosync 3 does not.'
+        : 'Corosync 3 does not support them; it uses knet links.'
     }}
-    <template v-if="refusal !== null">{{ texts.itCannotBeConverted(refusal) }}</template>
+    <template v-if="refusal !== null">It cannot be converted: {{ refusal }}.</template>
     <template #action>
-      <Button v-if="refusal === null" size="s" data-testid="convert-rrp" @click="convert()">{{
-        texts.convertToLinks
-      }}</Button>
+      <Button v-if="refusal === null" size="s" data-testid="convert-rrp" @click="convert()">Convert to links</Button>
     </template>
   </Banner>
   <Banner v-else-if="notes.length > 0 && text === converted" tone="accent" data-testid="converted">
-    {{ texts.convertedUndoRestoresOldText(notes.join(' ')) }}
-    <template #action><Button size="s" @click="notes = []">{{ texts.ok }}</Button></template>
+    Converted. {{ notes.join(' ') }} Undo restores the old text.
+    <template #action><Button size="s" @click="notes = []">OK</Button></template>
   </Banner>
 </template>

@@ -6,7 +6,6 @@ import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import { readConf } from './draft.ts';
-import { texts } from '../words/texts/configuration.ts';
 
 /** Loads a local file or an example into the editor. Nothing is written until it is applied. */
 const emit = defineEmits<{ take: [text: string] }>();
@@ -16,13 +15,13 @@ const chooser = useTemplateRef<HTMLInputElement>('chooser');
 const entries = computed<readonly MenuEntry[]>(() => [
   {
     kind: 'item',
-    text: texts.openLocalFile,
+    text: 'Open local file…',
     icon: FolderOpen,
     testId: 'open-file',
     run: () => chooser.value?.click(),
   },
   { kind: 'line' },
-  { kind: 'label', text: texts.examples },
+  { kind: 'label', text: 'Examples' },
   ...TEMPLATES.map(({ id, title, text }): MenuEntry => ({
     kind: 'item',
     text: title,
@@ -37,7 +36,7 @@ async function chosen(event: Event): Promise<void> {
   if (!(input instanceof HTMLInputElement)) return;
   const [file] = input.files ?? [];
   if (file !== undefined) {
-    await toasts.attempt(texts.couldNotOpenFile, async () => emit('take', await readConf(file)));
+    await toasts.attempt('Could not open the file', async () => emit('take', await readConf(file)));
   }
   // Otherwise choosing the same file again fires no event.
   input.value = '';
@@ -46,7 +45,7 @@ async function chosen(event: Event): Promise<void> {
 
 <template>
   <Menu :entries="entries">
-    <Button variant="ghost" :icon="FileInput" data-testid="open-menu">{{ texts.open }}</Button>
+    <Button variant="ghost" :icon="FileInput" data-testid="open-menu">Open</Button>
   </Menu>
   <input
     ref="chooser"

@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { OutlineItem } from '../../agent/conf/index.ts';
-import { texts } from '../words/texts/configuration.ts';
 
 /** The sections of the file. A click moves the cursor there. */
 const { items } = defineProps<{ items: readonly OutlineItem[] }>();
@@ -27,7 +26,7 @@ const rows = computed(() => {
         <span class="faint truncate small-text">{{ item.detail }}</span>
       </button>
     </li>
-    <li v-if="rows.length === 0" class="faint truncate small-text">{{ texts.noSections }}</li>
+    <li v-if="rows.length === 0" class="faint truncate small-text">No sections.</li>
   </ul>
 </template>
 

@@ -2,34 +2,33 @@
 import { CircleAlert, CircleCheck, Info, TriangleAlert, Wrench } from '@lucide/vue';
 import type { Diagnostic } from '../../agent/conf/index.ts';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/configuration.ts';
 
 /** Each problem in the text with its reason and, where there is one, a fix. `brief`: only the problems, which lead to their fields. */
 const { problems, brief = false } = defineProps<{ problems: readonly Diagnostic[]; brief?: boolean }>();
 const emit = defineEmits<{ reveal: [problem: Diagnostic]; fix: [problem: Diagnostic] }>();
 
 const ICON = { error: CircleAlert, warning: TriangleAlert, info: Info } as const;
-const WORD = { error: texts.error, warning: texts.warning, info: texts.note } as const;
+const WORD = { error: 'Error', warning: 'Warning', info: 'Note' } as const;
 </script>
 
 <template>
   <div class="problems" data-testid="problems">
     <p v-if="problems.length === 0" class="none">
       <CircleCheck class="icon good" aria-hidden="true" />
-      {{ texts.noProblemsFound }}
+      No problems found.
     </p>
     <ul v-else class="stack-3">
       <li v-for="(one, index) in problems" :key="`${one.rule} ${one.line} ${index}`" class="problem">
         <component :is="ICON[one.severity]" class="icon" :class="one.severity" :aria-label="WORD[one.severity]" />
         <div class="words fills">
           <button type="button" class="message" @click="emit('reveal', one)">
-            {{ one.message }} <span class="line">{{ texts.line(one.line) }}</span>
+            {{ one.message }} <span class="line">Line {{ one.line }}</span>
           </button>
           <p v-if="!brief" class="why">
             {{ one.why }}
-            <template v-if="one.timeBomb && !problems.some(({ rule }) => rule === 'reload-refused')">{{
-              texts.runningClusterAccepts
-            }}</template>
+            <template v-if="one.timeBomb && !problems.some(({ rule }) => rule === 'reload-refused')"
+              >A running cluster accepts it on reload but cannot start with it later.</template
+            >
           </p>
           <Button
             v-if="one.fix !== null && !brief"

@@ -17,7 +17,6 @@ import {
 import type { ClusterView, OpenedConf } from '../../electron/host/api.ts';
 import { draftKey } from '../drafts/drafts.ts';
 import type { Drafts, Draft as StoredDraft } from '../drafts/drafts.ts';
-import { texts } from '../words/texts/configuration.ts';
 
 export interface Draft {
   /** The file as it was opened; null until then. */
@@ -242,11 +241,11 @@ const MAX_FILE_SIZE = 1_000_000;
 
 /** The text of a local file. Rejects with a sentence when it is too large or not text. */
 export async function readConf(file: File): Promise<string> {
-  if (file.size > MAX_FILE_SIZE) throw new Error(texts.isTooLargeForCorosync(file.name));
+  if (file.size > MAX_FILE_SIZE) throw new Error(`${file.name} is too large for a corosync.conf.`);
   const bytes = new Uint8Array(await file.arrayBuffer());
   try {
     return new TextDecoder('utf-8', { fatal: true, ignoreBOM: false }).decode(bytes);
   } catch {
-    throw new Error(texts.isNotTextFile(file.name));
+    throw new Error(`${file.name} is not a text file.`);
   }
 }

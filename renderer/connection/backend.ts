@@ -6,7 +6,6 @@ import { shallowRef } from 'vue';
 import type { BackendApi, BackendEvents } from '../../electron/host/api.ts';
 import { openTransport } from './transport.ts';
 import type { Transport } from './transport.ts';
-import { texts } from '../words/texts/connection.ts';
 
 type BackendConnection =
   /** The first attempt, before anything is shown. */
@@ -30,7 +29,7 @@ let trying = false;
 let listeners: BackendEvents | null = null;
 let opened: () => Promise<void> = () => Promise.resolve();
 
-const NOT_CONNECTED = texts.ringmasterIsNotConnected;
+const NOT_CONNECTED = 'Ringmaster is not connected to its back end. Try again once it is reconnected.';
 
 /** A failed call rejects with an Error whose message can be shown to the user. */
 export const backend: BackendApi = new Proxy({} as BackendApi, {
@@ -73,7 +72,7 @@ function attempt(): void {
     lost: () => {
       trying = false;
       transport = null;
-      rpc?.$close(new Error(texts.connectionToRingmasterWasLost));
+      rpc?.$close(new Error('The connection to Ringmaster was lost during the call.'));
       rpc = null;
       failures += 1;
       const pause = PAUSES_MS[Math.min(failures, PAUSES_MS.length) - 1] ?? 0;

@@ -33,3 +33,5 @@ function awaitBeat(): void {
 export function watchFreshness(): void {
   watch(isHidden, awaitBeat, { immediate: true });
 }
+
+export const PAGE_ASKS_AGAIN = 'This page asks again by itself.';

@@ -9,7 +9,6 @@ import Name from '../ui/Name.vue';
 import ConsoleView from './ConsoleView.vue';
 import { consoleEntries } from './console-menu.ts';
 import { hostNameOf, useConsoles, type ConsoleTab } from './consoles.ts';
-import { texts } from '../words/texts/console.ts';
 
 const consoles = useConsoles();
 const fleet = useFleet();
@@ -29,8 +28,8 @@ onUnmounted(() => {
 useShortcuts([
   {
     keys: 'Mod+`',
-    group: texts.everywhere,
-    text: texts.showOrHideConsoles,
+    group: 'Everywhere',
+    text: 'Show or hide the consoles',
     run: () => (consoles.shown ? void hide() : (consoles.shown = true)),
   },
 ]);
@@ -60,18 +59,18 @@ function markOf({ guest, hostId }: ConsoleTab): string | null {
 
 /** Every connected host, for another console. */
 const entries = computed<MenuEntry[]>(() =>
-  fleet.hosts.flatMap((host) => consoleEntries(host, (name) => ({ shell: name, root: texts.asRoot(name) }))),
+  fleet.hosts.flatMap((host) => consoleEntries(host, (name) => ({ shell: name, root: `${name} as root` }))),
 );
 </script>
 
 <template>
-  <section ref="panel" class="panel" :aria-label="texts.consoles" data-testid="console-panel">
+  <section ref="panel" class="panel" aria-label="Consoles" data-testid="console-panel">
     <div
       v-if="consoles.shown"
       class="edge"
       role="separator"
       aria-orientation="horizontal"
-      :aria-label="texts.heightOfConsoles"
+      aria-label="Height of the consoles"
       tabindex="0"
       :aria-valuenow="consoles.height"
       :aria-valuemin="MIN_HEIGHT"
@@ -96,12 +95,12 @@ const entries = computed<MenuEntry[]>(() =>
           >
             <SquareTerminal class="icon icon-14" aria-hidden="true" />
             <Name :text="hostNameOf(tab)" />
-            <span v-if="tab.asRoot" class="root">{{ texts.root }}</span>
+            <span v-if="tab.asRoot" class="root">root</span>
           </button>
           <button
             type="button"
             class="close"
-            :aria-label="texts.closeConsoleOf(hostNameOf(tab))"
+            :aria-label="`Close the console of ${hostNameOf(tab)}`"
             @click="consoles.close(tab.key)"
           >
             <X class="icon icon-14" aria-hidden="true" />
@@ -109,11 +108,11 @@ const entries = computed<MenuEntry[]>(() =>
         </li>
       </ul>
       <Menu :entries="entries" side="top" align="start">
-        <IconButton :label="texts.openAnotherConsole" :icon="Plus" />
+        <IconButton label="Open another console" :icon="Plus" />
       </Menu>
       <span class="space"></span>
       <IconButton
-        :label="consoles.shown ? texts.hideConsolesCtrl : texts.showConsolesCtrl"
+        :label="consoles.shown ? 'Hide the consoles (Ctrl+`)' : 'Show the consoles (Ctrl+`)'"
         :icon="consoles.shown ? ChevronDown : ChevronUp"
         data-testid="console-toggle"
         @click="consoles.shown = !consoles.shown"

@@ -12,7 +12,6 @@ import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import { terminalTheme } from './terminal-theme.ts';
 import { type ConsoleTab, hostNameOf } from './consoles.ts';
-import { texts } from '../words/texts/console.ts';
 
 const { tab, active } = defineProps<{ tab: ConsoleTab; active: boolean }>();
 const emit = defineEmits<{ opened: [consoleId: string | null]; leave: [] }>();
@@ -73,7 +72,7 @@ terminal.attachCustomKeyEventHandler((event) => {
 async function copy(): Promise<void> {
   const text = terminal.getSelection();
   if (text === '') return;
-  await toasts.attempt(texts.couldNotCopyText, () => navigator.clipboard.writeText(text));
+  await toasts.attempt('Could not copy the text', () => navigator.clipboard.writeText(text));
   terminal.clearSelection();
 }
 
@@ -131,7 +130,7 @@ onMounted(async () => {
   if (place.value === null) return;
   terminal.options.theme = terminalTheme();
   terminal.open(place.value);
-  watchEffect(() => terminal.textarea?.setAttribute('aria-label', texts.consoleOf(hostNameOf(tab))));
+  watchEffect(() => terminal.textarea?.setAttribute('aria-label', `Console of ${hostNameOf(tab)}`));
   sizes.observe(place.value);
   if (active) {
     fit.fit();
@@ -168,7 +167,7 @@ watch(
     <div ref="place" class="screen"></div>
     <div v-if="ended !== null" class="ended" role="status">
       <p class="muted fills">{{ ended }}</p>
-      <Button size="s" :icon="RotateCw" data-testid="console-again" @click="again()">{{ texts.openAgain }}</Button>
+      <Button size="s" :icon="RotateCw" data-testid="console-again" @click="again()">Open again</Button>
     </div>
   </div>
 </template>

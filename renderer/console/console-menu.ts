@@ -3,15 +3,13 @@ import { SquareTerminal } from '@lucide/vue';
 import type { HostView } from '../../electron/host/api.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { openConsole } from './consoles.ts';
-import { texts } from '../words/texts/console.ts';
-import { texts as demo } from '../words/texts/demo.ts';
 
 /** `commandsFor` gives the words for a shell of the app's account, and for root's where that takes sudo. */
 export function consoleEntries(
   { id, host, connection, simulated }: HostView,
   commandsFor: (name: string) => { shell: string; root: string } = () => ({
-    shell: texts.openConsole,
-    root: texts.openConsoleAsRoot,
+    shell: 'Open a console',
+    root: 'Open a console as root',
   }),
 ): MenuEntry[] {
   const { shell, root } = commandsFor(host.name);
@@ -26,7 +24,7 @@ export function consoleEntries(
       text: shell,
       icon: SquareTerminal,
       disabled: !isConnected || simulated === true,
-      ...(simulated === true && { note: demo.needsMachine }),
+      ...(simulated === true && { note: 'needs a real machine' }),
       testId: 'open-console',
       run: () => openConsole(id),
     },

@@ -4,7 +4,6 @@ import { computed, watch } from 'vue';
 import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/demo.ts';
 import { leaveDemo, startDemo } from './demo-menu.ts';
 
 /** Says on every screen that the demo runs, and whether the shown cluster is the simulated one. */
@@ -12,8 +11,10 @@ const fleet = useFleet();
 const real = computed(() => (fleet.cluster?.simulated === true ? null : fleet.cluster));
 const simulated = computed(() => fleet.clusters.find((one) => one.simulated === true)?.id ?? null);
 const why = computed(() => {
-  if (real.value !== null) return texts.besideReal(real.value.name);
-  return fleet.hosts.every((host) => host.simulated === true) ? texts.runsInside : texts.ownAreReal;
+  if (real.value !== null) return `${real.value.name} is real. Only the demo’s hosts are simulated.`;
+  return fleet.hosts.every((host) => host.simulated === true)
+    ? 'The nodes of the demo run inside the app.'
+    : 'The nodes of the demo run inside the app. Your own hosts are real.';
 });
 
 const SHOWN = 'ringmaster.demo';
@@ -39,12 +40,12 @@ watch(
   <div v-if="fleet.lab?.demo" class="bar" :class="{ simulated: real === null }" role="status" data-testid="demo-bar">
     <FlaskConical class="icon-14" aria-hidden="true" />
     <p class="fills">
-      <strong>{{ real === null ? texts.simulated : texts.demoRuns }}</strong>
+      <strong>{{ real === null ? 'Simulated' : 'The demo runs' }}</strong>
       <span class="why muted">{{ why }}</span>
     </p>
-    <Button v-if="real === null" size="s" data-testid="reset-demo" @click="startDemo()">{{ texts.reset }}</Button>
-    <Button v-else-if="simulated !== null" size="s" @click="show()">{{ texts.show }}</Button>
-    <Button size="s" data-testid="leave-demo" @click="leaveDemo()">{{ texts.leave }}</Button>
+    <Button v-if="real === null" size="s" data-testid="reset-demo" @click="startDemo()">Reset the demo</Button>
+    <Button v-else-if="simulated !== null" size="s" @click="show()">Show the demo</Button>
+    <Button size="s" data-testid="leave-demo" @click="leaveDemo()">Leave the demo</Button>
   </div>
 </template>
 

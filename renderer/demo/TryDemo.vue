@@ -2,7 +2,6 @@
 import { FlaskConical } from '@lucide/vue';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/demo.ts';
 import { startDemo } from './demo-menu.ts';
 
 /** Offers the demo where the app has no lab. */
@@ -16,6 +15,6 @@ const fleet = useFleet();
     data-testid="try-demo"
     @click="startDemo()"
   >
-    {{ texts.tryDemo }}
+    Try the demo
   </Button>
 </template>

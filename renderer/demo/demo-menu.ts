@@ -4,20 +4,19 @@ import { backend } from '../connection/backend.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { texts } from '../words/texts/demo.ts';
 
 /** A demo that runs begins anew. */
-export const startDemo = (): void => void useToasts().attempt(texts.couldNotStart, () => backend.startDemo());
+export const startDemo = (): void => void useToasts().attempt('Could not start the demo', () => backend.startDemo());
 
-export const leaveDemo = (): void => void useToasts().attempt(texts.couldNotLeave, () => backend.leaveDemo());
+export const leaveDemo = (): void => void useToasts().attempt('Could not leave the demo', () => backend.leaveDemo());
 
 export function demoEntries(): MenuEntry[] {
   const { lab, snapshot } = useFleet();
   if (snapshot?.offersDemo !== true) return [];
   return lab === null
-    ? [{ kind: 'item', text: texts.tryDemo, icon: FlaskConical, run: startDemo }]
+    ? [{ kind: 'item', text: 'Try the demo', icon: FlaskConical, run: startDemo }]
     : [
-        { kind: 'item', text: texts.reset, icon: RotateCcw, run: startDemo },
-        { kind: 'item', text: texts.leave, icon: LogOut, run: leaveDemo },
+        { kind: 'item', text: 'Reset the demo', icon: RotateCcw, run: startDemo },
+        { kind: 'item', text: 'Leave the demo', icon: LogOut, run: leaveDemo },
       ];
 }

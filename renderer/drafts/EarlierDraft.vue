@@ -5,7 +5,6 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import { shortDate } from '../words/time.ts';
 import type { Draft } from './drafts.ts';
-import { texts } from '../words/texts/drafts.ts';
 
 /** Offers a draft whose file has changed since it was written. Nothing of it is used before the user says so. */
 const { draft, present } = defineProps<{
@@ -27,22 +26,22 @@ function end(how: 'take' | 'discard'): void {
 
 <template>
   <Banner tone="accent" data-testid="earlier-draft">
-    {{ texts.youHaveUnfinishedEdit(shortDate(draft.savedMs)) }}
+    You have an unfinished edit from {{ shortDate(draft.savedMs) }}. The file has changed since.
     <template #action>
-      <Button size="s" data-testid="compare-draft" @click="comparing = true">{{ texts.compare }}</Button>
+      <Button size="s" data-testid="compare-draft" @click="comparing = true">Compare…</Button>
     </template>
   </Banner>
   <Dialog
     v-if="comparing"
-    :title="texts.yourUnfinishedEdit"
-    :description="texts.leftFileNowRight(shortDate(draft.savedMs))"
+    title="Your unfinished edit"
+    :description="`Left: the file now. Right: your edit from ${shortDate(draft.savedMs)}.`"
     :width="1080"
     @close="comparing = false"
   >
     <div class="diff-frame"><DiffPane :before="present" :after="draft.text" /></div>
     <template #actions>
-      <Button variant="ghost" data-testid="discard-draft" @click="end('discard')">{{ texts.deleteEdit }}</Button>
-      <Button variant="primary" data-testid="take-draft" @click="end('take')">{{ texts.continueEditing }}</Button>
+      <Button variant="ghost" data-testid="discard-draft" @click="end('discard')">Delete the edit</Button>
+      <Button variant="primary" data-testid="take-draft" @click="end('take')">Continue editing</Button>
     </template>
   </Dialog>
 </template>

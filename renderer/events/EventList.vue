@@ -14,8 +14,6 @@ import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
 import { count } from '../words/time.ts';
 import EventLine from './EventLine.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/events.ts';
 
 interface EventFilter {
   text: string;
@@ -36,10 +34,10 @@ function matches({ severity, hostName, source, message }: HostEvent): boolean {
 }
 
 const severities = [
-  { value: 'info', text: texts.allSeverities },
-  { value: 'notice', text: texts.noticesAndWorse },
-  { value: 'warning', text: texts.warningsAndWorse },
-  { value: 'error', text: texts.errorsOnly },
+  { value: 'info', text: 'All severities' },
+  { value: 'notice', text: 'Notices and worse' },
+  { value: 'warning', text: 'Warnings and worse' },
+  { value: 'error', text: 'Errors only' },
 ] as const;
 
 const log = useEventLog();
@@ -77,14 +75,14 @@ const nodes = computed(() => {
     ...log.entries.map(({ hostName }) => hostName),
     ...(filter.node === ALL ? [] : [filter.node]),
   ]);
-  return [{ value: ALL, text: texts.allNodes }, ...[...names].sort().map((name) => ({ value: name, text: name }))];
+  return [{ value: ALL, text: 'All nodes' }, ...[...names].sort().map((name) => ({ value: name, text: name }))];
 });
 const sources = [
-  { value: ALL, text: texts.allSources },
-  { value: 'engine', text: texts.engine },
+  { value: ALL, text: 'All sources' },
+  { value: 'engine', text: 'Engine' },
   { value: 'pmxcfs', text: 'pmxcfs' },
-  { value: 'supervisor', text: texts.supervisor },
-  { value: 'cluster', text: texts.cluster },
+  { value: 'supervisor', text: 'Supervisor' },
+  { value: 'cluster', text: 'Cluster' },
 ];
 const filtered = computed(
   () => filter.text !== '' || filter.node !== ALL || filter.source !== ALL || filter.atLeast !== 'info',
@@ -97,31 +95,25 @@ function togglePause(): void {
 
 <template>
   <FilteredList
-    :filter-label="texts.filterEvents"
+    filter-label="Filter events"
     data-testid="events"
     :role="shown.length > 0 ? 'table' : undefined"
-    :aria-label="texts.events"
+    aria-label="Events"
   >
     <template #filters>
-      <TextInput
-        v-model="filter.text"
-        class="text"
-        type="search"
-        :placeholder="texts.search"
-        :aria-label="texts.search"
-      />
-      <SelectInput v-model="filter.atLeast" :options="severities" :aria-label="texts.severity" />
-      <SelectInput v-model="filter.node" :options="nodes" :aria-label="everywhere.node" />
-      <SelectInput v-model="filter.source" :options="sources" :aria-label="texts.source" />
-      <Button v-if="filtered" variant="ghost" @click="Object.assign(filter, noFilter())">{{ texts.clear }}</Button>
-      <span class="amount muted fills">{{ texts.newestFirst(count(log.entries.length, 'event')) }}</span>
+      <TextInput v-model="filter.text" class="text" type="search" placeholder="Search" aria-label="Search" />
+      <SelectInput v-model="filter.atLeast" :options="severities" aria-label="Severity" />
+      <SelectInput v-model="filter.node" :options="nodes" aria-label="Node" />
+      <SelectInput v-model="filter.source" :options="sources" aria-label="Source" />
+      <Button v-if="filtered" variant="ghost" @click="Object.assign(filter, noFilter())">Clear</Button>
+      <span class="amount muted fills">{{ count(log.entries.length, 'event') }}, newest first</span>
       <Button
         :icon="held === null ? Pause : Play"
         :aria-pressed="held !== null"
         data-testid="events-pause"
         @click="togglePause()"
       >
-        {{ held === null ? texts.pause : arrived === 0 ? texts.resume : texts.resumeNew(arrived) }}
+        {{ held === null ? 'Pause' : arrived === 0 ? 'Resume' : `Resume (${arrived} new)` }}
       </Button>
     </template>
     <EventLine
@@ -130,16 +122,16 @@ function togglePause(): void {
       :event="event"
       :previous-ms="shown[index - 1]?.timeMs ?? null"
     />
-    <EmptyState v-if="shown.length === 0 && filtered" :icon="ScrollText" :title="texts.noMatchingEvents">
-      {{ texts.changeOrClearFilter }}
-      <template #action><Button @click="Object.assign(filter, noFilter())">{{ texts.clearFilter }}</Button></template>
+    <EmptyState v-if="shown.length === 0 && filtered" :icon="ScrollText" title="No matching events">
+      Change or clear the filter to see more.
+      <template #action><Button @click="Object.assign(filter, noFilter())">Clear filter</Button></template>
     </EmptyState>
-    <EmptyState v-else-if="shown.length === 0" :icon="ScrollText" :title="texts.noEventsYet">
-      {{ texts.eventsFromNodesAppearHere }}
+    <EmptyState v-else-if="shown.length === 0" :icon="ScrollText" title="No events yet">
+      Events from the nodes appear here: rings formed, nodes lost and recovered, configuration changes.
       <template v-if="fleet.cluster === null" #action><NextStep /></template>
     </EmptyState>
     <template v-if="shown.length > limit" #older>
-      <Button variant="ghost" @click="limit += 300">{{ texts.showOlderEvents }}</Button>
+      <Button variant="ghost" @click="limit += 300">Show older events</Button>
     </template>
   </FilteredList>
 </template>

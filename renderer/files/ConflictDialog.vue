@@ -3,7 +3,6 @@ import { defineAsyncComponent } from 'vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Loading from '../ui/Loading.vue';
-import { texts } from '../words/texts/files.ts';
 
 /** The file as someone else left it, beside the edit. Neither is lost without a decision. */
 const { name, present, edit, language } = defineProps<{
@@ -23,22 +22,20 @@ const DiffPane = defineAsyncComponent({
 
 <template>
   <Dialog
-    :title="present === null ? texts.wasDeleted(name) : texts.wasChangedBySomeoneElse(name)"
-    :description="texts.nothingIsOverwrittenBeforeYou"
+    :title="present === null ? `${name} was deleted` : `${name} was changed by someone else`"
+    description="Nothing is overwritten before you have seen it."
     :width="1080"
     data-testid="conflict-dialog"
     @close="emit('close')"
   >
     <div class="sides">
-      <span>{{ present === null ? texts.deleted : texts.fileNow }}</span>
-      <span>{{ texts.yourEdit }}</span>
+      <span>{{ present === null ? 'Deleted' : 'The file now' }}</span>
+      <span>Your edit</span>
     </div>
     <div class="diff-frame"><DiffPane :before="present ?? ''" :after="edit" :language="language" /></div>
     <template #actions>
-      <Button variant="ghost" data-testid="conflict-discard" @click="emit('discard')">{{ texts.discardMyEdit }}</Button>
-      <Button variant="primary" data-testid="conflict-keep" @click="emit('keep')">{{
-        texts.continueWithMyEdit
-      }}</Button>
+      <Button variant="ghost" data-testid="conflict-discard" @click="emit('discard')">Discard my edit</Button>
+      <Button variant="primary" data-testid="conflict-keep" @click="emit('keep')">Continue with my edit</Button>
     </template>
   </Dialog>
 </template>

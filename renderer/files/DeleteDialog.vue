@@ -11,8 +11,6 @@ import Loading from '../ui/Loading.vue';
 import { bytes as bytesWords, count } from '../words/time.ts';
 import { bytesOf, digestOf } from './decode.ts';
 import { errnoWords, guestOf, NO_HISTORY } from '../words/file-words.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/files.ts';
 
 /** Names what would be lost before a file, or a folder with its contents, is deleted. */
 const { hostId, path, isFolder } = defineProps<{ hostId: string; path: string; isFolder: boolean }>();
@@ -67,7 +65,7 @@ const look = (): void =>
         if (entry.kind === 'directory') folders.push(below);
         else files.push(await seenFile(below));
         if (files.length > MAX_FILES) {
-          throw new Error(texts.hasMoreThanFilesDelete(path, MAX_FILES));
+          throw new Error(`${path} has more than ${MAX_FILES} files. Delete the folders in it one by one.`);
         }
       }
     }
@@ -78,9 +76,9 @@ look();
 function check(outcome: FileOutcome, what: string): void {
   // After a failure, those that are gone already are no obstacle.
   if (outcome.kind === 'refused' && outcome.errno !== 'ENOENT')
-    throw new Error(texts.wasNotDeleted(what, errnoWords(outcome.errno)));
+    throw new Error(`${what} was not deleted. ${errnoWords(outcome.errno)}`);
   if (outcome.kind === 'changed' && outcome.contents !== null) {
-    throw new Error(texts.wasNotDeletedBecauseSomeone(what));
+    throw new Error(`${what} was not deleted, because someone changed it at this moment. Look at it again.`);
   }
 }
 
@@ -96,46 +94,47 @@ const remove = (): Promise<boolean> =>
 </script>
 
 <template>
-  <Dialog :title="texts.deleteIt(name)" :width="520" data-testid="file-delete-dialog" @close="emit('close')">
+  <Dialog :title="`Delete ${name}?`" :width="520" data-testid="file-delete-dialog" @close="emit('close')">
     <Banner v-if="looking.error.value !== null" tone="bad">{{ looking.error.value }}</Banner>
-    <Loading v-else-if="loss === null" :text="texts.lookingAtWhatWouldBe" />
+    <Loading v-else-if="loss === null" text="Looking at what would be lost" />
     <div v-else class="stack-3">
-      <p v-if="isEmpty">{{ texts.folderIsEmpty }}</p>
+      <p v-if="isEmpty">The folder is empty.</p>
       <template v-else>
-        <p>{{ isFolder ? texts.inThisFolder(count(loss.files.length, 'file')) : texts.onEveryNodeOfCluster }}</p>
+        <p>{{ isFolder ? `${count(loss.files.length, 'file')} in this folder:` : 'On every node of the cluster:' }}</p>
         <ul class="stack-1">
           <li v-for="file in loss.files.slice(0, SHOWN)" :key="file.path" class="file">
             <span class="mono truncate">{{ file.path }}</span>
             <span class="muted">{{ bytesWords(file.size) }}</span>
           </li>
         </ul>
-        <p v-if="loss.files.length > SHOWN" class="muted">{{ texts.andMore(loss.files.length - SHOWN) }}</p>
+        <p v-if="loss.files.length > SHOWN" class="muted">and {{ loss.files.length - SHOWN }} more</p>
         <Banner v-if="guests.length > 0" tone="warn">
-          {{ guests.length === 1 ? texts.guest : texts.guests }} {{ guests.slice(0, SHOWN).join(', ') }}
-          <template v-if="guests.length > SHOWN">{{ texts.andMore(guests.length - SHOWN) }}</template>
-          {{ texts.cannotStartWithoutConfigurationDisks(guests.length === 1 ? 'its' : 'their') }}
+          {{ guests.length === 1 ? 'Guest' : 'Guests' }} {{ guests.slice(0, SHOWN).join(', ') }}
+          <template v-if="guests.length > SHOWN">and {{ guests.length - SHOWN }} more</template>
+          cannot start without {{ guests.length === 1 ? 'its' : 'their' }} configuration. The disks stay.
         </Banner>
-        <p v-if="loss.noHistory === NO_HISTORY.proxmox" class="muted">{{ loss.noHistory }} {{ texts.copyIsKept }}</p>
-        <Banner v-else-if="loss.noHistory !== null" tone="warn">{{
-          texts.itCannotBeBroughtBack(loss.noHistory)
-        }}</Banner>
+        <p v-if="loss.noHistory === NO_HISTORY.proxmox" class="muted">
+          {{ loss.noHistory }} A copy of each file stays in /var/lib/pve-cluster/backup on the node that deletes it.
+        </p>
+        <Banner v-else-if="loss.noHistory !== null" tone="warn">{{ loss.noHistory }} It cannot be brought back.</Banner>
         <Banner v-else-if="secrets.length > 0" tone="warn">
-          {{ texts.withKeysOrPasswordsCannot(count(secrets.length, 'file')) }}
+          {{ count(secrets.length, 'file') }} with keys or passwords cannot be brought back: no history is kept of them.
         </Banner>
-        <p v-else class="muted">{{ texts.historyCanBringBack(loss.files.length === 1 ? 'it' : 'them') }}</p>
+        <p v-else class="muted">The history can bring {{ loss.files.length === 1 ? 'it' : 'them' }} back.</p>
       </template>
     </div>
     <Banner v-if="deleting.error.value !== null" tone="bad" class="error">{{ deleting.error.value }}</Banner>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         variant="danger"
         :disabled="loss === null"
         :busy="deleting.busy.value"
         data-testid="file-delete-ok"
         @click="remove()"
-        >{{ texts.deleteItTitle }}</Button
       >
+        Delete
+      </Button>
     </template>
   </Dialog>
 </template>

@@ -22,8 +22,6 @@ import { modeWords } from './decode.ts';
 import { languageOf } from './languages.ts';
 import { useOpenFile } from './open-file.ts';
 import type { FilePlace } from './open-file.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/files.ts';
 
 const { place, entry, writer, change, readOnly, keepsHistory, entries } = defineProps<{
   place: FilePlace;
@@ -116,78 +114,85 @@ function end(how: 'keep' | 'discard'): void {
 </script>
 
 <template>
-  <article class="editor" :aria-label="texts.contentsOf(place.path)" data-testid="file-editor">
+  <article class="editor" :aria-label="`Contents of ${place.path}`" data-testid="file-editor">
     <header class="head">
       <div class="about fills">
-        <h2 class="path truncate mono">{{ texts.etcPve(place.path) }}</h2>
+        <h2 class="path truncate mono">/etc/pve/{{ place.path }}</h2>
         <p v-if="entry !== null" class="truncate muted small-text">
-          {{ texts.changed(bytesWords(entry.size), shortDate(entry.mtimeMs)) }}
-          <template v-if="writer !== null">{{ texts.by(writer) }}</template> ·
+          {{ bytesWords(entry.size) }} · changed {{ shortDate(entry.mtimeMs) }}
+          <template v-if="writer !== null">by {{ writer }}</template> ·
           <span class="mono">{{ modeWords(entry.mode) }}</span>
         </p>
       </div>
-      <Badge v-if="readOnly !== null && !isLink" tone="quiet" data-testid="file-read-only">{{ texts.readOnly }}</Badge>
+      <Badge v-if="readOnly !== null && !isLink" tone="quiet" data-testid="file-read-only">Read-only</Badge>
       <template v-if="changed">
-        <Button variant="ghost" data-testid="file-discard" @click="file.discard()">{{ texts.discardChanges }}</Button>
+        <Button variant="ghost" data-testid="file-discard" @click="file.discard()">Discard changes</Button>
         <Button
           variant="primary"
           :busy="saving.busy.value"
           :disabled="readOnly !== null"
           data-testid="file-save"
           @click="save()"
-          >{{ texts.save }}</Button
         >
+          Save
+        </Button>
       </template>
       <Menu :entries="entries">
-        <IconButton :label="texts.moreActions" :icon="EllipsisVertical" data-testid="file-menu" />
+        <IconButton label="More actions" :icon="EllipsisVertical" data-testid="file-menu" />
       </Menu>
     </header>
     <div v-if="saving.error.value !== null || staleBecause !== null || overtaken || ownPage !== null" class="notices">
       <Banner v-if="saving.error.value !== null" tone="bad" data-testid="file-not-saved">
-        {{ saving.error.value }} {{ changed ? texts.yourEditIsKept : '' }}
+        {{ saving.error.value }} {{ changed ? 'Your edit is kept.' : '' }}
       </Banner>
-      <Banner v-if="staleBecause !== null" tone="warn">{{ texts.couldNotBeReadAgain(staleBecause) }}</Banner>
+      <Banner v-if="staleBecause !== null" tone="warn">
+        The file may have changed, because it could not be read again. {{ staleBecause }}
+      </Banner>
       <Banner v-if="overtaken" tone="warn" data-testid="file-overtaken">
-        {{ texts.thisFileSinceYouBegan(present?.digest === null ? texts.someoneDeleted : texts.someoneChanged) }}
+        {{ present?.digest === null ? 'Someone deleted' : 'Someone changed' }} this file since you began to edit it.
         <template #action>
-          <Button size="s" data-testid="file-compare" @click="comparing = true">{{ texts.compare }}</Button>
+          <Button size="s" data-testid="file-compare" @click="comparing = true">Compare…</Button>
         </template>
       </Banner>
       <Banner v-if="ownPage !== null" tone="accent">
-        {{ ownPage.screen === 'firewall' ? texts.firewallHasEditor : texts.thisFileHasEditor }}
+        {{
+          ownPage.screen === 'firewall'
+            ? 'The page Firewall edits this file. It says who gets in, and new rules are tried before they stay.'
+            : 'This file has an editor of its own, which checks it and rolls back what goes wrong.'
+        }}
         <template #action>
-          <Button size="s" data-testid="open-conf-editor" @click="goTo(ownPage)">{{ texts.openEditor }}</Button>
+          <Button size="s" data-testid="open-conf-editor" @click="goTo(ownPage)">Open the editor</Button>
         </template>
       </Banner>
     </div>
     <div class="body">
-      <EmptyState v-if="isLink" :icon="CornerDownRight" :title="texts.symbolicLink">
-        {{ texts.itPointsTo }} <code>{{ entry?.target }}</code>.
+      <EmptyState v-if="isLink" :icon="CornerDownRight" title="Symbolic link">
+        It points to <code>{{ entry?.target }}</code>.
         <template v-if="entry?.target !== undefined" #action>
-          <Button @click="emit('follow', entry.target)">{{ texts.openTarget }}</Button>
+          <Button @click="emit('follow', entry.target)">Open target</Button>
         </template>
       </EmptyState>
-      <EmptyState v-else-if="hidden" :icon="EyeOff" :title="texts.thisFileContainsSecret">
-        {{ texts.keysAndPasswordsStayHidden }}
+      <EmptyState v-else-if="hidden" :icon="EyeOff" title="This file contains a secret">
+        Keys and passwords stay hidden until you ask for them. No history is kept of them.
         <template #action>
-          <Button data-testid="file-reveal" @click="revealed = true">{{ texts.showContents }}</Button>
+          <Button data-testid="file-reveal" @click="revealed = true">Show contents</Button>
         </template>
       </EmptyState>
       <EmptyState
         v-else-if="failure !== null && present === null"
         :icon="FileX"
-        :title="texts.couldNotBeRead(name)"
+        :title="`${name} could not be read`"
         tone="bad"
       >
         {{ failure }}
-        <template #action><Button :icon="RefreshCw" @click="file.load()">{{ everywhere.tryAgain }}</Button></template>
+        <template #action><Button :icon="RefreshCw" @click="file.load()">Try again</Button></template>
       </EmptyState>
       <Loading v-else-if="present === null" />
-      <EmptyState v-else-if="isMissing" :icon="FileX" :title="texts.thisFileDoesNotExist">
-        {{ keepsHistory ? texts.ifItWasDeletedHistory : NO_HISTORY.proxmox }}
-        <template v-if="keepsHistory" #action
-          ><Button :icon="History" @click="emit('history')">{{ texts.showHistory }}</Button></template
-        >
+      <EmptyState v-else-if="isMissing" :icon="FileX" title="This file does not exist">
+        {{ keepsHistory ? 'If it was deleted, the history may have its last version.' : NO_HISTORY.proxmox }}
+        <template v-if="keepsHistory" #action>
+          <Button :icon="History" @click="emit('history')">Show history</Button>
+        </template>
       </EmptyState>
       <EditorPane
         v-else-if="present.contents.kind === 'text'"
@@ -202,7 +207,7 @@ function end(how: 'keep' | 'discard'): void {
         @review="save()"
       />
       <template v-else>
-        <p class="note">{{ texts.thisIsNotText }}</p>
+        <p class="note">This is not text. Its first bytes:</p>
         <pre class="dump" tabindex="0">{{ present.contents.dump }}</pre>
       </template>
     </div>

@@ -16,8 +16,6 @@ import { bytesOf, contentsOf, digestOf } from './decode.ts';
 import { endWords, errnoOf, errnoWords, historyRows, lineWords, NO_HISTORY } from '../words/file-words.ts';
 import type { HistoryRow } from '../words/file-words.ts';
 import { languageOf } from './languages.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/files.ts';
 
 /** Former versions of a file, or of the files in a folder ('' is all of them). */
 const { hostId, path, entry, writer, readOnly } = defineProps<{
@@ -59,7 +57,7 @@ const rows = computed((): HistoryRow[] =>
     : historyRows(versions.value),
 );
 const noHistory = computed(() => (history.value === null ? null : NO_HISTORY[history.value.rule]));
-const title = computed(() => (path === '' ? texts.formerVersionsOfAllFiles : texts.historyOf(path)));
+const title = computed(() => (path === '' ? 'Former versions of all files' : `History of ${path}`));
 
 const load = (): void =>
   void loading.run(async () => {
@@ -110,8 +108,8 @@ const left = computed(() => shown(compared.value?.version ?? ''));
 const comparison = computed(() => (following.value === undefined ? 'now' : against.value));
 const right = computed(() => shown((comparison.value === 'now' ? compared.value?.now : compared.value?.next) ?? ''));
 const options = computed(() => [
-  { value: 'now' as const, text: compared.value?.now === null ? texts.nowDeleted : texts.now },
-  ...(following.value === undefined ? [] : [{ value: 'next' as const, text: texts.versionAfterIt }]),
+  { value: 'now' as const, text: compared.value?.now === null ? 'Now (deleted)' : 'Now' },
+  ...(following.value === undefined ? [] : [{ value: 'next' as const, text: 'The version after it' }]),
 ]);
 const isPresent = computed(() => compared.value !== null && compared.value.now === compared.value.version);
 
@@ -125,9 +123,9 @@ async function restore(): Promise<void> {
     if (outcome.kind === 'refused') throw new Error(errnoWords(outcome.errno));
     if (outcome.kind === 'changed') {
       compared.value = { ...read, now: outcome.contents };
-      throw new Error(texts.someoneChangedFile);
+      throw new Error('Someone changed the file at this moment. Look at the difference again.');
     }
-    toasts.show('good', `${to} restored`, texts.itHasContentsFromAgain(moment(version.writtenMs)));
+    toasts.show('good', `${to} restored`, `It has the contents from ${moment(version.writtenMs)} again.`);
     emit('restored', to);
   });
 }
@@ -136,23 +134,27 @@ async function restore(): Promise<void> {
 <template>
   <Dialog
     :title="title"
-    :description="history === null || history.rule === 'proxmox' ? '' : texts.everyNodeKeepsVersions"
+    :description="
+      history === null || history.rule === 'proxmox'
+        ? ''
+        : 'Every node keeps the versions it has seen. Restoring one is a new change, which can be undone here too.'
+    "
     :width="1120"
     data-testid="file-history"
     @close="emit('close')"
   >
-    <Loading v-if="history === null && loading.error.value === null" :text="texts.readingHistory" />
+    <Loading v-if="history === null && loading.error.value === null" text="Reading the history" />
     <Banner v-else-if="loading.error.value !== null" tone="bad">
       {{ loading.error.value }}
-      <template #action><Button size="s" @click="load()">{{ everywhere.tryAgain }}</Button></template>
+      <template #action><Button size="s" @click="load()">Try again</Button></template>
     </Banner>
-    <EmptyState v-else-if="versions.length === 0" :icon="History" :title="texts.noFormerVersions">
-      {{ noHistory ?? texts.whenSomeoneChangesOrDeletes }}
+    <EmptyState v-else-if="versions.length === 0" :icon="History" title="No former versions">
+      {{ noHistory ?? 'When someone changes or deletes a file, what it had before is listed here.' }}
     </EmptyState>
     <div v-else class="history">
       <ol class="rows" :aria-label="title">
         <li v-if="entry !== null && !isFolder" class="row now">
-          <span class="when">{{ texts.now }}</span>
+          <span class="when">Now</span>
           <span class="who">
             {{ moment(entry.mtimeMs) }}<template v-if="writer !== null"> · {{ writer }}</template>
           </span>
@@ -173,18 +175,18 @@ async function restore(): Promise<void> {
               <span v-if="isFolder" class="who truncate">{{ endWords(row.version) }}</span>
               <span v-else class="who truncate">
                 {{ row.version.writer
-                }}<template v-if="row.version.path !== path"> {{ texts.as(row.version.path) }}</template>
+                }}<template v-if="row.version.path !== path"> · as {{ row.version.path }}</template>
               </span>
               <span class="lines mono">{{ row.changes }}</span>
             </button>
           </li>
         </template>
       </ol>
-      <section v-if="chosen !== null" class="version-text" :aria-label="texts.chosenVersion">
+      <section v-if="chosen !== null" class="version-text" aria-label="The chosen version">
         <div class="row-2 spread">
           <span>{{ moment(chosen.writtenMs) }}</span>
           <label class="row-2">
-            <span class="muted">{{ texts.compareWith }}</span>
+            <span class="muted">Compare with</span>
             <SelectInput v-model="against" :options="options" />
           </label>
         </div>
@@ -198,7 +200,7 @@ async function restore(): Promise<void> {
     <Banner v-if="restoring.error.value !== null" tone="bad" class="error">{{ restoring.error.value }}</Banner>
     <template #actions>
       <span v-if="readOnly !== null" class="why muted">{{ readOnly }}</span>
-      <Button @click="emit('close')">{{ everywhere.close }}</Button>
+      <Button @click="emit('close')">Close</Button>
       <Button
         v-if="chosen !== null"
         variant="primary"
@@ -206,8 +208,9 @@ async function restore(): Promise<void> {
         :busy="restoring.busy.value"
         data-testid="file-restore"
         @click="restore()"
-        >{{ isPresent ? texts.sameAsNow : texts.restoreThisVersion }}</Button
       >
+        {{ isPresent ? 'Same as now' : 'Restore this version' }}
+      </Button>
     </template>
   </Dialog>
 </template>

@@ -5,7 +5,6 @@ import Menu from '../ui/Menu.vue';
 import type { MenuEntry } from '../ui/Menu.vue';
 import type { FileNode } from './listings.ts';
 import type { Row, Rows } from './rows.ts';
-import { texts } from '../words/texts/files.ts';
 
 /** Draws only the rows that can be seen, and the one with the focus. */
 const { rows, filter, open, edited, entriesOf } = defineProps<{
@@ -154,7 +153,7 @@ function aim({ target }: Event): void {
     ref="scroller"
     class="tree"
     role="tree"
-    :aria-label="texts.filesInEtcPve"
+    aria-label="Files in /etc/pve"
     @scroll.passive="measure"
     @keydown="pressed"
     @focusin="hasFocus = true"
@@ -200,7 +199,7 @@ function aim({ target }: Event): void {
             v-if="row.path !== null && edited.has(row.path)"
             class="edited"
             role="img"
-            :aria-label="texts.hasEdit"
+            aria-label="has an edit that is not saved"
           ></span>
         </div>
       </div>

@@ -28,8 +28,6 @@ import NameDialog from './NameDialog.vue';
 import { useRegularLook } from './regular-look.ts';
 import { servesFiles } from './sources.ts';
 import UploadDialog from './UploadDialog.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/files.ts';
 
 const fleet = useFleet();
 const drafts = useDrafts();
@@ -58,27 +56,27 @@ const shownId = computed({ get: () => hostId.value ?? '', set: (id) => (chosen.v
 const options = computed(() =>
   sources.value.map(({ id, host, clusterId }) => {
     const name = fleet.clusters.find((cluster) => cluster.id === clusterId)?.name;
-    return { value: id, text: name === undefined ? texts.noCluster(host.name) : `${host.name} (${name})` };
+    return { value: id, text: name === undefined ? `${host.name} (no cluster)` : `${host.name} (${name})` };
   }),
 );
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === source.value?.clusterId) ?? null);
 const subtitle = computed(() => {
   if (source.value === null) return '';
   return cluster.value === null
-    ? texts.etcPveOfWhichIsNotInCluster(source.value.host.name)
-    : texts.etcPveOfSame(cluster.value.name);
+    ? `/etc/pve of ${source.value.host.name}, which is not in a cluster`
+    : `/etc/pve of ${cluster.value.name}, the same on every node`;
 });
 
 /** One node can be read-only while the cluster is not. */
 const nodeReadOnly = computed(() => {
   const writability = source.value?.report?.fileSystem?.writability;
   if (writability?.kind !== 'read-only') return null;
-  return texts.etcPveIsReadOnly(source.value?.host.name ?? '', writability.reason);
+  return `/etc/pve is read-only on ${source.value?.host.name ?? ''}. ${writability.reason}`;
 });
 /** Why nothing can be changed now. */
 const readOnly = computed(() => {
   if (cluster.value === null) return nodeReadOnly.value;
-  if (fleet.mark.readOnly) return texts.isInReadOnlyMode(cluster.value.name);
+  if (fleet.mark.readOnly) return `${cluster.value.name} is in read-only mode.`;
   return readOnlyWords(cluster.value) ?? nodeReadOnly.value;
 });
 /** The top of every page tells of a cluster without quorum, and of read-only mode. */
@@ -150,7 +148,8 @@ async function follow(target: string): Promise<void> {
   const path = parts.join('/');
   const kind = await files.lookUp(path);
   if (kind === 'directory') files.reveal(`${path}/`);
-  else if (kind === null) toasts.show('bad', texts.doesNotExistYet(path), texts.createFolderOrChooseAnother);
+  else if (kind === null)
+    toasts.show('bad', `${path} does not exist yet`, 'Create the folder, or choose another node.');
   else show(path);
 }
 
@@ -182,7 +181,7 @@ function dropped(event: DragEvent): void {
   const dragged = [...(event.dataTransfer?.files ?? [])];
   if (dragged.length === 0) return;
   event.preventDefault();
-  if (readOnly.value !== null) return toasts.show('bad', texts.nothingWasUploaded, readOnly.value);
+  if (readOnly.value !== null) return toasts.show('bad', 'Nothing was uploaded', readOnly.value);
   const item = event.target instanceof Element ? event.target.closest<HTMLElement>('[data-path]') : null;
   const over = item?.dataset['path'] ?? '';
   const folder = files.find(over)?.entry.kind === 'directory' ? over : over.split('/').slice(0, -1).join('/');
@@ -225,54 +224,54 @@ function deleted(path: string): void {
 
 /** Why the open file cannot be changed. */
 const fileReadOnly = computed(() => {
-  if (node.value !== null && !isStored(node.value)) return texts.nodeMakesThisFile;
-  return open.value === 'corosync.conf' ? texts.corosyncConfHasEditor : readOnly.value;
+  if (node.value !== null && !isStored(node.value)) return 'The node makes this file by itself.';
+  return open.value === 'corosync.conf' ? 'corosync.conf has an editor of its own.' : readOnly.value;
 });
 const nameOf = (writer: number | undefined): string | null =>
   cluster.value?.members.find(({ nodeId }) => nodeId === writer)?.name ?? null;
 </script>
 
 <template>
-  <ScreenFrame :title="texts.files" :subtitle="subtitle">
+  <ScreenFrame title="Files" :subtitle="subtitle">
     <template v-if="source !== null" #actions>
       <label class="row-2">
-        <span class="muted">{{ everywhere.node }}</span>
+        <span class="muted">Node</span>
         <SelectInput v-model="shownId" :options="options" data-testid="files-source" />
       </label>
     </template>
-    <EmptyState v-if="source === null" :icon="FolderTree" :title="texts.noFilesToShow">
+    <EmptyState v-if="source === null" :icon="FolderTree" title="No files to show">
       <template v-if="fleet.cluster === null">
-        {{ texts.nodesOfClusterShareFiles }}
+        The nodes of a cluster share the files in /etc/pve. Create a cluster, or add a host that belongs to one.
       </template>
-      <template v-else>{{ texts.noNodeOfIsReachable(fleet.cluster.name) }}</template>
+      <template v-else>No node of {{ fleet.cluster.name }} is reachable now, so its files cannot be read.</template>
       <template #action><NextStep /></template>
     </EmptyState>
     <div v-else class="files" data-testid="files">
       <div class="side">
-        <div class="tools" role="toolbar" :aria-label="texts.files">
+        <div class="tools" role="toolbar" aria-label="Files">
           <IconButton
-            :label="texts.newFile"
+            label="New file"
             :icon="FilePlus"
             :disabled="readOnly !== null"
             data-testid="new-file"
             @click="dialog = { kind: 'new-file', path: here }"
           />
           <IconButton
-            :label="texts.newFolder"
+            label="New folder"
             :icon="FolderPlus"
             :disabled="readOnly !== null"
             data-testid="new-folder"
             @click="dialog = { kind: 'new-folder', path: here }"
           />
-          <IconButton :label="texts.upload" :icon="Upload" :disabled="readOnly !== null" @click="menu.upload(here)" />
+          <IconButton label="Upload" :icon="Upload" :disabled="readOnly !== null" @click="menu.upload(here)" />
           <span class="space"></span>
           <IconButton
-            :label="texts.formerAndDeletedFiles"
+            label="Former and deleted files"
             :icon="History"
             data-testid="all-history"
             @click="dialog = { kind: 'history', path: '' }"
           />
-          <IconButton :label="texts.reload" :icon="RefreshCw" @click="files.reload()" />
+          <IconButton label="Reload" :icon="RefreshCw" @click="files.reload()" />
           <input ref="picker" type="file" multiple hidden data-testid="file-picker" @change="picked()" />
         </div>
         <input
@@ -280,16 +279,16 @@ const nameOf = (writer: number | undefined): string | null =>
           type="search"
           class="filter"
           maxlength="255"
-          :placeholder="texts.filterByName"
-          :aria-label="texts.filterByName"
+          placeholder="Filter files by name"
+          aria-label="Filter files by name"
           data-testid="filter-files"
         />
         <div class="tree" @dragover.prevent @drop="dropped">
           <Loading v-if="files.loading.value" />
           <div v-else-if="files.failure.value !== null" class="failure">
             <Banner tone="bad">
-              {{ texts.filesCouldNotBeListed(files.failure.value) }}
-              <template #action><Button size="s" @click="files.reload()">{{ everywhere.tryAgain }}</Button></template>
+              The files could not be listed. {{ files.failure.value }}
+              <template #action><Button size="s" @click="files.reload()">Try again</Button></template>
             </Banner>
           </div>
           <FileTree
@@ -323,9 +322,7 @@ const nameOf = (writer: number | undefined): string | null =>
             @saved="files.changed"
             @history="dialog = { kind: 'history', path: open ?? '' }"
           />
-          <EmptyState v-else :icon="FileText" :title="texts.chooseFile">
-            {{ texts.itsContentsAppearHere }}
-          </EmptyState>
+          <EmptyState v-else :icon="FileText" title="Choose a file">Right-click a file for its actions.</EmptyState>
         </div>
       </div>
     </div>

@@ -7,8 +7,6 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';
 import { errnoWords, nameFault } from '../words/file-words.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/files.ts';
 
 /** Asks for the path of a new file or folder, or for the new path of one. */
 const { hostId, kind, path } = defineProps<{
@@ -20,9 +18,9 @@ const { hostId, kind, path } = defineProps<{
 const emit = defineEmits<{ close: []; done: [path: string] }>();
 
 const WORDS = {
-  'new-file': { title: texts.newFile, action: texts.create },
-  'new-folder': { title: texts.newFolder, action: texts.create },
-  rename: { title: texts.renameOrMove, action: texts.rename },
+  'new-file': { title: 'New file', action: 'Create' },
+  'new-folder': { title: 'New folder', action: 'Create' },
+  rename: { title: 'Rename or move', action: 'Rename' },
 } as const;
 
 const typed = ref(kind === 'rename' || path === '' ? path : `${path}/`);
@@ -30,8 +28,8 @@ const asked = ref(false);
 const saving = useCall();
 const target = computed(() => typed.value.trim().replace(/^\/?etc\/pve\//, ''));
 const fault = computed(() => {
-  if (target.value === 'corosync.conf') return texts.corosyncConfIsChanged;
-  if (kind === 'rename' && target.value === path) return texts.enterAnotherName;
+  if (target.value === 'corosync.conf') return 'corosync.conf is changed on the Configuration page.';
+  if (kind === 'rename' && target.value === path) return 'Enter another name.';
   return nameFault(target.value);
 });
 
@@ -60,8 +58,8 @@ async function submit(): Promise<void> {
     <form id="file-name" @submit.prevent="submit()">
       <TextField
         v-model="typed"
-        :label="texts.pathInEtcPve"
-        :hint="texts.forInstanceNodesPve1Notes"
+        label="Path in /etc/pve"
+        hint="For instance nodes/pve1/notes.cfg. Missing folders are made."
         :error="saving.error.value ?? (asked ? fault : null)"
         mono
         autofocus
@@ -69,10 +67,10 @@ async function submit(): Promise<void> {
       />
     </form>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
-      <Button variant="primary" type="submit" form="file-name" :busy="saving.busy.value" data-testid="file-name-ok">{{
-        WORDS[kind].action
-      }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
+      <Button variant="primary" type="submit" form="file-name" :busy="saving.busy.value" data-testid="file-name-ok">
+        {{ WORDS[kind].action }}
+      </Button>
     </template>
   </Dialog>
 </template>

@@ -10,8 +10,6 @@ import { bytes as bytesWords, count } from '../words/time.ts';
 import { base64Of, bytesOf, digestOf } from './decode.ts';
 import { entryAt } from './listings.ts';
 import { errnoWords, MAX_FILE_SIZE } from '../words/file-words.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/files.ts';
 
 /** Shows which files an upload adds and which it replaces, before it does so. */
 const { hostId, folder, files, keepsHistory } = defineProps<{
@@ -42,7 +40,7 @@ void looking.run(async () => {
       const path = folder === '' ? file.name : `${folder}/${file.name}`;
       const present = await entryAt(hostId, path);
       const upload = { file, path, seen: null };
-      if (path === 'corosync.conf') return { ...upload, fault: texts.openItOnConfigurationPage };
+      if (path === 'corosync.conf') return { ...upload, fault: 'Open it on the Configuration page instead.' };
       if (file.size > MAX_FILE_SIZE) return { ...upload, fault: errnoWords('EFBIG') };
       if (present === null) return { ...upload, fault: null };
       if (present.kind !== 'file') return { ...upload, fault: errnoWords('EEXIST') };
@@ -56,9 +54,9 @@ const send = (): Promise<boolean> =>
     for (const { file, path, seen } of good.value) {
       const contents = base64Of(new Uint8Array(await file.arrayBuffer()));
       const outcome = await backend.writeFile(hostId, path, contents, seen);
-      if (outcome.kind === 'refused') throw new Error(texts.wasNotUploaded(path, errnoWords(outcome.errno)));
+      if (outcome.kind === 'refused') throw new Error(`${path} was not uploaded. ${errnoWords(outcome.errno)}`);
       if (outcome.kind === 'changed') {
-        throw new Error(texts.wasNotUploadedBecauseSomeone(path));
+        throw new Error(`${path} was not uploaded, because someone changed it at this moment. Look at it first.`);
       }
       uploads.value = uploads.value?.filter((one) => one.file !== file) ?? null;
       emit('done', path);
@@ -69,7 +67,7 @@ const send = (): Promise<boolean> =>
 
 <template>
   <Dialog
-    :title="texts.uploadToEtcPve(count(files.length, 'file'), folder)"
+    :title="`Upload ${count(files.length, 'file')} to /etc/pve/${folder}`"
     :width="560"
     data-testid="file-upload-dialog"
     @close="emit('close')"
@@ -82,21 +80,24 @@ const send = (): Promise<boolean> =>
         <span class="muted">{{ bytesWords(file.size) }}</span>
         <span v-if="fault !== null" class="fault">{{ fault }}</span>
         <span v-else-if="seen !== null" class="replaces">{{
-          keepsHistory ? texts.replacesPresentFileWhichStays : texts.replacesPresentFileForGood
+          keepsHistory
+            ? 'Replaces the present file, which stays in its history.'
+            : 'Replaces the present file. Proxmox VE keeps no history, so download that one first if you need it.'
         }}</span>
       </li>
     </ul>
     <Banner v-if="sending.error.value !== null" tone="bad" class="error">{{ sending.error.value }}</Banner>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         variant="primary"
         :disabled="good.length === 0"
         :busy="sending.busy.value"
         data-testid="file-upload-ok"
         @click="send()"
-        >{{ texts.upload }}</Button
       >
+        Upload
+      </Button>
     </template>
   </Dialog>
 </template>

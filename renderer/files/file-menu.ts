@@ -8,7 +8,6 @@ import { saveFile } from '../ui/save-file.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { bytesOf } from './decode.ts';
 import type { FileNode } from './listings.ts';
-import { texts } from '../words/texts/files.ts';
 
 export type FileDialog =
   | { readonly kind: 'new-file' | 'new-folder' | 'rename' | 'history'; readonly path: string }
@@ -38,16 +37,16 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
   const copy: MenuEntry[] = [
     {
       kind: 'item',
-      text: texts.copyPath,
+      text: 'Copy path',
       icon: Copy,
       run: () =>
-        void useToasts().attempt(texts.couldNotCopyPath, () => navigator.clipboard.writeText(`/etc/pve/${path}`)),
+        void useToasts().attempt('Could not copy the path', () => navigator.clipboard.writeText(`/etc/pve/${path}`)),
     },
     copyAddressEntry({ screen: 'files', rest: path }),
   ];
   const history: MenuEntry = {
     kind: 'item',
-    text: texts.history,
+    text: 'History…',
     icon: History,
     testId: 'menu-file-history',
     run: () => open({ kind: 'history', path }),
@@ -56,7 +55,7 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
     { kind: 'line' },
     {
       kind: 'item',
-      text: texts.renameOrMoveMenu,
+      text: 'Rename or move…',
       icon: Pencil,
       disabled,
       ...note,
@@ -65,7 +64,7 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
     },
     {
       kind: 'item',
-      text: texts.deleteItMenu,
+      text: 'Delete…',
       icon: Trash2,
       danger: true,
       disabled,
@@ -78,7 +77,7 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
     return [
       {
         kind: 'item',
-        text: texts.newFileMenu,
+        text: 'New file…',
         icon: FilePlus,
         disabled,
         ...note,
@@ -87,14 +86,14 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
       },
       {
         kind: 'item',
-        text: texts.newFolderMenu,
+        text: 'New folder…',
         icon: FolderPlus,
         disabled,
         ...note,
         testId: 'menu-new-folder',
         run: () => open({ kind: 'new-folder', path }),
       },
-      { kind: 'item', text: texts.uploadMenu, icon: Upload, disabled, ...note, run: () => upload(path) },
+      { kind: 'item', text: 'Upload…', icon: Upload, disabled, ...note, run: () => upload(path) },
       { kind: 'line' },
       history,
       ...copy,
@@ -104,20 +103,20 @@ export function fileEntries(node: FileNode | null, context: FileMenuContext): Me
   if (node.entry.kind === 'link') return copy;
   const download: MenuEntry = {
     kind: 'item',
-    text: texts.download,
+    text: 'Download',
     icon: Download,
-    run: () => void useToasts().attempt(texts.couldNotDownloadFile, () => downloadFile(hostId, path)),
+    run: () => void useToasts().attempt('Could not download the file', () => downloadFile(hostId, path)),
   };
   if (path === 'corosync.conf') {
     const edit: MenuEntry = {
       kind: 'item',
-      text: texts.openEditor,
+      text: 'Open the editor',
       icon: Settings2,
       run: () => goTo({ screen: 'configuration', rest: '' }),
     };
     const applies: MenuEntry = {
       kind: 'item',
-      text: texts.history,
+      text: 'History…',
       icon: History,
       run: () => goTo({ screen: 'configuration', rest: '', query: { history: 'yes' } }),
     };

@@ -6,7 +6,6 @@ import Button from '../ui/Button.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
 import { aboutMacro, nameOf } from '../words/firewall-words.ts';
-import { texts } from '../words/texts/firewall.ts';
 import { isPort, ruleLine, type NewRule } from './new-rule.ts';
 
 /** A rule in words, which becomes a line of the file. */
@@ -19,13 +18,13 @@ const emit = defineEmits<{ add: [line: string] }>();
 
 type Choice<Value extends string> = { readonly value: Value; readonly text: string };
 const ACTIONS: readonly Choice<NewRule['action']>[] = [
-  { value: 'ACCEPT', text: texts.allow },
-  { value: 'DROP', text: texts.refuse },
-  { value: 'REJECT', text: texts.refuseAndTell },
+  { value: 'ACCEPT', text: 'Allow' },
+  { value: 'DROP', text: 'Refuse' },
+  { value: 'REJECT', text: 'Refuse and tell' },
 ];
 const DIRECTIONS: readonly Choice<NewRule['direction']>[] = [
-  { value: 'IN', text: texts.incoming },
-  { value: 'OUT', text: texts.outgoing },
+  { value: 'IN', text: 'incoming' },
+  { value: 'OUT', text: 'outgoing' },
 ];
 /** Asked for most. */
 const FIRST = ['SSH', 'Ping', 'HTTPS', 'Web', 'DNS'];
@@ -35,9 +34,9 @@ const macroChoice = (name: string): Choice<string> => {
 };
 const SERVICES: readonly Choice<string>[] = [
   ...FIRST.map(macroChoice),
-  { value: 'tcp', text: texts.tcpPort },
-  { value: 'udp', text: texts.udpPort },
-  { value: '', text: texts.anyTraffic },
+  { value: 'tcp', text: 'a TCP port' },
+  { value: 'udp', text: 'a UDP port' },
+  { value: '', text: 'any traffic' },
   ...[...MACROS.keys()].filter((name) => !FIRST.includes(name)).map(macroChoice),
 ];
 
@@ -56,7 +55,7 @@ const names = computed(() => {
 /** Shown once somebody has tried to add it. */
 const tried = ref(false);
 const mistake = computed(() => {
-  if (isPort(rule.service) && rule.ports.trim() === '') return texts.portIsMissing;
+  if (isPort(rule.service) && rule.ports.trim() === '') return 'Enter a port, like 443 or 80, 443.';
   // A group is read with the names of the cluster, and has no rule before it that decides.
   const alone = `[group new]\n${line.value}`;
   const found = diagnoseFirewall(`${alone}\n${cluster}`, { file: 'cluster.fw', cluster: '' });
@@ -74,32 +73,27 @@ function add(): void {
 </script>
 
 <template>
-  <form class="stack-2" :aria-label="texts.addRule" data-testid="add-rule" @submit.prevent="add()">
+  <form class="stack-2" aria-label="Add the rule" data-testid="add-rule" @submit.prevent="add()">
     <div class="words row-2 wraps">
-      <SelectInput v-model="rule.action" :options="ACTIONS" :aria-label="texts.whatHappens" data-testid="rule-action" />
-      <SelectInput
-        v-model="rule.direction"
-        :options="DIRECTIONS"
-        :aria-label="texts.direction"
-        data-testid="rule-direction"
-      />
-      <SelectInput v-model="rule.service" :options="SERVICES" :aria-label="texts.service" data-testid="rule-service" />
+      <SelectInput v-model="rule.action" :options="ACTIONS" aria-label="What happens" data-testid="rule-action" />
+      <SelectInput v-model="rule.direction" :options="DIRECTIONS" aria-label="Direction" data-testid="rule-direction" />
+      <SelectInput v-model="rule.service" :options="SERVICES" aria-label="Service" data-testid="rule-service" />
       <TextInput
         v-if="isPort(rule.service)"
         v-model="rule.ports"
         mono
         class="ports"
         placeholder="80, 443"
-        :aria-label="texts.ports"
+        aria-label="Ports"
         :aria-invalid="tried && mistake !== null"
         data-testid="rule-ports"
       />
-      <span>{{ rule.direction === 'IN' ? texts.fromWhere : texts.toWhere }}</span>
+      <span>{{ rule.direction === 'IN' ? 'from' : 'to' }}</span>
       <TextInput
         v-model="rule.peer"
         class="peer"
-        :placeholder="texts.anywhere"
-        :aria-label="texts.addressNetworkOrName"
+        placeholder="anywhere"
+        aria-label="An address, a network or a name"
         :aria-invalid="tried && mistake !== null"
         :aria-describedby="note"
         :list="`${note}-names`"
@@ -108,10 +102,10 @@ function add(): void {
       <datalist :id="`${note}-names`">
         <option v-for="name in names" :key="name" :value="name"></option>
       </datalist>
-      <Button type="submit" :icon="Plus" :disabled="disabled" data-testid="rule-add">{{ texts.addRule }}</Button>
+      <Button type="submit" :icon="Plus" :disabled="disabled" data-testid="rule-add">Add the rule</Button>
     </div>
     <p v-if="tried && mistake !== null" :id="note" class="bad muted breaks small-text" role="alert">{{ mistake }}</p>
-    <p v-else :id="note" class="muted breaks small-text">{{ texts.thisWrites }} <code>{{ line }}</code></p>
+    <p v-else :id="note" class="muted breaks small-text">This writes <code>{{ line }}</code></p>
   </form>
 </template>
 

@@ -10,8 +10,7 @@ import { useDrawer } from '../operation/drawer.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/firewall.ts';
+import { ALWAYS_LET_THROUGH } from '../words/firewall-words.ts';
 import { nodeOfFile } from './paths.ts';
 
 /** Shows what changes, and then has all nodes try it. */
@@ -36,27 +35,33 @@ const go = (): Promise<boolean> =>
 
 const nameOf = (path: string): string => {
   const vmid = guestOfFile(path);
-  if (vmid !== null) return texts.rulesOfGuest(vmid);
+  if (vmid !== null) return `Rules of guest ${vmid}`;
   const node = nodeOfFile(path);
-  return node === null ? texts.rulesOfAllNodes : texts.rulesOfNode(node);
+  return node === null ? 'Rules of all nodes' : `Rules of ${node} only`;
 };
 </script>
 
 <template>
   <Dialog
-    :title="texts.applyTo(cluster.name)"
-    :description="texts.everyNodeRollsBack"
+    :title="`Apply the firewall to ${cluster.name}`"
+    description="Every node loads the new rules, and rolls back to the old ones by itself unless you keep them."
     :width="860"
     data-testid="firewall-dialog"
     @close="emit('close')"
   >
     <div class="stack">
-      <Banner tone="accent">{{ onProxmox ? texts.trialOnProxmox : texts.always }}</Banner>
+      <Banner tone="accent">
+        {{
+          onProxmox
+            ? 'Proxmox VE loads the rules within about ten seconds. Then this computer logs in to every node anew, and the nodes begin new flows to each other and to their storages. If one of them fails, the old rules return at once.'
+            : ALWAYS_LET_THROUGH
+        }}
+      </Banner>
       <slot />
       <section v-for="{ before, path, text } in edits" :key="path">
         <h3>{{ nameOf(path) }} <code>{{ path }}</code></h3>
         <div class="difference">
-          <DiffPane :before="before" :after="text ?? ''" language="cluster.fw" :names="[texts.now, texts.yourEdit]" />
+          <DiffPane :before="before" :after="text ?? ''" language="cluster.fw" :names="['Now', 'Your edit']" />
         </div>
       </section>
       <Banner v-if="starting.error.value !== null" tone="bad" data-testid="operation-failed">
@@ -65,9 +70,9 @@ const nameOf = (path: string): string => {
     </div>
     <template #actions>
       <TrialTime v-model="within" />
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button variant="primary" :busy="starting.busy.value" data-testid="firewall-go" @click="go()">
-        {{ texts.tryOnAllNodes }}
+        Apply with automatic rollback
       </Button>
     </template>
   </Dialog>

@@ -6,7 +6,7 @@ import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
-import { texts } from '../words/texts/firewall.ts';
+import { guestWords } from '../words/firewall-words.ts';
 
 /** "Would 192.168.1.7 reach port 8006 on pve2?", answered for the texts as they are edited now. */
 const { about, clusterId, files, guests, nodes } = defineProps<{
@@ -34,7 +34,7 @@ watch([() => nodes, () => guests], () => {
 });
 const targets = computed(() => [
   ...nodes.map((name) => ({ value: name, text: name })),
-  ...guests.map((vmid) => ({ value: vmid, text: texts.guest(vmid) })),
+  ...guests.map((vmid) => ({ value: vmid, text: guestWords(vmid) })),
 ]);
 const isComplete = computed(() => question.source.trim() !== '' && question.port.trim() !== '');
 const answer = shallowRef<ReachAnswer | null>(null);
@@ -69,34 +69,34 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
 </script>
 
 <template>
-  <section class="ask" :class="tone" :aria-label="texts.question" data-testid="firewall-question">
+  <section class="ask" :class="tone" aria-label="Who reaches what" data-testid="firewall-question">
     <div class="row-2 wraps">
-      <span>{{ texts.would }}</span>
+      <span>Would</span>
       <TextInput
         v-model="question.source"
         mono
         class="source"
-        :aria-label="texts.addressOfSender"
+        aria-label="Address of the sender"
         placeholder="192.168.1.7"
         data-testid="ask-source"
       />
-      <span>{{ texts.reachPort }}</span>
+      <span>reach port</span>
       <TextInput
         v-model="question.port"
         mono
         class="port"
-        :aria-label="texts.port"
+        aria-label="Port"
         placeholder="8006"
         data-testid="ask-port"
       />
-      <span>{{ texts.onNode }}</span>
-      <SelectInput v-model="question.node" :options="targets" :aria-label="texts.node" data-testid="ask-node" />
+      <span>on</span>
+      <SelectInput v-model="question.node" :options="targets" aria-label="Node" data-testid="ask-node" />
       <span aria-hidden="true">?</span>
     </div>
     <p class="answer" role="status" data-testid="firewall-answer">
       <component :is="icon" class="icon" aria-hidden="true" />
-      <template v-if="!isComplete">{{ texts.askAnything }}</template>
-      <template v-else-if="answer === null">{{ asking.error.value ?? texts.looking }}</template>
+      <template v-if="!isComplete">Enter an address and a port.</template>
+      <template v-else-if="answer === null">{{ asking.error.value ?? 'Looking…' }}</template>
       <template v-else>
         <span>{{ answer.sentence }}</span>
         <button
@@ -106,7 +106,7 @@ const icon = computed(() => ({ quiet: CircleQuestionMark, good: CircleCheck, bad
           data-testid="show-deciding-line"
           @click="emit('reveal', answer.by.path, answer.by.line)"
         >
-          {{ texts.showLine }}
+          Show the line
         </button>
       </template>
     </p>

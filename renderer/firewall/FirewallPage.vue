@@ -31,8 +31,7 @@ import ScreenFrame from '../ui/ScreenFrame.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Tabs from '../ui/Tabs.vue';
 import { readOnlyWords } from '../words/cluster-words.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/firewall.ts';
+import { ALWAYS_LET_THROUGH, guestWords } from '../words/firewall-words.ts';
 import ApplyFirewall from './ApplyFirewall.vue';
 import AskLine from './AskLine.vue';
 import { firstFile } from './edit-text.ts';
@@ -53,7 +52,7 @@ const names = computed(() => cluster.members.map(({ name }) => name));
 const state = shallowRef<FirewallState | null>(null);
 const guests = computed(() => state.value?.guests ?? []);
 const guestStates = computed(() =>
-  guests.value.filter(({ hasFile }) => hasFile).map((one) => ({ ...one, node: texts.guest(one.vmid) })),
+  guests.value.filter(({ hasFile }) => hasFile).map((one) => ({ ...one, node: guestWords(one.vmid) })),
 );
 const held = computed(() => guests.value.filter(({ isHeld }) => isHeld === true).map(({ vmid }) => vmid));
 
@@ -80,15 +79,15 @@ const shownNode = computed({
   get: () => ownerOfFile(path.value),
   set: (name) => goTo({ screen: 'firewall', rest: name }),
 });
-const markOf = (of: string): string => (files.edits.value.some((one) => one.path === of) ? texts.isEdited : '');
+const markOf = (of: string): string => (files.edits.value.some((one) => one.path === of) ? ' (edited)' : '');
 /** A file may be there before its guest, or after it. */
 const guestNumbers = computed(() => [...new Set([...guests.value.map(({ vmid }) => vmid), guest.value ?? []].flat())]);
 const places = computed(() => [
-  { value: '', text: texts.allNodes + markOf(CLUSTER_FILE) },
-  ...names.value.map((name) => ({ value: name, text: texts.onlyNode(name) + markOf(fileOfNode(name)) })),
+  { value: '', text: 'all nodes' + markOf(CLUSTER_FILE) },
+  ...names.value.map((name) => ({ value: name, text: `only ${name}` + markOf(fileOfNode(name)) })),
   ...guestNumbers.value.map((vmid) => ({
     value: String(vmid),
-    text: texts.guest(vmid, guests.value.find((one) => one.vmid === vmid)?.name) + markOf(guestFile(vmid)),
+    text: guestWords(vmid, guests.value.find((one) => one.vmid === vmid)?.name) + markOf(guestFile(vmid)),
   })),
 ]);
 const text = computed({
@@ -113,13 +112,13 @@ watch(tab, (now) => {
   if (now !== 'compare') localStorage.setItem(AS_TEXT, now === 'text' ? 'yes' : 'no');
 });
 const tabs = computed(() => [
-  { value: 'rules' as const, text: texts.rules, testId: 'firewall-rules-tab' },
-  { value: 'text' as const, text: texts.text, testId: 'firewall-text-tab' },
+  { value: 'rules' as const, text: 'Rules', testId: 'firewall-rules-tab' },
+  { value: 'text' as const, text: 'Text', testId: 'firewall-text-tab' },
   {
     value: 'compare' as const,
-    text: texts.compare,
+    text: 'Compare',
     testId: 'firewall-compare-tab',
-    ...(file.value.changed.value && { note: texts.edited }),
+    ...(file.value.changed.value && { note: 'edited' }),
   },
 ]);
 /** Somebody wants to write the first file alone. */
@@ -252,8 +251,8 @@ function fix(of: string, problem: Diagnostic): void {
 const applying = ref(false);
 const comparing = ref(false);
 const readOnly = computed(() => {
-  if (fleet.mark.readOnly) return texts.isInReadOnlyMode(cluster.name);
-  if (isApplying.value) return texts.isOnTrial;
+  if (fleet.mark.readOnly) return `${cluster.name} is in read-only mode.`;
+  if (isApplying.value) return 'New rules are on trial. Keep them or roll them back first.';
   return readOnlyWords(cluster);
 });
 /** The edits. Without any, a file that a node or guest does not follow since an upgrade can be applied as it is. */
@@ -271,11 +270,12 @@ const faulty = computed(
       ),
     )?.path ?? null,
 );
+const changedByOthers = (path: string): string => `Somebody else has changed ${path} since you began.`;
 const whyNotApply = computed(() => {
   if (readOnly.value !== null) return readOnly.value;
-  if (toApply.value.length === 0) return texts.nothingToApply;
-  if (files.overtaken.value !== null) return texts.overtaken(files.overtaken.value);
-  return faulty.value === null ? null : texts.hasErrors(faulty.value);
+  if (toApply.value.length === 0) return 'There are no changes to apply';
+  if (files.overtaken.value !== null) return changedByOthers(files.overtaken.value);
+  return faulty.value === null ? null : `Fix the errors in ${faulty.value} first`;
 });
 const edits = computed(() =>
   toApply.value.map((edit) => {
@@ -297,10 +297,10 @@ function compareTheirs(): void {
 </script>
 
 <template>
-  <ScreenFrame :title="texts.firewall" :subtitle="texts.oneForAllNodes(cluster.name)">
+  <ScreenFrame title="Firewall" :subtitle="`One firewall for all nodes of ${cluster.name}`">
     <template #actions>
       <label class="of">
-        <span class="muted">{{ texts.rulesOf }}</span>
+        <span class="muted">Rules of</span>
         <SelectInput v-model="shownNode" :options="places" data-testid="firewall-file" />
       </label>
       <Button
@@ -309,23 +309,27 @@ function compareTheirs(): void {
         :disabled="!file.changed.value || isApplying"
         data-testid="firewall-discard"
         @click="file.discard()"
-        >{{ texts.discard }}</Button
       >
+        Discard changes
+      </Button>
       <Button
         variant="primary"
         :icon="Send"
         :disabled="whyNotApply !== null"
-        :title="whyNotApply ?? texts.seeDifferenceFirst"
+        :title="whyNotApply ?? 'You see the difference before anything happens'"
         data-testid="firewall-apply"
         @click="applying = true"
-        >{{ texts.apply }}</Button
       >
+        Apply…
+      </Button>
     </template>
 
     <Loading v-if="clusterFile.present.value === null && clusterFile.failure.value === null" />
-    <EmptyState v-else-if="isEmpty" :icon="BrickWallShield" :title="texts.noFirewallYet">
-      {{ texts.firstRules(onProxmox ? texts.sshPingAndPage : texts.sshAndPing) }}
-      {{ onProxmox ? '' : texts.always }}
+    <EmptyState v-else-if="isEmpty" :icon="BrickWallShield" title="No firewall yet">
+      Start with rules that refuse everything that comes in except
+      {{ onProxmox ? 'SSH, ping and the page of Proxmox VE' : 'SSH and ping' }}. Nothing changes on the nodes before you
+      apply them.
+      {{ onProxmox ? '' : ALWAYS_LET_THROUGH }}
       <template #action>
         <Button
           variant="primary"
@@ -333,12 +337,13 @@ function compareTheirs(): void {
           :title="readOnly ?? undefined"
           data-testid="first-firewall"
           @click="text = firstFile(onProxmox)"
-          >{{ texts.writeFirstRules }}</Button
         >
-        <Button variant="ghost" @click="((writesAlone = true), (tab = 'text'))">{{ texts.writeAlone }}</Button>
+          Write the first rules
+        </Button>
+        <Button variant="ghost" @click="((writesAlone = true), (tab = 'text'))">Start with an empty file</Button>
       </template>
     </EmptyState>
-    <EditorLayout v-else :side-label="texts.aboutFirewall">
+    <EditorLayout v-else side-label="About this firewall">
       <AskLine
         :about="path === CLUSTER_FILE ? null : shownNode"
         :guests="guestNumbers.map(String)"
@@ -347,26 +352,29 @@ function compareTheirs(): void {
         :files="files.edits.value"
         @reveal="reveal"
       />
-      <Banner v-if="onProxmox" class="banner">{{ texts.ownFirewallCarriesItOut }}</Banner>
+      <Banner v-if="onProxmox" class="banner">
+        The firewall of Proxmox VE carries these files out. Ringmaster changes them on trial.
+      </Banner>
       <Banner v-if="held.length > 0" tone="warn" class="banner" data-testid="firewall-held">
-        {{ texts.heldRules(held.map((vmid) => texts.guest(vmid)).join(', ')) }}
+        The rules of {{ held.map((vmid) => guestWords(vmid)).join(', ') }} are not in force. They are from before an
+        upgrade, and the earlier agent ignored them. Check them, then apply them.
         <template v-if="guest === null || !held.includes(guest)" #action>
-          <Button size="s" @click="shownNode = String(held[0])">{{ texts.showGuest(String(held[0])) }}</Button>
+          <Button size="s" @click="shownNode = String(held[0])">Show guest {{ String(held[0]) }}</Button>
         </template>
       </Banner>
       <Banner v-if="files.overtaken.value !== null" tone="warn" class="banner" data-testid="firewall-overtaken">
-        {{ texts.overtaken(files.overtaken.value) }}
-        <template #action><Button size="s" @click="compareTheirs()">{{ texts.compareMenu }}</Button></template>
+        {{ changedByOthers(files.overtaken.value) }}
+        <template #action><Button size="s" @click="compareTheirs()">Compare…</Button></template>
       </Banner>
       <Loading v-if="file.present.value === null && file.failure.value === null" />
-      <EmptyState v-else-if="file.present.value === null" :icon="FileX" :title="texts.couldNotBeRead" tone="bad">
+      <EmptyState v-else-if="file.present.value === null" :icon="FileX" title="The file could not be read" tone="bad">
         {{ file.failure.value }}
-        <template #action><Button :icon="RefreshCw" @click="file.load()">{{ everywhere.tryAgain }}</Button></template>
+        <template #action><Button :icon="RefreshCw" @click="file.load()">Try again</Button></template>
       </EmptyState>
-      <EmptyState v-else-if="!isText" :icon="FileX" :title="texts.couldNotBeRead" tone="bad">
-        {{ texts.isNoText(path) }}
+      <EmptyState v-else-if="!isText" :icon="FileX" title="The file could not be read" tone="bad">
+        /etc/pve/{{ path }} is no text.
       </EmptyState>
-      <Tabs v-else v-model="tab" :tabs="tabs" :keep="['text']" :label="texts.view" class="tabs">
+      <Tabs v-else v-model="tab" :tabs="tabs" :keep="['text']" label="View" class="tabs">
         <template #rules>
           <RulesPane
             v-model="text"
@@ -396,25 +404,25 @@ function compareTheirs(): void {
           />
         </template>
         <template #compare>
-          <DiffPane :before="before" :after="text" :language="kindOf(path)" :names="[texts.now, texts.yourEdit]" />
+          <DiffPane :before="before" :after="text" :language="kindOf(path)" :names="['Now', 'Your edit']" />
         </template>
       </Tabs>
       <template #side>
         <section v-if="tab === 'text'">
-          <h2>{{ texts.outline }}</h2>
+          <h2>Outline</h2>
           <Outline :items="firewallOutline(text)" @reveal="(line) => reveal(path, line)" />
         </section>
         <section>
-          <h2>{{ texts.problems }}</h2>
+          <h2>Problems</h2>
           <ProblemList :problems="problems" @reveal="({ line }) => reveal(path, line)" @fix="(one) => fix(path, one)" />
         </section>
         <section>
-          <h2>{{ texts.nodes }}</h2>
+          <h2>Nodes</h2>
           <NodeStates v-if="state !== null" :nodes="state.nodes" :on-proxmox="onProxmox" @reveal="reveal" />
-          <p v-else class="muted">{{ looking.error.value ?? texts.looking }}</p>
+          <p v-else class="muted">{{ looking.error.value ?? 'Looking…' }}</p>
         </section>
         <section v-if="guestStates.length > 0">
-          <h2>{{ texts.guests }}</h2>
+          <h2>Guests</h2>
           <NodeStates :nodes="guestStates" :on-proxmox="false" data-testid="firewall-guests" @reveal="reveal" />
         </section>
       </template>

@@ -6,7 +6,6 @@ import { useFleet } from '../stores/fleet.ts';
 import NextStep from '../topology/NextStep.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
-import { texts } from '../words/texts/firewall.ts';
 import FirewallPage from './FirewallPage.vue';
 
 const fleet = useFleet();
@@ -26,11 +25,13 @@ const hostId = computed(() => {
     :host-id="hostId"
     :on-proxmox="cluster.capabilities.firewall === 'pve-firewall'"
   />
-  <ScreenFrame v-else :title="texts.firewall">
-    <EmptyState :icon="BrickWallShield" :title="texts.noFirewallHere">
-      <template v-if="cluster === null">{{ texts.nodesShareFirewall }}</template>
-      <template v-else-if="cluster.capabilities.firewall === null">{{ texts.needsAgent(cluster.name) }}</template>
-      <template v-else>{{ texts.noNodeIsReachable(cluster.name) }}</template>
+  <ScreenFrame v-else title="Firewall">
+    <EmptyState :icon="BrickWallShield" title="No firewall to show">
+      <template v-if="cluster === null">The nodes of a cluster share one firewall. There is no cluster yet.</template>
+      <template v-else-if="cluster.capabilities.firewall === null">
+        {{ cluster.name }} runs without the agent of Ringmaster, which has the firewall.
+      </template>
+      <template v-else>No node of {{ cluster.name }} shows its files now.</template>
       <template v-if="cluster === null" #action><NextStep /></template>
     </EmptyState>
   </ScreenFrame>

@@ -4,7 +4,6 @@ import { computed } from 'vue';
 import type { Diagnostic } from '../../agent/conf/index.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/firewall.ts';
 
 /** The warnings of the files that are about to be applied. */
 const { warnings } = defineProps<{ warnings: readonly { readonly path: string; readonly problem: Diagnostic }[] }>();
@@ -18,10 +17,10 @@ const shown = computed(() => warnings.toSorted((a, b) => rankOf(b.problem) - ran
 
 <template>
   <Banner v-for="({ path, problem }, index) in shown" :key="index" tone="warn" data-testid="firewall-warning">
-    <strong>{{ problem.message }}</strong> {{ problem.why }} ({{ texts.warningAt(path, problem.line) }})
+    <strong>{{ problem.message }}</strong> {{ problem.why }} ({{ path }}, line {{ problem.line }})
     <template v-if="problem.fix !== null" #action>
       <Button size="s" :icon="Wrench" @click="emit('fix', path, problem)">{{ problem.fix.title }}</Button>
     </template>
   </Banner>
-  <p v-if="warnings.length > shown.length" class="muted">{{ texts.moreWarnings(warnings.length - shown.length) }}</p>
+  <p v-if="warnings.length > shown.length" class="muted">The page lists {{ warnings.length - shown.length }} more.</p>
 </template>

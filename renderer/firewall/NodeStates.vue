@@ -2,7 +2,6 @@
 import { computed } from 'vue';
 import type { GuestFirewall, NodeFirewall } from '../../electron/host/api.ts';
 import NameWithState from '../ui/NameWithState.vue';
-import { texts } from '../words/texts/firewall.ts';
 
 type Shown = Pick<NodeFirewall, 'node' | 'state'> & Pick<GuestFirewall, 'isHeld' | 'refusal'>;
 
@@ -13,9 +12,9 @@ const emit = defineEmits<{ reveal: [path: string, line: number] }>();
 /** Those that need somebody first. */
 const sorted = computed(() => nodes.toSorted((a, b) => Number(b.refusal !== null) - Number(a.refusal !== null)));
 const STATES = {
-  on: { tone: 'good', words: texts.on },
-  off: { tone: 'quiet', words: texts.off },
-  unknown: { tone: 'quiet', words: texts.unknown },
+  on: { tone: 'good', words: 'On' },
+  off: { tone: 'quiet', words: 'Off' },
+  unknown: { tone: 'quiet', words: 'Unknown' },
 } as const;
 </script>
 
@@ -25,7 +24,7 @@ const STATES = {
       <NameWithState
         v-if="refusal !== null"
         :name="node"
-        :state="isHeld ? texts.notInForce : onProxmox ? texts.skipsLines : texts.hasOldRules"
+        :state="isHeld ? 'Not in force' : onProxmox ? 'Skips a line' : 'Has its old rules'"
         tone="bad"
       />
       <NameWithState v-else :name="node" :state="STATES[state].words" :tone="STATES[state].tone" />
@@ -37,7 +36,7 @@ const STATES = {
           class="show"
           @click="emit('reveal', refusal.path, refusal.line)"
         >
-          {{ texts.showLine }}
+          Show the line
         </button>
       </p>
     </li>

@@ -19,7 +19,6 @@ import IconButton from '../ui/IconButton.vue';
 import Menu from '../ui/Menu.vue';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { givenWords, ruleWords } from '../words/firewall-words.ts';
-import { texts } from '../words/texts/firewall.ts';
 import { removeLine, swapLines, switchRule } from './edit-text.ts';
 
 /** Rules as sentences, in the order in which they are asked: those of one section of a file, or given ones with their reasons. */
@@ -64,7 +63,7 @@ const rows = computed((): Row[] => [
     rule: null,
     tone: one.action === 'ACCEPT' ? 'allow' : 'refuse',
     isOff: one.hiddenBy !== null,
-    remark: { message: one.hiddenBy === null ? one.why : texts.neverReached(one.hiddenBy) },
+    remark: { message: one.hiddenBy === null ? one.why : `Never reached: ${one.hiddenBy}` },
   })),
 ]);
 
@@ -79,20 +78,20 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
     },
   });
   return [
-    move(rules[index - 1], texts.moveUp, ArrowUp),
-    move(rules[index + 1], texts.moveDown, ArrowDown),
+    move(rules[index - 1], 'Ask earlier', ArrowUp),
+    move(rules[index + 1], 'Ask later', ArrowDown),
     {
       kind: 'item',
-      text: rule.isOn ? texts.switchOff : texts.switchOn,
+      text: rule.isOn ? 'Switch off' : 'Switch on',
       icon: Power,
       disabled,
       run: () => (text.value = switchRule(text.value, rule.line)),
     },
-    { kind: 'item', text: texts.showInText, icon: TextCursorInput, run: () => emit('reveal', rule.line) },
+    { kind: 'item', text: 'Show in the text', icon: TextCursorInput, run: () => emit('reveal', rule.line) },
     { kind: 'line' },
     {
       kind: 'item',
-      text: texts.remove,
+      text: 'Remove',
       icon: Trash2,
       danger: true,
       disabled,
@@ -119,14 +118,14 @@ function entriesOf(rule: Rule, index: number): readonly MenuEntry[] {
         </p>
         <p v-if="remark !== null" class="problem" :class="remark.severity">{{ remark.message }}</p>
       </div>
-      <Badge v-if="rule === null">{{ texts.given }}</Badge>
+      <Badge v-if="rule === null">Given</Badge>
       <template v-else>
-        <Badge v-if="isOff">{{ texts.off }}</Badge>
-        <button type="button" class="line" :title="texts.showInText" @click="emit('reveal', rule.line)">
-          {{ texts.line(rule.line) }}
+        <Badge v-if="isOff">Off</Badge>
+        <button type="button" class="line" title="Show in the text" @click="emit('reveal', rule.line)">
+          line {{ rule.line }}
         </button>
         <Menu :entries="entriesOf(rule, index)">
-          <IconButton :label="texts.changeRule" :icon="EllipsisVertical" :data-testid="`rule-menu-${rule.line}`" />
+          <IconButton label="Change this rule" :icon="EllipsisVertical" :data-testid="`rule-menu-${rule.line}`" />
         </Menu>
       </template>
     </li>

@@ -8,7 +8,7 @@ import Banner from '../ui/Banner.vue';
 import Fold from '../ui/Fold.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
-import { texts } from '../words/texts/firewall.ts';
+import { guestWords } from '../words/firewall-words.ts';
 import AddRule from './AddRule.vue';
 import { addRule, setOption } from './edit-text.ts';
 import type { GivenRules } from './given-rules.ts';
@@ -36,22 +36,25 @@ const on = computed({
   get: () => isOn(file.value, node !== null),
   set: (next) => (text.value = setOption(text.value, 'enable', next ? '1' : '0')),
 });
-const owner = computed(() => (guest === null ? node : texts.guest(guest.vmid)));
+const owner = computed(() => (guest === null ? node : guestWords(guest.vmid)));
 /** The rules of a node or guest do nothing while the cluster's firewall is off. */
 const isClusterOff = computed(() => owner.value !== null && !isOn(parseFirewall(cluster), false));
 const openCards = computed(() => guest?.cards.filter(({ hasFirewall }) => !hasFirewall).map(({ slot }) => slot) ?? []);
 const isAllowed = (name: string): boolean => optionIn(file.value, name) !== '0';
 
 const REST: readonly { readonly value: Action; readonly text: string }[] = [
-  { value: 'ACCEPT', text: texts.isAllowed },
-  { value: 'DROP', text: texts.isRefused },
-  { value: 'REJECT', text: texts.isRefusedAndTold },
+  { value: 'ACCEPT', text: 'is allowed' },
+  { value: 'DROP', text: 'is refused' },
+  { value: 'REJECT', text: 'is refused, and the sender is told' },
 ];
 const POLICIES: readonly { readonly name: Policy; readonly words: string }[] = [
-  { name: 'policy_in', words: texts.allElseIn },
-  { name: 'policy_out', words: texts.allElseOut },
+  { name: 'policy_in', words: 'Everything else that comes in' },
+  { name: 'policy_out', words: 'Everything else that goes out' },
 ];
 const setPolicy = (name: Policy, action: Action): void => void (text.value = setOption(text.value, name, action));
+
+const givenToGuest = (dhcp: boolean, ndp: boolean): string =>
+  `Let through before these rules: ${['answers', 'ARP', ...(dhcp ? ['DHCP'] : []), ...(ndp ? ['IPv6 neighbour discovery'] : [])].join(', ')}.`;
 </script>
 
 <template>
@@ -59,13 +62,14 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
     <label class="switch">
       <Switch v-model="on" :disabled="disabled" data-testid="firewall-switch" />
       <strong>{{
-        owner === null ? texts.firewallIs(on ? 'on' : 'off') : texts.firewallOfNodeIs(owner, on ? 'on' : 'off')
+        owner === null ? `The firewall is ${on ? 'on' : 'off'}` : `The firewall of ${owner} is ${on ? 'on' : 'off'}`
       }}</strong>
-      <span v-if="isClusterOff" class="muted">{{ texts.clusterIsOff }}</span>
-      <span v-else-if="guest?.isHeld" class="muted">{{ texts.onceApplied }}</span>
+      <span v-if="isClusterOff" class="muted">The firewall of all nodes is off, so this one is too.</span>
+      <span v-else-if="guest?.isHeld" class="muted">This holds once you apply the rules.</span>
     </label>
     <Banner v-if="openCards.length > 0" tone="warn" data-testid="open-cards">
-      {{ texts.cardsWithoutFirewall(openCards.join(', ')) }}
+      These rules do not hold on {{ openCards.join(', ') }}. Add firewall=1 to the network card in the guest's
+      configuration.
     </Banner>
     <AddRule
       :cluster="guest === null ? cluster : `${cluster}\n${text}`"
@@ -76,16 +80,26 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
       <Fold
         v-if="given !== null"
         :icon="LockOpen"
-        :text="(onProxmox ? texts.givenComeFirstOnProxmox : texts.givenComeFirst)(given.first.length)"
+        :text="
+          onProxmox
+            ? `${given.first.length} given rules of Proxmox VE come first.`
+            : `${given.first.length} given rules come first. They always let through the cluster, and SSH from where you have logged in.`
+        "
         class="first"
         data-testid="given-first"
       >
-        <p class="whose">{{ given.node === null ? texts.givenAsUsual : texts.givenAsOn(given.node) }}</p>
+        <p class="whose">
+          {{
+            given.node === null
+              ? 'No node tells its addresses and ports now. These are the usual ones, without networks and logins.'
+              : `The addresses and ports are those of ${given.node}.`
+          }}
+        </p>
         <RuleList :given="given.first" data-testid="given-list" />
       </Fold>
       <p v-else class="given">
         <LockOpen class="icon icon-16" aria-hidden="true" />
-        <span>{{ texts.givenToGuest(isAllowed('dhcp'), isAllowed('ndp')) }}</span>
+        <span>{{ givenToGuest(isAllowed('dhcp'), isAllowed('ndp')) }}</span>
       </p>
       <RuleList
         v-model="text"
@@ -94,7 +108,7 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
         :disabled="disabled"
         @reveal="(line) => emit('reveal', line)"
       />
-      <p v-if="node !== null" class="rest muted">{{ texts.thenRulesOfCluster }}</p>
+      <p v-if="node !== null" class="rest muted">Then the rules of all nodes are asked.</p>
       <RuleList v-if="given !== null" :given="given.last" data-testid="given-last" />
       <template v-if="node === null">
         <label v-for="{ name, words } in POLICIES" :key="name" class="rest">
@@ -110,7 +124,7 @@ const setPolicy = (name: Policy, action: Action): void => void (text.value = set
       </template>
     </div>
     <section v-for="group in guest === null ? file.groups : []" :key="`${group.name.line}`">
-      <h2>{{ texts.group(group.name.text) }}</h2>
+      <h2>Group {{ group.name.text }}</h2>
       <RuleList
         v-model="text"
         :rules="group.rules"

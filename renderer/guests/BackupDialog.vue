@@ -8,8 +8,6 @@ import Field from '../ui/Field.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { bytes } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/guests.ts';
 import { namesOf, runs } from './guest-facts.ts';
 import { storagesFor } from './images.ts';
 import { useMaterial } from './material.ts';
@@ -27,36 +25,45 @@ const storages = computed(() => {
   return (first ?? []).filter(({ id }) => others.every((own) => own.some((one) => one.id === id)));
 });
 const options = computed(() =>
-  storages.value.map(({ free, id }) => ({ value: id, text: texts.free(id, bytes(free)) })),
+  storages.value.map(({ free, id }) => ({ value: id, text: `${id}, ${bytes(free)} free` })),
 );
 const to = ref('');
 watchEffect(() => {
   if (!storages.value.some(({ id }) => id === to.value)) to.value = storages.value[0]?.id ?? '';
 });
-type Mode = keyof typeof texts.modes;
-const MODES = Object.entries(texts.modes).map(([value, text]) => ({ value: value as Mode, text }));
+
+const MODE_WORDS = {
+  snapshot: 'The guest runs on',
+  suspend: 'The guest is paused meanwhile',
+  stop: 'The guest is shut down, and started again',
+};
+
+type Mode = keyof typeof MODE_WORDS;
+const MODES = Object.entries(MODE_WORDS).map(([value, text]) => ({ value: value as Mode, text }));
 const mode = ref<Mode>('snapshot');
 const backUp = (): Promise<boolean> =>
   send({ kind: 'back-up', vmids: guests.map(({ vmid }) => vmid), to: to.value, mode: mode.value });
 </script>
 
 <template>
-  <Dialog :title="texts.backUpTitle(namesOf(guests, 8))" :width="480" @close="emit('close')">
+  <Dialog :title="`Back up ${namesOf(guests, 8)}`" :width="480" @close="emit('close')">
     <Loading v-if="found === null" />
     <div v-else class="stack">
       <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>
-      <Field v-if="options.length > 0" v-slot="{ id }" :label="texts.backUpTo">
+      <Field v-if="options.length > 0" v-slot="{ id }" label="Storage">
         <SelectInput :id="id" v-model="to" :options="options" autofocus />
       </Field>
-      <Banner v-else-if="faults.length === 0" tone="warn">{{ texts.noStorage }}</Banner>
-      <Field v-if="guests.some(runs)" v-slot="{ id }" :label="texts.backUpHow">
+      <Banner v-else-if="faults.length === 0" tone="warn">
+        No storage of this node takes backups. Add one to storage.cfg.
+      </Banner>
+      <Field v-if="guests.some(runs)" v-slot="{ id }" label="How">
         <SelectInput :id="id" v-model="mode" :options="MODES" />
       </Field>
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     </div>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
-      <Button variant="primary" :disabled="to === ''" :busy="busy" @click="backUp()">{{ texts.backUp }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
+      <Button variant="primary" :disabled="to === ''" :busy="busy" @click="backUp()">Back up</Button>
     </template>
   </Dialog>
 </template>

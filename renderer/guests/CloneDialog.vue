@@ -6,8 +6,6 @@ import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
-import { texts } from '../words/texts/guest-page.ts';
-import { texts as guestTexts } from '../words/texts/guests.ts';
 import { nameOf } from './guest-facts.ts';
 import { roomsOf } from './place-rooms.ts';
 import { sendRequest } from './request.ts';
@@ -35,17 +33,23 @@ const clone = (): Promise<void> =>
 
 <template>
   <ActionDialog
-    :title="texts.cloneTitle(nameOf(guest))"
-    :action="texts.clone"
+    :title="`Clone ${nameOf(guest)}`"
+    action="Clone"
     :disabled="problem !== null"
     :act="clone"
     @close="emit('close')"
   >
-    <TextField v-model="name" :label="guestTexts.name" :error="name === '' ? null : problem" autofocus />
-    <Field v-if="nodes.length > 1" v-slot="{ id }" :label="guestTexts.node">
+    <TextField v-model="name" label="Name" :error="name === '' ? null : problem" autofocus />
+    <Field v-if="nodes.length > 1" v-slot="{ id }" label="Node">
       <SelectInput :id="id" v-model="target" :options="nodes.map((node) => ({ value: node, text: node }))" />
     </Field>
-    <label v-if="canLink" class="row-2"><Switch v-model="full" />{{ texts.fullClone }}</label>
-    <p class="muted">{{ full ? texts.fullWhy : texts.linkedWhy }}</p>
+    <label v-if="canLink" class="row-2"><Switch v-model="full" />Make a full clone</label>
+    <p class="muted">
+      {{
+        full
+          ? 'The clone gets a copy of each disk, and its own MAC addresses. It does not start yet.'
+          : 'A linked clone stores only what differs from the template, and needs it. It does not start yet.'
+      }}
+    </p>
   </ActionDialog>
 </template>

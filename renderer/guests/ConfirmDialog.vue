@@ -5,8 +5,6 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/guests.ts';
 import { destructionOf } from './destruction.ts';
 import { namesOf } from './guest-facts.ts';
 import { useRequest } from './request.ts';
@@ -22,9 +20,21 @@ const { busy, error, send } = useRequest(clusterId, () => emit('close'));
 
 const names = namesOf(guests, 8);
 const words = {
-  'shut-down': { title: texts.shutDownTitle(names), why: texts.shutDownWhy, verb: texts.shutDown },
-  stop: { title: texts.stopTitle(names), why: texts.stopWhy, verb: texts.stop },
-  destroy: { title: texts.destroyTitle(names), why: texts.destroyWhy, verb: texts.destroy },
+  'shut-down': {
+    title: `Shut down ${names}?`,
+    why: 'The system in the guest is asked to shut down, and gets three minutes for that.',
+    verb: 'Shut down',
+  },
+  stop: {
+    title: `Stop ${names} at once?`,
+    why: 'This is like pulling the plug: what the guest has not written to its disks is lost.',
+    verb: 'Stop',
+  },
+  destroy: {
+    title: `Destroy ${names}?`,
+    why: 'The disks are deleted, and nothing brings them back except a backup. Backups stay.',
+    verb: 'Destroy',
+  },
 }[change];
 
 /** The number of the first guest: whoever types it has read which one it is. */
@@ -45,22 +55,23 @@ const go = async (): Promise<void> => {
       <TextField
         v-if="expected !== null"
         v-model="typed"
-        :label="texts.typeNumber(expected)"
+        :label="`Type ${expected} to confirm`"
         autofocus
         data-testid="guest-confirm-number"
       />
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     </form>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         :variant="change === 'shut-down' ? 'primary' : 'danger'"
         :disabled="!isReady"
         :busy="busy"
         data-testid="guest-confirm-ok"
         @click="go()"
-        >{{ words.verb }}</Button
       >
+        {{ words.verb }}
+      </Button>
     </template>
   </Dialog>
 </template>

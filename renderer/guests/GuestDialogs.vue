@@ -1,6 +1,5 @@
 <script setup lang="ts">
 import ActionDialog from '../ui/ActionDialog.vue';
-import { texts } from '../words/texts/guest-page.ts';
 import BackupDialog from './BackupDialog.vue';
 import CloneDialog from './CloneDialog.vue';
 import ConfirmDialog from './ConfirmDialog.vue';
@@ -71,23 +70,23 @@ async function confirmed(): Promise<void> {
   <CloneDialog v-else-if="ask.kind === 'clone'" :cluster-id="clusterId" :guest="ask.guest" @close="emit('close')" />
   <ActionDialog
     v-else-if="ask.kind === 'delete-snapshot'"
-    :title="texts.deleteTitle(ask.snapshot.name, nameOf(ask.guest))"
-    :action="texts.delete"
+    :title="`Delete the snapshot ${ask.snapshot.name} of ${nameOf(ask.guest)}?`"
+    action="Delete"
     variant="danger"
     :act="confirmed"
     @close="emit('close')"
   >
-    <p>{{ texts.deleteWhy }}</p>
+    <p>The machine keeps its present data, and can no longer be rolled back to this snapshot.</p>
   </ActionDialog>
   <ActionDialog
     v-else-if="ask.kind === 'template'"
-    :title="texts.templateTitle(nameOf(ask.guest))"
-    :action="texts.convert"
+    :title="`Convert ${nameOf(ask.guest)} to a template?`"
+    action="Convert"
     variant="danger"
     :act="confirmed"
     @close="emit('close')"
   >
-    <p>{{ texts.templateWhy }}</p>
+    <p>A template never starts again: new guests are cloned from it. This cannot be undone.</p>
   </ActionDialog>
   <ConfirmDialog
     v-else-if="'guests' in ask"

@@ -1,8 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { GuestView } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/guests.ts';
-import { nameOf, runs, stateOf } from './guest-facts.ts';
+import { dragToMigrate, nameOf, runs, stateOf } from './guest-facts.ts';
 
 /** The guests of a node as small marks on its card. Those that run come first. Each can be dragged to another node. */
 const { guests, most = 5 } = defineProps<{ guests: readonly GuestView[]; most?: number }>();
@@ -10,7 +9,7 @@ const inOrder = computed(() => guests.toSorted((a, b) => Number(runs(b)) - Numbe
 const shown = computed(() =>
   inOrder.value.slice(0, most).map((guest) => {
     const { label, tone } = stateOf(guest);
-    return { vmid: guest.vmid, tone, title: texts.dragToMigrate(nameOf(guest), label) };
+    return { vmid: guest.vmid, tone, title: dragToMigrate(nameOf(guest), label) };
   }),
 );
 </script>

@@ -8,7 +8,6 @@ import Name from '../ui/Name.vue';
 import RowMenuButton from '../ui/RowMenuButton.vue';
 import type { Tone } from '../words/host-words.ts';
 import { bytes, duration } from '../words/time.ts';
-import { texts } from '../words/texts/guests.ts';
 import { nameOf } from './guest-facts.ts';
 import { addressIn } from './place.ts';
 
@@ -30,7 +29,7 @@ const percent = computed(() => (guest.cpu === null ? '–' : `${Math.round(guest
 /** `4 GiB`: a column of round numbers is easier to read without their zeros. */
 const amount = (size: number): string => bytes(size).replace('.0 ', ' ');
 const memory = computed(() =>
-  guest.memoryUsed === null ? amount(guest.memory) : texts.usesOf(amount(guest.memoryUsed), amount(guest.memory)),
+  guest.memoryUsed === null ? amount(guest.memory) : `${amount(guest.memoryUsed)} of ${amount(guest.memory)}`,
 );
 
 /** Ctrl and Shift select, as in a file manager. */
@@ -58,7 +57,7 @@ function open(event: MouseEvent): void {
     <span role="cell" class="row-2">
       <input
         type="checkbox"
-        :aria-label="texts.select(name)"
+        :aria-label="`Select ${name}`"
         :checked="selected"
         @click.stop="emit('select', $event.shiftKey)"
       />
@@ -67,7 +66,7 @@ function open(event: MouseEvent): void {
       <component
         :is="guest.kind === 'vm' ? Monitor : Box"
         class="kind"
-        :aria-label="guest.kind === 'vm' ? texts.vm : texts.container"
+        :aria-label="guest.kind === 'vm' ? 'Virtual machine' : 'Container'"
       />
       <button type="button" class="open" @click="open"><Name :text="name" /></button>
     </span>
@@ -81,7 +80,7 @@ function open(event: MouseEvent): void {
     <span role="cell" class="number" :class="{ faint: guest.memoryUsed === null }">{{ memory }}</span>
     <span role="cell" class="number up">{{ guest.upMs === null ? '–' : duration(guest.upMs) }}</span>
     <span role="cell">
-      <RowMenuButton :label="texts.actionsFor(name)" @click.stop="emit('more', $event)" />
+      <RowMenuButton :label="`Actions for ${name}`" @click.stop="emit('more', $event)" />
     </span>
   </div>
 </template>

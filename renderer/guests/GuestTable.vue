@@ -5,7 +5,6 @@ import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import Name from '../ui/Name.vue';
 import SortableHead, { type Column, type Order } from '../ui/SortableHead.vue';
 import { count } from '../words/time.ts';
-import { texts } from '../words/texts/guests.ts';
 import GuestRow from './GuestRow.vue';
 import { byNode, sorted, type ShownGuest, type SortKey } from './guest-facts.ts';
 import { guestEntries } from './guest-menu.ts';
@@ -20,13 +19,13 @@ const { cluster, guests, grouped } = defineProps<{
 const chosen = defineModel<ReadonlySet<number>>({ required: true });
 
 const columns = computed<readonly Column<SortKey>[]>(() => [
-  { key: 'name', text: texts.name },
-  ...(grouped ? [] : [{ key: 'node' as const, text: texts.node }]),
-  { key: 'state', text: texts.state },
-  { key: 'vmid', text: texts.number, className: 'number' },
-  { key: 'cpu', text: texts.cpu, className: 'number', fromLargest: true },
-  { key: 'memoryUsed', text: texts.memory, className: 'number', fromLargest: true },
-  { key: 'upMs', text: texts.up, className: 'number up', fromLargest: true },
+  { key: 'name', text: 'Name' },
+  ...(grouped ? [] : [{ key: 'node' as const, text: 'Node' }]),
+  { key: 'state', text: 'State' },
+  { key: 'vmid', text: 'Number', className: 'number' },
+  { key: 'cpu', text: 'CPU', className: 'number', fromLargest: true },
+  { key: 'memoryUsed', text: 'Memory', className: 'number', fromLargest: true },
+  { key: 'upMs', text: 'Up for', className: 'number up', fromLargest: true },
   { key: null, text: '' },
 ]);
 
@@ -83,7 +82,7 @@ function openMenu({ currentTarget, target }: MouseEvent): void {
         class="table"
         :class="{ grouped }"
         role="table"
-        :aria-label="texts.guests"
+        aria-label="Guests"
         :aria-rowcount="rows.length + 1"
         data-testid="guests"
       >
@@ -91,7 +90,7 @@ function openMenu({ currentTarget, target }: MouseEvent): void {
           <span role="columnheader">
             <input
               type="checkbox"
-              :aria-label="texts.selectAll"
+              aria-label="Select all guests that are shown"
               :checked="chosenRows.length === rows.length"
               :indeterminate="chosenRows.length > 0 && chosenRows.length < rows.length"
               @change="toggleAll()"

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { ArchiveRestore, Group, HeartPulse, Monitor, MonitorOff, Plus, SearchX, ServerCrash } from '@lucide/vue';
 import { computed, ref, watch } from 'vue';
+import { PAGE_ASKS_AGAIN } from '../connection/freshness.ts';
 import HaPage from '../ha/HaPage.vue';
 import { goTo, route } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
@@ -14,14 +15,10 @@ import SearchField from '../ui/SearchField.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Views from '../ui/Views.vue';
 import { count } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts as pageTexts } from '../words/texts/guest-page.ts';
-import { texts } from '../words/texts/guests.ts';
-import { texts as haTexts } from '../words/texts/ha.ts';
 import GuestTable from './GuestTable.vue';
 import HostGuestList from './HostGuestList.vue';
 import SelectionBar from './SelectionBar.vue';
-import { matching, runs, type ShownGuest, type StateFilter } from './guest-facts.ts';
+import { matching, NO_MATCHING_GUEST, runs, type ShownGuest, type StateFilter } from './guest-facts.ts';
 import { useGuests } from './guests.ts';
 import { useHostGuests } from './host-guests.ts';
 import GuestPage from './page/GuestPage.vue';
@@ -50,8 +47,8 @@ const hosts = computed(() =>
 const HA = 'ha';
 const HA_ADDRESSES = [HA, 'kept'];
 const VIEWS = [
-  { value: 'all', text: haTexts.guestsView, icon: Monitor },
-  { value: HA, text: haTexts.title, icon: HeartPulse },
+  { value: 'all', text: 'Guests', icon: Monitor },
+  { value: HA, text: 'High availability', icon: HeartPulse },
 ] as const;
 /** Where Pacemaker or Corosync run alone, there are no guests that this app could show. */
 const hasGuests = computed(() => (cluster.value?.capabilities.listGuests ?? true) || hosts.value.length > 0);
@@ -61,10 +58,10 @@ const view = computed<'all' | typeof HA>({
 });
 
 const STATES = [
-  { value: 'all', text: texts.allStates },
-  { value: 'running', text: texts.onlyRunning },
-  { value: 'off', text: texts.onlyOff },
-  { value: 'problems', text: texts.onlyProblems },
+  { value: 'all', text: 'All states' },
+  { value: 'running', text: 'Running' },
+  { value: 'off', text: 'Off' },
+  { value: 'problems', text: 'With problems' },
 ] as const;
 const search = ref('');
 const only = ref<StateFilter>('all');
@@ -96,7 +93,7 @@ const withHosts = computed(() => [...all.value, ...hosts.value.flatMap(({ id }) 
 const subtitle = computed(() =>
   withHosts.value.length === 0
     ? ''
-    : texts.summary(count(withHosts.value.length, 'guest'), withHosts.value.filter(({ guest }) => runs(guest)).length),
+    : `${count(withHosts.value.length, 'guest')}, ${withHosts.value.filter(({ guest }) => runs(guest)).length} running`,
 );
 
 /** Numbers of the selected guests. One that is no longer shown is no longer selected. */
@@ -110,6 +107,9 @@ function showAll(): void {
 const ask = (kind: 'create' | 'restore'): void => {
   if (cluster.value !== null) dialogs.open({ kind: 'guests', clusterId: cluster.value.id, ask: { kind } });
 };
+
+const WHAT_A_GUEST_IS =
+  'A guest is a virtual machine or a container. It runs on one node, and can migrate: move to another.';
 </script>
 
 <template>
@@ -121,9 +121,11 @@ const ask = (kind: 'create' | 'restore'): void => {
     :guests="ofHosts.on(host.id)"
     :error="ofHosts.missing(host.id)[0] ?? null"
   />
-  <ScreenFrame v-else-if="address.hostId !== null" :title="texts.guests">
+  <ScreenFrame v-else-if="address.hostId !== null" title="Guests">
     <HostGuestList v-if="host !== null" :key="host.id" :place="host" search="" only="all" />
-    <EmptyState v-else :icon="MonitorOff" :title="texts.noneToSee">{{ pageTexts.hostIsAway }}</EmptyState>
+    <EmptyState v-else :icon="MonitorOff" title="No guests to show">
+      This host is not connected, or it is in a cluster now.
+    </EmptyState>
   </ScreenFrame>
   <GuestPage
     v-else-if="opened !== null && cluster !== null"
@@ -133,37 +135,32 @@ const ask = (kind: 'create' | 'restore'): void => {
     :guests="store.guests === null ? null : all"
     :error="store.error"
   />
-  <ScreenFrame v-else :title="hasGuests ? texts.guests : haTexts.title" :subtitle="subtitle">
+  <ScreenFrame v-else :title="hasGuests ? 'Guests' : 'High availability'" :subtitle="subtitle">
     <!-- Without guests the page itself offers the first one. -->
     <template v-if="cluster !== null" #actions>
-      <Views v-if="hasGuests" v-model="view" :views="VIEWS" :label="haTexts.view" />
+      <Views v-if="hasGuests" v-model="view" :views="VIEWS" label="What this page shows" />
       <template v-if="canCreate && all.length > 0 && view === 'all'">
-        <Button :icon="ArchiveRestore" variant="ghost" :disabled="isReadOnly" @click="ask('restore')">{{
-          texts.restoreMenu
-        }}</Button>
-        <Button
-          :icon="Plus"
-          variant="primary"
-          data-testid="create-guest"
-          :disabled="isReadOnly"
-          @click="ask('create')"
-          >{{ texts.create }}</Button
-        >
+        <Button :icon="ArchiveRestore" variant="ghost" :disabled="isReadOnly" @click="ask('restore')">
+          Restore a backup…
+        </Button>
+        <Button :icon="Plus" variant="primary" data-testid="create-guest" :disabled="isReadOnly" @click="ask('create')">
+          Create a guest
+        </Button>
       </template>
     </template>
     <HaPage v-if="view === HA && cluster !== null" :key="cluster.id" :cluster="cluster" />
     <div v-else class="page stack-0 full-height" @keydown.esc="chosen = new Set()">
-      <div v-if="withHosts.length > 0" class="filter-bar" role="search" :aria-label="texts.filterGuests">
+      <div v-if="withHosts.length > 0" class="filter-bar" role="search" aria-label="Filter the guests">
         <SearchField
           v-model="search"
           class="search"
-          :label="texts.searchGuests"
-          :placeholder="texts.search"
+          label="Search the guests"
+          placeholder="Name, number, node, state…"
           :found="matching(withHosts, search, only).length"
           :all="withHosts.length"
           input-test-id="search-guests"
         />
-        <SelectInput v-model="only" :options="STATES" :aria-label="texts.states" />
+        <SelectInput v-model="only" :options="STATES" aria-label="States" />
         <Button
           variant="ghost"
           :icon="Group"
@@ -171,11 +168,12 @@ const ask = (kind: 'create' | 'restore'): void => {
           :aria-pressed="grouped"
           data-testid="group-guests"
           @click="grouped = !grouped"
-          >{{ texts.groupByNode }}</Button
         >
+          Group by node
+        </Button>
       </div>
       <div v-if="(store.missing.length > 0 || store.error !== null) && all.length > 0" class="notes">
-        <Banner v-if="store.error !== null" tone="warn">{{ texts.listIsOld(store.error) }}</Banner>
+        <Banner v-if="store.error !== null" tone="warn">This list is old. {{ store.error }}</Banner>
         <Banner v-for="sentence in store.missing" :key="sentence" tone="warn">{{ sentence }}</Banner>
       </div>
       <SelectionBar
@@ -193,34 +191,32 @@ const ask = (kind: 'create' | 'restore'): void => {
           :grouped="grouped"
         />
         <template v-else-if="cluster === null">
-          <EmptyState v-if="hosts.length === 0" :icon="MonitorOff" :title="texts.none">{{ texts.noneWhy }}</EmptyState>
+          <EmptyState v-if="hosts.length === 0" :icon="MonitorOff" title="No guests yet">
+            {{ WHAT_A_GUEST_IS }}
+          </EmptyState>
         </template>
-        <EmptyState v-else-if="all.length > 0" :icon="SearchX" :title="texts.noMatch">
-          {{ texts.noMatchWhy }}
-          <template #action><Button @click="showAll()">{{ texts.showAll }}</Button></template>
+        <EmptyState v-else-if="all.length > 0" :icon="SearchX" title="No matching guests">
+          {{ NO_MATCHING_GUEST }}
+          <template #action><Button @click="showAll()">Show all guests</Button></template>
         </EmptyState>
         <EmptyState
           v-else-if="store.guests === null && store.error !== null"
           :icon="ServerCrash"
-          :title="texts.unreadable"
+          title="The guests cannot be read"
           tone="bad"
         >
           <p>{{ store.error }}</p>
-          <p>{{ everywhere.asksAgain }}</p>
+          <p>{{ PAGE_ASKS_AGAIN }}</p>
         </EmptyState>
-        <Loading v-else-if="store.guests === null" :text="texts.reading" />
-        <EmptyState v-else-if="store.missing.length > 0" :icon="MonitorOff" :title="texts.noneToSee">
+        <Loading v-else-if="store.guests === null" text="Asking the nodes for their guests" />
+        <EmptyState v-else-if="store.missing.length > 0" :icon="MonitorOff" title="No guests to show">
           <p v-for="sentence in store.missing" :key="sentence">{{ sentence }}</p>
         </EmptyState>
-        <EmptyState v-else :icon="MonitorOff" :title="texts.none">
-          {{ texts.noneWhy }}
+        <EmptyState v-else :icon="MonitorOff" title="No guests yet">
+          {{ WHAT_A_GUEST_IS }}
           <template v-if="canCreate" #action>
-            <Button :icon="ArchiveRestore" :disabled="isReadOnly" @click="ask('restore')">{{
-              texts.restoreMenu
-            }}</Button>
-            <Button :icon="Plus" variant="primary" :disabled="isReadOnly" @click="ask('create')">{{
-              texts.create
-            }}</Button>
+            <Button :icon="ArchiveRestore" :disabled="isReadOnly" @click="ask('restore')">Restore a backup…</Button>
+            <Button :icon="Plus" variant="primary" :disabled="isReadOnly" @click="ask('create')">Create a guest</Button>
           </template>
         </EmptyState>
         <HostGuestList v-for="one in hosts" :key="one.id" :place="one" :search="search" :only="only" />

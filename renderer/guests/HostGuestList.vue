@@ -5,10 +5,9 @@ import { useDialogs } from '../stores/dialogs.ts';
 import Button from '../ui/Button.vue';
 import Loading from '../ui/Loading.vue';
 import Name from '../ui/Name.vue';
-import { texts } from '../words/texts/guests.ts';
 import GuestTable from './GuestTable.vue';
 import SelectionBar from './SelectionBar.vue';
-import { matching, type StateFilter } from './guest-facts.ts';
+import { matching, NO_MATCHING_GUEST, type StateFilter } from './guest-facts.ts';
 import { useHostGuests } from './host-guests.ts';
 import type { GuestPlace } from './place.ts';
 
@@ -20,21 +19,23 @@ const all = computed(() => store.on(place.id));
 const shown = computed(() => matching(all.value ?? [], search, only));
 const chosen = ref<ReadonlySet<number>>(new Set());
 const selected = computed(() => shown.value.flatMap(({ guest }) => (chosen.value.has(guest.vmid) ? [guest] : [])));
-const none = computed(() => store.missing(place.id)[0] ?? (all.value?.length ? texts.noMatchWhy : texts.hostHasNone));
+const none = computed(
+  () => store.missing(place.id)[0] ?? (all.value?.length ? NO_MATCHING_GUEST : 'This host has no guests.'),
+);
 const ask = (kind: 'create' | 'restore'): void => dialogs.open({ kind: 'guests', clusterId: place.id, ask: { kind } });
 </script>
 
 <template>
-  <section class="host stack-0" :aria-label="texts.guestsOf(place.name)" :data-testid="`host-guests-${place.name}`">
+  <section class="host stack-0" :aria-label="`Guests of ${place.name}`" :data-testid="`host-guests-${place.name}`">
     <header class="head row-2 wraps">
       <h2 class="title-m"><Name :text="place.name" /></h2>
-      <span class="fills faint small-text">{{ texts.inNoCluster }}</span>
-      <Button size="s" variant="ghost" :icon="ArchiveRestore" @click="ask('restore')">{{ texts.restoreMenu }}</Button>
-      <Button size="s" :icon="Plus" @click="ask('create')">{{ texts.create }}</Button>
+      <span class="fills faint small-text">in no cluster</span>
+      <Button size="s" variant="ghost" :icon="ArchiveRestore" @click="ask('restore')">Restore a backup…</Button>
+      <Button size="s" :icon="Plus" @click="ask('create')">Create a guest</Button>
     </header>
     <SelectionBar v-if="selected.length > 0" :cluster="place" :guests="selected" @clear="chosen = new Set()" />
     <GuestTable v-if="shown.length > 0" v-model="chosen" :cluster="place" :guests="shown" grouped />
-    <Loading v-else-if="all === null" :text="texts.reading" />
+    <Loading v-else-if="all === null" text="Asking the nodes for their guests" />
     <p v-else class="head muted">{{ none }}</p>
   </section>
 </template>

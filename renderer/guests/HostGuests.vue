@@ -10,8 +10,6 @@ import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/guests.ts';
 import { nameOf, runs, stateOf } from './guest-facts.ts';
 
 /** The guests of a host that is in no cluster. They must be off before it joins one. */
@@ -59,17 +57,15 @@ const doing = ({ vmid }: GuestView) =>
       <span class="muted">{{ guest.vmid }}</span>
       <Name class="fills" :text="nameOf(guest)" />
       <template v-if="asked === guest.vmid">
-        <Button size="s" @click="asked = null">{{ everywhere.cancel }}</Button>
-        <Button size="s" variant="danger" @click="change('stop', guest)">{{ texts.stop }}</Button>
-        <Button size="s" variant="primary" @click="change('shut-down', guest)">{{ texts.shutDown }}</Button>
+        <Button size="s" @click="asked = null">Cancel</Button>
+        <Button size="s" variant="danger" @click="change('stop', guest)">Stop</Button>
+        <Button size="s" variant="primary" @click="change('shut-down', guest)">Shut down</Button>
       </template>
       <template v-else>
         <Badge :tone="stateOf(guest, doing(guest), false).tone" dot>{{
           stateOf(guest, doing(guest), false).label
         }}</Badge>
-        <Button v-if="runs(guest)" size="s" :disabled="isBusy" @click="asked = guest.vmid">{{
-          texts.shutDownMenu
-        }}</Button>
+        <Button v-if="runs(guest)" size="s" :disabled="isBusy" @click="asked = guest.vmid">Shut down…</Button>
       </template>
     </div>
     <Banner v-for="sentence in problems" :key="sentence" tone="bad">{{ sentence }}</Banner>

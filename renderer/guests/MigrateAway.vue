@@ -5,7 +5,7 @@ import { spread } from '../../agent/may-stop/spread.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';
-import { texts } from '../words/texts/guests.ts';
+import { CONTAINERS_PAUSE } from './guest-facts.ts';
 import { lastSpread } from './migrating-away.ts';
 import { useRequest } from './request.ts';
 
@@ -28,16 +28,16 @@ const hasContainer = computed(() => migrating.value.some(({ kind, runs }) => kin
 
 <template>
   <div v-if="moves.length > 0 || isMigrating" class="stack" data-testid="move-away">
-    <p v-if="hasContainer" class="muted">{{ texts.containersPause }}</p>
+    <p v-if="hasContainer" class="muted">{{ CONTAINERS_PAUSE }}</p>
     <p v-if="failure !== null" role="alert">{{ failure }}</p>
     <div>
-      <Button
-        size="s"
-        :busy="busy || isMigrating"
-        data-testid="move-away-ok"
-        @click="send({ kind: 'spread', moves })"
-        >{{ isMigrating ? texts.migratingAway : texts.migrateAway(count(moves.length, 'guest')) }}</Button
-      >
+      <Button size="s" :busy="busy || isMigrating" data-testid="move-away-ok" @click="send({ kind: 'spread', moves })">
+        {{
+          isMigrating
+            ? 'Migrating to the other nodes'
+            : `Migrate ${count(moves.length, 'guest')} to the other nodes first`
+        }}
+      </Button>
     </div>
   </div>
 </template>

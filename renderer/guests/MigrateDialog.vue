@@ -8,9 +8,7 @@ import Dialog from '../ui/Dialog.vue';
 import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { bytes } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/guests.ts';
-import { namesOf, runs } from './guest-facts.ts';
+import { CONTAINERS_PAUSE, namesOf, runs } from './guest-facts.ts';
 import { nodesByRoom } from './node-room.ts';
 import { useRequest } from './request.ts';
 
@@ -31,7 +29,7 @@ const nodes = computed(() =>
 const options = computed(() =>
   nodes.value.map(({ free, node }) => ({
     value: node,
-    text: free === null ? node : `${node}, ${texts.freeMemory(bytes(free))}`,
+    text: free === null ? node : `${node}, ${bytes(free)} of memory free`,
   })),
 );
 const chosen = ref(target ?? nodes.value[0]?.node ?? '');
@@ -43,31 +41,29 @@ const migrate = (): Promise<boolean> =>
 </script>
 
 <template>
-  <Dialog
-    :title="texts.migrateTitle(namesOf(guests, 8))"
-    :width="480"
-    data-testid="guest-move-dialog"
-    @close="emit('close')"
-  >
+  <Dialog :title="`Migrate ${namesOf(guests, 8)}`" :width="480" data-testid="guest-move-dialog" @close="emit('close')">
     <div class="stack">
-      <Field v-if="options.length > 0" v-slot="{ id }" :label="texts.migrateTo">
+      <Field v-if="options.length > 0" v-slot="{ id }" label="To">
         <SelectInput :id="id" v-model="chosen" :options="options" autofocus data-testid="guest-move-to" />
       </Field>
-      <Banner v-else tone="warn">{{ texts.noOtherNode }}</Banner>
-      <p v-if="hasVm" class="muted">{{ texts.runsOn }}</p>
-      <p v-if="hasContainer" class="muted">{{ texts.containersPause }}</p>
+      <Banner v-else tone="warn">No other node can be reached.</Banner>
+      <p v-if="hasVm" class="muted">
+        Virtual machines run on while they migrate. They pause for about a second at the end.
+      </p>
+      <p v-if="hasContainer" class="muted">{{ CONTAINERS_PAUSE }}</p>
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     </div>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         variant="primary"
         :disabled="migrating.length === 0 || options.length === 0"
         :busy="busy"
         data-testid="guest-move-ok"
         @click="migrate()"
-        >{{ texts.migrate }}</Button
       >
+        Migrate
+      </Button>
     </template>
   </Dialog>
 </template>

@@ -3,8 +3,7 @@ import { computed } from 'vue';
 import { goTo } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
-import { texts } from '../words/texts/guests.ts';
-import { nameOf, runs } from './guest-facts.ts';
+import { dragToMigrate, nameOf, runs } from './guest-facts.ts';
 import { useGuests } from './guests.ts';
 
 /** The guests of one node by name. Each can be dragged to another node. */
@@ -21,12 +20,12 @@ const shown = computed(() =>
 </script>
 
 <template>
-  <ul v-if="guests.length > 0" class="guests" :aria-label="texts.guestsOf(node)">
+  <ul v-if="guests.length > 0" class="guests" :aria-label="`Guests of ${node}`">
     <li v-for="{ vmid, name, label, tone } in shown" :key="vmid">
       <button
         type="button"
         class="guest"
-        :title="texts.dragToMigrate(name, label)"
+        :title="dragToMigrate(name, label)"
         :data-guest="vmid"
         @click="goTo({ screen: 'guests', rest: `${vmid}` })"
       >
@@ -36,9 +35,9 @@ const shown = computed(() =>
       </button>
     </li>
     <li v-if="guests.length > MAX_SHOWN">
-      <Button size="s" variant="ghost" @click="goTo({ screen: 'guests', rest: '', query: { text: node } })">{{
-        texts.andMore(guests.length - MAX_SHOWN)
-      }}</Button>
+      <Button size="s" variant="ghost" @click="goTo({ screen: 'guests', rest: '', query: { text: node } })">
+        and {{ guests.length - MAX_SHOWN }} more
+      </Button>
     </li>
   </ul>
 </template>

@@ -6,8 +6,6 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/guests.ts';
 import { changedOptions, formOf } from './changed-options.ts';
 import { nameOf, runs } from './guest-facts.ts';
 import { useRequest } from './request.ts';
@@ -35,28 +33,28 @@ const save = async (): Promise<void> => {
 </script>
 
 <template>
-  <Dialog :title="texts.optionsTitle(nameOf(guest))" :width="480" data-testid="guest-options" @close="emit('close')">
+  <Dialog :title="`Options of ${nameOf(guest)}`" :width="480" data-testid="guest-options" @close="emit('close')">
     <form class="stack" @submit.prevent="save()">
-      <TextField v-model="form.name" :label="texts.name" :error="problems.name" autofocus />
+      <TextField v-model="form.name" label="Name" :error="problems.name" autofocus />
       <div class="field-pair">
-        <TextField v-model="form.cores" :label="texts.processors" :error="problems.cores" inputmode="numeric" />
-        <TextField v-model="form.memory" :label="texts.memoryMib" :error="problems.memory" inputmode="numeric" />
+        <TextField v-model="form.cores" label="Processors" :error="problems.cores" inputmode="numeric" />
+        <TextField v-model="form.memory" label="Memory in MiB" :error="problems.memory" inputmode="numeric" />
       </div>
-      <p v-if="runs(guest)" class="muted">{{ texts.atNextStart }}</p>
+      <p v-if="runs(guest)" class="muted">A guest that runs gets new processors and memory when it is started again.</p>
       <TextField
         v-model="form.order"
-        :label="texts.order"
-        :hint="texts.orderHint"
+        label="Place in the start order"
+        hint="Guests with a lower number start first, on all nodes. Empty: after all others."
         :error="problems.order"
         inputmode="numeric"
       />
-      <label class="switch"><Switch v-model="form.onBoot" />{{ texts.onBoot }}</label>
-      <label class="switch"><Switch v-model="form.isProtected" />{{ texts.protect }}</label>
+      <label class="switch"><Switch v-model="form.onBoot" />Start it when its node starts</label>
+      <label class="switch"><Switch v-model="form.isProtected" />Protect it from being destroyed</label>
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     </form>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
-      <Button variant="primary" :disabled="!isReady" :busy="busy" @click="save()">{{ texts.save }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
+      <Button variant="primary" :disabled="!isReady" :busy="busy" @click="save()">Save</Button>
     </template>
   </Dialog>
 </template>

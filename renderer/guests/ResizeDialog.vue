@@ -3,7 +3,6 @@ import { computed, ref } from 'vue';
 import type { GuestView } from '../../electron/host/api.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import TextField from '../ui/TextField.vue';
-import { texts } from '../words/texts/guest-page.ts';
 import { nameOf } from './guest-facts.ts';
 import { sendRequest } from './request.ts';
 import { numberProblem } from './typed.ts';
@@ -16,16 +15,16 @@ const problem = computed(() => numberProblem(more.value, 1, 16_384));
 
 <template>
   <ActionDialog
-    :title="texts.enlargeTitle(disk, nameOf(guest))"
-    :action="texts.enlarge"
+    :title="`Enlarge ${disk} of ${nameOf(guest)}`"
+    action="Enlarge"
     :disabled="problem !== null"
     :act="() => sendRequest(clusterId, { kind: 'resize', vmid: guest.vmid, slot: disk, size: `+${Number(more)}G` })"
     @close="emit('close')"
   >
     <TextField
       v-model="more"
-      :label="texts.addGib"
-      :hint="texts.neverShrinks"
+      label="GiB to add"
+      hint="A disk cannot be made smaller again."
       :error="more === '' ? null : problem"
       inputmode="numeric"
       autofocus

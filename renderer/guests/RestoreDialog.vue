@@ -8,8 +8,6 @@ import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import { bytes, shortDate } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/guests.ts';
 import { nameOf } from './guest-facts.ts';
 import { useGuestsAt } from './guests-at.ts';
 import { fileOf, volumesOf } from './images.ts';
@@ -29,12 +27,12 @@ const backups = computed(() => volumesOf(found.value ?? [], ['backup']));
 function guestIn(file: string): string {
   const vmid = Number(/^vzdump-[a-z]+-([0-9]+)-/.exec(file)?.[1] ?? Number.NaN);
   const known = guests.value.find((one) => one.vmid === vmid);
-  return known === undefined ? (Number.isNaN(vmid) ? file : texts.guest(vmid)) : nameOf(known);
+  return known === undefined ? (Number.isNaN(vmid) ? file : `Guest ${vmid}`) : nameOf(known);
 }
 const archives = computed(() =>
   backups.value.map((one) => ({
     value: one.volume,
-    text: texts.backupOf(guestIn(fileOf(one)), shortDate(one.changedMs), bytes(one.size)),
+    text: `${guestIn(fileOf(one))} of ${shortDate(one.changedMs)}, ${bytes(one.size)}`,
   })),
 );
 const archive = ref(proposed);
@@ -61,31 +59,31 @@ const restore = (): Promise<boolean> =>
 </script>
 
 <template>
-  <Dialog :title="texts.restoreTitle" :width="520" data-testid="guest-restore" @close="emit('close')">
+  <Dialog title="Restore a backup" :width="520" data-testid="guest-restore" @close="emit('close')">
     <Loading v-if="found === null" />
     <div v-else class="stack">
       <Banner v-for="sentence in faults" :key="sentence" tone="warn">{{ sentence }}</Banner>
-      <p v-if="archives.length === 0" class="muted">{{ texts.noBackups }}</p>
+      <p v-if="archives.length === 0" class="muted">No node has a backup.</p>
       <template v-else>
-        <Field v-slot="{ id }" :label="texts.backup">
+        <Field v-slot="{ id }" label="Backup">
           <SelectInput :id="id" v-model="archive" :options="archives" autofocus />
         </Field>
-        <Field v-slot="{ id }" :label="texts.node">
+        <Field v-slot="{ id }" label="Node">
           <SelectInput :id="id" v-model="node" :options="nodes" />
         </Field>
         <div>
-          <label class="switch"><Switch v-model="unique" />{{ texts.unique }}</label>
-          <p class="muted">{{ texts.uniqueHint }}</p>
+          <label class="switch"><Switch v-model="unique" />Give it new network addresses</label>
+          <p class="muted">Choose this while the guest that was backed up still runs.</p>
         </div>
-        <label class="switch"><Switch v-model="start" />{{ texts.startNow }}</label>
+        <label class="switch"><Switch v-model="start" />Start it now</label>
       </template>
       <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     </div>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
-      <Button variant="primary" :disabled="archive === '' || node === ''" :busy="busy" @click="restore()">{{
-        texts.restore
-      }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
+      <Button variant="primary" :disabled="archive === '' || node === ''" :busy="busy" @click="restore()">
+        Restore
+      </Button>
     </template>
   </Dialog>
 </template>

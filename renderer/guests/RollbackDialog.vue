@@ -3,25 +3,27 @@ import { ref } from 'vue';
 import type { GuestDetails, GuestView } from '../../electron/host/api.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Switch from '../ui/Switch.vue';
-import { texts } from '../words/texts/guest-page.ts';
 import { nameOf, runs } from './guest-facts.ts';
 import { sendRequest } from './request.ts';
 
 const { guest } = defineProps<{ clusterId: string; guest: GuestView; snapshot: GuestDetails['snapshots'][number] }>();
 const emit = defineEmits<{ close: [] }>();
 const start = ref(runs(guest));
+
+const rollbackWarning = (runs: boolean): string =>
+  `${runs ? 'The machine stops at once. ' : ''}All that it has written since the snapshot is lost, and it gets the options of that time.`;
 </script>
 
 <template>
   <ActionDialog
-    :title="texts.rollBackTitle(nameOf(guest), snapshot.name)"
-    :action="texts.rollBack"
+    :title="`Roll ${nameOf(guest)} back to ${snapshot.name}?`"
+    action="Roll back"
     variant="danger"
     :act="() => sendRequest(clusterId, { kind: 'rollback', vmid: guest.vmid, name: snapshot.name, start })"
     @close="emit('close')"
   >
-    <p>{{ texts.rollBackWhy(runs(guest)) }}</p>
-    <p v-if="snapshot.hasMemory">{{ texts.goesOn }}</p>
-    <label v-else class="row-2"><Switch v-model="start" />{{ texts.startAfterwards }}</label>
+    <p>{{ rollbackWarning(runs(guest)) }}</p>
+    <p v-if="snapshot.hasMemory">It then runs on from the saved memory.</p>
+    <label v-else class="row-2"><Switch v-model="start" />Start it afterwards</label>
   </ActionDialog>
 </template>

@@ -7,7 +7,6 @@ import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Menu from '../ui/Menu.vue';
 import { count } from '../words/time.ts';
-import { texts } from '../words/texts/guests.ts';
 import { runs } from './guest-facts.ts';
 import { canStart, guestEntries, startGuests } from './guest-menu.ts';
 import type { GuestPlace } from './place.ts';
@@ -27,25 +26,26 @@ const migrate = (): void =>
 </script>
 
 <template>
-  <div class="bar" role="toolbar" :aria-label="texts.selected(count(guests.length, 'guest'))" data-testid="selection">
-    <span class="count" role="status">{{ texts.selected(count(guests.length, 'guest')) }}</span>
-    <Button size="s" :icon="Play" :disabled="off.length === 0 || isReadOnly" @click="startGuests(cluster.id, off)">{{
-      texts.start
-    }}</Button>
-    <Button size="s" :icon="Power" :disabled="on.length === 0" @click="shutDown()">{{ texts.shutDownMenu }}</Button>
+  <div class="bar" role="toolbar" :aria-label="`${count(guests.length, 'guest')} selected`" data-testid="selection">
+    <span class="count" role="status">{{ count(guests.length, 'guest') }} selected</span>
+    <Button size="s" :icon="Play" :disabled="off.length === 0 || isReadOnly" @click="startGuests(cluster.id, off)">
+      Start
+    </Button>
+    <Button size="s" :icon="Power" :disabled="on.length === 0" @click="shutDown()">Shut down…</Button>
     <Button
       v-if="!cluster.isHost"
       size="s"
       :icon="MoveRight"
       :disabled="cluster.members.length < 2 || isReadOnly"
       @click="migrate()"
-      >{{ texts.migrateMenu }}</Button
     >
+      Migrate…
+    </Button>
     <Menu :entries="() => guestEntries(cluster, guests)" align="start">
-      <Button size="s" variant="ghost">{{ texts.more }}</Button>
+      <Button size="s" variant="ghost">More…</Button>
     </Menu>
     <span class="space"></span>
-    <IconButton :label="texts.clearSelection" :icon="X" @click="emit('clear')" />
+    <IconButton label="Clear the selection" :icon="X" @click="emit('clear')" />
   </div>
 </template>
 

@@ -4,8 +4,6 @@ import type { GuestView } from '../../electron/host/api.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
-import { texts } from '../words/texts/guest-page.ts';
-import { texts as guestTexts } from '../words/texts/guests.ts';
 import { nameOf, runs } from './guest-facts.ts';
 import { sendRequest } from './request.ts';
 import { snapshotNameProblem } from './typed.ts';
@@ -31,14 +29,14 @@ const take = (): Promise<void> =>
 
 <template>
   <ActionDialog
-    :title="texts.takeTitle(nameOf(guest))"
-    :action="texts.take"
+    :title="`Take a snapshot of ${nameOf(guest)}`"
+    action="Take the snapshot"
     :disabled="problem !== null"
     :act="take"
     @close="emit('close')"
   >
-    <TextField v-model="name" :label="guestTexts.name" :error="name.length < 2 ? null : problem" autofocus />
-    <TextField v-model="description" :label="texts.description" />
-    <label v-if="runs(guest)" class="row-2"><Switch v-model="withMemory" />{{ texts.saveMemory }}</label>
+    <TextField v-model="name" label="Name" :error="name.length < 2 ? null : problem" autofocus />
+    <TextField v-model="description" label="Description" />
+    <label v-if="runs(guest)" class="row-2"><Switch v-model="withMemory" />Save its memory too, which pauses it</label>
   </ActionDialog>
 </template>

@@ -1,6 +1,5 @@
 /** Makes the request that destroys guests, and the sentences that name the snapshots which go with them. Pure. */
 import type { GuestsRequest, GuestView } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/guests.ts';
 import { nameOf } from './guest-facts.ts';
 
 export function destructionOf(guests: readonly Pick<GuestView, 'name' | 'snapshots' | 'vmid'>[]): {
@@ -10,8 +9,9 @@ export function destructionOf(guests: readonly Pick<GuestView, 'name' | 'snapsho
   const losing = guests.filter(({ snapshots = [] }) => snapshots.length > 0);
   return {
     request: { kind: 'destroy', vmids: guests.map(({ vmid }) => vmid), withSnapshots: losing.map(({ vmid }) => vmid) },
-    sentences: losing.map((guest) =>
-      texts.destroySnapshots(nameOf(guest), (guest.snapshots ?? []).map(({ name }) => name).join(', ')),
+    sentences: losing.map(
+      (guest) =>
+        `The snapshots of ${nameOf(guest)} are deleted too: ${(guest.snapshots ?? []).map(({ name }) => name).join(', ')}.`,
     ),
   };
 }

@@ -6,7 +6,6 @@ import { useDrawer } from '../operation/drawer.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { useHostDrag } from '../topology/drag-host.ts';
-import { texts } from '../words/texts/guests.ts';
 import { nameOf, runs } from './guest-facts.ts';
 import { useGuests } from './guests.ts';
 
@@ -51,7 +50,7 @@ export function useGuestDrag(
       const ask = { kind: 'move', guests: [migrated], target: node } as const;
       return useDialogs().open({ kind: 'guests', clusterId: shown.id, ask });
     }
-    await useToasts().attempt(texts.couldNotMigrate(nameOf(migrated)), async () =>
+    await useToasts().attempt(`Could not migrate ${nameOf(migrated)}`, async () =>
       useDrawer().follow(await backend.changeGuests(shown.id, { kind: 'move', vmids: [migrated.vmid], target: node })),
     );
   }
@@ -61,7 +60,7 @@ export function useGuestDrag(
       if (drag.value === null || guest.value === null) return null;
       const own = nameOf(guest.value);
       const { x, y } = drag.value;
-      return { x, y, name: target.value === null ? own : texts.migrateHere(own, target.value) };
+      return { x, y, name: target.value === null ? own : `Migrate ${own} to ${target.value}` };
     }),
     press: (event) => {
       const mark = event.target instanceof Element ? event.target.closest('[data-guest]') : null;

@@ -1,7 +1,6 @@
 /** Guests as the page shows them: words, order, groups, search. Pure. */
 import type { GuestsRequest, GuestView, OperationView } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
-import { texts } from '../words/texts/guests.ts';
 
 export interface GuestState {
   readonly tone: Tone;
@@ -11,43 +10,66 @@ export interface GuestState {
   readonly words: string;
 }
 
-export const nameOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string => name ?? texts.guest(vmid);
+export const nameOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string => name ?? `Guest ${vmid}`;
 
 export const runs = ({ state }: Pick<GuestView, 'state'>): boolean => state === 'running' || state === 'paused';
 
 /** `queued`: HA of Proxmox VE has yet to take up the request. */
 export type Doing = GuestsRequest['kind'] | 'queued';
 
+const ACTIVITY_WORDS = {
+  start: 'Starting',
+  'shut-down': 'Shutting down',
+  stop: 'Stopping',
+  destroy: 'Being destroyed',
+  move: 'Migrating',
+  spread: 'Migrating',
+  'back-up': 'Being backed up',
+  change: 'Changing',
+  create: 'Being made',
+  restore: 'Being made',
+  clone: 'Being made',
+  template: 'Changing',
+  resize: 'Changing',
+  snapshot: 'Taking a snapshot',
+  rollback: 'Rolling back',
+  'delete-snapshot': 'Deleting a snapshot',
+  queued: 'Queued',
+};
+
 /** `doing`: what an operation of this app does with it now. `waits`: its node waits for quorum before it starts guests. */
 export function stateOf(guest: GuestView, doing: Doing | null = null, waits = false): GuestState {
   const { detail, haState, isTemplate, lock, onBoot, state } = guest;
   const fact = (tone: Tone, label: string, words = ''): GuestState => ({ tone, label, words });
-  if (doing !== null) return fact('accent', texts.doing[doing]);
-  const locked = lock === null ? '' : texts.locked(lock);
-  if (state === 'paused' && detail !== null) return fact('bad', texts.halted, detail);
-  if (haState === 'error' && state !== 'unknown') return fact('bad', texts.haError, texts.haGaveUp(runs(guest)));
+  if (doing !== null) return fact('accent', ACTIVITY_WORDS[doing]);
+  const locked = lock === null ? '' : `Locked: ${lock}`;
+  if (state === 'paused' && detail !== null) return fact('bad', 'Halted', detail);
+  if (haState === 'error' && state !== 'unknown')
+    return fact('bad', 'HA error', `It ${runs(guest) ? 'runs' : 'is off'}, and HA has given up on it.`);
   const ofHa = state === 'unknown' ? undefined : haDoing(guest);
-  if (ofHa !== undefined) return fact('accent', texts.doing[ofHa], texts.byHa);
+  if (ofHa !== undefined) return fact('accent', ACTIVITY_WORDS[ofHa], 'By HA');
   switch (state) {
     case 'running':
-      return fact('good', texts.running, locked);
+      return fact('good', 'Running', locked);
     case 'paused':
-      return fact('warn', texts.paused, locked);
+      return fact('warn', 'Paused', locked);
     case 'failed':
-      return fact('bad', texts.failed, texts.didNotStart(detail ?? ''));
+      return fact('bad', 'Failed', `It did not start: ${detail ?? ''}`);
     case 'unknown':
-      return fact('warn', texts.unknown, detail ?? '');
+      return fact('warn', 'Unknown', detail ?? '');
     case 'off':
-      if (isTemplate) return fact('quiet', texts.template);
-      return onBoot && waits ? fact('warn', texts.waits, texts.waitsForQuorum) : fact('quiet', texts.off, locked);
+      if (isTemplate) return fact('quiet', 'Template');
+      return onBoot && waits
+        ? fact('warn', 'Waits', 'It starts when the cluster has quorum.')
+        : fact('quiet', 'Off', locked);
   }
 }
 
 /** The state of a guest in a list that could not be read again. */
 export const lastKnown = (guest: GuestView): GuestState => ({
   tone: 'warn',
-  label: texts.unknown,
-  words: texts.lastKnown(stateOf(guest).label.toLowerCase()),
+  label: 'Unknown',
+  words: `Last known: ${stateOf(guest).label.toLowerCase()}.`,
 });
 
 /** Says what HA of Proxmox VE does with the guest now, whoever asked for it. The states are those of ha-manager(1). */
@@ -138,6 +160,12 @@ export function keepSame(former: readonly GuestView[], fresh: readonly GuestView
 /** `web1, web2 and 3 more`. */
 export function namesOf(guests: readonly Pick<GuestView, 'name' | 'vmid'>[], most = 3): string {
   const names = guests.map(nameOf);
-  if (names.length > most + 1) return `${names.slice(0, most).join(', ')} ${texts.andMore(names.length - most)}`;
+  if (names.length > most + 1) return `${names.slice(0, most).join(', ')} and ${names.length - most} more`;
   return names.join(', ');
 }
+
+export const NO_MATCHING_GUEST = 'No guest has this name, number, node and state.';
+export const CONTAINERS_PAUSE = 'A running container stops, migrates, and starts again on the other node.';
+
+export const dragToMigrate = (guest: string, state: string): string =>
+  `${guest}, ${state}. Drag it to another node to migrate it.`;

@@ -24,15 +24,12 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { count } from '../words/time.ts';
-import { texts as pageTexts } from '../words/texts/guest-page.ts';
-import { texts } from '../words/texts/guests.ts';
-import { texts as haTexts } from '../words/texts/ha.ts';
 import { nameOf, namesOf, runs } from './guest-facts.ts';
 import { addressIn, type GuestPlace } from './place.ts';
 
 export function startGuests(clusterId: string, guests: readonly GuestView[]): Promise<boolean> {
   const vmids = guests.map(({ vmid }) => vmid);
-  return useToasts().attempt(texts.couldNotStart(namesOf(guests)), async () =>
+  return useToasts().attempt(`Could not start ${namesOf(guests)}`, async () =>
     useDrawer().follow(await backend.changeGuests(clusterId, { kind: 'start', vmids })),
   );
 }
@@ -46,18 +43,18 @@ function editsOf({ id: clusterId, isHost, writability }: GuestPlace, guest: Gues
     dialogs.open({ kind: 'guests', clusterId, ask: { kind, guest } });
   const addToHa: MenuEntry = {
     kind: 'item',
-    text: haTexts.addMenu,
+    text: 'Add to HA…',
     icon: HeartPulse,
     testId: 'guest-keep',
     disabled: isReadOnly || guest.isTemplate,
     run: () => dialogs.open({ kind: 'ha', clusterId, ask: { kind: 'add', guest } }),
   };
   return [
-    { kind: 'item', text: texts.optionsMenu, icon: Settings2, disabled: isReadOnly, run: ask('options') },
+    { kind: 'item', text: 'Change options…', icon: Settings2, disabled: isReadOnly, run: ask('options') },
     ...(isHost ? [] : [addToHa]),
     {
       kind: 'item',
-      text: pageTexts.cloneMenu,
+      text: 'Clone…',
       icon: Copy,
       // Only a machine can be copied while it runs.
       disabled: isReadOnly || (guest.kind === 'container' && runs(guest)),
@@ -65,7 +62,7 @@ function editsOf({ id: clusterId, isHost, writability }: GuestPlace, guest: Gues
     },
     {
       kind: 'item',
-      text: pageTexts.templateMenu,
+      text: 'Convert to a template…',
       icon: LayoutTemplate,
       disabled: isReadOnly || !canStart(guest),
       run: ask('template'),
@@ -90,7 +87,7 @@ export function guestEntries(cluster: GuestPlace, guests: readonly GuestView[]):
             ? [
                 {
                   kind: 'item' as const,
-                  text: texts.showScreen,
+                  text: 'Show its screen',
                   icon: Monitor,
                   disabled: !runs(one),
                   run: () => goTo(addressIn(cluster, one.vmid)),
@@ -99,7 +96,7 @@ export function guestEntries(cluster: GuestPlace, guests: readonly GuestView[]):
             : []),
           {
             kind: 'item',
-            text: texts.openConsole,
+            text: 'Open its console',
             icon: SquareTerminal,
             disabled: !runs(one),
             run: () => openGuestConsole({ clusterId: cluster.id, vmid: one.vmid, name: nameOf(one) }),
@@ -107,13 +104,13 @@ export function guestEntries(cluster: GuestPlace, guests: readonly GuestView[]):
         ];
   const edits: MenuEntry[] = cluster.capabilities.editGuests
     ? [
-        { kind: 'item', text: texts.backUpMenu, icon: Archive, disabled: isReadOnly, run: ask('back-up', guests) },
+        { kind: 'item', text: 'Back up…', icon: Archive, disabled: isReadOnly, run: ask('back-up', guests) },
         ...(one === null ? [] : editsOf(cluster, one)),
       ]
     : [];
   const migrate: MenuEntry = {
     kind: 'item',
-    text: texts.migrateMenu,
+    text: 'Migrate…',
     icon: MoveRight,
     testId: 'guest-move',
     disabled: cluster.members.length < 2 || isReadOnly,
@@ -127,13 +124,13 @@ export function guestEntries(cluster: GuestPlace, guests: readonly GuestView[]):
     { kind: 'label', text: one === null ? count(guests.length, 'guest') : nameOf(one) },
     {
       kind: 'item',
-      text: texts.start,
+      text: 'Start',
       icon: Play,
       disabled: off.length === 0 || isReadOnly,
       testId: 'guest-start',
       run: () => void startGuests(cluster.id, off),
     },
-    { kind: 'item', text: texts.shutDownMenu, icon: Power, disabled: on.length === 0, run: ask('shut-down', on) },
+    { kind: 'item', text: 'Shut down…', icon: Power, disabled: on.length === 0, run: ask('shut-down', on) },
     ...toSee,
     { kind: 'line' },
     ...(cluster.isHost ? [] : [migrate]),
@@ -143,19 +140,19 @@ export function guestEntries(cluster: GuestPlace, guests: readonly GuestView[]):
       : [
           {
             kind: 'item' as const,
-            text: texts.showFile,
+            text: 'Show its file',
             icon: FileText,
             run: () => goTo({ screen: 'files', rest: file, cluster: cluster.id }),
           },
         ]),
     ...(one === null ? [] : [copyAddressEntry(addressIn(cluster, one.vmid))]),
     { kind: 'line' },
-    { kind: 'item', text: texts.stopMenu, icon: Zap, danger: true, disabled: on.length === 0, run: ask('stop', on) },
+    { kind: 'item', text: 'Stop at once…', icon: Zap, danger: true, disabled: on.length === 0, run: ask('stop', on) },
     ...(cluster.capabilities.editGuests
       ? [
           {
             kind: 'item' as const,
-            text: texts.destroyMenu,
+            text: 'Destroy…',
             icon: Trash2,
             danger: true,
             disabled: on.length > 0 || isReadOnly,

@@ -3,12 +3,11 @@ import { MonitorPlay } from '@lucide/vue';
 import type { HostView } from '../../electron/host/api.ts';
 import { goTo } from '../routing/route.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { texts } from '../words/texts/guests.ts';
 import { addressIn, mayHaveOwnGuests, placeOfHost } from './place.ts';
 
 /** Empty for a node of a cluster. */
 export function hostGuestsEntries(host: HostView): MenuEntry[] {
   if (!mayHaveOwnGuests(host)) return [];
   const run = (): void => goTo(addressIn(placeOfHost(host), null));
-  return [{ kind: 'item', text: texts.showItsGuests, icon: MonitorPlay, testId: 'show-host-guests', run }];
+  return [{ kind: 'item', text: 'Show its guests', icon: MonitorPlay, testId: 'show-host-guests', run }];
 }

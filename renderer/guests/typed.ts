@@ -1,20 +1,20 @@
 /** Numbers that people type. Pure. */
-import { texts as pageTexts } from '../words/texts/guest-page.ts';
-import { texts } from '../words/texts/guests.ts';
 
 /** Null when it is one, else what to enter. */
 export const numberProblem = (typed: string, least: number, most: number): string | null =>
   /^[0-9]{1,12}$/.test(typed.trim()) && Number(typed) >= least && Number(typed) <= most
     ? null
-    : texts.notWhole(least, most);
+    : `Enter a whole number from ${least} to ${most}.`;
 
 /** The name of a guest is a host name. Null when it can be one, else what to use. */
 export const nameProblem = (typed: string): string | null =>
-  /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$/.test(typed.trim()) ? null : texts.notAName;
+  /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,61}[A-Za-z0-9])?$/.test(typed.trim())
+    ? null
+    : 'Use letters, digits, dashes and dots; begin and end with a letter or digit.';
 
 /** Null when a new snapshot can have this name. Proxmox VE keeps two names for itself. */
 export function snapshotNameProblem(typed: string, taken: readonly string[]): string | null {
   const name = typed.trim();
-  if (!/^[a-z][a-z0-9_-]{1,39}$/i.test(name)) return pageTexts.notASnapshotName;
-  return taken.includes(name) || /^(?:current|pending)$/i.test(name) ? pageTexts.snapshotNameTaken : null;
+  if (!/^[a-z][a-z0-9_-]{1,39}$/i.test(name)) return 'Use 2 to 40 letters, digits, - and _; begin with a letter.';
+  return taken.includes(name) || /^(?:current|pending)$/i.test(name) ? 'This name is taken.' : null;
 }

@@ -16,8 +16,6 @@ import Field from '../ui/Field.vue';
 import Fold from '../ui/Fold.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/ha.ts';
 import FencingStep from './FencingStep.vue';
 import { wayWords } from './ha-words.ts';
 import { useSetUp } from './set-up.ts';
@@ -49,8 +47,8 @@ watch(
 );
 const guest = computed(() => store.guests?.find(({ vmid }) => `${vmid}` === chosen.value) ?? given);
 const title = computed(() => {
-  if (isFencingAlone) return texts.setUpFencing;
-  return guest.value === null ? texts.addOne : texts.addTitle(nameOf(guest.value));
+  if (isFencingAlone) return 'Set up fencing';
+  return guest.value === null ? 'Add a guest to HA' : `Add ${nameOf(guest.value)} to HA?`;
 });
 const names = computed(() => {
   if (isFencingAlone) return [];
@@ -78,65 +76,76 @@ async function start(): Promise<void> {
   if (request === undefined) return;
   if (await starting.run(async () => drawer.follow(await backend.addToHa(clusterId, request)))) emit('close');
 }
+
+const STEP_TITLES = { fencing: 'Fencing', storage: 'Storage', confirm: 'Confirm' };
 </script>
 
 <template>
   <Dialog :title="title" :width="600" data-testid="ha-keep-dialog" @close="emit('close')">
     <div class="stack">
-      <ol class="progress" :aria-label="texts.stepsLabel">
+      <ol class="progress" aria-label="Steps">
         <li v-for="(one, index) in steps" :key="one" :aria-current="one === step ? 'step' : undefined">
           <span class="number">
             <Check v-if="index < steps.indexOf(step)" class="icon" aria-hidden="true" />
             <template v-else>{{ index + 1 }}</template>
           </span>
-          {{ texts.steps[one] }}
+          {{ STEP_TITLES[one] }}
         </li>
       </ol>
       <template v-if="given === null && !isFencingAlone && step !== 'confirm'">
-        <Loading v-if="store.guests === null" :text="texts.planning" />
-        <Banner v-else-if="options.length === 0">{{ texts.noGuests }}</Banner>
-        <Field v-else v-slot="{ id }" :label="texts.guest">
+        <Loading v-if="store.guests === null" text="Looking at what the cluster has" />
+        <Banner v-else-if="options.length === 0">There is no guest that could be added to HA.</Banner>
+        <Field v-else v-slot="{ id }" label="Guest">
           <SelectInput :id="id" v-model="chosen" :options="options" data-testid="ha-guest" />
         </Field>
       </template>
-      <Loading v-if="planned === null && isBusy" :text="texts.planning" />
+      <Loading v-if="planned === null && isBusy" text="Looking at what the cluster has" />
       <template v-if="planned !== null">
         <Banner
           v-for="{ id, detail } in obstacles"
           :key="id"
           :tone="step === 'confirm' ? 'bad' : 'quiet'"
           :data-testid="`check-${id}`"
-          >{{ texts.notYet(detail) }}</Banner
         >
-        <Banner v-if="isDone" tone="good">{{ texts.isAdded }}</Banner>
+          HA cannot be set up yet. {{ detail }}
+        </Banner>
+        <Banner v-if="isDone" tone="good">HA manages it already.</Banner>
         <template v-if="step === 'fencing'">
           <FencingStep v-model="form" :ways="ways" :fields="fields" :nodes="nodes" :faults="faults" />
-          <Banner v-for="{ id, detail } in refusals" :key="id" tone="bad" :data-testid="`check-${id}`">{{
-            detail
-          }}</Banner>
+          <Banner v-for="{ id, detail } in refusals" :key="id" tone="bad" :data-testid="`check-${id}`">
+            {{ detail }}
+          </Banner>
         </template>
-        <Loading v-else-if="isBusy" :text="texts.planning" />
+        <Loading v-else-if="isBusy" text="Looking at what the cluster has" />
         <template v-else-if="step === 'storage'">
           <Banner v-if="storage !== null" :tone="STORAGE_TONES[storage.state]" data-testid="ha-storage">
             <p>{{ storage.detail }}</p>
           </Banner>
-          <Fold :text="texts.whyStorage" :icon="CircleHelp">
-            <p class="muted">{{ texts.whyStorageAnswer }}</p>
+          <Fold text="Why the storage matters" :icon="CircleHelp">
+            <p class="muted">
+              HA starts a guest on another node only when all its disks are on a shared storage, such as NFS.
+            </p>
           </Fold>
         </template>
         <template v-else-if="planned.plan.isPossible && !isDone">
           <dl class="chosen">
-            <dt>{{ texts.steps.fencing }}</dt>
+            <dt>{{ STEP_TITLES.fencing }}</dt>
             <dd>{{ wayWords(form.way) }}</dd>
             <template v-if="storage !== null">
-              <dt>{{ texts.steps.storage }}</dt>
-              <dd>{{ storage.state === 'pass' ? texts.onAllNodes : texts.onSomeNodes }}</dd>
+              <dt>{{ STEP_TITLES.storage }}</dt>
+              <dd>
+                {{
+                  storage.state === 'pass'
+                    ? 'Shared: any node can take over'
+                    : 'Not on all nodes: only those with its disks can run it'
+                }}
+              </dd>
             </template>
           </dl>
-          <h3>{{ texts.willBeDone }}</h3>
+          <h3>What will be done</h3>
           <PlannedSteps :steps="work" />
           <p v-for="{ id, detail } in effects" :key="id" class="muted">{{ detail }}</p>
-          <Fold :text="texts.whatWasChecked" :icon="CircleHelp">
+          <Fold text="What was checked" :icon="CircleHelp">
             <dl class="chosen small-text">
               <template v-for="check in others" :key="check.id">
                 <dt>{{ check.title }}</dt>
@@ -149,22 +158,23 @@ async function start(): Promise<void> {
       <Banner v-if="error !== null" tone="bad">
         {{ error }}
         <template v-if="planned === null || step !== 'fencing'" #action>
-          <Button size="s" @click="setUp.planAgain()">{{ texts.askAgain }}</Button>
+          <Button size="s" @click="setUp.planAgain()">Ask again</Button>
         </template>
       </Banner>
       <Banner v-if="starting.error.value !== null" tone="bad">{{ starting.error.value }}</Banner>
     </div>
     <template #actions>
-      <Button v-if="step === 'fencing'" @click="emit('close')">{{ everywhere.cancel }}</Button>
-      <Button v-else data-testid="ha-back" @click="setUp.back()">{{ texts.back }}</Button>
+      <Button v-if="step === 'fencing'" @click="emit('close')">Cancel</Button>
+      <Button v-else data-testid="ha-back" @click="setUp.back()">Back</Button>
       <Button
         variant="primary"
         :disabled="!canGoOn"
         :busy="starting.busy.value || (isBusy && planned !== null)"
         :data-testid="step === 'confirm' ? 'ha-keep-ok' : 'ha-next'"
         @click="step === 'confirm' ? start() : setUp.next()"
-        >{{ step !== 'confirm' ? texts.next : isFencingAlone ? texts.setUpFencing : texts.add }}</Button
       >
+        {{ step !== 'confirm' ? 'Next' : isFencingAlone ? 'Set up fencing' : 'Add to HA' }}
+      </Button>
     </template>
   </Dialog>
 </template>

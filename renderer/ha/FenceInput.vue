@@ -4,7 +4,6 @@ import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
-import { texts } from '../words/texts/ha.ts';
 import { isPlug, type FenceField } from './fence-fields.ts';
 import { keyOf } from './fencing-form.ts';
 
@@ -12,10 +11,11 @@ import { keyOf } from './fencing-form.ts';
 const { field, node } = defineProps<{ field: FenceField; node: string | null; error: string | null }>();
 const value = defineModel<string>({ required: true });
 
-const label = computed(() => (node === null ? field.label : texts.ofNode(field.label, node)));
+const label = computed(() => (node === null ? field.label : `${field.label} for ${node}`));
 const testId = computed(() => `fence-${keyOf(field.name, node)}`);
+const defaultChoiceText = (value: string): string => (value === '' ? 'Not set' : `Default (${value})`);
 const choices = computed(() => [
-  { value: '', text: texts.usualChoice(field.usual) },
+  { value: '', text: defaultChoiceText(field.usual) },
   ...field.choices.map((choice) => ({ value: choice, text: choice })),
 ]);
 const isOn = computed({

@@ -6,7 +6,6 @@ import Fold from '../ui/Fold.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
-import { texts } from '../words/texts/ha.ts';
 import { LAB_AGENT, type FenceField } from './fence-fields.ts';
 import FenceInput from './FenceInput.vue';
 import { formFor, isWatchdog, keyOf, WATCHDOG_TIMEOUT, type FencingForm } from './fencing-form.ts';
@@ -39,17 +38,24 @@ const groups = computed(() => (way.value === LAB_AGENT ? [] : [inputsAt('all'), 
 const more = computed(() => inputsAt(way.value === LAB_AGENT ? 'node' : 'more'));
 const hasLogin = computed(() => fields.some(({ name }) => name === 'ip' || name === 'username'));
 const hiddenFault = computed(() => more.value.find(({ key }) => key in faults));
+
+const WAY_HINTS: Readonly<Record<string, string>> = {
+  watchdog: 'A node that loses the others resets itself.',
+  softdog:
+    'A node that loses the others resets itself. softdog is loaded at every boot. It cannot reset a node whose kernel has frozen.',
+  fence_lab: 'It kills a node of this lab, and starts it again ten seconds later.',
+};
 </script>
 
 <template>
-  <Field v-slot="{ id, describedBy }" :label="texts.howToFence" :hint="texts.wayHints[way] ?? ''">
+  <Field v-slot="{ id, describedBy }" label="How is a node fenced that no longer answers?" :hint="WAY_HINTS[way] ?? ''">
     <SelectInput :id="id" v-model="way" :options="options" :aria-describedby="describedBy" data-testid="ha-fencing" />
   </Field>
   <TextField
     v-if="isWatchdog(way)"
     :model-value="form.values[WATCHDOG_TIMEOUT] ?? ''"
-    :label="texts.watchdogTimeout"
-    :hint="texts.watchdogTimeoutHint"
+    label="Timeout in seconds"
+    hint="Leave it empty, and it follows from the timeouts of the cluster."
     :error="faults[WATCHDOG_TIMEOUT] ?? null"
     data-testid="fence-timeout"
     @update:model-value="(text) => type(WATCHDOG_TIMEOUT, text)"
@@ -67,11 +73,11 @@ const hiddenFault = computed(() => more.value.find(({ key }) => key in faults));
       />
     </div>
   </template>
-  <label v-if="hasLogin" class="separate"><Switch v-model="isSeparate" />{{ texts.isSeparate }}</label>
+  <label v-if="hasLogin" class="separate"><Switch v-model="isSeparate" />The entries differ from node to node</label>
   <div>
     <Fold
       v-if="more.length > 0"
-      :text="hiddenFault === undefined ? texts.moreSettings : texts.moreSettingsWrong(hiddenFault.field.label)"
+      :text="hiddenFault === undefined ? 'More settings' : `More settings: correct “${hiddenFault.field.label}”`"
       :icon="SlidersHorizontal"
       data-testid="fence-more"
     >
@@ -87,8 +93,11 @@ const hiddenFault = computed(() => more.value.find(({ key }) => key in faults));
         />
       </div>
     </Fold>
-    <Fold :text="texts.whyFencing" :icon="CircleHelp">
-      <p class="muted">{{ texts.whyFencingAnswer }}</p>
+    <Fold text="Why HA needs fencing" :icon="CircleHelp">
+      <p class="muted">
+        A node that does not answer may still run its guests, and two copies of a guest would destroy its disk. Fencing
+        switches the node off or restarts it. Only then do its guests start elsewhere.
+      </p>
     </Fold>
   </div>
 </template>

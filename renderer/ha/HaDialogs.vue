@@ -2,7 +2,6 @@
 import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../operation/drawer.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
-import { texts } from '../words/texts/ha.ts';
 import AddToHaDialog from './AddToHaDialog.vue';
 import RuleDialog from './RuleDialog.vue';
 import type { HaQuestion } from './questions.ts';
@@ -32,22 +31,25 @@ const removeFromHa = async (name: string): Promise<void> =>
   />
   <ActionDialog
     v-else-if="ask.kind === 'pause'"
-    :title="texts.maintenanceModeTitle"
-    :action="texts.pause"
+    title="Put HA into maintenance mode?"
+    action="Enter maintenance mode"
     action-test-id="ha-pause-ok"
     :act="() => backend.pauseHa(clusterId, true)"
     @close="emit('close')"
   >
-    <p>{{ texts.maintenanceModeWhy }}</p>
+    <p>
+      Guests keep running. Until you end the mode, HA restarts no guest and fences no node. Only sbd, where it is set
+      up, still resets a node that loses quorum.
+    </p>
   </ActionDialog>
   <ActionDialog
     v-else-if="ask.kind === 'remove'"
-    :title="texts.removeTitle(ask.about.title)"
-    :action="texts.removeOk"
+    :title="`Remove ${ask.about.title} from HA?`"
+    action="Remove from HA"
     action-test-id="ha-let-go-ok"
     :act="() => removeFromHa(ask.kind === 'remove' ? ask.about.name : '')"
     @close="emit('close')"
   >
-    <p>{{ texts.removeWhy }}</p>
+    <p>It runs on, and nothing starts it again when it or its node fails.</p>
   </ActionDialog>
 </template>

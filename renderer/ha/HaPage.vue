@@ -3,6 +3,7 @@ import { CircleHelp, EllipsisVertical, HeartPulse, MapPin, ServerCrash, Unlink, 
 import { computed, ref } from 'vue';
 import type { ClusterView, HaResource, HaRule, HaView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
+import { PAGE_ASKS_AGAIN } from '../connection/freshness.ts';
 import { useGuests } from '../guests/guests.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
@@ -17,10 +18,8 @@ import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import Name from '../ui/Name.vue';
 import NameWithState from '../ui/NameWithState.vue';
 import { count, momentWords } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/ha.ts';
 import { useHaState } from './ha-state.ts';
-import { haVerdict } from './ha-verdict.ts';
+import { FENCING_EFFECTS, haVerdict } from './ha-verdict.ts';
 import { isNamed, nodeTone, removalOf, resourceWords, ruleWords, titleOf, worstFirst } from './ha-words.ts';
 
 /** Shows the resources of HA, its rules, and how the cluster fences a node that no longer answers. */
@@ -56,24 +55,32 @@ const isStopped = computed(() => state.value?.pacemaker === 'stopped' && state.v
 const empty = computed(() => {
   const seen = state.value;
   if (seen === null || seen.resources.length > 0 || isStopped.value) return null;
-  if (seen.by === 'proxmox') return { title: texts.noneProxmox, words: texts.noneProxmoxWhy };
+  if (seen.by === 'proxmox')
+    return {
+      title: 'HA of Proxmox VE manages no guest',
+      words:
+        'Guests that it looks after start on another node when theirs fails. Add them on the pages of Proxmox VE, or with "ha-manager add vm:100".',
+    };
   return seen.canChange
-    ? { title: texts.none, words: texts.noneWhy }
-    : { title: texts.notHere, words: texts.notHereWhy };
+    ? { title: 'No guest has high availability yet', words: 'HA starts a guest again when it or its node fails.' }
+    : {
+        title: 'Corosync runs here alone',
+        words: 'Pacemaker or HA of Proxmox VE would start services again when a node fails. This cluster has neither.',
+      };
 });
 
 /** HA of Proxmox VE takes some rounds of ten seconds for it. */
 const isResuming = ref(false);
 async function resume(): Promise<void> {
   isResuming.value = true;
-  await toasts.attempt(texts.couldNotEndMaintenanceMode, async () => {
+  await toasts.attempt('Could not change it', async () => {
     await backend.pauseHa(cluster.id, false);
     await ask();
   });
   isResuming.value = false;
 }
 const removeRule = (request: ReturnType<typeof removalOf>): Promise<boolean> =>
-  toasts.attempt(texts.couldNotRemoveRule, async () => {
+  toasts.attempt('Could not remove the rule', async () => {
     if (request !== null) await backend.setHaRule(cluster.id, request, false);
     await ask();
   });
@@ -86,14 +93,14 @@ function entries(resource: HaResource, title: string): MenuEntry[] {
     { kind: 'label', text: title },
     {
       kind: 'item',
-      text: texts.addRule,
+      text: 'Keep together, apart or on a node…',
       icon: MapPin,
       testId: 'ha-add-rule',
       run: () => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'rule', about, others, done: ask } }),
     },
     {
       kind: 'item',
-      text: texts.removeFromHa,
+      text: 'Remove from HA…',
       icon: Unlink,
       testId: 'ha-let-go',
       run: () => dialogs.open({ kind: 'ha', clusterId: cluster.id, ask: { kind: 'remove', about } }),
@@ -101,48 +108,74 @@ function entries(resource: HaResource, title: string): MenuEntry[] {
   ];
 }
 const deviceWords = ({ agent, targets }: HaView['fencing']['devices'][number]): string =>
-  texts.device(agent, targets.length === 0 ? texts.allNodes : targets.join(', '));
+  `${agent} fences ${targets.length === 0 ? 'all nodes' : targets.join(', ')}`;
 const keyOf = ({ id }: HaRule): string => id;
+
+const MANAGER_NAMES = { pacemaker: 'Pacemaker', proxmox: 'HA of Proxmox VE' };
+
+const NODE_STATE_LABELS = {
+  online: 'Ready',
+  pending: 'Starting',
+  standby: 'Standby',
+  maintenance: 'Maintenance mode',
+  offline: 'Off',
+  unclean: 'Failed; about to be fenced',
+};
+
+const FENCING_NAMES = { none: 'None', watchdog: 'Watchdogs', devices: 'Fence devices' };
+
+const RESET_WORDS = {
+  done: (node: string, when: string) => `${node} was fenced ${when}`,
+  failed: (node: string, when: string) => `${node} could not be fenced ${when}`,
+  running: (node: string) => `${node} is being fenced`,
+};
 </script>
 
 <template>
-  <EmptyState v-if="state === null && error !== null" :icon="ServerCrash" :title="texts.unreadable" tone="bad">
+  <EmptyState
+    v-if="state === null && error !== null"
+    :icon="ServerCrash"
+    title="High availability cannot be read"
+    tone="bad"
+  >
     <p>{{ error }}</p>
-    <p>{{ everywhere.asksAgain }}</p>
+    <p>{{ PAGE_ASKS_AGAIN }}</p>
   </EmptyState>
-  <Loading v-else-if="state === null" :text="texts.reading" />
-  <EmptyState v-else-if="isStopped" :icon="ServerCrash" :title="texts.isStopped" tone="bad">{{
-    state.reason
-  }}</EmptyState>
+  <Loading v-else-if="state === null" text="Reading the state of HA" />
+  <EmptyState v-else-if="isStopped" :icon="ServerCrash" title="Pacemaker does not answer" tone="bad">
+    {{ state.reason }}
+  </EmptyState>
   <EmptyState v-else-if="empty !== null" :icon="HeartPulse" :title="empty.title" data-testid="ha-empty">
     {{ empty.words }}
     <template v-if="state.canChange" #action>
-      <Button variant="primary" :icon="HeartPulse" data-testid="ha-keep" @click="open('add')">{{
-        texts.addGuest
-      }}</Button>
+      <Button variant="primary" :icon="HeartPulse" data-testid="ha-keep" @click="open('add')">
+        Add a guest to HA…
+      </Button>
     </template>
   </EmptyState>
   <div v-else class="ha" data-testid="ha">
     <div class="main stack">
-      <Banner v-if="error !== null" tone="warn">{{ texts.isOld(error) }}</Banner>
+      <Banner v-if="error !== null" tone="warn">What this page shows is old. {{ error }}</Banner>
       <Banner v-if="verdict !== null" :tone="verdict.tone" data-testid="ha-verdict">{{ verdict.text }}</Banner>
       <Banner v-if="state.isPaused" tone="warn" data-testid="ha-paused">
-        {{ state.by === 'pacemaker' && state.fencing.kind === 'watchdog' ? texts.pausedBesideSbd : texts.paused }}
-        <template #action
-          ><Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">{{
-            texts.resume
-          }}</Button></template
-        >
+        {{
+          state.by === 'pacemaker' && state.fencing.kind === 'watchdog'
+            ? 'HA is in maintenance mode: nothing is started or stopped until you end it. sbd ignores this mode, and still resets a node that loses quorum.'
+            : 'HA is in maintenance mode: nothing is started, stopped or fenced until you end it.'
+        }}
+        <template #action>
+          <Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">End maintenance mode</Button>
+        </template>
       </Banner>
-      <Fold v-if="lacking.length > 0" :text="texts.missing" :icon="CircleHelp" data-testid="ha-lacking">
-        <p v-for="{ id, title, detail } in lacking" :key="id" class="muted">{{ texts.lack(title, detail) }}</p>
+      <Fold v-if="lacking.length > 0" text="What high availability lacks" :icon="CircleHelp" data-testid="ha-lacking">
+        <p v-for="{ id, title, detail } in lacking" :key="id" class="muted">{{ title }}: {{ detail }}</p>
       </Fold>
-      <table class="resources" :aria-label="texts.resources">
+      <table class="resources" aria-label="HA resources">
         <thead>
           <tr>
-            <th scope="col">{{ texts.name }}</th>
-            <th scope="col">{{ texts.state }}</th>
-            <th scope="col">{{ texts.node }}</th>
+            <th scope="col">Name</th>
+            <th scope="col">State</th>
+            <th scope="col">Node</th>
             <th></th>
           </tr>
         </thead>
@@ -163,32 +196,32 @@ const keyOf = ({ id }: HaRule): string => id;
             <td><Name v-for="node in resource.nodes" :key="node" :text="node" class="on" /></td>
             <td class="more">
               <Menu v-if="state.canChange && isNamed(resource)" :entries="() => entries(resource, title)">
-                <IconButton :label="texts.actionsFor(title)" :icon="EllipsisVertical" />
+                <IconButton :label="`Actions for ${title}`" :icon="EllipsisVertical" />
               </Menu>
             </td>
           </tr>
         </tbody>
       </table>
       <div v-if="state.canChange">
-        <Button size="s" :icon="HeartPulse" data-testid="ha-keep" @click="open('add')">{{ texts.addGuest }}</Button>
+        <Button size="s" :icon="HeartPulse" data-testid="ha-keep" @click="open('add')">Add a guest to HA…</Button>
       </div>
     </div>
     <aside class="side side-column">
       <section>
-        <h2>{{ texts.nodes }}</h2>
+        <h2>Nodes</h2>
         <NameWithState
           v-for="node in state.nodes"
           :key="node.name"
           :name="node.name"
-          :state="texts.nodeStates[node.state]"
+          :state="NODE_STATE_LABELS[node.state]"
           :tone="nodeTone(node)"
         />
       </section>
       <section>
-        <h2>{{ texts.fencing }}</h2>
-        <p v-if="state.fencing.kind === 'none'" class="muted">{{ texts.fencingNames.none }}</p>
-        <Fold v-else :text="texts.fencingNames[state.fencing.kind]" :icon="CircleHelp">
-          <p class="muted">{{ texts.fencingKinds[state.fencing.kind] }}</p>
+        <h2>Fencing</h2>
+        <p v-if="state.fencing.kind === 'none'" class="muted">{{ FENCING_NAMES.none }}</p>
+        <Fold v-else :text="FENCING_NAMES[state.fencing.kind]" :icon="CircleHelp">
+          <p class="muted">{{ FENCING_EFFECTS[state.fencing.kind] }}</p>
           <p
             v-for="device in state.fencing.devices.filter(({ runsOn }) => runsOn !== null)"
             :key="device.id"
@@ -203,34 +236,36 @@ const keyOf = ({ id }: HaRule): string => id;
           class="muted"
         >
           {{ deviceWords(device) }}
-          <span class="bad">{{ texts.deviceSilent }}</span>
+          <span class="bad">does not answer</span>
         </p>
         <p v-for="reset in state.fencing.resets.slice(0, 5)" :key="`${reset.node} ${reset.atMs}`">
-          {{ texts.resets[reset.state](reset.node, reset.atMs === null ? '' : momentWords(reset.atMs)) }}
+          {{ RESET_WORDS[reset.state](reset.node, reset.atMs === null ? '' : momentWords(reset.atMs)) }}
         </p>
         <div v-if="state.canChange">
-          <Button size="s" data-testid="ha-change-fencing" @click="open('fencing')">{{ texts.changeFencing }}</Button>
+          <Button size="s" data-testid="ha-change-fencing" @click="open('fencing')">Set up fencing…</Button>
         </div>
       </section>
       <section v-if="rules.length > 0">
-        <h2>{{ texts.rules }}</h2>
+        <h2>Rules</h2>
         <p v-for="{ rule, words, request } in rules" :key="keyOf(rule)" class="line">
           <span>
             {{ words }}
             <span v-if="rule.origin !== undefined" class="sub">{{ rule.origin }}</span>
-            <span v-if="rule.unused !== undefined" class="sub bad">{{ texts.notInForce(rule.unused) }}</span>
+            <span v-if="rule.unused !== undefined" class="sub bad">Not in force: {{ rule.unused }}</span>
           </span>
           <IconButton
             v-if="state.canChange && request !== null"
-            :label="texts.removeRule"
+            label="Remove this rule"
             :icon="X"
             @click="removeRule(request)"
           />
         </p>
       </section>
       <section class="foot">
-        <span class="muted">{{ texts.summary(texts.by[state.by], count(state.resources.length, 'resource')) }}</span>
-        <Button v-if="!state.isPaused" size="s" data-testid="ha-pause" @click="open('pause')">{{ texts.pause }}</Button>
+        <span class="muted">{{ MANAGER_NAMES[state.by] }} · {{ count(state.resources.length, 'resource') }}</span>
+        <Button v-if="!state.isPaused" size="s" data-testid="ha-pause" @click="open('pause')">
+          Enter maintenance mode
+        </Button>
       </section>
     </aside>
   </div>

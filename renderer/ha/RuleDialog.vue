@@ -5,7 +5,6 @@ import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
-import { texts } from '../words/texts/ha.ts';
 import type { NamedResource } from './questions.ts';
 
 /** Keeps a guest or a service together with another one, apart from it, or on a node. */
@@ -18,9 +17,11 @@ const { about, clusterId, done, others } = defineProps<{
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 
+const KIND_WORDS = { together: 'On one node with', apart: 'Never on one node with', prefer: 'If possible on' };
+
 const kinds = (['apart', 'together', 'prefer'] as const)
   .filter((value) => value === 'prefer' || others.length > 0)
-  .map((value) => ({ value, text: texts.ruleKinds[value] }));
+  .map((value) => ({ value, text: KIND_WORDS[value] }));
 const kind = ref<'apart' | 'together' | 'prefer'>(kinds[0]?.value ?? 'prefer');
 const choices = computed(() => {
   const members = fleet.clusters.find(({ id }) => id === clusterId)?.members ?? [];
@@ -37,22 +38,24 @@ async function save(): Promise<void> {
   await backend.setHaRule(clusterId, rule, true);
   await done();
 }
+
+const OTHERS_LABELS = { together: 'Guest or service', apart: 'Guest or service', prefer: 'Node' };
 </script>
 
 <template>
   <ActionDialog
-    :title="texts.ruleFor(about.title)"
-    :action="texts.save"
+    :title="`Where should ${about.title} run?`"
+    action="Save"
     action-test-id="ha-rule-ok"
     :disabled="chosen === ''"
     :act="save"
     data-testid="ha-rule-dialog"
     @close="emit('close')"
   >
-    <Field v-slot="{ id }" :label="texts.rule">
+    <Field v-slot="{ id }" label="Rule">
       <SelectInput :id="id" v-model="kind" :options="kinds" data-testid="ha-rule-kind" />
     </Field>
-    <Field v-slot="{ id }" :label="texts.otherKinds[kind]">
+    <Field v-slot="{ id }" :label="OTHERS_LABELS[kind]">
       <SelectInput :id="id" v-model="chosen" :options="choices" data-testid="ha-rule-other" />
     </Field>
   </ActionDialog>

@@ -1,6 +1,5 @@
 /** The fields of a fence device: their words, and which of them come first. Pure. */
 import type { FenceParameter } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/ha.ts';
 
 export const LAB_AGENT = 'fence_lab';
 
@@ -53,6 +52,23 @@ export interface FenceField extends FenceParameter {
 const FIRST = ['ip', 'username', 'password', 'community', 'lanplus'];
 export const isPlug = (name: string): boolean => name === 'plug' || name === 'port';
 
+/** Labels for the parameters that most fence agents have. */
+const PARAMETER_LABELS: Readonly<Record<string, string>> = {
+  ip: 'Device address',
+  ipport: 'Network port',
+  username: 'User',
+  password: 'Password',
+  plug: 'Plug or machine',
+  port: 'Plug or machine',
+  community: 'SNMP community',
+  lanplus: 'IPMI 2.0',
+  cipher: 'Cipher suite',
+  auth: 'Authentication',
+  privlvl: 'Privilege level',
+  systems_uri: 'Path of the system',
+  ssl_insecure: 'Accept any certificate',
+};
+
 /** `isSeparate`: the address and the login differ from node to node. */
 export function fieldsOf(parameters: readonly FenceParameter[], isSeparate: boolean): FenceField[] {
   const hasPlugs = parameters.some(({ name }) => isPlug(name));
@@ -65,7 +81,7 @@ export function fieldsOf(parameters: readonly FenceParameter[], isSeparate: bool
   return parameters
     .toSorted((a, b) => rank(a) - rank(b))
     .map((one) => {
-      const label = texts.parameters[one.name];
+      const label = PARAMETER_LABELS[one.name];
       return {
         ...one,
         // Without a plug, Pacemaker gives the device the name of the node.

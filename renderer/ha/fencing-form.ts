@@ -1,6 +1,5 @@
 /** Turns the typed fields of fencing into a request. Pure. */
 import type { FencingRequest } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/ha.ts';
 import type { FenceField } from './fence-fields.ts';
 
 export interface FencingForm {
@@ -47,7 +46,7 @@ export function faultsOf(
   nodes: readonly string[],
 ): Readonly<Record<string, string>> {
   if (isWatchdog(form.way))
-    return /^([1-9]\d{0,2})?$/.test(timeoutOf(form)) ? {} : { [WATCHDOG_TIMEOUT]: texts.notATimeout };
+    return /^([1-9]\d{0,2})?$/.test(timeoutOf(form)) ? {} : { [WATCHDOG_TIMEOUT]: 'Enter a number from 1 to 999.' };
   return Object.fromEntries(
     entriesOf(form, fields, nodes).flatMap((entry) => {
       const fault = faultOf(entry);
@@ -57,9 +56,9 @@ export function faultsOf(
 }
 
 function faultOf({ field, value }: Entry): string | null {
-  if (value === '') return field.isRequired ? texts.isNeeded : null;
-  if (/\p{Cc}/u.test(value)) return texts.hasControlCharacter;
-  return field.kind === 'number' && !/^\d+(\.\d+)?$/.test(value) ? texts.notANumber : null;
+  if (value === '') return field.isRequired ? 'The device needs this.' : null;
+  if (/\p{Cc}/u.test(value)) return 'Remove the tab or control character.';
+  return field.kind === 'number' && !/^\d+(\.\d+)?$/.test(value) ? 'Enter a number.' : null;
 }
 
 /** Null keeps the fencing that the cluster has. The form must have no faults. */

@@ -1,7 +1,6 @@
 /** Says in one sentence whether HA protects what it manages. Pure. */
 import type { HaView } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
-import { texts } from '../words/texts/ha.ts';
 import { count } from '../words/time.ts';
 
 export interface HaVerdict {
@@ -9,27 +8,37 @@ export interface HaVerdict {
   readonly text: string;
 }
 
+export const FENCING_EFFECTS = {
+  none: 'Nothing can reset a node that no longer answers, so what it ran is not started elsewhere.',
+  watchdog: 'A node that loses the others resets itself. Then the others start what it ran.',
+  devices: 'A device cuts the power of a node that no longer answers. Then the others start what it ran.',
+};
+
 /** The worst fact wins. Null in maintenance mode without a fault, which has a banner of its own. */
 export function haVerdict({ checks, fencing, isPaused, isQuorate, nodes, resources }: HaView): HaVerdict | null {
-  const { verdicts } = texts;
   const namesIn = (wanted: string): string =>
     nodes.flatMap(({ name, state }) => (state === wanted ? name : [])).join(', ');
   const failed = resources.filter(({ doubt, state }) => doubt === undefined && /^(failed|blocked)$/.test(state));
-  if (!isQuorate) return { tone: 'bad', text: texts.noQuorum };
-  if (namesIn('unclean') !== '') return { tone: 'bad', text: verdicts.unclean(namesIn('unclean')) };
-  if (failed.length > 0) return { tone: 'bad', text: verdicts.failed(count(failed.length, 'resource')) };
+  if (!isQuorate) return { tone: 'bad', text: 'The cluster has no quorum. Nothing is started until it has.' };
+  if (namesIn('unclean') !== '')
+    return { tone: 'bad', text: `${namesIn('unclean')} failed. The others take over after the fencing.` };
+  if (failed.length > 0) return { tone: 'bad', text: `${count(failed.length, 'resource')} failed.` };
   if (isPaused) return null;
-  if (fencing.kind === 'none') return { tone: 'warn', text: texts.fencingKinds.none };
-  if (resources.some(({ doubt }) => doubt === 'unknown')) return { tone: 'warn', text: verdicts.unknown };
-  if (namesIn('offline') !== '') return { tone: 'warn', text: verdicts.offline(namesIn('offline')) };
-  if (checks.some(({ state }) => state !== 'pass')) return { tone: 'warn', text: verdicts.lacking };
-  if (fencing.devices.some(({ runsOn }) => runsOn === null)) return { tone: 'warn', text: verdicts.deviceSilent };
+  if (fencing.kind === 'none') return { tone: 'warn', text: FENCING_EFFECTS.none };
+  if (resources.some(({ doubt }) => doubt === 'unknown'))
+    return { tone: 'warn', text: 'HA does not report the state of all that it manages.' };
+  if (namesIn('offline') !== '') return { tone: 'warn', text: `HA goes on without ${namesIn('offline')}.` };
+  if (checks.some(({ state }) => state !== 'pass'))
+    return { tone: 'warn', text: 'HA may not get over the failure of a node.' };
+  if (fencing.devices.some(({ runsOn }) => runsOn === null))
+    return { tone: 'warn', text: 'A fence device does not answer, so HA may not get over the failure of its node.' };
   const wanted = resources.filter(({ isWanted }) => isWanted);
   const waiting = wanted.filter(({ doubt, state }) => state !== 'running' || doubt !== undefined);
-  if (waiting.length > 0) return { tone: 'quiet', text: verdicts.waiting(count(waiting.length, 'resource')) };
-  if (wanted.length === 0) return { tone: 'quiet', text: verdicts.allOff };
+  if (waiting.length > 0)
+    return { tone: 'quiet', text: `HA is waiting for ${count(waiting.length, 'resource')} to run.` };
+  if (wanted.length === 0) return { tone: 'quiet', text: 'Everything that HA manages is switched off.' };
   const bound = wanted.filter(({ isManaged, onlyOn }) => !isManaged || onlyOn?.length === 1);
   return bound.length > 0
-    ? { tone: 'quiet', text: verdicts.bound(count(bound.length, 'resource')) }
-    : { tone: 'good', text: verdicts.ready };
+    ? { tone: 'quiet', text: `HA is ready, but no other node can take over ${count(bound.length, 'resource')}.` }
+    : { tone: 'good', text: 'HA is ready: when a node fails, another one takes over.' };
 }

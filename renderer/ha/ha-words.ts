@@ -11,7 +11,6 @@ import type {
 import { nameOf } from '../guests/guest-facts.ts';
 import type { Tone } from '../words/host-words.ts';
 import { count } from '../words/time.ts';
-import { texts } from '../words/texts/ha.ts';
 
 const TONES: Readonly<Record<HaResource['state'], Tone>> = {
   running: 'good',
@@ -33,8 +32,19 @@ const NODE_TONES: Readonly<Record<HaNode['state'], Tone>> = {
 
 export const nodeTone = ({ state }: HaNode): Tone => NODE_TONES[state];
 
+const WAYS: Readonly<Record<string, string>> = {
+  choose: 'Choose…',
+  keep: 'The fencing that the cluster has',
+  watchdog: 'The watchdog of each node',
+  softdog: "The kernel's softdog, where a node has no watchdog",
+  fence_lab: 'The fence device of the lab',
+  fence_ipmilan: 'IPMI: the management controller of each node',
+  fence_redfish: 'Redfish: the management controller of each node',
+  fence_apc_snmp: 'APC power distribution unit (SNMP)',
+};
+
 /** A way of fencing, as the dialog offers it. */
-export const wayWords = (way: string): string => texts.ways[way] ?? way;
+export const wayWords = (way: string): string => WAYS[way] ?? way;
 
 /** A guest by its own name, a service by its unit, and anything else by its id. */
 export function titleOf({ id, name, vmid }: HaResource, guests: readonly GuestView[]): string {
@@ -53,22 +63,34 @@ export interface ResourceWords {
   readonly words: string;
 }
 
+const STATE_LABELS = {
+  running: 'Running',
+  starting: 'Starting',
+  stopping: 'Stopping',
+  moving: 'Migrating',
+  stopped: 'Off',
+  failed: 'Failed',
+  blocked: 'Needs you',
+};
+
+const DOUBT_LABELS = { queued: 'Queued', unknown: 'Unknown' };
+
 export function resourceWords(resource: ShownResource): ResourceWords {
   const { doubt, failures, group, isManaged, isWanted, note, onlyOn, state } = resource;
   const [last] = failures;
   const isGood = state === 'running' || state === 'moving';
   const more = [
     ...(note === undefined ? [] : [note]),
-    ...(last !== undefined && !isGood ? [texts.failed(last.operation, last.node, last.reason)] : []),
-    ...(last !== undefined && isGood ? [texts.failures(count(failures.length, 'failure'))] : []),
-    ...(isWanted ? [] : [texts.switchedOff]),
-    ...(isManaged ? [] : [texts.leftAlone]),
-    ...(onlyOn === null ? [] : [texts.onlyOn(onlyOn.join(', '))]),
-    ...(group === null ? [] : [texts.inGroup(group)]),
+    ...(last !== undefined && !isGood ? [`${last.operation} failed on ${last.node}: ${last.reason}`] : []),
+    ...(last !== undefined && isGood ? [`${count(failures.length, 'failure')} before`] : []),
+    ...(isWanted ? [] : ['switched off by a person']),
+    ...(isManaged ? [] : ['left alone now']),
+    ...(onlyOn === null ? [] : [`can run on ${onlyOn.join(', ')} only`]),
+    ...(group === null ? [] : [`in the group ${group}`]),
   ];
   const words = more.join(' · ');
-  if (doubt !== undefined) return { tone: doubt === 'queued' ? 'accent' : 'warn', label: texts.doubts[doubt], words };
-  return { tone: TONES[state], label: texts.states[state], words };
+  if (doubt !== undefined) return { tone: doubt === 'queued' ? 'accent' : 'warn', label: DOUBT_LABELS[doubt], words };
+  return { tone: TONES[state], label: STATE_LABELS[state], words };
 }
 
 /** Those that need a person come first. */
@@ -78,16 +100,22 @@ export const worstFirst = (resources: readonly ShownResource[]): ShownResource[]
   return resources.toSorted((a, b) => rank(a) - rank(b));
 };
 
+const RULE_WORDS = {
+  together: (first: string, second: string) => `${first} and ${second} run on one node`,
+  apart: (first: string, second: string) => `${first} and ${second} run on different nodes`,
+  prefer: (names: string, nodes: string, count: number) => `${names} ${count === 1 ? 'prefers' : 'prefer'} ${nodes}`,
+  only: (names: string, nodes: string, count: number) => `${names} ${count === 1 ? 'runs' : 'run'} on ${nodes} only`,
+};
+
 /** Null for what the resource itself says already. `nameOfId`: of a resource. */
 export function ruleWords(rule: ShownRule, nameOfId: (id: string) => string): string | null {
   const { id, kind, nodes, origin, resources } = rule;
   const names = resources.map(nameOfId);
   if (kind === 'only' && origin === undefined) return null;
-  if (kind === 'other') return texts.otherRule(id);
-  if (kind === 'only' || kind === 'prefer')
-    return texts.ruleWords[kind](names.join(', '), nodes.join(', '), names.length);
+  if (kind === 'other') return `${id}, made with another tool`;
+  if (kind === 'only' || kind === 'prefer') return RULE_WORDS[kind](names.join(', '), nodes.join(', '), names.length);
   const [first = ''] = names;
-  return names.length < 2 ? first : texts.ruleWords[kind](names.slice(0, -1).join(', '), names.at(-1) ?? '');
+  return names.length < 2 ? first : RULE_WORDS[kind](names.slice(0, -1).join(', '), names.at(-1) ?? '');
 }
 
 /** The request that removes a rule; null for rules of other tools. */

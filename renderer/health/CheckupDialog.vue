@@ -7,7 +7,6 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Fold from '../ui/Fold.vue';
-import { texts } from '../words/texts/health.ts';
 import { clockTime } from '../words/time.ts';
 import FindingList from './FindingList.vue';
 import RemedyButtons from './RemedyButtons.vue';
@@ -23,33 +22,33 @@ const emit = defineEmits<{ again: []; close: [] }>();
 const gaps = computed(() => uncheckedWords(checkup));
 const description = computed(() => {
   const { atMs, examined, silent } = checkup;
-  return `${verdictWords(checkup)}. ${texts.examinedAt(examined.length, examined.length + silent.length, clockTime(atMs))}`;
+  return `${verdictWords(checkup)}. Examined ${examined.length} of ${examined.length + silent.length} nodes at ${clockTime(atMs)}.`;
 });
 </script>
 
 <template>
   <Dialog
-    :title="texts.checkupOf(cluster.name)"
+    :title="`Check-up of ${cluster.name}`"
     :description="description"
     :width="680"
     data-testid="checkup-dialog"
     @close="emit('close')"
   >
     <div class="stack-3">
-      <Banner v-if="checkup.findings.length === 0 && gaps.length === 0" tone="good">{{ texts.allPassed }}</Banner>
+      <Banner v-if="checkup.findings.length === 0 && gaps.length === 0" tone="good">Every check has passed.</Banner>
       <FindingList :findings="checkup.findings">
         <template #remedy="{ finding: { remedy } }">
           <RemedyButtons :cluster="cluster" :remedy="remedy" @chosen="emit('close')" />
         </template>
       </FindingList>
-      <Fold v-if="gaps.length > 0" :icon="CircleQuestionMark" :text="texts.notChecked(gaps.length)">
+      <Fold v-if="gaps.length > 0" :icon="CircleQuestionMark" :text="`Not checked: ${gaps.length}`">
         <ul class="gaps stack-1 muted small-text">
           <li v-for="gap in gaps" :key="gap" class="breaks">{{ gap }}</li>
         </ul>
       </Fold>
     </div>
     <template #actions>
-      <Button :busy="isRunning" @click="emit('again')">{{ texts.checkAgain }}</Button>
+      <Button :busy="isRunning" @click="emit('again')">Check again</Button>
     </template>
   </Dialog>
 </template>

@@ -6,7 +6,6 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
-import { texts } from '../words/texts/health.ts';
 import { clockTime } from '../words/time.ts';
 import CheckupDialog from './CheckupDialog.vue';
 import { reportingIn, stateOf, useCheckups } from './checkups.ts';
@@ -46,15 +45,15 @@ watch([isDue, () => cluster.id], ([due]) => due && void checkups.run(cluster), {
 <template>
   <section class="stack-2 side-section" aria-labelledby="checkup-title" data-testid="checkup">
     <div class="row-1">
-      <h2 id="checkup-title" class="fills">{{ texts.checkup }}</h2>
-      <Button v-if="checkup !== null" size="s" variant="ghost" data-testid="checkup-open" @click="isOpen = true">{{
-        texts.showFindings
-      }}</Button>
-      <IconButton :label="texts.checkAgain" :icon="RotateCw" :disabled="isRunning" @click="checkups.run(cluster)" />
+      <h2 id="checkup-title" class="fills">Check-up</h2>
+      <Button v-if="checkup !== null" size="s" variant="ghost" data-testid="checkup-open" @click="isOpen = true">
+        Findings…
+      </Button>
+      <IconButton label="Check again" :icon="RotateCw" :disabled="isRunning" @click="checkups.run(cluster)" />
     </div>
-    <p v-if="isRunning" class="muted">{{ texts.examining }}</p>
-    <p v-else-if="checkup === null" class="muted breaks">{{ state?.error ?? texts.notExaminedYet }}</p>
-    <p v-else-if="isOutdated" class="muted">{{ texts.changedSince(clockTime(checkup.atMs)) }}</p>
+    <p v-if="isRunning" class="muted">Examining the nodes…</p>
+    <p v-else-if="checkup === null" class="muted breaks">{{ state?.error ?? 'The nodes were not examined yet.' }}</p>
+    <p v-else-if="isOutdated" class="muted">The cluster has changed since {{ clockTime(checkup.atMs) }}.</p>
     <template v-else>
       <p class="row-2" data-testid="checkup-verdict">
         <component :is="ICONS[checkup.verdict]" class="icon-16 mark" :class="checkup.verdict" aria-hidden="true" />
@@ -62,9 +61,9 @@ watch([isDue, () => cluster.id], ([due]) => due && void checkups.run(cluster), {
         <span class="faint small-text">{{ clockTime(checkup.atMs) }}</span>
       </p>
       <p v-if="checkup.silent.length > 0" class="muted small-text">
-        {{ texts.examinedOf(checkup.examined.length, cluster.members.length) }}
+        Only {{ checkup.examined.length }} of {{ cluster.members.length }} nodes could be examined.
       </p>
-      <FindingList :findings="worst" :label="texts.worstFindings" :attributes="() => ({})" />
+      <FindingList :findings="worst" label="The worst findings of the check-up" :attributes="() => ({})" />
     </template>
     <CheckupDialog
       v-if="isOpen && checkup !== null"

@@ -2,12 +2,12 @@
 import { CircleAlert, CircleCheck, Info, TriangleAlert } from '@lucide/vue';
 import { computed } from 'vue';
 import type { Finding } from '../../agent/health/finding.ts';
-import { texts } from '../words/texts/health.ts';
+import { SEVERITY_WORDS } from '../words/health-words.ts';
 
 /** Shows findings, whichever rule has made them. Nothing when there are none. */
 const {
   findings,
-  label = texts.findings,
+  label = 'Findings',
   attributes = ({ id }: Finding) => ({ 'data-testid': `finding-${id}` }),
   plain = false,
   ofChecks = false,
@@ -21,6 +21,8 @@ const {
   ofChecks?: boolean;
 }>();
 const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info: ofChecks ? CircleCheck : Info }));
+
+const OUTCOME_WORDS = { error: 'failed', warning: 'warning', info: 'passed' };
 </script>
 
 <template>
@@ -37,14 +39,14 @@ const icons = computed(() => ({ error: CircleAlert, warning: TriangleAlert, info
         <div class="words fills breaks">
           <p class="message">
             <span>{{ ofChecks ? finding.summary : finding.message }}</span>
-            <span v-if="!plain" class="unseen">{{
-              ` (${(ofChecks ? texts.outcome : texts.severity)[finding.severity]})`
-            }}</span>
+            <span v-if="!plain" class="unseen">
+              ({{ (ofChecks ? OUTCOME_WORDS : SEVERITY_WORDS)[finding.severity] }})</span
+            >
           </p>
           <p v-if="ofChecks" class="detail">{{ finding.message }}</p>
           <p v-if="finding.remedy !== null" class="detail">{{ finding.remedy.text }}</p>
           <details v-if="!plain && finding.evidence.length > 0" class="detail">
-            <summary>{{ texts.evidence }}</summary>
+            <summary>Evidence</summary>
             <p v-for="({ node, text }, line) in finding.evidence" :key="line"><b>{{ node }}:</b> {{ text }}</p>
           </details>
           <slot name="remedy" :finding="finding" />

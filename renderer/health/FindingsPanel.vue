@@ -2,7 +2,6 @@
 import { computed, ref } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/health.ts';
 import FindingList from './FindingList.vue';
 import RemedyButtons from './RemedyButtons.vue';
 
@@ -18,14 +17,14 @@ const shown = computed(() => (showsAll.value ? findings.value : findings.value.s
 
 <template>
   <section v-if="shown.length > 0" class="stack-3 side-section" aria-labelledby="findings-title" data-testid="findings">
-    <h2 id="findings-title">{{ texts.findings }}</h2>
+    <h2 id="findings-title">Findings</h2>
     <FindingList :findings="shown">
       <template #remedy="{ finding: { remedy } }">
         <RemedyButtons :cluster="cluster" :remedy="remedy" />
       </template>
     </FindingList>
-    <Button v-if="shown.length < findings.length" size="s" variant="ghost" @click="showsAll = true">{{
-      texts.showAll(findings.length)
-    }}</Button>
+    <Button v-if="shown.length < findings.length" size="s" variant="ghost" @click="showsAll = true">
+      Show all {{ findings.length }}
+    </Button>
   </section>
 </template>

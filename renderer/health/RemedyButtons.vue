@@ -11,7 +11,6 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
-import { texts } from '../words/texts/health.ts';
 
 /** The button and the command of a remedy, where it has them and the cluster can use them. */
 const { cluster, remedy } = defineProps<{ cluster: ClusterView; remedy: Remedy | null }>();
@@ -30,7 +29,7 @@ interface Offer {
 function offerFor(action: Action): Offer | null {
   const { capabilities, id: clusterId } = cluster;
   const editConf = {
-    text: texts.openConfiguration,
+    text: 'Edit corosync.conf',
     changes: false,
     run: () => goTo({ screen: 'configuration', rest: '' }),
   };
@@ -38,22 +37,22 @@ function offerFor(action: Action): Offer | null {
     case 'bring-back': {
       const bringBack = async (): Promise<void> => drawer.follow(await backend.bringBack(clusterId, action.nodeId));
       return {
-        text: texts.bringBack(action.name),
+        text: `Bring ${action.name} back`,
         changes: true,
-        run: () => toasts.attempt(texts.couldNotBringBack, bringBack),
+        run: () => toasts.attempt('The node could not be brought back', bringBack),
       };
     }
     case 'add-link':
       if (newLink(cluster) === null) return null;
       if (!capabilities.changeLive) return editConf;
       return {
-        text: texts.addLink,
+        text: 'Add a link…',
         changes: true,
         run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
       };
     case 'add-witness':
       if (!capabilities.changeWitness) return null;
-      return { text: texts.addWitness, changes: true, run: () => dialogs.open({ kind: 'add-witness', clusterId }) };
+      return { text: 'Add a witness…', changes: true, run: () => dialogs.open({ kind: 'add-witness', clusterId }) };
     case 'edit-conf':
       return editConf;
   }
@@ -75,7 +74,7 @@ function choose({ run }: Offer): unknown {
 <template>
   <p v-if="remedy?.command" class="command row-1 small-text">
     <code class="mono breaks">{{ remedy.command }}</code>
-    <CopyButton :text="remedy.command" :label="texts.copyCommand" />
+    <CopyButton :text="remedy.command" label="Copy the command" />
   </p>
   <Button
     v-if="offer !== null"
@@ -84,8 +83,9 @@ function choose({ run }: Offer): unknown {
     :disabled="offer.changes && !mayChange"
     :data-testid="remedy?.action?.kind === 'bring-back' ? 'bring-back' : 'remedy'"
     @click="choose(offer)"
-    >{{ offer.text }}</Button
   >
+    {{ offer.text }}
+  </Button>
 </template>
 
 <style scoped>

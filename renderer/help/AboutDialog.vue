@@ -4,32 +4,37 @@ import { shallowRef } from 'vue';
 import { useFleet } from '../stores/fleet.ts';
 import Dialog from '../ui/Dialog.vue';
 import Fold from '../ui/Fold.vue';
-import { texts } from '../words/texts/help.ts';
 
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
-const notices = shallowRef<string>(texts.readingNotices);
+const notices = shallowRef<string>('Reading the notices…');
+
+const NO_NOTICES = 'The notices could not be read. In a checkout, "npm run notices" writes them.';
 
 // build/notices/app-notices.ts writes this file beside the page.
 void fetch('./THIRD-PARTY-NOTICES.txt')
-  .then((answer) => (answer.ok ? answer.text() : texts.noNotices))
-  .catch(() => texts.noNotices)
+  .then((answer) => (answer.ok ? answer.text() : NO_NOTICES))
+  .catch(() => NO_NOTICES)
   .then((text) => (notices.value = text));
 </script>
 
 <template>
   <Dialog
-    :title="texts.about"
-    :description="texts.version(fleet.snapshot?.version ?? '')"
+    title="About Ringmaster"
+    :description="`Version ${fleet.snapshot?.version ?? ''}`"
     :width="680"
     data-testid="about"
     @close="emit('close')"
   >
-    <p class="purpose">{{ texts.purpose }}</p>
-    <Fold :text="texts.notices" :icon="Scale">
-      <pre class="notices" tabindex="0" role="region" :aria-label="texts.notices" data-testid="notices">{{
-        notices
-      }}</pre>
+    <p class="purpose">Ringmaster forms Linux servers into a cluster, shows it, and changes it.</p>
+    <Fold text="Third-party software and its licences" :icon="Scale">
+      <pre
+        class="notices"
+        tabindex="0"
+        role="region"
+        aria-label="Third-party software and its licences"
+        data-testid="notices"
+        >{{ notices }}</pre>
     </Fold>
   </Dialog>
 </template>

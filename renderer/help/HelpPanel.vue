@@ -8,7 +8,6 @@ import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
-import { texts } from '../words/texts/help.ts';
 import { helpOpen } from './help.ts';
 import { CONTENTS, PAGES, SCREENS_PAGE } from './manual-pages.ts';
 import ManualDialog from './ManualDialog.vue';
@@ -22,19 +21,19 @@ const fleet = useFleet();
 </script>
 
 <template>
-  <aside class="help" :aria-label="texts.help" data-testid="help">
+  <aside class="help" aria-label="Help" data-testid="help">
     <header class="head">
-      <h2>{{ texts.helpWith(SCREEN_LABELS[route.screen].text) }}</h2>
-      <IconButton :label="texts.closeHelp" :icon="X" @click="helpOpen = false" />
+      <h2>Help: {{ SCREEN_LABELS[route.screen].text }}</h2>
+      <IconButton label="Close help" :icon="X" @click="helpOpen = false" />
     </header>
     <ManualText class="text" :html="help?.body ?? ''" :page="SCREENS_PAGE" @follow="opened = $event" />
     <p v-if="fleet.lab === null && route.screen === 'topology'" class="about faint small-text">
-      {{ texts.labIsBackWith }} <code>{{ texts.startWithLab }}</code>
+      A lab to try everything in, when you run Ringmaster from its source: <code>npm start -- --lab</code>
     </p>
     <div class="more">
-      <Button size="s" :icon="BookOpen" @click="opened = { page: CONTENTS, anchor: '' }">{{ texts.openManual }}</Button>
-      <Button size="s" @click="showShortcuts()">{{ texts.keyboardShortcuts }} <kbd>?</kbd></Button>
-      <Button size="s" data-testid="open-about" @click="showAbout()">{{ texts.about }}</Button>
+      <Button size="s" :icon="BookOpen" @click="opened = { page: CONTENTS, anchor: '' }">Open the manual</Button>
+      <Button size="s" @click="showShortcuts()">Keyboard shortcuts <kbd>?</kbd></Button>
+      <Button size="s" data-testid="open-about" @click="showAbout()">About Ringmaster</Button>
     </div>
     <ManualDialog v-if="opened !== null" :place="opened" @follow="opened = $event" @close="opened = null" />
   </aside>

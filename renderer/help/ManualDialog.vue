@@ -2,7 +2,6 @@
 import { useTemplateRef, watch } from 'vue';
 import type { Place } from '../../agent/cli/manual/links.ts';
 import Dialog from '../ui/Dialog.vue';
-import { texts } from '../words/texts/help.ts';
 import { CONTENTS, IN_ORDER, PAGES, wholePage } from './manual-pages.ts';
 import ManualText from './ManualText.vue';
 
@@ -21,9 +20,9 @@ watch([() => place, article], scrollToPlace, { flush: 'post' });
 </script>
 
 <template>
-  <Dialog :title="texts.manual" :width="1060" data-testid="manual" @close="emit('close')">
+  <Dialog title="Manual" :width="1060" data-testid="manual" @close="emit('close')">
     <div class="manual">
-      <ul class="pages" :aria-label="texts.pages">
+      <ul class="pages" aria-label="Pages of the manual">
         <li v-for="page in IN_ORDER" :key="page">
           <button
             type="button"
@@ -31,7 +30,7 @@ watch([() => place, article], scrollToPlace, { flush: 'post' });
             :aria-current="page === place.page ? 'page' : undefined"
             @click="emit('follow', { page, anchor: '' })"
           >
-            {{ page === CONTENTS ? texts.contents : PAGES.get(page)?.title }}
+            {{ page === CONTENTS ? 'Contents' : PAGES.get(page)?.title }}
           </button>
         </li>
       </ul>

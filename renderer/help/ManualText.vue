@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { onMounted, onUpdated, useTemplateRef } from 'vue';
 import { placeOf, type Place } from '../../agent/cli/manual/links.ts';
-import { texts } from '../words/texts/help.ts';
 
 /** Shows a part of the manual. */
 const { html, page } = defineProps<{
@@ -17,7 +16,7 @@ const targetOf = (link: Element): Place | null => placeOf(link.getAttribute('hre
 function markOutsideLinks(): void {
   for (const link of root.value?.querySelectorAll('a') ?? []) {
     if (targetOf(link) === null)
-      Object.assign(link, { target: '_blank', rel: 'noreferrer', title: texts.opensInBrowser });
+      Object.assign(link, { target: '_blank', rel: 'noreferrer', title: 'opens in the browser' });
   }
 }
 onMounted(markOutsideLinks);

@@ -16,9 +16,6 @@ import { duration } from '../words/time.ts';
 import HostKey from './HostKey.vue';
 import SecretPrompt from './SecretPrompt.vue';
 import { connectNow, hostEntries, installAgent } from './host-menu.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts as demo } from '../words/texts/demo.ts';
-import { texts } from '../words/texts/hosts.ts';
 
 const { host } = defineProps<{ host: HostView }>();
 const fleet = useFleet();
@@ -43,10 +40,10 @@ const facts = computed(() => {
     cluster.value === null
       ? report === null
         ? null
-        : texts.notInCluster
-      : `${host.leftCluster ? texts.noLongerNode : everywhere.node} of ${cluster.value.name}`,
+        : 'Not in a cluster'
+      : `${host.leftCluster ? 'No longer a node' : 'Node'} of ${cluster.value.name}`,
     report?.os ?? null,
-    version === null ? null : texts.agent(version),
+    version === null ? null : `Agent ${version}`,
     host.adopted === null ? null : programWords(host.adopted),
   ].filter((fact) => fact !== null);
 });
@@ -71,14 +68,14 @@ const retry = (): Promise<boolean> => connectNow(host);
         <div class="about">
           <p class="row-2">
             <Name class="name" :text="host.host.name" />
-            <Badge v-if="host.lab" tone="accent">{{ host.simulated ? demo.simulated : texts.lab }}</Badge>
+            <Badge v-if="host.lab" tone="accent">{{ host.simulated ? 'Simulated' : 'Lab' }}</Badge>
           </p>
           <p class="address mono"><Name :text="hostAddress(host)" /></p>
         </div>
         <p class="muted fills">{{ facts.join(' · ') }}</p>
         <Badge :tone="words.tone" dot>{{ words.label }}</Badge>
         <Menu :entries="hostEntries(host)">
-          <RowMenuButton :label="texts.actionsFor(host.host.name)" />
+          <RowMenuButton :label="`Actions for ${host.host.name}`" />
         </Menu>
       </div>
     </Menu>
@@ -112,29 +109,27 @@ const retry = (): Promise<boolean> => connectNow(host);
     <div v-else-if="host.connection.kind === 'login-refused'" class="next row-3">
       <p class="fills breaks">
         {{ host.connection.reason }}
-        <span class="muted">{{ texts.ringmasterTriesAgainWithinFive }}</span>
+        <span class="muted">Ringmaster tries again within five minutes.</span>
       </p>
-      <Button size="s" :icon="RefreshCw" @click="retry()">{{ texts.tryNow }}</Button>
+      <Button size="s" :icon="RefreshCw" @click="retry()">Try now</Button>
     </div>
     <div v-else-if="host.connection.kind === 'sudo-refused'" class="next row-3">
       <p class="fills breaks">{{ host.connection.reason }}</p>
-      <Button size="s" :icon="RefreshCw" @click="retry()">{{ everywhere.tryAgain }}</Button>
+      <Button size="s" :icon="RefreshCw" @click="retry()">Try again</Button>
     </div>
     <div v-else-if="host.connection.kind === 'unreachable'" class="next row-3">
       <p class="fills breaks">
         {{ host.connection.reason }}
-        <span class="muted">{{
-          texts.unreachableForRingmasterKeepsTrying(duration(now - host.connection.sinceMs))
-        }}</span>
+        <span class="muted">Ringmaster has been trying for {{ duration(now - host.connection.sinceMs) }}.</span>
       </p>
-      <Button size="s" :icon="RefreshCw" @click="retry()">{{ texts.tryNow }}</Button>
+      <Button size="s" :icon="RefreshCw" @click="retry()">Try now</Button>
     </div>
     <div v-else-if="connected && host.agent.kind === 'refused'" class="next">
       <p>{{ host.agent.reason }}</p>
     </div>
     <div v-else-if="connected && isAdopted(host)" class="next row-3" data-testid="adopted-host">
       <p class="fills breaks">
-        {{ texts.ringmasterReadsThisHostsOwn }}
+        Ringmaster reads this host’s own Corosync and installs nothing here. Topology shows what you can change.
       </p>
     </div>
     <div
@@ -143,26 +138,27 @@ const retry = (): Promise<boolean> => connectNow(host);
       data-testid="foreign-host"
     >
       <p>
-        {{ texts.thisHostBelongs(host.foreign.owner) }}
+        This host belongs to {{ host.foreign.owner }}, so Ringmaster installs nothing here. Once it is in a Proxmox VE
+        cluster, that cluster appears here.
       </p>
-      <p class="muted">{{ texts.found(host.foreign.found.join(', ')) }}</p>
+      <p class="muted">Found: {{ host.foreign.found.join(', ') }}.</p>
     </div>
     <div v-else-if="connected && host.agent.kind === 'absent'" class="next row-3">
-      <p class="fills breaks">{{ texts.agentIsNotInstalled }}</p>
-      <Button size="s" variant="primary" :icon="Download" data-testid="install-agent" @click="install()">{{
-        texts.installAgent
-      }}</Button>
+      <p class="fills breaks">The agent takes about 60 MB and needs no other package.</p>
+      <Button size="s" variant="primary" :icon="Download" data-testid="install-agent" @click="install()">
+        Install the agent
+      </Button>
     </div>
     <div v-else-if="connected && host.agent.kind === 'failed'" class="next row-3">
       <p class="fills breaks">{{ host.agent.reason }}</p>
-      <Button size="s" :icon="Download" @click="install()">{{ texts.reinstallAgent }}</Button>
+      <Button size="s" :icon="Download" @click="install()">Reinstall the agent</Button>
     </div>
     <div v-else-if="connected && host.agent.kind === 'installing'" class="next row-3">
       <p>{{ host.agent.doing }}</p>
       <progress class="bar fills breaks" max="1" :value="host.agent.fraction" :aria-label="host.agent.doing"></progress>
     </div>
     <div v-for="service in failedServices" :key="service.name" class="next">
-      <p><strong>{{ texts.failed(service.name) }}</strong> {{ service.reason ?? texts.noReasonGiven }}</p>
+      <p><strong>{{ service.name }} failed.</strong> {{ service.reason ?? 'No reason given.' }}</p>
     </div>
   </li>
 </template>

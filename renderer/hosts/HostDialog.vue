@@ -11,8 +11,6 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { emptyForm, formOf, hostOf, hostProblems, splitAddress } from './host-form.ts';
 import type { HostForm } from './host-form.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/hosts.ts';
 
 const { known = {}, changedId = null } = defineProps<{
   /** Values that are known already, when a node of a known cluster is added. */
@@ -48,8 +46,8 @@ async function save(): Promise<void> {
 
 <template>
   <Dialog
-    :title="changed === null ? texts.addHost : texts.change(changed.host.name)"
-    :description="texts.linuxServerThatYouReach"
+    :title="changed === null ? 'Add a host' : `Change ${changed.host.name}`"
+    description="A Linux server that you reach over SSH. Ringmaster uses your ~/.ssh/config and SSH agent."
     :width="520"
     data-testid="add-host-dialog"
     @close="emit('close')"
@@ -58,45 +56,45 @@ async function save(): Promise<void> {
       <div class="two">
         <TextField
           v-model="form.address"
-          :label="texts.address"
-          :hint="texts.hostNameIpAddress"
+          label="Address"
+          hint="Host name, IP address, or a name from ~/.ssh/config"
           :error="problems.address ?? null"
           placeholder="10.0.0.11"
           autofocus
         />
-        <TextField v-model="form.port" :label="texts.port" :error="problems.port ?? null" inputmode="numeric" />
+        <TextField v-model="form.port" label="Port" :error="problems.port ?? null" inputmode="numeric" />
       </div>
       <TextField
         v-model="form.user"
-        :label="texts.user"
-        :hint="texts.rootOrUserWithSudo"
+        label="User"
+        hint="root, or a user with sudo rights"
         :error="problems.user ?? null"
       />
       <TextField
         v-model="form.identityFile"
-        :label="texts.privateKeyOptional"
-        :hint="texts.pathOnThisComputerLeave"
+        label="Private key (optional)"
+        hint="A path on this computer. Leave empty to use the SSH agent and the default keys."
         mono
-        :placeholder="texts.sshIdEd25519"
+        placeholder="~/.ssh/id_ed25519"
       />
       <TextField
         v-model="form.jump"
-        :label="texts.jumpHostsOptional"
-        :hint="texts.nearestFirstSeparatedByCommas"
+        label="Jump hosts (optional)"
+        hint="The nearest first, separated by commas. Leave empty to use those in ~/.ssh/config."
         :error="problems.jump ?? null"
         mono
-        :placeholder="texts.adminGateExampleOrg"
+        placeholder="admin@gate.example.org"
       />
-      <TextField v-model="form.name" :label="texts.displayNameOptional" :placeholder="texts.sameAsNode" />
+      <TextField v-model="form.name" label="Display name (optional)" placeholder="The name of the node" />
       <Banner v-if="saving.error.value !== null" tone="bad">{{ saving.error.value }}</Banner>
     </form>
     <template #actions>
       <Button v-if="changed === null" class="import" variant="ghost" @click="dialogs.open({ kind: 'import-hosts' })">
-        {{ texts.importFromSshConfig }}
+        Import from ~/.ssh/config…
       </Button>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button variant="primary" type="submit" form="add-host" :busy="saving.busy.value">
-        {{ changed === null ? texts.addAndConnect : texts.save }}
+        {{ changed === null ? 'Add and connect' : 'Save' }}
       </Button>
     </template>
   </Dialog>

@@ -4,8 +4,6 @@ import { backend } from '../connection/backend.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import CopyButton from '../ui/CopyButton.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/hosts.ts';
 
 /** Asks the user to verify a host key, on the first connection or after the key has changed. */
 const {
@@ -36,12 +34,12 @@ const keyFile = (): string => {
   <div class="stack-2">
     <template v-if="knownHostsLine === null">
       <p>
-        {{ texts.firstConnectionToCompare(server) }}
+        First connection to {{ server }}. Compare this fingerprint with the one the host prints on its own console:
         <code>ssh-keygen -lf {{ keyFile() }}</code>
       </p>
       <p class="row-2 wraps">
         <span class="muted">{{ keyType }}</span> <code class="hash">{{ fingerprint }}</code>
-        <CopyButton :text="fingerprint" :label="texts.copyFingerprint" />
+        <CopyButton :text="fingerprint" label="Copy fingerprint" />
       </p>
       <div>
         <Button
@@ -49,23 +47,25 @@ const keyFile = (): string => {
           :busy="approving.busy.value"
           @click="approving.run(() => backend.approveKey(hostId, fingerprint))"
         >
-          {{ texts.fingerprintMatchesTrustHost }}
+          Fingerprint matches: trust host
         </Button>
       </div>
     </template>
     <template v-else>
       <p>
-        {{ texts.hostKeyOfHasChanged(server) }}
+        The host key of {{ server }} has changed. The host may have been reinstalled, or someone may be intercepting the
+        connection. Ringmaster does not connect until this is resolved.
       </p>
       <p class="row-2 wraps">
         <span class="muted">{{ keyType }}</span> <code class="hash">{{ fingerprint }}</code>
-        <CopyButton :text="fingerprint" :label="texts.copyFingerprint" />
+        <CopyButton :text="fingerprint" label="Copy fingerprint" />
       </p>
-      <p>{{ texts.ifNewKeyIsCorrect }}<code>{{ knownHostsLine }}</code>{{ texts.andTryAgain }}</p>
+      <p>
+        If the new key is correct, remove the old one from known_hosts (<code>{{ knownHostsLine }}</code>) and try
+        again.
+      </p>
       <div>
-        <Button :busy="retrying.busy.value" @click="retrying.run(() => backend.reconnect(hostId))">{{
-          everywhere.tryAgain
-        }}</Button>
+        <Button :busy="retrying.busy.value" @click="retrying.run(() => backend.reconnect(hostId))">Try again</Button>
       </div>
     </template>
     <Banner v-if="approving.error.value !== null" tone="bad">{{ approving.error.value }}</Banner>

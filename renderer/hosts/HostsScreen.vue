@@ -11,8 +11,6 @@ import ScreenFrame from '../ui/ScreenFrame.vue';
 import TextInput from '../ui/TextInput.vue';
 import { count } from '../words/time.ts';
 import HostCard from './HostCard.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/hosts.ts';
 
 const fleet = useFleet();
 const dialogs = useDialogs();
@@ -44,45 +42,39 @@ const subtitle = computed(() => {
   const connected = fleet.hosts.filter(({ connection }) => connection.kind === 'connected').length;
   const waiting = fleet.waiting.length;
   const words = `${connected} of ${count(fleet.hosts.length, 'host')} connected`;
-  return waiting === 0 ? words : texts.waitingForYou(words, waiting);
+  return waiting === 0 ? words : `${words}, ${waiting} waiting for you`;
 });
 </script>
 
 <template>
-  <ScreenFrame :title="everywhere.hosts" :subtitle="subtitle">
+  <ScreenFrame title="Hosts" :subtitle="subtitle">
     <template v-if="fleet.hosts.length > 0" #actions>
       <TryDemo />
-      <Button :icon="Import" data-testid="import-hosts" @click="dialogs.open({ kind: 'import-hosts' })">{{
-        texts.import
-      }}</Button>
+      <Button :icon="Import" data-testid="import-hosts" @click="dialogs.open({ kind: 'import-hosts' })">Import…</Button>
       <Button variant="primary" :icon="Plus" data-testid="add-host" @click="dialogs.open({ kind: 'add-host' })">
-        {{ texts.addHost }}
+        Add a host
       </Button>
     </template>
-    <EmptyState v-if="fleet.hosts.length === 0" :icon="Server" :title="texts.addYourFirstHost">
-      {{ texts.hostIsLinuxServer }}
+    <EmptyState v-if="fleet.hosts.length === 0" :icon="Server" title="Add your first host">
+      A host is a Linux server that Ringmaster reaches over SSH. You verify its host key first, and nothing is installed
+      until you say so.
       <template #action>
         <Button variant="primary" :icon="Plus" data-testid="add-host" @click="dialogs.open({ kind: 'add-host' })">
-          {{ texts.addHost }}
+          Add a host
         </Button>
-        <Button :icon="Import" @click="dialogs.open({ kind: 'import-hosts' })">{{ texts.importFromSshConfig }}</Button>
+        <Button :icon="Import" @click="dialogs.open({ kind: 'import-hosts' })">Import from ~/.ssh/config…</Button>
       </template>
     </EmptyState>
     <template v-else>
       <div v-if="fleet.hosts.length >= SEARCH_FROM" class="search">
-        <TextInput
-          v-model="search"
-          type="search"
-          :placeholder="texts.nameAddressCluster"
-          :aria-label="texts.searchHosts"
-        />
+        <TextInput v-model="search" type="search" placeholder="Name, address, cluster…" aria-label="Search the hosts" />
       </div>
       <ul v-if="hosts.length > 0" class="hosts" @focusin="isInUse = true" @focusout="isInUse = false">
         <HostCard v-for="host in hosts" :key="host.id" :host="host" />
       </ul>
-      <EmptyState v-else :icon="SearchX" :title="texts.noMatchingHosts">
-        {{ texts.noNameAddressOrCluster(search) }}
-        <template #action><Button @click="search = ''">{{ texts.clearSearch }}</Button></template>
+      <EmptyState v-else :icon="SearchX" title="No matching hosts">
+        No name, address or cluster contains “{{ search }}”.
+        <template #action><Button @click="search = ''">Clear search</Button></template>
       </EmptyState>
     </template>
   </ScreenFrame>

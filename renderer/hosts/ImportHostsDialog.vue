@@ -11,8 +11,6 @@ import Loading from '../ui/Loading.vue';
 import Name from '../ui/Name.vue';
 import TextInput from '../ui/TextInput.vue';
 import { count } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/hosts.ts';
 
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
@@ -59,8 +57,8 @@ onMounted(() =>
 
 <template>
   <Dialog
-    :title="texts.importHostsFromSshConfig"
-    :description="texts.ringmasterReachesThemAsSsh"
+    title="Import hosts from ~/.ssh/config"
+    description="Ringmaster reaches them as ssh does, and follows later changes of the file."
     :width="640"
     data-testid="import-dialog"
     @close="emit('close')"
@@ -68,21 +66,21 @@ onMounted(() =>
     <Loading v-if="loading.busy.value" />
     <Banner v-else-if="loading.error.value !== null" tone="bad">{{ loading.error.value }}</Banner>
     <p v-else-if="hosts === null || hosts.length === 0" class="muted">
-      {{ texts.fileNamesNoHosts }}
-      <code>*.example.org</code> {{ texts.cannotBeImported }}
+      The file names no hosts, or there is none on the computer that runs Ringmaster. Patterns such as
+      <code>*.example.org</code> cannot be imported.
     </p>
     <form v-else id="import" class="stack-3" @submit.prevent="add()">
       <TextInput
         v-if="hosts.length > MANY"
         v-model="search"
         type="search"
-        :placeholder="texts.search"
-        :aria-label="texts.searchHosts"
+        placeholder="Search"
+        aria-label="Search the hosts"
         autofocus
       />
       <label v-if="free.length > 1" class="host all">
         <input type="checkbox" :checked="allChosen" @change="chooseAll()" />
-        <span>{{ texts.all }}</span>
+        <span>All</span>
       </label>
       <ul class="hosts">
         <li v-for="host in shown" :key="host.name">
@@ -90,16 +88,16 @@ onMounted(() =>
             <input v-model="chosen" type="checkbox" :value="host.name" :disabled="isListed(host)" />
             <Name class="name" :text="host.name" />
             <span class="way truncate" :title="host.leadsTo">{{
-              isListed(host) ? texts.alreadyInList : host.leadsTo
+              isListed(host) ? 'Already in the list' : host.leadsTo
             }}</span>
           </label>
         </li>
       </ul>
-      <p v-if="shown.length === 0" class="muted">{{ texts.noHostMatches }}</p>
+      <p v-if="shown.length === 0" class="muted">No host matches.</p>
       <Banner v-if="adding.error.value !== null" tone="bad">{{ adding.error.value }}</Banner>
     </form>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         variant="primary"
         type="submit"
@@ -108,7 +106,7 @@ onMounted(() =>
         :busy="adding.busy.value"
         data-testid="import-chosen"
       >
-        {{ chosen.length === 0 ? texts.importTitle : texts.importWith(count(chosen.length, 'host')) }}
+        {{ chosen.length === 0 ? 'Import' : `Import ${count(chosen.length, 'host')}` }}
       </Button>
     </template>
   </Dialog>

@@ -11,8 +11,6 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Loading from '../ui/Loading.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/other-nodes.ts';
 import { count } from '../words/time.ts';
 import { offeredForm } from './host-form.ts';
 
@@ -28,10 +26,10 @@ const adding = useCall();
 const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? '');
 
 const KEYS = {
-  confirmed: { tone: 'good', text: texts.keyConfirmed },
-  unknown: { tone: 'quiet', text: texts.keyUnknown },
-  differs: { tone: 'bad', text: texts.keyDiffers },
-  unreachable: { tone: 'warn', text: texts.unreachable },
+  confirmed: { tone: 'good', text: 'Key confirmed by the cluster' },
+  unknown: { tone: 'quiet', text: 'Key unknown to the cluster' },
+  differs: { tone: 'bad', text: 'Wrong host key' },
+  unreachable: { tone: 'warn', text: 'Unreachable' },
 } as const;
 
 const look = (): Promise<boolean> =>
@@ -59,14 +57,18 @@ const byHand = (node: OfferedNode): void =>
 
 <template>
   <Dialog
-    :title="texts.addNodesOf(name)"
-    :description="offer === null ? texts.nothingIsInstalled : texts.withLoginOf(offer.first.name)"
+    :title="`Add the other nodes of ${name}`"
+    :description="
+      offer === null
+        ? 'Nothing is installed or changed on them.'
+        : `Ringmaster logs in as it does on ${offer.first.name}. Nothing is installed or changed on them.`
+    "
     :width="680"
     data-testid="other-nodes"
     @close="emit('close')"
   >
     <div class="stack-3">
-      <Loading v-if="looking.busy.value" :text="texts.looking" />
+      <Loading v-if="looking.busy.value" text="Looking for the nodes and their host keys…" />
       <Banner v-else-if="looking.error.value !== null" tone="bad">{{ looking.error.value }}</Banner>
       <ul v-else-if="offer !== null" class="stack-3">
         <li v-for="node in offer.nodes" :key="node.nodeId" class="stack-1" :data-testid="`other-node-${node.name}`">
@@ -74,38 +76,44 @@ const byHand = (node: OfferedNode): void =>
             <input v-model="chosen" type="checkbox" :value="node.nodeId" :disabled="node.key.kind === 'differs'" />
             <strong class="breaks">{{ node.name }}</strong>
             <span class="muted fills breaks">{{
-              node.isThroughFirst ? texts.through(node.login, offer.first.name) : node.login
+              node.isThroughFirst ? `${node.login} through ${offer.first.name}` : node.login
             }}</span>
             <Badge :tone="KEYS[node.key.kind].tone">{{ KEYS[node.key.kind].text }}</Badge>
           </label>
           <Banner v-if="node.key.kind === 'differs'" tone="bad" class="below">
-            {{ texts.presentsOtherKey(node.name, node.key.source, offer.first.name) }}
+            {{ node.name }} is not added: its host key differs from {{ node.key.source }} on {{ offer.first.name }}. It
+            may have been reinstalled, or someone may be intercepting the connection. It presents
             <code class="breaks">{{ node.key.fingerprint }}</code>
           </Banner>
           <p v-else-if="node.key.kind === 'unreachable'" class="below row-3">
             <span class="muted fills breaks">{{ node.key.reason }}</span>
-            <Button size="s" @click="byHand(node)">{{ texts.enterAddress }}</Button>
+            <Button size="s" @click="byHand(node)">Enter its address…</Button>
           </p>
           <p v-else class="below muted breaks small">
-            {{ node.key.kind === 'confirmed' ? texts.asIn(node.key.fingerprint, node.key.source) : texts.youCompareIt }}
+            {{
+              node.key.kind === 'confirmed'
+                ? `${node.key.fingerprint}, as in ${node.key.source}`
+                : 'Unless you have verified its key before, you compare it under Hosts. No password is sent until then.'
+            }}
           </p>
         </li>
       </ul>
       <Banner v-if="adding.error.value !== null" tone="bad">{{ adding.error.value }}</Banner>
     </div>
     <template #actions>
-      <Button v-if="!looking.busy.value && chosen.length !== offer?.nodes.length" variant="ghost" @click="look()">{{
-        everywhere.tryAgain
-      }}</Button>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button v-if="!looking.busy.value && chosen.length !== offer?.nodes.length" variant="ghost" @click="look()">
+        Try again
+      </Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         variant="primary"
         :disabled="chosen.length === 0 || looking.busy.value"
         :busy="adding.busy.value"
         data-testid="add-other-nodes"
         @click="add()"
-        >{{ texts.add(chosen.length === 0 ? '' : count(chosen.length, 'node')) }}</Button
       >
+        {{ `Add ${chosen.length === 0 ? '' : count(chosen.length, 'node')}`.trim() }}
+      </Button>
     </template>
   </Dialog>
 </template>

@@ -3,27 +3,27 @@ import { computed } from 'vue';
 import { backend } from '../connection/backend.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
-import { texts } from '../words/texts/hosts.ts';
 
 const { hostId } = defineProps<{ hostId: string }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
-const name = computed(() => fleet.host(hostId)?.host.name ?? texts.thisHost);
+const name = computed(() => fleet.host(hostId)?.host.name ?? 'This host');
 
 const remove = (): Promise<void> => backend.removeHost(hostId);
 </script>
 
 <template>
   <ActionDialog
-    :title="texts.removeFromList(name)"
+    :title="`Remove ${name} from the list?`"
     :width="440"
-    :action="texts.remove"
+    action="Remove"
     variant="danger"
     :act="remove"
     @close="emit('close')"
   >
     <p class="muted">
-      {{ texts.ringmasterNoLongerConnects }}
+      Ringmaster no longer connects to it. Nothing changes on the host itself: its agent and its cluster membership
+      stay.
     </p>
   </ActionDialog>
 </template>

@@ -7,7 +7,6 @@ import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import Field from '../ui/Field.vue';
 import TextInput from '../ui/TextInput.vue';
-import { texts } from '../words/texts/hosts.ts';
 
 const { hostId, question, reason } = defineProps<{
   hostId: string;
@@ -20,7 +19,7 @@ const remember = ref(false);
 const giving = useCall();
 /** Names the account, because a jump host may ask too. */
 const label = computed(() => {
-  const words = { password: texts.passwordOf, passphrase: texts.passphraseOfKey, sudo: texts.sudoPasswordOf };
+  const words = { password: 'Password of', passphrase: 'Passphrase of the key', sudo: 'sudo password of' };
   return `${words[question.kind]} ${question.target}`;
 });
 
@@ -38,18 +37,18 @@ async function give(): Promise<void> {
         v-slot="{ id, describedBy, invalid }"
         class="field"
         :label="label"
-        :hint="remember ? '' : texts.keptInMemoryUntilRingmaster"
+        :hint="remember ? '' : 'Kept in memory until Ringmaster is closed.'"
         :error="giving.error.value"
       >
         <TextInput :id="id" v-model="secret" type="password" :aria-describedby="describedBy" :aria-invalid="invalid" />
       </Field>
-      <Button class="go" variant="primary" type="submit" :busy="giving.busy.value" :disabled="secret === ''">{{
-        texts.connect
-      }}</Button>
+      <Button class="go" variant="primary" type="submit" :busy="giving.busy.value" :disabled="secret === ''">
+        Connect
+      </Button>
     </div>
     <label v-if="fleet.snapshot?.canRemember === true" class="remember">
       <input v-model="remember" type="checkbox" />
-      {{ texts.rememberInSystemsKeychain }}
+      Remember in the system’s keychain
     </label>
   </form>
 </template>

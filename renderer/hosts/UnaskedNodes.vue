@@ -5,7 +5,6 @@ import { route, type Screen } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/other-nodes.ts';
 import { unaskedNodes } from './unasked-nodes.ts';
 
 /** Says on every screen which nodes the app has not asked, and offers to add them. */
@@ -29,22 +28,28 @@ const strips = computed(() => {
 
 const shown = (names: readonly string[]): string =>
   listed(
-    names.length > MAX_NAMES ? [...names.slice(0, MAX_NAMES - 1), texts.more(names.length - MAX_NAMES + 1)] : names,
+    names.length > MAX_NAMES ? [...names.slice(0, MAX_NAMES - 1), `${names.length - MAX_NAMES + 1} more nodes`] : names,
   );
+
+const knownThroughOthers = (nodes: number): string =>
+  `It shows only what the cluster says about ${nodes === 1 ? 'it' : 'them'}.`;
+
+const addButtonText = (nodes: number): string => (nodes === 1 ? 'Add this node…' : 'Add these nodes…');
 </script>
 
 <template>
   <div v-for="{ cluster, names } in strips" :key="cluster.id" class="unasked row-3" role="status" data-testid="unasked">
     <p class="fills breaks">
-      <strong>{{ texts.notAsked(shown(names), cluster.name) }}</strong>
-      <span class="muted why">{{ texts.knownThroughOthers(names.length) }}</span>
+      <strong>Ringmaster has not asked {{ shown(names) }} of {{ cluster.name }}.</strong>
+      <span class="muted why">{{ knownThroughOthers(names.length) }}</span>
     </p>
     <Button
       size="s"
       :disabled="cluster.reportedBy === null"
       @click="dialogs.open({ kind: 'other-nodes', clusterId: cluster.id })"
-      >{{ texts.addThem(names.length) }}</Button
     >
+      {{ addButtonText(names.length) }}
+    </Button>
   </div>
 </template>
 

@@ -4,28 +4,28 @@ import { backend } from '../connection/backend.ts';
 import { useDrawer } from '../operation/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
-import { texts } from '../words/texts/hosts.ts';
 
 const { hostId } = defineProps<{ hostId: string }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const drawer = useDrawer();
-const name = computed(() => fleet.host(hostId)?.host.name ?? texts.thisHostInside);
+const name = computed(() => fleet.host(hostId)?.host.name ?? 'this host');
 
 const uninstall = async (): Promise<void> => drawer.follow(await backend.uninstallAgent(hostId));
 </script>
 
 <template>
   <ActionDialog
-    :title="texts.removeAgentFrom(name)"
+    :title="`Remove the agent from ${name}?`"
     :width="520"
-    :action="texts.removeAgent"
+    action="Remove the agent"
     variant="danger"
     :act="uninstall"
     @close="emit('close')"
   >
     <p class="muted">
-      {{ texts.thisStopsItsServicesUnmounts }}
+      This stops its services, unmounts /etc/pve, and deletes everything that Ringmaster installed on the host,
+      including the contents of /etc/pve.
     </p>
   </ActionDialog>
 </template>

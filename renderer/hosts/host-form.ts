@@ -1,6 +1,5 @@
 /** The form to add a host, and its validation. Pure. */
 import type { HostAddress } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/hosts.ts';
 
 export interface HostForm {
   address: string;
@@ -41,18 +40,20 @@ type HostProblems = Partial<Record<keyof HostForm, string>>;
 export function hostProblems({ address, port, user, jump }: HostForm): HostProblems {
   const problems: HostProblems = {};
   const typed = address.trim();
-  if (typed === '') problems.address = texts.enterHostNameOrIp;
-  else if (typed.startsWith('-')) problems.address = texts.addressCannotStartWithDash;
+  if (typed === '') problems.address = 'Enter a host name or an IP address.';
+  else if (typed.startsWith('-')) problems.address = 'An address cannot start with a dash.';
   else if (!/^[A-Za-z0-9._:%[\]-]+$/.test(typed)) {
-    problems.address = typed.includes('@') ? texts.enterUserInItsOwn : texts.hostNameOrIpAddress;
+    problems.address = typed.includes('@')
+      ? 'Enter the user in its own field, and only the address here.'
+      : 'A host name or an IP address cannot contain spaces or special characters.';
   }
   const number = Number(port.trim());
-  if (!/^\d+$/.test(port.trim()) || number < 1 || number > 65535) problems.port = texts.enterNumberFrom1;
+  if (!/^\d+$/.test(port.trim()) || number < 1 || number > 65535) problems.port = 'Enter a number from 1 to 65535.';
   if (!/^(?:[A-Za-z0-9_][A-Za-z0-9._\\@-]*)?$/.test(user.trim())) {
-    problems.user = texts.userNameCannotContain;
+    problems.user = 'A user name cannot contain this character.';
   }
   if (!/^(?:(?:[^\s,:]+@)?(?:[A-Za-z0-9._-]+|\[[0-9a-fA-F:]+\])(?::\d+)?(?:\s*,\s*(?=.)|$))*$/.test(jump.trim())) {
-    problems.jump = texts.enterHostsSuchAsAdmin;
+    problems.jump = 'Enter hosts such as admin@gate:22, separated by commas.';
   }
   return problems;
 }

@@ -10,14 +10,13 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { isAdopted, mayJoin } from '../words/cluster-words.ts';
-import { texts } from '../words/texts/hosts.ts';
 
 /** Installs the agent and shows how that goes. */
 export const installAgent = ({ id }: HostView): Promise<boolean> =>
-  useToasts().attempt(texts.couldNotInstallAgent, async () => useDrawer().follow(await backend.installAgent(id)));
+  useToasts().attempt('Could not install the agent', async () => useDrawer().follow(await backend.installAgent(id)));
 
 export const connectNow = ({ id }: HostView): Promise<boolean> =>
-  useToasts().attempt(texts.couldNotReconnect, () => backend.reconnect(id));
+  useToasts().attempt('Could not reconnect', () => backend.reconnect(id));
 
 export function hostEntries(host: HostView): MenuEntry[] {
   const dialogs = useDialogs();
@@ -31,7 +30,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
       ? [
           {
             kind: 'item',
-            text: texts.join(cluster.name),
+            text: `Join ${cluster.name}…`,
             icon: LogIn,
             disabled: !isUsable || !mayJoin(host, cluster),
             run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: [host.id] }),
@@ -42,7 +41,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
     ? [
         {
           kind: 'item',
-          text: texts.createClusterHere,
+          text: 'Create a cluster here…',
           icon: Rotate3d,
           disabled: !isUsable || !mayJoin(host, null),
           run: () => dialogs.open({ kind: 'create', hostId: host.id }),
@@ -55,9 +54,9 @@ export function hostEntries(host: HostView): MenuEntry[] {
       ? [
           {
             kind: 'item',
-            text: texts.forgetItsSavedPasswords,
+            text: 'Forget its saved passwords',
             icon: KeyRound,
-            run: () => void toasts.attempt(texts.couldNotForgetThem, () => backend.forgetSecrets(host.id)),
+            run: () => void toasts.attempt('Could not forget them', () => backend.forgetSecrets(host.id)),
           },
         ]
       : [];
@@ -66,10 +65,10 @@ export function hostEntries(host: HostView): MenuEntry[] {
     ...createHere,
     ...hostGuestsEntries(host),
     ...consoleEntries(host),
-    { kind: 'item', text: texts.connectNow, icon: RefreshCw, disabled: isConnected, run: () => void connectNow(host) },
+    { kind: 'item', text: 'Connect now', icon: RefreshCw, disabled: isConnected, run: () => void connectNow(host) },
     {
       kind: 'item',
-      text: texts.changeAddressAndLogin,
+      text: 'Change address and login…',
       icon: Pencil,
       disabled: host.lab,
       testId: 'change-host',
@@ -79,7 +78,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
     { kind: 'line' },
     {
       kind: 'item',
-      text: host.agent.kind === 'running' ? texts.reinstallAgent : texts.installAgent,
+      text: host.agent.kind === 'running' ? 'Reinstall the agent' : 'Install the agent',
       icon: Download,
       // The host runs an engine of its own, and a second one would conflict with it.
       disabled: !isUsable || isAdopted(host) || host.foreign !== null || host.simulated === true,
@@ -87,7 +86,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
     },
     {
       kind: 'item',
-      text: texts.removeAgentMenu,
+      text: 'Remove the agent…',
       icon: Unplug,
       danger: true,
       disabled: !isUsable || !(isFree || host.leftCluster) || host.agent.kind !== 'running' || host.simulated === true,
@@ -95,7 +94,7 @@ export function hostEntries(host: HostView): MenuEntry[] {
     },
     {
       kind: 'item',
-      text: texts.removeFromListMenu,
+      text: 'Remove from the list…',
       icon: Trash2,
       danger: true,
       disabled: host.lab,

@@ -6,7 +6,6 @@ import type { Check } from '../../electron/host/api.ts';
 import FindingList from '../health/FindingList.vue';
 import Fold from '../ui/Fold.vue';
 import { count } from '../words/time.ts';
-import { texts } from '../words/texts/join.ts';
 
 /** Failures first, then warnings; several passed checks are one line. */
 const { checks } = defineProps<{ checks: readonly Check[] }>();
@@ -23,7 +22,7 @@ const shown = computed(() =>
 <template>
   <FindingList
     :findings="shown"
-    :label="texts.checks"
+    label="Checks"
     :attributes="({ id, state }) => ({ 'data-testid': `check-${id}`, 'data-state': state })"
     of-checks
   >
@@ -35,7 +34,7 @@ const shown = computed(() =>
         tone="good"
         data-testid="checks-passed"
       >
-        <ul :aria-label="texts.passedChecks">
+        <ul aria-label="Passed checks">
           <li
             v-for="check in passed"
             :key="check.id"

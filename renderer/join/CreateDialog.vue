@@ -12,8 +12,6 @@ import Dialog from '../ui/Dialog.vue';
 import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextField from '../ui/TextField.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/join.ts';
 
 const { hostId } = defineProps<{ hostId: string }>();
 const emit = defineEmits<{ close: [] }>();
@@ -21,7 +19,7 @@ const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const drawer = useDrawer();
 const founder = computed(() => fleet.host(hostId));
-const hostName = computed(() => founder.value?.host.name ?? texts.thisHost);
+const hostName = computed(() => founder.value?.host.name ?? 'this host');
 const form = reactive<{ clusterName: string; engine: EngineKind; link0: string; link1: string }>({
   clusterName: '',
   engine: 'totem',
@@ -37,10 +35,10 @@ const addresses = computed(() =>
     .filter(({ address }) => !address.startsWith('127.') && address !== '::1' && !address.startsWith('fe80:'))
     .map(({ address, interface: device }) => ({ value: address, text: `${address} (${device})` })),
 );
-const onLink0 = computed(() => [{ value: '', text: texts.automaticResolveHostName }, ...addresses.value]);
+const onLink0 = computed(() => [{ value: '', text: 'Automatic (resolve the host name)' }, ...addresses.value]);
 /** A second link needs an address of its own: the first one cannot be automatic then. */
 const onLink1 = computed(() => [
-  { value: '', text: texts.none },
+  { value: '', text: 'None' },
   ...addresses.value.filter(({ value }) => value !== form.link0),
 ]);
 watch(
@@ -53,18 +51,18 @@ const links = computed(() =>
   [form.link0, form.link1].flatMap((address, link) => (address === '' ? [] : [{ link, address, priority: null }])),
 );
 const engines: readonly { value: EngineKind; text: string }[] = [
-  { value: 'totem', text: texts.bundledEngineComesWithAgent },
-  { value: 'corosync', text: texts.corosyncInstalledIfMissing },
+  { value: 'totem', text: 'Bundled engine (comes with the agent)' },
+  { value: 'corosync', text: 'Corosync (installed if missing)' },
 ];
 
 function clusterNameProblem(typed: string): string | null {
   const name = typed.trim();
-  if (name === '') return texts.enterName;
-  if (name.length > 15) return texts.nameIsLongerThan15;
-  if (!/^[A-Za-z0-9-]+$/.test(name)) return texts.onlyLettersDigitsAndDashes;
-  if (name.startsWith('-') || name.endsWith('-')) return texts.nameMustStartAndEnd;
+  if (name === '') return 'Enter a name.';
+  if (name.length > 15) return 'The name is longer than 15 characters.';
+  if (!/^[A-Za-z0-9-]+$/.test(name)) return 'Only letters, digits and dashes are allowed.';
+  if (name.startsWith('-') || name.endsWith('-')) return 'The name must start and end with a letter or a digit.';
   // Packets of two clusters with one name could not be told apart, nor could their pages.
-  if (fleet.clusters.some((cluster) => cluster.name === name)) return texts.nameIsTaken(name);
+  if (fleet.clusters.some((cluster) => cluster.name === name)) return `There is a cluster ${name} already.`;
   return null;
 }
 
@@ -82,8 +80,8 @@ async function create(): Promise<void> {
 
 <template>
   <Dialog
-    :title="texts.createClusterOn(hostName)"
-    :description="texts.becomesFirstNodeOtherHosts(hostName)"
+    :title="`Create a cluster on ${hostName}`"
+    :description="`${hostName} becomes the first node. Other hosts can join later.`"
     :width="520"
     data-testid="create-dialog"
     @close="emit('close')"
@@ -91,34 +89,40 @@ async function create(): Promise<void> {
     <form id="create-cluster" class="stack" novalidate @submit.prevent="create()">
       <TextField
         v-model="form.clusterName"
-        :label="texts.clusterName"
-        :hint="texts.upTo15LettersDigits"
+        label="Cluster name"
+        hint="Up to 15 letters, digits and dashes. A change later needs a pause of seconds."
         :error="tried ? problem : null"
-        :placeholder="texts.prod"
+        placeholder="prod"
         autofocus
       />
-      <Field v-slot="{ id, describedBy }" :label="texts.addressOnLink0" :hint="texts.networkForTrafficBetweenNodes">
+      <Field
+        v-slot="{ id, describedBy }"
+        label="Address on link 0"
+        hint="The network for the traffic between the nodes."
+      >
         <SelectInput :id="id" v-model="form.link0" :options="onLink0" :aria-describedby="describedBy" />
       </Field>
       <Field
         v-if="form.link0 !== '' && onLink1.length > 1"
         v-slot="{ id, describedBy }"
-        :label="texts.addressOnLink1"
-        :hint="texts.secondNetworkKeepsClusterTogether"
+        label="Address on link 1"
+        hint="A second network keeps the cluster together when the first one fails. Every node needs an address there."
       >
         <SelectInput :id="id" v-model="form.link1" :options="onLink1" :aria-describedby="describedBy" />
       </Field>
-      <Field v-slot="{ id, describedBy }" :label="texts.engine" :hint="texts.handlesMembershipAndMessagesAll">
+      <Field
+        v-slot="{ id, describedBy }"
+        label="Engine"
+        hint="Handles membership and messages. All nodes of a cluster use the same engine."
+      >
         <SelectInput :id="id" v-model="form.engine" :options="engines" :aria-describedby="describedBy" />
       </Field>
       <NetworkCheck :host-id="hostId" />
       <Banner v-if="creating.error.value !== null" tone="bad">{{ creating.error.value }}</Banner>
     </form>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
-      <Button variant="primary" type="submit" form="create-cluster" :busy="creating.busy.value">{{
-        texts.create
-      }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
+      <Button variant="primary" type="submit" form="create-cluster" :busy="creating.busy.value">Create</Button>
     </template>
   </Dialog>
 </template>

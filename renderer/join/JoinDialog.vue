@@ -17,8 +17,6 @@ import TextField from '../ui/TextField.vue';
 import TextInput from '../ui/TextInput.vue';
 import { count } from '../words/time.ts';
 import CheckList from './CheckList.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/join.ts';
 
 const { clusterId, hostIds } = defineProps<{ clusterId: string; hostIds: readonly string[] }>();
 const emit = defineEmits<{ close: [] }>();
@@ -29,7 +27,7 @@ const preflight = shallowRef<Awaited<ReturnType<BackendApi['preflightJoin']>> | 
 const checking = useCall();
 const joining = useCall();
 
-const clusterName = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? everywhere.cluster);
+const clusterName = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? 'the cluster');
 /** Each host with its place in the cluster. A node is named after its machine. */
 const newcomers = computed(() =>
   hostIds.map((id, index) => {
@@ -38,7 +36,7 @@ const newcomers = computed(() =>
     const unknown = preflight.value === null ? '…' : '–';
     return {
       id,
-      name: host?.report?.hostname ?? host?.host.name ?? texts.host,
+      name: host?.report?.hostname ?? host?.host.name ?? 'the host',
       nodeId: place === undefined ? unknown : String(place.nodeId),
       addresses: place?.addresses ?? [{ link: 0, address: unknown }],
     };
@@ -51,15 +49,17 @@ const links = computed(() => newcomers.value[0]?.addresses.map(({ link }) => lin
 const rule = computed(() => {
   if (isOne.value || preflight.value === null) return null;
   const { apart } = preflight.value;
-  return apart === null ? texts.allOrNone : texts.oneByOne(apart);
+  return apart === null
+    ? 'They join together. If one of them does not come within 30 seconds, none joins, and every host is what it was before.'
+    : `They join one after the other, because ${apart}. If one fails, those before it stay.`;
 });
 const failed = computed(() => preflight.value?.checks.filter(({ state }) => state === 'fail').length ?? 0);
 const warned = computed(() => preflight.value?.checks.filter(({ state }) => state === 'warn').length ?? 0);
 const verdict = computed(() => {
   if (preflight.value === null) return '';
-  if (failed.value > 0) return texts.fixFirst(count(failed.value, 'problem'));
-  if (warned.value > 0) return texts.readyToJoinWith(count(warned.value, 'warning'));
-  return texts.readyToJoin;
+  if (failed.value > 0) return `Fix ${count(failed.value, 'problem')} first.`;
+  if (warned.value > 0) return `Ready to join, with ${count(warned.value, 'warning')}.`;
+  return 'Ready to join.';
 });
 
 /** It stays true while the checks run again, so that the list of guests does not flicker. */
@@ -86,8 +86,8 @@ void check();
 
 <template>
   <Dialog
-    :title="texts.joinTo(who, clusterName)"
-    :description="texts.bothSidesAreCheckedFirst"
+    :title="`Join ${who} to ${clusterName}`"
+    description="Both sides are checked first. Nothing changes until you confirm."
     :width="600"
     data-testid="join-dialog"
     @close="emit('close')"
@@ -100,27 +100,27 @@ void check();
           class="fields"
           :class="{ several: addresses.length > 1 }"
         >
-          <TextField :label="texts.name" :model-value="name" readonly />
+          <TextField label="Name" :model-value="name" readonly />
           <TextField
             v-for="{ link, address } in addresses"
             :key="link"
-            :label="texts.addressOnLink(link)"
+            :label="`Address on link ${link}`"
             :model-value="address"
             mono
             readonly
           />
-          <Field v-slot="{ id }" :label="texts.nodeId" class="node-id">
+          <Field v-slot="{ id }" label="Node id" class="node-id">
             <TextInput :id="id" :model-value="nodeId" readonly />
           </Field>
         </div>
       </template>
       <div v-else class="frame">
-        <table :aria-label="texts.hosts">
+        <table aria-label="Hosts that join">
           <thead>
             <tr>
-              <th scope="col">{{ texts.name }}</th>
-              <th v-for="link in links" :key="link" scope="col">{{ texts.addressOnLink(link) }}</th>
-              <th scope="col" class="number">{{ texts.nodeId }}</th>
+              <th scope="col">Name</th>
+              <th v-for="link in links" :key="link" scope="col">Address on link {{ link }}</th>
+              <th scope="col" class="number">Node id</th>
             </tr>
           </thead>
           <tbody>
@@ -133,9 +133,9 @@ void check();
         </table>
       </div>
       <p v-if="rule !== null" class="muted" data-testid="join-rule">{{ rule }}</p>
-      <Loading v-if="checking.busy.value" :text="texts.checkingAnd(who, clusterName)" />
+      <Loading v-if="checking.busy.value" :text="`Checking ${who} and ${clusterName}`" />
       <Banner v-if="checking.error.value !== null" tone="bad">
-        {{ texts.checksFailedToRun(checking.error.value) }}
+        The checks failed to run. {{ checking.error.value }}
       </Banner>
       <template v-if="preflight !== null">
         <p class="verdict" :class="{ bad: failed > 0 }" role="status">{{ verdict }}</p>
@@ -148,9 +148,9 @@ void check();
     </div>
     <template #actions>
       <Button variant="ghost" :icon="RefreshCw" :disabled="checking.busy.value" class="again" @click="check()">
-        {{ texts.checkAgain }}
+        Check again
       </Button>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         variant="primary"
         :icon="LogIn"
@@ -159,7 +159,7 @@ void check();
         data-testid="join-confirm"
         @click="join()"
       >
-        {{ isOne ? texts.join : texts.joinHosts(hostIds.length) }}
+        {{ isOne ? 'Join' : `Join ${hostIds.length} hosts` }}
       </Button>
     </template>
   </Dialog>

@@ -4,7 +4,6 @@ import { messageOf } from '../../agent/result.ts';
 import type { LinkHistory } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
-import { texts } from '../words/texts/link-history.ts';
 import { clockTime } from '../words/time.ts';
 import { graphsOf, SPANS, type Mark, type Span } from './graphs.ts';
 import { useInSight } from './in-sight.ts';
@@ -79,14 +78,17 @@ const note = computed(() => {
   if (failure.value !== null || history.value === null) return failure.value ?? '';
   const { isFromPeers, isOfApp, silent } = history.value;
   const notes = [
-    isEmpty.value && texts.nothingYet,
-    isFromPeers && texts.fromPeers,
-    silent.length > 0 && texts.without(silent.length > 3 ? `${silent.slice(0, 3).join(', ')}, …` : silent.join(', ')),
-    isOfApp && texts.ofApp,
-    marks.value === null && texts.noIncidents,
+    isEmpty.value && 'Nothing has been measured in this time.',
+    isFromPeers && 'This node does not answer. The other nodes have measured this.',
+    silent.length > 0 &&
+      `Without ${silent.length > 3 ? `${silent.slice(0, 3).join(', ')}, …` : silent.join(', ')}: no answer.`,
+    isOfApp && 'Recorded only while the app is open.',
+    marks.value === null && 'Incidents are not marked: the logs could not be read.',
   ];
   return notes.filter((one) => one !== false).join(' ');
 });
+
+const incidentsWords = (amount: number): string => (amount === 1 ? '1 incident' : `${amount} incidents`);
 </script>
 
 <template>
@@ -106,9 +108,7 @@ const note = computed(() => {
     </div>
     <p v-if="shownMarks.length > 0 && !isEmpty" class="small-text muted" aria-live="polite" data-testid="graph-marks">
       <span class="swatch"></span>
-      {{
-        pointedMark ? texts.at(clockTime(pointedMark.beginMs), pointedMark.text) : texts.incidents(shownMarks.length)
-      }}
+      {{ pointedMark ? `${clockTime(pointedMark.beginMs)}: ${pointedMark.text}` : incidentsWords(shownMarks.length) }}
     </p>
     <p v-if="note !== ''" class="small-text faint">{{ note }}</p>
   </div>

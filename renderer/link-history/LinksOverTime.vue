@@ -4,7 +4,6 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import { linksOf } from '../addresses/choices.ts';
 import { route } from '../routing/route.ts';
 import SelectInput from '../ui/SelectInput.vue';
-import { texts } from '../words/texts/link-history.ts';
 import type { Span } from './graphs.ts';
 import LinkGraphs from './LinkGraphs.vue';
 
@@ -24,15 +23,16 @@ const nodes = (all: string, one: (name: string) => string): Choice[] => [
   { value: ALL, text: all },
   ...cluster.members.map(({ name, nodeId }) => ({ value: String(nodeId), text: one(name) })),
 ];
-const froms = computed(() => nodes(texts.fromAll, texts.fromNode));
-const tos = computed(() =>
-  nodes(texts.toAll, texts.toNode).filter(({ value }) => value === ALL || value !== from.value),
-);
+const fromNode = (name: string): string => `From ${name}`;
+const froms = computed(() => nodes('From all nodes', fromNode));
+const toNode = (name: string): string => `To ${name}`;
+const tos = computed(() => nodes('To all nodes', toNode).filter(({ value }) => value === ALL || value !== from.value));
 const links = computed((): Choice[] => [
-  { value: ALL, text: texts.allLinks },
-  ...linksOf(cluster).map((one) => ({ value: String(one), text: texts.linkWith(one) })),
+  { value: ALL, text: 'All links' },
+  ...linksOf(cluster).map((one) => ({ value: String(one), text: `Link ${one}` })),
 ]);
-const spans = (['day', 'quarter', 'hour'] as const).map((value) => ({ value, text: texts.spans[value] }));
+const SPAN_WORDS = { day: '24 hours', quarter: '6 hours', hour: '1 hour' };
+const spans = (['day', 'quarter', 'hour'] as const).map((value) => ({ value, text: SPAN_WORDS[value] }));
 
 watch(
   () => route.value.query['link'],
@@ -55,13 +55,13 @@ const numberOf = (value: string): number | null => (value === ALL ? null : Numbe
 </script>
 
 <template>
-  <section v-if="cluster.members.length > 1" class="stack-3 over-time" :aria-label="texts.linksOverTime">
+  <section v-if="cluster.members.length > 1" class="stack-3 over-time" aria-label="Links over time">
     <div class="row-2 wraps">
-      <h2 class="title-m fills">{{ texts.linksOverTime }}</h2>
-      <SelectInput v-model="from" :options="froms" :aria-label="texts.from" />
-      <SelectInput v-model="to" :options="tos" :aria-label="texts.to" />
-      <SelectInput v-if="links.length > 2" v-model="link" :options="links" :aria-label="texts.link" />
-      <SelectInput v-model="span" :options="spans" :aria-label="texts.time" />
+      <h2 class="title-m fills">Links over time</h2>
+      <SelectInput v-model="from" :options="froms" aria-label="From" />
+      <SelectInput v-model="to" :options="tos" aria-label="To" />
+      <SelectInput v-if="links.length > 2" v-model="link" :options="links" aria-label="Link" />
+      <SelectInput v-model="span" :options="spans" aria-label="Time" />
     </div>
     <LinkGraphs
       :cluster-id="cluster.id"

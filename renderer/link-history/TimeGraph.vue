@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { computed, onScopeDispose, ref, shallowRef, useTemplateRef, watch, watchEffect } from 'vue';
 import { useTheme } from '../stores/theme.ts';
-import { texts } from '../words/texts/link-history.ts';
 import { minuteTime } from '../words/time.ts';
 import type { Graph, Mark } from './graphs.ts';
 import type { drawPlot } from './plot.ts';
@@ -47,7 +46,7 @@ const last = computed(() => graph.timesMs.length - 1);
 const words = computed(() => {
   const timeMs = graph.timesMs[point.value ?? -1];
   if (point.value === null || timeMs === undefined) return null;
-  return texts.at(minuteTime(timeMs - pointMs / 2), graph.wordsAt(point.value));
+  return `${minuteTime(timeMs - pointMs / 2)}: ${graph.wordsAt(point.value)}`;
 });
 
 function press(event: KeyboardEvent): void {

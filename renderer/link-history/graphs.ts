@@ -1,7 +1,6 @@
 /** The three graphs of a history, with their words. Pure. */
 import type { Points } from '../../agent/health/link-history/series.ts';
 import type { LinkHistory } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/link-history.ts';
 import { amount, latency, momentWords } from '../words/time.ts';
 
 export const SPANS = {
@@ -45,31 +44,31 @@ export function graphsOf({ endMs, pointMs, series }: LinkHistory): Graph[] {
     words: (value: number, peak: number) => string,
   ): Graph => {
     const top = Math.max(-1, ...known(base.shade));
-    const summary = top < 0 ? texts.notMeasured : top === 0 ? texts.none : summarize(top);
-    const worst = top > 0 ? texts.worstAt(momentWords((timesMs[base.shade.indexOf(top)] ?? 0) - pointMs / 2)) : '';
+    const summary = top < 0 ? 'not measured' : top === 0 ? 'none' : summarize(top);
+    const worst = top > 0 ? `, worst ${momentWords((timesMs[base.shade.indexOf(top)] ?? 0) - pointMs / 2)}` : '';
     const wordsAt = (point: number): string => {
       const value = base.line[point] ?? null;
-      return value === null ? texts.notMeasured : words(value, base.shade[point] ?? value);
+      return value === null ? 'not measured' : words(value, base.shade[point] ?? value);
     };
-    return { ...base, timesMs, summary, description: texts.graph(base.title, summary + worst), wordsAt };
+    return { ...base, timesMs, summary, description: `${base.title}: ${summary + worst}`, wordsAt };
   };
   const means = known(meanUs).sort((a, b) => a - b);
   const roundTrip = (usual: number, peak: number): string =>
-    peak > usual ? texts.usualAndPeak(latency(usual), latency(peak)) : latency(usual);
+    peak > usual ? `${latency(usual)}, up to ${latency(peak)}` : latency(usual);
   return [
     graph(
-      { id: 'round-trip', title: texts.roundTrip, line: meanUs, shade: peakUs, leastTop: 1_000 },
+      { id: 'round-trip', title: 'Round trip', line: meanUs, shade: peakUs, leastTop: 1_000 },
       (top) => roundTrip(means[means.length >> 1] ?? top, top),
       roundTrip,
     ),
     graph(
-      { id: 'loss', title: texts.loss, line: loss, shade: loss, leastTop: 0.05 },
-      (top) => texts.upTo(percent(top)),
+      { id: 'loss', title: 'Loss', line: loss, shade: loss, leastTop: 0.05 },
+      (top) => `up to ${percent(top)}`,
       percent,
     ),
     graph(
-      { id: 'retransmits', title: texts.retransmits, line: retransmits, shade: retransmits, leastTop: 10 },
-      () => texts.inAll(amount(known(retransmits).reduce((sum, one) => sum + one, 0))),
+      { id: 'retransmits', title: 'Retransmits', line: retransmits, shade: retransmits, leastTop: 10 },
+      () => `${amount(known(retransmits).reduce((sum, one) => sum + one, 0))} in all`,
       amount,
     ),
   ];

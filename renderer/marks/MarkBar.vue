@@ -4,7 +4,6 @@ import { backend } from '../connection/backend.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/marks.ts';
 
 /** The mark of the shown cluster at the top of the window: a line in its colour, and its read-only mode. */
 const fleet = useFleet();
@@ -13,7 +12,9 @@ const toasts = useToasts();
 function allowChanges(): void {
   const { cluster, mark } = fleet;
   if (cluster === null) return;
-  void toasts.attempt(texts.couldNotEndReadOnly, () => backend.markCluster(cluster.id, { ...mark, readOnly: false }));
+  void toasts.attempt('Could not end read-only mode', () =>
+    backend.markCluster(cluster.id, { ...mark, readOnly: false }),
+  );
 }
 </script>
 
@@ -22,10 +23,10 @@ function allowChanges(): void {
   <div v-if="fleet.mark.readOnly" class="bar" role="status" data-testid="read-only-mode">
     <Lock class="icon icon-14" aria-hidden="true" />
     <p class="words fills">
-      <strong>{{ texts.isInReadOnlyMode(fleet.cluster?.name ?? '') }}</strong>{{ ' ' }}
-      <span class="muted">{{ texts.ringmasterOnThisComputerRefuses }}</span>
+      <strong>{{ fleet.cluster?.name }} is in read-only mode.</strong>{{ ' ' }}
+      <span class="muted">Ringmaster on this computer refuses every change of it.</span>
     </p>
-    <Button size="s" data-testid="allow-changes" @click="allowChanges()">{{ texts.allowChanges }}</Button>
+    <Button size="s" data-testid="allow-changes" @click="allowChanges()">Allow changes</Button>
   </div>
 </template>
 

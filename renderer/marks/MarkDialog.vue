@@ -8,23 +8,21 @@ import { UNMARKED, useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/marks.ts';
 
 const { clusterId } = defineProps<{ clusterId: string }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
-const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? everywhere.cluster);
+const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? 'the cluster');
 const mark = ref({ ...(fleet.snapshot?.marks[clusterId] ?? UNMARKED) });
 const saving = useCall();
 
 const COLOURS: readonly { readonly colour: ClusterColour | null; readonly text: string }[] = [
-  { colour: null, text: texts.none },
-  { colour: 'red', text: texts.red },
-  { colour: 'orange', text: texts.orange },
-  { colour: 'green', text: texts.green },
-  { colour: 'blue', text: texts.blue },
-  { colour: 'purple', text: texts.purple },
+  { colour: null, text: 'None' },
+  { colour: 'red', text: 'Red' },
+  { colour: 'orange', text: 'Orange' },
+  { colour: 'green', text: 'Green' },
+  { colour: 'blue', text: 'Blue' },
+  { colour: 'purple', text: 'Purple' },
 ];
 
 async function save(): Promise<void> {
@@ -34,15 +32,15 @@ async function save(): Promise<void> {
 
 <template>
   <Dialog
-    :title="texts.protect(name)"
-    :description="texts.keptOnThisComputerOnly"
+    :title="`Protect ${name}`"
+    description="Kept on this computer only. The cluster itself does not change."
     :width="460"
     data-testid="mark-dialog"
     @close="emit('close')"
   >
     <form id="mark" class="stack" @submit.prevent="save()">
       <fieldset class="colours">
-        <legend class="legend">{{ texts.colourInSidebar }}</legend>
+        <legend class="legend">Colour in the sidebar and at the top of the window</legend>
         <label
           v-for="{ colour, text } in COLOURS"
           :key="text"
@@ -58,15 +56,15 @@ async function save(): Promise<void> {
       <label class="tick">
         <input v-model="mark.readOnly" type="checkbox" data-testid="read-only-tick" />
         <span>
-          {{ texts.readOnlyMode }}
-          <span class="note">{{ texts.ringmasterRefusesEveryChange }}</span>
+          Read-only mode
+          <span class="note">Ringmaster refuses every change of this cluster until you allow changes again.</span>
         </span>
       </label>
       <Banner v-if="saving.error.value !== null" tone="bad">{{ saving.error.value }}</Banner>
     </form>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
-      <Button variant="primary" type="submit" form="mark" :busy="saving.busy.value">{{ texts.save }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
+      <Button variant="primary" type="submit" form="mark" :busy="saving.busy.value">Save</Button>
     </template>
   </Dialog>
 </template>

@@ -2,7 +2,6 @@
 import { Lock } from '@lucide/vue';
 import { useFleet } from '../stores/fleet.ts';
 import Tooltip from '../ui/Tooltip.vue';
-import { texts } from '../words/texts/marks.ts';
 
 /** Frames the name of the shown cluster in the sidebar with its colour. */
 const fleet = useFleet();
@@ -11,8 +10,8 @@ const fleet = useFleet();
 <template>
   <div class="frame" :class="fleet.mark.colour === null ? null : `marked mark-${fleet.mark.colour}`">
     <slot />
-    <Tooltip v-if="fleet.mark.readOnly" :text="texts.readOnlyMode" side="right">
-      <span class="lock" role="img" :aria-label="texts.readOnlyMode"><Lock class="icon" aria-hidden="true" /></span>
+    <Tooltip v-if="fleet.mark.readOnly" text="Read-only mode" side="right">
+      <span class="lock" role="img" aria-label="Read-only mode"><Lock class="icon" aria-hidden="true" /></span>
     </Tooltip>
   </div>
 </template>

@@ -2,13 +2,12 @@
 import { Shield } from '@lucide/vue';
 import { useDialogs } from '../stores/dialogs.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { texts } from '../words/texts/marks.ts';
 
 export function markEntries(clusterId: string): MenuEntry[] {
   return [
     {
       kind: 'item',
-      text: texts.colourAndReadOnlyMode,
+      text: 'Colour and read-only mode…',
       icon: Shield,
       testId: 'menu-mark',
       run: () => useDialogs().open({ kind: 'mark', clusterId }),

@@ -4,7 +4,6 @@ import MigrateAway from '../guests/MigrateAway.vue';
 import FindingList from '../health/FindingList.vue';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
-import { texts } from '../words/texts/may-stop.ts';
 import { useStopAnswer } from './stop-answer.ts';
 
 /** Whether a node may stop now, and what stops with it: the same answer before everything that stops one. */
@@ -23,12 +22,12 @@ const TONES = { yes: 'good', 'yes-but': 'warn', no: 'bad' } as const;
 </script>
 
 <template>
-  <Loading v-if="answer === null || facts === null" :text="texts.asking" />
+  <Loading v-if="answer === null || facts === null" text="Asking the nodes" />
   <Banner v-else :tone="TONES[answer.answer]" data-testid="may-stop" :data-answer="answer.answer">
     <div class="answer">
       <p class="headline" data-testid="may-stop-headline">{{ answer.headline }}</p>
       <FindingList :findings="answer.findings" plain />
-      <p v-if="error !== null">{{ texts.notAsked(error) }}</p>
+      <p v-if="error !== null">The nodes did not answer all questions: {{ error }}</p>
       <MigrateAway v-if="kind !== 'pause' && answer.answer !== 'no'" :cluster-id="clusterId" :facts="facts" />
     </div>
   </Banner>

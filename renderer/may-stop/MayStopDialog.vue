@@ -4,8 +4,6 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/may-stop.ts';
 import MayStop from './MayStop.vue';
 
 /** Answers the question in the menu of a node. */
@@ -21,17 +19,15 @@ const canBegin = computed(() => (member.value?.hostId ?? null) !== null && membe
 
 <template>
   <Dialog
-    :title="texts.mayBeSwitchedOff(member?.name ?? '')"
+    :title="`May ${member?.name ?? ''} be switched off now?`"
     :width="520"
     data-testid="may-stop-dialog"
     @close="emit('close')"
   >
     <MayStop :cluster-id="clusterId" :node-id="nodeId" />
     <template #actions>
-      <Button v-if="canBegin" @click="dialogs.open({ kind: 'standby', clusterId, nodeId })">{{
-        texts.beginStandby
-      }}</Button>
-      <Button variant="primary" @click="emit('close')">{{ everywhere.close }}</Button>
+      <Button v-if="canBegin" @click="dialogs.open({ kind: 'standby', clusterId, nodeId })">Put in standby…</Button>
+      <Button variant="primary" @click="emit('close')">Close</Button>
     </template>
   </Dialog>
 </template>

@@ -2,7 +2,6 @@
 import { stopFacts, type Known as Collected } from '../../agent/may-stop/collect.ts';
 import type { StopFacts, StopKind } from '../../agent/may-stop/facts.ts';
 import type { ClusterView, OperationView } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/may-stop.ts';
 
 export interface Known extends Omit<Collected, 'cluster'> {
   readonly cluster: Pick<ClusterView, 'facts' | 'id'>;
@@ -20,7 +19,7 @@ const HARMLESS: readonly OperationView['kind'][] = [
 export function factsOf({ cluster, details, guests, operations }: Known, nodeId: number, kind: StopKind): StopFacts {
   const own = operations
     .filter((one) => one.state === 'running' && one.clusterId === cluster.id && !HARMLESS.includes(one.kind))
-    .map(({ title }) => texts.isUnderWay(title));
+    .map(({ title }) => `This app is at work: ${title}. Wait for its end.`);
   const underWay = own.length > 0 ? own : cluster.facts.underWay;
   return stopFacts({ cluster: { ...cluster.facts, underWay }, details, guests }, nodeId, kind);
 }

@@ -9,7 +9,6 @@ import IconButton from '../ui/IconButton.vue';
 import Name from '../ui/Name.vue';
 import { latency } from '../words/time.ts';
 import { cellKey, knownLoss, lossWords } from './cell-words.ts';
-import { texts } from '../words/texts/network.ts';
 
 interface Fact {
   readonly name: string;
@@ -21,7 +20,7 @@ interface Fact {
 const { test, cell } = defineProps<{ test: NetworkTest; cell: NetworkCell }>();
 const emit = defineEmits<{ close: [] }>();
 
-const nameOf = (id: number): string => test.hosts.find((host) => host.id === id)?.name ?? texts.host(id);
+const nameOf = (id: number): string => test.hosts.find((host) => host.id === id)?.name ?? `host ${id}`;
 const fleet = useFleet();
 /** The two ends as members of the cluster; null when one of them is a free host. */
 const ends = computed(() => {
@@ -45,8 +44,8 @@ const lossFact = (name: string, way: NetworkCell | undefined): Fact => {
 const facts = computed((): Fact[] => {
   const { latency: times, largest, multicast, reachesEngine } = cell;
   return [
-    lossFact(texts.loss, cell),
-    lossFact(texts.lossOnWayBack, back.value),
+    lossFact('Loss', cell),
+    lossFact('Loss on the way back', back.value),
     ...(times === null
       ? []
       : [
@@ -63,7 +62,7 @@ const facts = computed((): Fact[] => {
       : [{ name: 'Multicast loss', value: lossWords(multicast.loss), isBad: multicast.loss >= 0.01 }]),
     ...(reachesEngine === null
       ? []
-      : [{ name: texts.portOfCluster, value: reachesEngine ? 'open' : 'blocked', isBad: !reachesEngine }]),
+      : [{ name: 'Port of the cluster', value: reachesEngine ? 'open' : 'blocked', isBad: !reachesEngine }]),
   ];
 });
 </script>
@@ -72,10 +71,10 @@ const facts = computed((): Fact[] => {
   <section class="stack" data-testid="cell-details">
     <h2 class="row-2 title-l">
       <Name :text="nameOf(cell.from)" />
-      <ArrowRight class="faint icon-14" :aria-label="texts.to" />
+      <ArrowRight class="faint icon-14" aria-label="to" />
       <Name :text="nameOf(cell.to)" />
       <span class="space"></span>
-      <IconButton :label="texts.closeDetails" :icon="X" @click="emit('close')" />
+      <IconButton label="Close details" :icon="X" @click="emit('close')" />
     </h2>
     <dl class="facts">
       <div v-for="{ name, value, isBad } in facts" :key="name" class="fact">

@@ -5,8 +5,6 @@ import FindingList from '../health/FindingList.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
-import { texts as health } from '../words/texts/health.ts';
-import { texts } from '../words/texts/network.ts';
 import { amount, latency } from '../words/time.ts';
 import { linkRows } from './corosync-rows.ts';
 
@@ -41,20 +39,24 @@ const isWhole = computed(() => rows.value.length > 0 && rows.value.every(({ stat
 
 const time = (us: number | null = null): string => (us === null ? '–' : latency(us));
 const number = (value: number | null = null): string => (value === null ? '–' : amount(value));
+
+const LINK_HEADS = ['From', 'To', 'Link', 'State', 'Latency', 'At most', 'MTU', 'Times down', 'Send errors'];
+const LINK_STATE_WORDS = { up: 'up', down: 'down', absent: 'node absent' };
+const RING_HEADS = ['Node', 'Messages sent', 'Retransmits', 'Tokens lost', 'Rings formed'];
 </script>
 
 <template>
   <div class="page stack" data-testid="corosync-links">
-    <FindingList v-if="findings.length > 0" :findings="findings" :label="texts.problems" />
-    <Banner v-else-if="isWhole" tone="good">{{ texts.allLinksUp }}</Banner>
-    <Banner v-else-if="rows.length === 0">{{ texts.noLinksKnown }}</Banner>
+    <FindingList v-if="findings.length > 0" :findings="findings" label="Problems" />
+    <Banner v-else-if="isWhole" tone="good">All links are up.</Banner>
+    <Banner v-else-if="rows.length === 0">No node reports a link to another one.</Banner>
     <table v-if="rows.length > 0" class="full-table">
       <caption>
-        {{ texts.linksOfCorosync }}
+        Links
       </caption>
       <thead>
         <tr>
-          <th v-for="(head, at) in texts.linkHeads" :key="head" scope="col" :class="{ number: at > 3 }">{{ head }}</th>
+          <th v-for="(head, at) in LINK_HEADS" :key="head" scope="col" :class="{ number: at > 3 }">{{ head }}</th>
         </tr>
       </thead>
       <tbody>
@@ -62,7 +64,7 @@ const number = (value: number | null = null): string => (value === null ? '–' 
           <th scope="row">{{ from }}</th>
           <td>{{ to }}</td>
           <td>{{ link }}</td>
-          <td :class="{ down: state === 'down', muted: state === 'absent' }">{{ texts.linkStates[state] }}</td>
+          <td :class="{ down: state === 'down', muted: state === 'absent' }">{{ LINK_STATE_WORDS[state] }}</td>
           <td class="number">{{ time(state === 'up' ? measured?.latencyUs : null) }}</td>
           <td class="number">{{ time(measured?.latencyMaxUs) }}</td>
           <td class="number">{{ number(measured?.mtu) }}</td>
@@ -71,16 +73,16 @@ const number = (value: number | null = null): string => (value === null ? '–' 
         </tr>
       </tbody>
     </table>
-    <Button v-if="shown.length < rows.length" size="s" variant="ghost" @click="showsAll = true">{{
-      health.showAll(rows.length)
-    }}</Button>
+    <Button v-if="shown.length < rows.length" size="s" variant="ghost" @click="showsAll = true">
+      Show all {{ rows.length }}
+    </Button>
     <table v-if="rings.length > 0" class="full-table">
       <caption>
-        {{ texts.ringOfCorosync }}
+        Ring
       </caption>
       <thead>
         <tr>
-          <th v-for="(head, at) in texts.ringHeads" :key="head" scope="col" :class="{ number: at > 0 }">{{ head }}</th>
+          <th v-for="(head, at) in RING_HEADS" :key="head" scope="col" :class="{ number: at > 0 }">{{ head }}</th>
         </tr>
       </thead>
       <tbody>
@@ -97,9 +99,11 @@ const number = (value: number | null = null): string => (value === null ? '–' 
       </tbody>
     </table>
     <p class="muted small-text">
-      {{ texts.countersExplained }}
-      <template v-if="rows.some(({ measured }) => measured === null)">{{ texts.onlyKnetMeasures }}</template>
-      <template v-if="unread.length > 0">{{ texts.noStatisticsOf(unread.join(', ')) }}</template>
+      Corosync counts since its start, also when a node restarts. The MTU excludes headers.
+      <template v-if="rows.some(({ measured }) => measured === null)"
+        >Only the transport knet measures links.
+      </template>
+      <template v-if="unread.length > 0">No statistics come from {{ unread.join(', ') }}.</template>
     </p>
   </div>
 </template>

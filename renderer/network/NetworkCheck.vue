@@ -5,7 +5,6 @@ import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import CheckList from '../join/CheckList.vue';
 import Loading from '../ui/Loading.vue';
-import { texts } from '../words/texts/network.ts';
 
 /** A second of packets between this host and the other free ones, before it founds a cluster. */
 const { hostId } = defineProps<{ hostId: string }>();
@@ -16,6 +15,6 @@ onMounted(() => checking.run(async () => void (checks.value = await backend.chec
 </script>
 
 <template>
-  <Loading v-if="checking.busy.value" :text="texts.testingNetworkToOtherFree" />
+  <Loading v-if="checking.busy.value" text="Testing the network to the other free hosts" />
   <CheckList v-else-if="checks.length > 0" :checks="checks" />
 </template>

@@ -3,7 +3,6 @@ import { computed } from 'vue';
 import type { NetworkCell, NetworkTest } from '../../electron/host/api.ts';
 import { cellKey, cellLines, cellTones, type CellTone, knownLoss, worstFirst } from './cell-words.ts';
 import Name from '../ui/Name.vue';
-import { texts } from '../words/texts/network.ts';
 
 const { test, link } = defineProps<{ test: NetworkTest; link: number }>();
 /** The key of the chosen cell. */
@@ -33,7 +32,11 @@ const rows = computed(() => {
 <template>
   <table class="matrix" :class="{ compact: isCompact }" data-testid="network-matrix">
     <caption class="caption">
-      {{ texts.fromRowToColumn(isCompact ? texts.chooseCellForDetails : texts.medianRoundTrip99thPercentile) }}
+      From the row to the column{{
+        isCompact
+          ? '. Choose a cell for details.'
+          : ': median round trip, 99th percentile and loss. Choose a cell for more.'
+      }}
     </caption>
     <thead>
       <tr>

@@ -20,9 +20,6 @@ import { cellKey } from './cell-words.ts';
 import CorosyncLinks from './CorosyncLinks.vue';
 import NetworkMatrix from './NetworkMatrix.vue';
 import TestOptions from './TestOptions.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts as demo } from '../words/texts/demo.ts';
-import { texts } from '../words/texts/network.ts';
 
 const fleet = useFleet();
 const toasts = useToasts();
@@ -66,9 +63,7 @@ const isRunning = computed(() => operation.value?.state === 'running');
 const isBeginning = computed(() => isRunning.value && test.value?.operation !== operation.value?.id);
 const failure = computed(() => (operation.value?.state === 'failed' ? operation.value.error : null));
 
-const links = computed(() =>
-  (test.value?.links ?? []).map((one) => ({ value: String(one), text: texts.linkWith(one) })),
-);
+const links = computed(() => (test.value?.links ?? []).map((one) => ({ value: String(one), text: `Link ${one}` })));
 const shownLink = computed(() =>
   links.value.some(({ value }) => value === link.value) ? Number(link.value) : (test.value?.links[0] ?? 0),
 );
@@ -78,12 +73,12 @@ const cell = computed(
 const subtitle = computed(() => {
   const { value } = test;
   const can = cluster.value?.capabilities;
-  if (can?.realMachines === true && !can.testNetwork) return texts.measuredByCorosync;
-  if (value === null || isBeginning.value) return texts.lossLatencyPacketSizePorts;
-  const about = texts.packetsEachWay(count(value.hosts.length, 'host'), amount(value.packets));
+  if (can?.realMachines === true && !can.testNetwork) return 'What Corosync itself measures on each node';
+  if (value === null || isBeginning.value) return 'Loss, latency, packet size, ports and clocks between all hosts';
+  const about = `${count(value.hosts.length, 'host')}, ${amount(value.packets)} packets each way`;
   return value.endedMs === null
     ? `${about}, ${Math.floor(value.progress * 100)} % done`
-    : texts.testedAt(about, clockTime(value.endedMs));
+    : `${about}, tested at ${clockTime(value.endedMs)}`;
 });
 
 // Opens the details of the worst cell of a new test. Two sources: one array would differ with every snapshot.
@@ -119,15 +114,15 @@ async function start(): Promise<void> {
 
 async function cancel(): Promise<void> {
   const id = operation.value?.id;
-  if (id !== undefined) await toasts.attempt(texts.couldNotCancel, () => backend.cancel(id));
+  if (id !== undefined) await toasts.attempt('Could not cancel', () => backend.cancel(id));
 }
 </script>
 
 <template>
-  <ScreenFrame :title="texts.network" :subtitle="subtitle">
+  <ScreenFrame title="Network" :subtitle="subtitle">
     <template v-if="cluster?.capabilities.testNetwork ?? true" #actions>
-      <SelectInput v-if="links.length > 1" v-model="link" :options="links" :aria-label="texts.link" />
-      <Button v-if="isRunning" data-testid="network-cancel" @click="cancel()">{{ everywhere.cancel }}</Button>
+      <SelectInput v-if="links.length > 1" v-model="link" :options="links" aria-label="Link" />
+      <Button v-if="isRunning" data-testid="network-cancel" @click="cancel()">Cancel</Button>
       <Button
         v-else-if="test !== null"
         variant="primary"
@@ -136,17 +131,17 @@ async function cancel(): Promise<void> {
         data-testid="network-start"
         @click="start()"
       >
-        {{ texts.testNow }}
+        Test now
       </Button>
     </template>
     <LinksOverTime v-if="cluster !== null && !cluster.capabilities.testNetwork" :cluster="cluster" />
     <EmptyState
       v-if="cluster?.capabilities.realMachines === false"
       :icon="Cable"
-      :title="demo.noNetworkTest"
+      title="The network test needs real machines"
       data-testid="needs-machines"
     >
-      {{ demo.whyNoNetworkTest }}
+      It measures with the kernel’s sockets. The nodes of the demo have no kernel.
     </EmptyState>
     <CorosyncLinks v-else-if="cluster !== null && !cluster.capabilities.testNetwork" :cluster="cluster" />
     <div v-else class="stack-0 full-height">
@@ -169,10 +164,12 @@ async function cancel(): Promise<void> {
       <div v-if="starting.error.value !== null || failure !== null" class="notice">
         <Banner tone="bad" data-testid="network-failed">{{ starting.error.value ?? failure }}</Banner>
       </div>
-      <Loading v-if="isBeginning" :text="texts.hostsFindEachOther" />
-      <EmptyState v-else-if="test === null" :icon="Activity" :title="texts.isThisNetworkFit">
-        {{ texts.allHostsSendPackets(cluster === null ? '' : texts.besideRunningClusterAndWithout) }}
-        <template v-if="!isPossible"> {{ texts.thisNeedsTwoConnectedHosts }}</template>
+      <Loading v-if="isBeginning" text="The hosts find each other" />
+      <EmptyState v-else-if="test === null" :icon="Activity" title="Is this network fit for a cluster?">
+        The test finds loss, delay and blocked ports between all hosts{{
+          cluster === null ? '' : ' while the cluster runs'
+        }}.
+        <template v-if="!isPossible"> This needs two connected hosts with the agent.</template>
         <template #action>
           <Button
             variant="primary"
@@ -181,11 +178,9 @@ async function cancel(): Promise<void> {
             data-testid="network-start"
             @click="start()"
           >
-            {{ texts.testNetwork }}
+            Test the network
           </Button>
-          <Button v-if="!isPossible" :icon="Server" @click="goTo({ screen: 'hosts', rest: '' })">{{
-            texts.showHosts
-          }}</Button>
+          <Button v-if="!isPossible" :icon="Server" @click="goTo({ screen: 'hosts', rest: '' })">Show hosts</Button>
         </template>
       </EmptyState>
       <div v-else class="result">
@@ -193,21 +188,19 @@ async function cancel(): Promise<void> {
           <FindingList
             v-if="test.findings.length > 0"
             :findings="test.findings"
-            :label="texts.problems"
+            label="Problems"
             :attributes="() => ({ 'data-testid': 'network-problem' })"
           >
             <template #action="{ finding: { cells } }">
-              <Button v-if="cells.length > 0" size="s" variant="ghost" @click="showCell(cells[0])">{{
-                texts.show
-              }}</Button>
+              <Button v-if="cells.length > 0" size="s" variant="ghost" @click="showCell(cells[0])">Show</Button>
             </template>
           </FindingList>
           <Banner v-else-if="test.endedMs !== null" tone="good" data-testid="network-good">
-            {{ texts.noProblemsFoundThisNetwork }}
+            No problems found. This network is fit for a cluster.
           </Banner>
           <div class="scroll"><NetworkMatrix v-model="chosenCell" :test="test" :link="shownLink" /></div>
         </div>
-        <aside v-if="cell !== null" class="side" :aria-label="texts.details">
+        <aside v-if="cell !== null" class="side" aria-label="Details">
           <CellDetails :test="test" :cell="cell" @close="chosenCell = null" />
         </aside>
       </div>

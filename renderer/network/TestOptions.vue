@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import type { HostView } from '../../electron/host/api.ts';
 import SelectInput from '../ui/SelectInput.vue';
-import { texts } from '../words/texts/network.ts';
 
 /** How long a test lasts, and which free hosts take part. */
 const { free, disabled } = defineProps<{
@@ -25,15 +24,15 @@ function toggle(id: string): void {
 
 <template>
   <fieldset class="options" :disabled="disabled">
-    <legend class="unseen">{{ texts.optionsOfTest }}</legend>
-    <SelectInput v-model="length" :options="lengths" :aria-label="texts.lengthOfTest" data-testid="network-length" />
+    <legend class="unseen">Options of the test</legend>
+    <SelectInput v-model="length" :options="lengths" aria-label="Length of the test" data-testid="network-length" />
     <label class="option">
       <input v-model="multicast" type="checkbox" data-testid="network-multicast" />
-      {{ texts.multicast }}
+      Multicast
     </label>
     <template v-if="free.length > 0">
       <span class="line" aria-hidden="true"></span>
-      <span class="muted">{{ texts.freeHosts }}</span>
+      <span class="muted">Free hosts</span>
       <label v-for="{ id, host } in free" :key="id" class="option">
         <input
           type="checkbox"

@@ -21,8 +21,6 @@ import OperationIcon from './OperationIcon.vue';
 import { runbook } from './runbook.ts';
 import { shownSteps } from './steps.ts';
 import StepLine from './StepLine.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/operation.ts';
 
 /** One operation: its live steps, its result, and ways to fix a failure. */
 const { operation } = defineProps<{ operation: OperationView }>();
@@ -40,8 +38,8 @@ watch(isShown, (is) => is && (chosen.value = null));
 
 const times = computed(() => {
   const { endedMs, startedMs } = operation;
-  if (endedMs === null) return texts.sinceFor(clockTime(startedMs), duration(Math.max(0, now.value - startedMs)));
-  return texts.endedAtAfter(clockTime(endedMs), duration(endedMs - startedMs));
+  if (endedMs === null) return `Since ${clockTime(startedMs)}, for ${duration(Math.max(0, now.value - startedMs))}`;
+  return `Ended at ${clockTime(endedMs)} after ${duration(endedMs - startedMs)}`;
 });
 const steps = computed(() => shownSteps(operation.steps));
 /** Failures first. Steps that need no attention are one line for each state. */
@@ -66,16 +64,17 @@ const acting = ref<'cancel' | 'retry' | null>(null);
 
 async function cancel(): Promise<void> {
   acting.value = 'cancel';
-  if (!(await toasts.attempt(texts.couldNotCancel, () => backend.cancel(operation.id)))) acting.value = null;
+  if (!(await toasts.attempt('Could not cancel', () => backend.cancel(operation.id)))) acting.value = null;
 }
 
 async function retry(): Promise<void> {
   acting.value = 'retry';
-  await toasts.attempt(texts.couldNotStartItAgain, async () => drawer.follow(await backend.retry(operation.id)));
+  await toasts.attempt('Could not start it again', async () => drawer.follow(await backend.retry(operation.id)));
   acting.value = null;
 }
 
-const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => backend.dismiss(operation.id));
+const dismiss = (): void =>
+  void toasts.attempt('Could not remove it from the list', () => backend.dismiss(operation.id));
 </script>
 
 <template>
@@ -94,7 +93,7 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
         </span>
         <ChevronDown class="chevron" :class="{ open }" aria-hidden="true" />
       </button>
-      <IconButton v-if="operation.state !== 'running'" :label="texts.removeFromList" :icon="X" @click="dismiss()" />
+      <IconButton v-if="operation.state !== 'running'" label="Remove from the list" :icon="X" @click="dismiss()" />
     </header>
 
     <div v-if="open" class="body">
@@ -103,7 +102,7 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
         {{ operation.error }}
       </Banner>
       <Banner v-else-if="operation.state === 'cancelled'" tone="quiet" data-testid="operation-cancelled">
-        {{ operation.error ?? texts.cancelled }}
+        {{ operation.error ?? 'Cancelled.' }}
       </Banner>
       <WitnessOffer
         v-if="operation.kind === 'join' && operation.clusterId !== null"
@@ -118,12 +117,13 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
           :busy="acting === 'retry'"
           data-testid="operation-retry"
           @click="retry()"
-          >{{ everywhere.tryAgain }}</Button
         >
+          Try again
+        </Button>
         <Button v-for="one in remedies" :key="one.text" size="s" @click="goTo(one.to)">{{ one.text }}</Button>
       </div>
 
-      <Loading v-if="operation.steps.length === 0 && operation.state === 'running'" :text="texts.starting" />
+      <Loading v-if="operation.steps.length === 0 && operation.state === 'running'" text="Starting" />
       <template v-for="{ state, list, fold } in parts" :key="state">
         <ol v-if="fold === null">
           <StepLine v-for="step in list" :key="`${step.where} ${step.id}`" :step="step" :said="operation.error" />
@@ -149,11 +149,11 @@ const dismiss = (): void => void toasts.attempt(texts.couldNotRemove, () => back
           data-testid="operation-cancel"
           @click="cancel()"
         >
-          {{ acting === 'cancel' ? texts.cancellingAtNextSafePoint : texts.cancelOperation }}
+          {{ acting === 'cancel' ? 'Cancelling at the next safe point' : 'Cancel operation' }}
         </Button>
         <span class="space"></span>
-        <span class="faint">{{ texts.runbook }}</span>
-        <CopyButton :text="runbook(operation, fleet.hosts)" :label="texts.copyStepsAndCommands" />
+        <span class="faint">Runbook</span>
+        <CopyButton :text="runbook(operation, fleet.hosts)" label="Copy the steps and commands as a runbook" />
       </footer>
     </div>
   </section>

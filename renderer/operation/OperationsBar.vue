@@ -5,8 +5,6 @@ import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import WitnessOffer from '../witness/WitnessOffer.vue';
 import { count } from '../words/time.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/operation.ts';
 import { useDrawer } from './drawer.ts';
 import OperationIcon from './OperationIcon.vue';
 import OperationsDrawer from './OperationsDrawer.vue';
@@ -19,7 +17,7 @@ const isRunning = computed(() => first.value?.state === 'running');
 const words = computed(() => {
   if (first.value === null) return '';
   const { error, result, state } = first.value;
-  if (state !== 'running') return state === 'done' ? result : (error ?? texts.cancelled);
+  if (state !== 'running') return state === 'done' ? result : (error ?? 'Cancelled.');
   return stepLine(first.value);
 });
 const progress = computed(() => {
@@ -29,7 +27,7 @@ const progress = computed(() => {
 </script>
 
 <template>
-  <section class="bar" :aria-label="texts.operations" data-testid="operations" @keydown.esc="drawer.fold()">
+  <section class="bar" aria-label="Operations" data-testid="operations" @keydown.esc="drawer.fold()">
     <Button
       size="s"
       variant="ghost"
@@ -37,15 +35,16 @@ const progress = computed(() => {
       :aria-expanded="drawer.isOpen"
       :data-testid="drawer.isOpen ? 'operations-fold' : 'operations-open'"
       @click="drawer.isOpen ? drawer.fold() : drawer.show(first?.id ?? null)"
-      >{{ texts.operations }}</Button
     >
+      Operations
+    </Button>
     <OperationsDrawer v-if="drawer.isOpen" class="drawer" />
     <div class="fills" role="status">
       <div v-if="first !== null" class="row-2" :data-testid="isRunning ? 'running-line' : 'ended-line'">
         <OperationIcon :state="first.state" />
         <p class="truncate" :title="words" :data-testid="`operation-${first.kind}`" :data-state="first.state">
           <strong v-if="first.state !== 'done'" class="title">{{
-            first.state === 'failed' ? texts.failed(first.title) : first.title
+            first.state === 'failed' ? `${first.title}: failed` : first.title
           }}</strong>
           <span :class="{ muted: first.state !== 'done' }" :data-testid="`operation-${first.state}`">{{ words }}</span>
         </p>
@@ -55,20 +54,12 @@ const progress = computed(() => {
           :operation-id="first.id"
           brief
         />
-        <Button v-if="first.state !== 'done'" size="s" class="fixed" @click="drawer.show(first.id)">{{
-          texts.details
-        }}</Button>
+        <Button v-if="first.state !== 'done'" size="s" class="fixed" @click="drawer.show(first.id)">Details</Button>
         <span class="fills"></span>
-        <span v-if="drawer.current.length > 1" class="muted fixed">{{
-          texts.and(count(drawer.current.length - 1, texts.otherOperation))
-        }}</span>
-        <IconButton
-          v-if="!isRunning"
-          :label="everywhere.close"
-          :icon="X"
-          data-testid="operations-fold"
-          @click="drawer.clear()"
-        />
+        <span v-if="drawer.current.length > 1" class="muted fixed"
+          >and {{ count(drawer.current.length - 1, 'other operation') }}</span
+        >
+        <IconButton v-if="!isRunning" label="Close" :icon="X" data-testid="operations-fold" @click="drawer.clear()" />
       </div>
     </div>
     <i v-if="isRunning" class="progress" :style="{ transform: `scaleX(${progress})` }"></i>

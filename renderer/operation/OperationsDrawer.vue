@@ -6,7 +6,6 @@ import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import { useDrawer } from './drawer.ts';
 import OperationCard from './OperationCard.vue';
-import { texts } from '../words/texts/operation.ts';
 
 /** Shows the steps of the operations in the bar, and of one that the user has asked for. The log has all others. */
 const fleet = useFleet();
@@ -20,7 +19,7 @@ const current = computed(() => {
 <template>
   <div class="drawer" data-testid="operations-drawer">
     <OperationCard v-for="operation in current" :key="operation.id" :operation="operation" />
-    <p v-if="current.length === 0" class="muted none">{{ texts.operationsThatYouStartAppear }}</p>
+    <p v-if="current.length === 0" class="muted none">No operation is running.</p>
     <footer class="foot">
       <Button
         variant="ghost"
@@ -28,8 +27,9 @@ const current = computed(() => {
         :icon="ClipboardList"
         data-testid="operations-log"
         @click="goTo({ screen: 'timeline', rest: 'log' })"
-        >{{ texts.openLog }}</Button
       >
+        Open the log
+      </Button>
     </footer>
   </div>
 </template>

@@ -3,7 +3,6 @@ import { Check, Circle, LoaderCircle, Minus, X } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import type { OperationView, Step } from '../../electron/host/api.ts';
 import CheckList from '../join/CheckList.vue';
-import { texts } from '../words/texts/operation.ts';
 import FoldMark from '../ui/FoldMark.vue';
 
 const { step, said = null } = defineProps<{
@@ -44,7 +43,7 @@ const open = computed(() => hasMore.value && (chosen.value ?? isUrgent.value));
       <span class="disc" aria-hidden="true"><component :is="icons[step.state]" class="icon icon-14" /></span>
       <span class="about">
         <span class="title">{{ step.title }}<span class="unseen">, {{ words[step.state] }}</span></span>
-        <span class="where"><span class="unseen">, </span>{{ texts.onWith(step.where) }}</span>
+        <span class="where"><span class="unseen">, </span>on {{ step.where }}</span>
       </span>
       <FoldMark v-if="hasMore" class="chevron" :open="open" />
     </component>

@@ -1,7 +1,6 @@
 /** The pages that help to fix a failed operation. Pure. */
 import type { Cause, HostView, OperationView } from '../../electron/host/api.ts';
 import type { Address } from '../routing/address.ts';
-import { texts } from '../words/texts/operation.ts';
 
 interface RemedyLink {
   readonly text: string;
@@ -13,11 +12,11 @@ type Place = Pick<Address, 'screen' | 'rest'>;
 function remedyOf(cause: Cause): { readonly text: string } & Place {
   switch (cause.code) {
     case 'conf':
-      return { text: texts.showLineOfCorosyncConf(cause.line), screen: 'configuration', rest: String(cause.line) };
+      return { text: `Show line ${cause.line} of corosync.conf`, screen: 'configuration', rest: String(cause.line) };
     case 'no-quorum':
-      return { text: texts.showAbsentNodes, screen: 'topology', rest: '' };
+      return { text: 'Show the absent nodes', screen: 'topology', rest: '' };
     case 'network':
-      return { text: texts.testNetwork, screen: 'network', rest: '' };
+      return { text: 'Test the network', screen: 'network', rest: '' };
   }
 }
 
@@ -41,11 +40,11 @@ export function remediesOf(
     return connection.kind === 'connected'
       ? [
           {
-            text: texts.eventsOf(host.name),
+            text: `Events of ${host.name}`,
             to: { screen: 'timeline', rest: 'events', cluster, query: { node: host.name } },
           },
         ]
-      : [{ text: texts.connectionOf(host.name), to: { screen: 'hosts', rest: id, cluster, query: {} } }];
+      : [{ text: `Connection of ${host.name}`, to: { screen: 'hosts', rest: id, cluster, query: {} } }];
   });
   const all = [...ofCauses, ...ofHosts];
   return all.filter(({ text }, index) => all.findIndex((one) => one.text === text) === index);

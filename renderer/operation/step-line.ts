@@ -1,6 +1,5 @@
 /** Says in the bar what a running operation does now. Pure. */
 import type { OperationView } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/operation.ts';
 
 type Shown = Pick<OperationView, 'kind' | 'title'> & {
   readonly steps: readonly Pick<OperationView['steps'][number], 'state' | 'title' | 'where'>[];
@@ -9,7 +8,7 @@ type Shown = Pick<OperationView, 'kind' | 'title'> & {
 /** Empty when the step would only repeat the title of its operation. */
 export function stepLine({ kind, steps, title }: Shown): string {
   const step = steps.findLast(({ state }) => state === 'running');
-  if (step === undefined) return texts.starting;
-  const line = step.title.endsWith(texts.on('', step.where)) ? step.title : texts.on(step.title, step.where);
+  if (step === undefined) return 'Starting';
+  const line = step.title.endsWith(` on ${step.where}`) ? step.title : `${step.title} on ${step.where}`;
   return kind === 'download-image' || line === title ? '' : line;
 }

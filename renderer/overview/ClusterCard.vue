@@ -10,8 +10,6 @@ import Name from '../ui/Name.vue';
 import { softwareWords, votesWords } from '../words/cluster-words.ts';
 import { LEVEL_TONES, LEVEL_WORDS } from '../words/health-words.ts';
 import { count } from '../words/time.ts';
-import { texts as demo } from '../words/texts/demo.ts';
-import { texts } from '../words/texts/overview.ts';
 
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 const fleet = useFleet();
@@ -30,7 +28,7 @@ const guests = computed(() => {
 });
 const about = computed(() =>
   [
-    cluster.simulated === true ? demo.simulated : softwareWords(cluster),
+    cluster.simulated === true ? 'Simulated' : softwareWords(cluster),
     count(cluster.members.length, 'node'),
     ...(guests.value === null ? [] : [count(guests.value, 'guest')]),
   ].join(' · '),
@@ -53,7 +51,7 @@ const about = computed(() =>
         :title="`${node.name}: ${node.words}`"
       ></span>
     </span>
-    <span class="votes">{{ texts.needed(votesWords(cluster), cluster.quorum.quorum) }}</span>
+    <span class="votes">{{ votesWords(cluster) }}, {{ cluster.quorum.quorum }} needed</span>
     <span v-if="cluster.health.level !== 'good'" class="headline">{{ cluster.health.headline }}</span>
   </a>
 </template>

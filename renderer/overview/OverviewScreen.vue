@@ -5,7 +5,6 @@ import ScreenFrame from '../ui/ScreenFrame.vue';
 import { isWorse } from '../words/health-words.ts';
 import { count } from '../words/time.ts';
 import ClusterCard from './ClusterCard.vue';
-import { texts } from '../words/texts/overview.ts';
 
 /** All clusters, the worst first. */
 const fleet = useFleet();
@@ -18,13 +17,13 @@ const clusters = computed(() =>
 const subtitle = computed(() => {
   const troubled = fleet.clusters.filter(({ health }) => health.level !== 'good').length;
   const nodes = fleet.clusters.reduce((sum, { members }) => sum + members.length, 0);
-  const state = troubled === 0 ? texts.allHealthy : `${troubled} ${troubled === 1 ? 'needs' : 'need'} attention`;
+  const state = troubled === 0 ? 'all healthy' : `${troubled} ${troubled === 1 ? 'needs' : 'need'} attention`;
   return `${count(fleet.clusters.length, 'cluster')} with ${count(nodes, 'node')}, ${state}`;
 });
 </script>
 
 <template>
-  <ScreenFrame :title="texts.overview" :subtitle="subtitle">
+  <ScreenFrame title="Overview" :subtitle="subtitle">
     <ul class="clusters" data-testid="overview">
       <li v-for="cluster in clusters" :key="cluster.id"><ClusterCard :cluster="cluster" /></li>
     </ul>

@@ -9,7 +9,6 @@ import PaletteDialog from './PaletteDialog.vue';
 import ShortcutsDialog from './ShortcutsDialog.vue';
 import { openPalette, overlay, showShortcuts } from './palette.ts';
 import { useShortcuts } from './shortcuts.ts';
-import { texts } from '../words/texts/palette.ts';
 
 /** The palette, the list of shortcuts, About, and the shortcuts that work on every page. */
 
@@ -21,20 +20,20 @@ function focusFilter(): void {
 }
 
 useShortcuts([
-  { keys: 'Mod+K', group: texts.everywhere, text: texts.findOrDo, run: () => openPalette() },
-  { keys: '/', group: texts.everywhere, text: texts.searchOnThisPage, run: focusFilter },
-  { keys: '?', group: texts.everywhere, text: texts.keyboardShortcuts, run: showShortcuts },
-  { keys: 'F1', group: texts.everywhere, text: texts.help, run: toggleHelp },
+  { keys: 'Mod+K', group: 'Everywhere', text: 'Find or do', run: () => openPalette() },
+  { keys: '/', group: 'Everywhere', text: 'Search on this page', run: focusFilter },
+  { keys: '?', group: 'Everywhere', text: 'Keyboard shortcuts', run: showShortcuts },
+  { keys: 'F1', group: 'Everywhere', text: 'Help', run: toggleHelp },
   ...SCREENS.map((screen) => ({
     keys: `g ${SCREEN_LABELS[screen].key}`,
-    group: texts.goTo,
+    group: 'Go to' as const,
     text: SCREEN_LABELS[screen].text,
     run: () => goTo({ screen, rest: '' }),
   })),
   ...VIEWS.flatMap(({ key, text, value }) =>
     key === null
       ? []
-      : { keys: `g ${key}`, group: texts.goTo, text, run: () => goTo({ screen: 'timeline', rest: value }) },
+      : { keys: `g ${key}`, group: 'Go to' as const, text, run: () => goTo({ screen: 'timeline', rest: value }) },
   ),
 ]);
 </script>

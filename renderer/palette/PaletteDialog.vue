@@ -14,7 +14,6 @@ import { recentIds, rememberRecent } from './recent.ts';
 import { settingEntries } from './setting-entries.ts';
 import { keyCaps } from './shortcuts.ts';
 import Name from '../ui/Name.vue';
-import { texts } from '../words/texts/palette.ts';
 
 const { start } = defineProps<{ start: string }>();
 const emit = defineEmits<{ close: [] }>();
@@ -62,7 +61,7 @@ const all = computed(() => [...present, ...settings.value, ...files.value]);
 
 const groups = computed((): { readonly group: Group; readonly rows: readonly Row[] }[] => {
   const pasted = addressEntry(query.value.trim());
-  if (pasted !== null) return [{ group: texts.pages, rows: [{ entry: pasted, ranges: [] }] }];
+  if (pasted !== null) return [{ group: 'Pages', rows: [{ entry: pasted, ranges: [] }] }];
   const text = query.value.trim();
   if (text === '' && about.value === null) return atFirst();
   const found = find(text, about.value !== null ? actionsOf(about.value) : text.length < 2 ? present : all.value);
@@ -87,10 +86,10 @@ function atFirst(): { group: Group; rows: Row[] }[] {
   const lately = recent.flatMap((one) => known.get(one) ?? []).slice(0, RECENT_SHOWN);
   const rest = present.filter((entry) => !lately.includes(entry));
   const shown: readonly (readonly [Group, readonly Entry[]])[] = [
-    [texts.recent, lately],
-    [texts.nodes, rest.filter(({ group, tone }) => group === 'Nodes' && tone === 'bad').slice(0, OF_EACH)],
-    [texts.pages, rest.filter(({ group, id: page }) => group === 'Pages' && page !== `page:${route.value.screen}`)],
-    [texts.actions, rest.filter((entry) => entry.id.startsWith('do:app/') && !entry.text.startsWith('Theme'))],
+    ['Recent', lately],
+    ['Nodes', rest.filter(({ group, tone }) => group === 'Nodes' && tone === 'bad').slice(0, OF_EACH)],
+    ['Pages', rest.filter(({ group, id: page }) => group === 'Pages' && page !== `page:${route.value.screen}`)],
+    ['Actions', rest.filter((entry) => entry.id.startsWith('do:app/') && !entry.text.startsWith('Theme'))],
   ];
   return shown
     .filter(([, entries]) => entries.length > 0)
@@ -142,7 +141,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
     <DialogPortal>
       <DialogOverlay class="scrim" />
       <DialogContent class="palette" :aria-describedby="undefined" data-testid="palette">
-        <DialogTitle class="unseen">{{ texts.findOrDo }}</DialogTitle>
+        <DialogTitle class="unseen">Find or do</DialogTitle>
         <div class="field">
           <Search class="glass" aria-hidden="true" />
           <Name v-if="about !== null" class="about" :text="about.text" />
@@ -150,12 +149,12 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
             v-model="query"
             type="text"
             role="combobox"
-            :aria-label="texts.findOrDo"
+            aria-label="Find or do"
             aria-expanded="true"
             aria-autocomplete="list"
             :aria-controls="`${id}-list`"
             :aria-activedescendant="current === null ? undefined : `${id}-${chosen}`"
-            :placeholder="about === null ? texts.findNodesAddressesSettingsFiles : texts.whatToDo"
+            :placeholder="about === null ? 'Find nodes, addresses, settings, files, actions…' : 'What to do?'"
             autocomplete="off"
             spellcheck="false"
             autofocus
@@ -163,7 +162,7 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
           />
           <kbd>Esc</kbd>
         </div>
-        <div :id="`${id}-list`" ref="list" class="list" role="listbox" :aria-label="texts.results">
+        <div :id="`${id}-list`" ref="list" class="list" role="listbox" aria-label="Results">
           <div v-for="{ group, rows: own } in groups" :key="group" role="group" :aria-label="group" class="group">
             <div class="title" aria-hidden="true">{{ group }}</div>
             <div
@@ -189,14 +188,14 @@ const placeOf = ({ place = '' }: Entry): string => (about.value === null ? place
             </div>
           </div>
           <p v-if="rows.length === 0" class="none" role="status">
-            {{ texts.nothingMatchesTryNameAddress(query.trim()) }}
+            Nothing matches “{{ query.trim() }}”. Try a name, an address, or a setting such as “token timeout”.
           </p>
         </div>
         <footer class="foot" aria-hidden="true">
-          <span><kbd>↑</kbd><kbd>↓</kbd> {{ texts.choose }}</span>
-          <span><kbd>Enter</kbd> {{ texts.open }}</span>
-          <span v-if="hasActions"><kbd>Tab</kbd> {{ texts.showItsActions }}</span>
-          <span v-else-if="about !== null"><kbd>⌫</kbd> {{ texts.back }}</span>
+          <span><kbd>↑</kbd><kbd>↓</kbd> Choose</span>
+          <span><kbd>Enter</kbd> Open</span>
+          <span v-if="hasActions"><kbd>Tab</kbd> Show its actions</span>
+          <span v-else-if="about !== null"><kbd>⌫</kbd> Back</span>
         </footer>
       </DialogContent>
     </DialogPortal>

@@ -2,7 +2,6 @@
 import { computed } from 'vue';
 import Dialog from '../ui/Dialog.vue';
 import { keyCaps, shortcuts } from './shortcuts.ts';
-import { texts } from '../words/texts/palette.ts';
 
 const emit = defineEmits<{ close: [] }>();
 const groups = computed(() =>
@@ -14,7 +13,7 @@ const groups = computed(() =>
 </script>
 
 <template>
-  <Dialog :title="texts.keyboardShortcuts" :width="560" data-testid="shortcuts" @close="emit('close')">
+  <Dialog title="Keyboard shortcuts" :width="560" data-testid="shortcuts" @close="emit('close')">
     <div class="groups">
       <section v-for="{ group, own } in groups" :key="group">
         <h3>{{ group }}</h3>

@@ -24,8 +24,6 @@ import { nodeEntries } from '../topology/node-menu.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { quorumWords } from '../words/cluster-words.ts';
 import { hostAddress, hostWords } from '../words/host-words.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/palette.ts';
 
 export interface Entry extends Findable {
   /** The same at the next start, to remember the recent ones. */
@@ -111,7 +109,7 @@ export function namesOfThings(): string[] {
 function pages(): Entry[] {
   return Object.entries(SCREEN_LABELS).map(([screen, { text, icon, key }]) => ({
     id: `page:${screen}`,
-    group: texts.pages,
+    group: 'Pages',
     text,
     icon,
     keys: `g ${key}`,
@@ -123,7 +121,7 @@ function pages(): Entry[] {
 const timelineViews = (): Entry[] =>
   VIEWS.map(({ icon, key, text, value }) => ({
     id: `page:${value}`,
-    group: texts.pages,
+    group: 'Pages',
     text,
     icon,
     // The name of a view in its address is that of the page which it was.
@@ -142,15 +140,15 @@ function nodeEntry(cluster: ClusterView, member: ClusterMember, several: boolean
   const isDown = state !== 'member';
   return {
     id: `node:${cluster.id}/${nodeId}`,
-    group: texts.nodes,
+    group: 'Nodes',
     text: name,
     bonus: BONUS.Nodes + (isShown ? 3 : 0),
     icon: isDown ? CircleAlert : Circle,
-    also: `${addressesOf(member)} ${cluster.name} node ${nodeId}${isDown ? texts.down : ''}`,
+    also: `${addressesOf(member)} ${cluster.name} node ${nodeId}${isDown ? ' down' : ''}`,
     detail:
       place +
       (isDown
-        ? texts.downWith(down === null ? '' : `: ${down.why}`)
+        ? `Down${down === null ? '' : `: ${down.why}`}`
         : member.addresses.map(({ address }) => address).join(', ')),
     ...(isDown && { tone: 'bad' }),
     run: () => goTo({ screen: 'topology', rest: name, cluster: cluster.id }),
@@ -163,7 +161,7 @@ function guestsOf(cluster: ClusterView): Entry[] {
     return [
       {
         id,
-        group: texts.guests,
+        group: 'Guests',
         text: name,
         icon: Monitor,
         bonus: BONUS.Guests,
@@ -179,12 +177,12 @@ function guestsOf(cluster: ClusterView): Entry[] {
 function clusterEntry(cluster: ClusterView, shown: ClusterView | null): Entry {
   return {
     id: `cluster:${cluster.id}`,
-    group: texts.clusters,
+    group: 'Clusters',
     text: cluster.name,
     icon: Network,
     bonus: BONUS.Clusters,
     also: 'cluster',
-    detail: `${quorumWords(cluster)}${cluster === shown ? texts.shownNow : ''}`,
+    detail: `${quorumWords(cluster)}${cluster === shown ? ' · shown now' : ''}`,
     run: () => goTo({ screen: 'topology', rest: '', cluster: cluster.id }),
   };
 }
@@ -193,7 +191,7 @@ function hostEntry(host: HostView): Entry {
   const { tone, label } = hostWords(host);
   return {
     id: `host:${host.id}`,
-    group: everywhere.hosts,
+    group: 'Hosts',
     text: host.host.name,
     icon: Server,
     bonus: BONUS.Hosts,
@@ -206,7 +204,7 @@ function hostEntry(host: HostView): Entry {
 
 const operationEntry = ({ id, title, state }: OperationView): Entry => ({
   id: `operation:${id}`,
-  group: texts.operations,
+  group: 'Operations',
   text: title,
   icon: ListChecks,
   detail: state,
@@ -223,7 +221,7 @@ function actions(menu: readonly MenuEntry[], of: string, name = '', also = ''): 
     return [
       {
         id: `do:${of}/${text}`,
-        group: texts.actions,
+        group: 'Actions',
         of,
         text,
         icon,
@@ -257,8 +255,8 @@ export const addressEntry = (query: string): Entry | null =>
   isAddress(query)
     ? {
         id: 'address',
-        group: texts.pages,
-        text: texts.openThisAddress,
+        group: 'Pages',
+        text: 'Open this address',
         icon: Link,
         detail: query,
         run: () => goTo(parseAddress(query)),

@@ -1,20 +1,18 @@
 /** The order in which the palette shows what it has found. Pure. */
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/palette.ts';
 import type { Findable, Found } from './match.ts';
 
 /** The groups, in the order in which the palette shows them. */
 export const GROUPS = [
-  texts.recent,
-  texts.actions,
-  texts.pages,
-  texts.nodes,
-  texts.guests,
-  texts.clusters,
-  everywhere.hosts,
+  'Recent',
+  'Actions',
+  'Pages',
+  'Nodes',
+  'Guests',
+  'Clusters',
+  'Hosts',
   'Files',
-  texts.settings,
-  texts.operations,
+  'Settings',
+  'Operations',
 ] as const;
 export type Group = (typeof GROUPS)[number];
 
@@ -46,8 +44,8 @@ export function inGroups<Item extends Grouped>(
   }
   const rankOf = (group: Group, own: readonly Found<Item>[]): number => {
     if (own[0]?.item.text.toLowerCase() === wanted) return -1;
-    if (own.some((one) => isMeant(one, group === texts.actions ? names : []))) return GROUPS.indexOf(group);
-    return GROUPS.length + Number(group === texts.actions);
+    if (own.some((one) => isMeant(one, group === 'Actions' ? names : []))) return GROUPS.indexOf(group);
+    return GROUPS.length + Number(group === 'Actions');
   };
   // The sort keeps the order of equal ones, and a map that of insertion: the best match is first.
   return [...groups]

@@ -7,7 +7,6 @@ import { settingsOf } from '../configuration/form/settings.ts';
 import { backend } from '../connection/backend.ts';
 import { goTo } from '../routing/route.ts';
 import type { Entry } from './entries.ts';
-import { texts } from '../words/texts/palette.ts';
 
 /** The last read file, which is the same as long as its version is. */
 let last: { readonly of: string; readonly entries: readonly Entry[] } = { of: '', entries: [] };
@@ -29,11 +28,11 @@ export async function settingEntries(cluster: ClusterView): Promise<readonly Ent
         /^\d+$/.test(shown) ? `${shown} ${unitOf(setting)}`.trimEnd() : shown;
       return {
         id: `setting:${clusterId}/${id}`,
-        group: texts.settings,
+        group: 'Settings',
         icon: SlidersHorizontal,
         text: nameOfSetting(setting),
         also: `${path}.${name} ${name.replaceAll('_', ' ')} ${fact?.about ?? ''}`,
-        detail: value === null ? (standard === '' ? texts.notSet : `${withUnit(standard)} (default)`) : withUnit(value),
+        detail: value === null ? (standard === '' ? 'not set' : `${withUnit(standard)} (default)`) : withUnit(value),
         run: () => goTo({ screen: 'configuration', rest: id, cluster: clusterId }),
       };
     });

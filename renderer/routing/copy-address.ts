@@ -7,7 +7,6 @@ import type { MenuEntry } from '../ui/Menu.vue';
 import { fragmentOf, linkOf } from './address.ts';
 import { route } from './route.ts';
 import type { Target } from './route.ts';
-import { texts } from '../words/texts/routing.ts';
 
 /** Without a target, the address of what is shown now, with the operation beside it. */
 export function copyAddress(target: Target | null = null): void {
@@ -18,16 +17,16 @@ export function copyAddress(target: Target | null = null): void {
   const address = { query: {}, cluster, ...(target ?? { ...route.value, cluster, query }) };
   const isDesktop = window.ringmaster !== undefined;
   const text = isDesktop ? linkOf(address) : new URL(fragmentOf(address), window.location.href).href;
-  void toasts.attempt(texts.couldNotCopyAddress, async () => {
+  void toasts.attempt('Could not copy the address', async () => {
     await navigator.clipboard.writeText(text);
-    toasts.show('good', texts.addressCopied, text);
+    toasts.show('good', 'Address copied', text);
   });
 }
 
 /** The entry in the menu of a thing that has a page. */
 export const copyAddressEntry = (target: Target): MenuEntry => ({
   kind: 'item',
-  text: texts.copyAddressOfItsPage,
+  text: 'Copy address of its page',
   icon: Link,
   run: () => copyAddress(target),
 });

@@ -7,7 +7,6 @@ import { useFleet } from '../stores/fleet.ts';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import Name from '../ui/Name.vue';
 import { LEVEL_TONES, shortHealth } from '../words/health-words.ts';
-import { texts } from '../words/texts/shell.ts';
 
 /** The card of the shown cluster with its health. It opens a menu of all clusters. */
 const fleet = useFleet();
@@ -43,7 +42,7 @@ const elsewhere = computed(() => {
       type="button"
       class="choice"
       :class="[shown.tone, { old: silentSince !== null }]"
-      :aria-label="texts.chooseCluster(shown.name, shown.state)"
+      :aria-label="`${shown.name} ${shown.state}: choose a cluster`"
       data-testid="cluster-card"
     >
       <span class="dot" aria-hidden="true"></span>
@@ -55,7 +54,7 @@ const elsewhere = computed(() => {
         v-if="elsewhere !== null"
         class="elsewhere"
         :class="elsewhere"
-        :title="texts.anotherClusterNeedsAttention"
+        title="Another cluster needs attention"
       ></span>
       <ChevronsUpDown class="icon faint icon-14" aria-hidden="true" />
     </button>

@@ -5,14 +5,15 @@ import { useNow } from '../design/environment.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Tooltip from '../ui/Tooltip.vue';
 import { duration } from '../words/time.ts';
-import { texts } from '../words/texts/shell.ts';
 
 /** Says whether the page shows the present state, or how old it is. */
 const fleet = useFleet();
 const now = useNow();
 const since = computed(() => silentSince.value ?? fleet.cluster?.asOfMs ?? null);
-const text = computed(() => (since.value === null ? texts.live : `${duration(now.value - since.value)} old`));
-const about = computed(() => (since.value === null ? texts.everyChangeAppearsWithinSecond : texts.pageShowsOldState));
+const text = computed(() => (since.value === null ? 'Live' : `${duration(now.value - since.value)} old`));
+const about = computed(() =>
+  since.value === null ? 'Every change appears within a second.' : 'The page shows an old state.',
+);
 </script>
 
 <template>

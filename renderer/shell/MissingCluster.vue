@@ -3,8 +3,6 @@ import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/shell.ts';
 
 /** An opened address names a cluster that is not here. */
 const fleet = useFleet();
@@ -13,13 +11,13 @@ const fleet = useFleet();
 <template>
   <div v-if="fleet.missing !== null && fleet.cluster !== null" class="missing">
     <Banner tone="warn" data-testid="missing-cluster">
-      {{ texts.thisAddressBelongsToCluster }} <strong>{{ fleet.missing }}</strong>{{ texts.whichNoneOfYourHosts }}
+      This address belongs to the cluster <strong>{{ fleet.missing }}</strong>, which none of your hosts is in. You see
       <strong>{{ fleet.cluster.name }}</strong>.
       <template #action>
-        <Button size="s" @click="goTo({ ...route, cluster: fleet.cluster.id }, true)">{{
-          texts.stayWith(fleet.cluster.name)
-        }}</Button>
-        <Button size="s" @click="goTo({ screen: 'hosts', rest: '' })">{{ everywhere.hosts }}</Button>
+        <Button size="s" @click="goTo({ ...route, cluster: fleet.cluster.id }, true)">
+          Stay with {{ fleet.cluster.name }}
+        </Button>
+        <Button size="s" @click="goTo({ screen: 'hosts', rest: '' })">Hosts</Button>
       </template>
     </Banner>
   </div>

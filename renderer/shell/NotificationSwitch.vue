@@ -3,11 +3,10 @@ import { Bell, BellOff } from '@lucide/vue';
 import { computed } from 'vue';
 import IconButton from '../ui/IconButton.vue';
 import { canNotify, isBlocked, notifies, switchNotifications } from './notifications.ts';
-import { texts } from '../words/texts/shell.ts';
 
 const label = computed(() => {
-  if (isBlocked.value) return texts.notificationsAreBlockedInSettings;
-  return notifies.value ? texts.notificationsAreOn : texts.notifyMeWhenClusterGets;
+  if (isBlocked.value) return 'Notifications are blocked in the settings of the browser';
+  return notifies.value ? 'Notifications are on' : 'Notify me when a cluster gets worse';
 });
 </script>
 

@@ -21,7 +21,6 @@ import LiveMark from './LiveMark.vue';
 import NotificationSwitch from './NotificationSwitch.vue';
 import { hasLogin, logOut } from './log-out.ts';
 import ThemeMenu from './ThemeMenu.vue';
-import { texts } from '../words/texts/shell.ts';
 
 const fleet = useFleet();
 const log = useEventLog();
@@ -49,9 +48,9 @@ const badNetwork = computed(
 
 /** The items of each screen that need attention. */
 const notes = computed((): Partial<Record<Screen, { count: number; words: string }>> => ({
-  network: { count: badNetwork.value, words: texts.problemsFound },
-  timeline: { count: log.unseenProblems, words: texts.newWarningsAndErrors },
-  hosts: { count: fleet.waiting.length, words: texts.waitingForYou },
+  network: { count: badNetwork.value, words: 'problems found' },
+  timeline: { count: log.unseenProblems, words: 'new warnings and errors' },
+  hosts: { count: fleet.waiting.length, words: 'waiting for you' },
 }));
 const screens = computed(() =>
   // One cluster needs no overview.
@@ -71,23 +70,23 @@ const screens = computed(() =>
         <circle cx="25.1" cy="22.3" r="4.5" class="node" />
         <circle cx="6.9" cy="22.3" r="4.5" class="node" />
       </svg>
-      <span class="name wide">{{ texts.ringmaster }}</span>
+      <span class="name wide">Ringmaster</span>
     </div>
-    <Tooltip :text="texts.findOrDo" side="right" :disabled="!narrow">
+    <Tooltip text="Find or do" side="right" :disabled="!narrow">
       <button
         type="button"
         class="find"
-        :aria-label="narrow ? texts.findOrDo : undefined"
+        :aria-label="narrow ? 'Find or do' : undefined"
         data-testid="open-palette"
         @click="openPalette()"
       >
         <Search class="icon icon-16" aria-hidden="true" />
-        <span class="text wide">{{ texts.findOrDoMenu }}</span>
+        <span class="text wide">Find or do…</span>
         <kbd class="wide">{{ keyCaps('Mod+K').join(' ') }}</kbd>
       </button>
     </Tooltip>
     <MarkFrame><ClusterChoice /></MarkFrame>
-    <nav class="links" :aria-label="texts.screens">
+    <nav class="links" aria-label="Screens">
       <Tooltip
         v-for="{ screen, text, icon, note } in screens"
         :key="screen"
@@ -103,8 +102,8 @@ const screens = computed(() =>
         >
           <component :is="icon" class="icon icon-16" aria-hidden="true" />
           <span class="text wide">{{ text }}</span>
-          <span v-if="edited.has(screen)" class="edited" :title="texts.unsavedEdit" data-testid="unsaved-edit">
-            <span class="unseen"> {{ texts.unsavedEditInside }}</span>
+          <span v-if="edited.has(screen)" class="edited" title="Unsaved edit" data-testid="unsaved-edit">
+            <span class="unseen"> unsaved edit</span>
           </span>
           <span v-if="note !== null" class="note"> {{ note.count }}<span class="unseen"> {{ note.words }}</span> </span>
         </a>
@@ -117,13 +116,13 @@ const screens = computed(() =>
       <NotificationSwitch />
       <ThemeMenu />
       <IconButton
-        :label="texts.helpF1"
+        label="Help (F1)"
         :icon="CircleQuestionMark"
         :aria-pressed="helpOpen"
         data-testid="open-help"
         @click="toggleHelp()"
       />
-      <IconButton v-if="hasLogin" :label="texts.logOut" :icon="LogOut" data-testid="log-out" @click="logOut()" />
+      <IconButton v-if="hasLogin" label="Log out" :icon="LogOut" data-testid="log-out" @click="logOut()" />
     </footer>
   </aside>
 </template>

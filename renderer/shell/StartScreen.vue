@@ -5,21 +5,20 @@ import { connectionState, retryNow } from '../connection/backend.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
-import { texts } from '../words/texts/shell.ts';
 
 const lost = computed(() => connectionState.value.kind === 'lost' && connectionState.value.failures > 1);
 </script>
 
 <template>
   <main class="start">
-    <EmptyState v-if="lost" :icon="Unplug" :title="texts.ringmasterDoesNotAnswer">
-      {{ texts.thisPageCannotReachRingmaster }}
-      <code>npm start</code> {{ texts.andOpenAddressItPrints }}
+    <EmptyState v-if="lost" :icon="Unplug" title="Ringmaster does not answer">
+      This page cannot reach the Ringmaster program. If it was stopped, start it again with
+      <code>npm start</code> and open the address it prints. This page keeps trying.
       <template #action>
-        <Button :icon="RefreshCw" @click="retryNow()">{{ texts.tryNow }}</Button>
+        <Button :icon="RefreshCw" @click="retryNow()">Try now</Button>
       </template>
     </EmptyState>
-    <Loading v-else :text="texts.connectingToRingmaster" />
+    <Loading v-else text="Connecting to Ringmaster" />
   </main>
 </template>
 

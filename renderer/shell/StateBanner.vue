@@ -8,7 +8,6 @@ import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import { culprit, LEVEL_TONES, rejectedConfWords, healthProblemWords } from '../words/health-words.ts';
 import { clockTime } from '../words/time.ts';
-import { texts } from '../words/texts/shell.ts';
 
 /** Says on every screen when the data is old, or the cluster is not as it should be. */
 interface Strip {
@@ -34,16 +33,19 @@ const strips = computed<readonly Strip[]>(() => {
 
 function oldState(sinceMs: number): Strip {
   const state = connectionState.value;
-  const headline = texts.showingStateOf(clockTime(sinceMs));
-  const silent = texts.ringmastersBackEndDoes;
+  const headline = `Showing the state of ${clockTime(sinceMs)}.`;
+  const silent = "Ringmaster's back end does not answer.";
   const strip = { id: 'old-state', isBad: true, headline } as const;
   if (state.kind !== 'lost') return { ...strip, why: silent, actions: [] };
   const next =
     state.nextMs === null
-      ? texts.reconnecting
-      : texts.nextTryInS(Math.max(1, Math.ceil((state.nextMs - now.value) / 1000)));
-  const advice = state.failures > 3 ? texts.ifProgramWasStoppedStart : '';
-  return { ...strip, why: `${silent} ${next}${advice}`, actions: [{ text: texts.tryNow, run: retryNow }] };
+      ? 'Reconnecting.'
+      : `Next try in ${Math.max(1, Math.ceil((state.nextMs - now.value) / 1000))} s.`;
+  const advice =
+    state.failures > 3
+      ? ' If the program was stopped, start it again with "npm start" and open the address it prints.'
+      : '';
+  return { ...strip, why: `${silent} ${next}${advice}`, actions: [{ text: 'Try now', run: retryNow }] };
 }
 
 const trouble = computed<Strip | null>(() => {
@@ -54,7 +56,7 @@ const trouble = computed<Strip | null>(() => {
   if (health.level === 'good' && asOfMs === null) return null;
   const node = culprit(cluster);
   const { screen, rest } = route.value;
-  const age = asOfMs === null ? '' : texts.showingStateOfWith(clockTime(asOfMs));
+  const age = asOfMs === null ? '' : `Showing the state of ${clockTime(asOfMs)}. `;
   return {
     id: 'cluster-trouble',
     isBad: LEVEL_TONES[health.level] === 'bad',
@@ -66,13 +68,13 @@ const trouble = computed<Strip | null>(() => {
         ? []
         : [
             {
-              text: texts.showNode(node.name.length > MAX_NAME_ON_BUTTON ? texts.theNode : node.name),
+              text: `Show ${node.name.length > MAX_NAME_ON_BUTTON ? 'the node' : node.name}`,
               run: () => goTo({ screen: 'topology', rest: node.name }),
             },
           ]),
       ...(screen === 'timeline' && rest === ''
         ? []
-        : [{ text: texts.whatHappened, run: () => goTo({ screen: 'timeline', rest: '' }) }]),
+        : [{ text: 'What happened?', run: () => goTo({ screen: 'timeline', rest: '' }) }]),
     ],
   };
 });
@@ -85,7 +87,7 @@ const rejected = computed<Strip | null>(() => {
     id: 'conf-in-the-way',
     isBad: true,
     ...rejectedConfWords(conf),
-    actions: [{ text: texts.fixIt, run: () => goTo({ screen: 'configuration', rest: '' }) }],
+    actions: [{ text: 'Fix it', run: () => goTo({ screen: 'configuration', rest: '' }) }],
   };
 });
 </script>
@@ -110,8 +112,9 @@ const rejected = computed<Strip | null>(() => {
       variant="ghost"
       :aria-expanded="isExplained"
       @click="isExplained = !isExplained"
-      >{{ texts.why }}</Button
     >
+      Why?
+    </Button>
     <Button v-for="{ text, run } in actions" :key="text" size="s" @click="run()">{{ text }}</Button>
   </div>
 </template>

@@ -4,7 +4,6 @@ import { computed } from 'vue';
 import { useTheme } from '../stores/theme.ts';
 import Menu from '../ui/Menu.vue';
 import { themeEntries } from './theme-entries.ts';
-import { texts } from '../words/texts/shell.ts';
 
 const theme = useTheme();
 const entries = computed(themeEntries);
@@ -12,7 +11,7 @@ const entries = computed(themeEntries);
 
 <template>
   <Menu :entries="entries" align="start" side="top">
-    <button type="button" class="theme" :aria-label="texts.theme" data-testid="theme-menu">
+    <button type="button" class="theme" aria-label="Theme" data-testid="theme-menu">
       <component :is="theme.dark ? Moon : Sun" class="icon icon-16" aria-hidden="true" />
     </button>
   </Menu>

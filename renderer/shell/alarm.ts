@@ -8,7 +8,6 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { isWorse, LEVEL_TONES, LEVEL_WORDS, shortHealth, healthProblemWords } from '../words/health-words.ts';
 import { notify } from './notifications.ts';
-import { texts } from '../words/texts/shell.ts';
 
 /** The colours of the icon, on light and dark windows. */
 const ICON_COLOURS = { good: '#5b7bff', warn: '#e0951f', bad: '#e0463c' } as const;
@@ -34,7 +33,7 @@ export function useAlarm(): void {
     const { screen } = route.value;
     const trouble = worst.value === null ? null : `${worst.value.name}: ${titleWords(worst.value)}`;
     const page = `${screen.charAt(0).toUpperCase()}${screen.slice(1)}`;
-    document.title = `${silentSince.value !== null ? texts.noAnswer : (trouble ?? page)} – Ringmaster`;
+    document.title = `${silentSince.value !== null ? 'No answer' : (trouble ?? page)} – Ringmaster`;
   });
 
   watch(
@@ -62,7 +61,7 @@ export function useAlarm(): void {
         if (before === health.level) continue;
         const isGood = health.level === 'good';
         const words = isGood
-          ? texts.allNodesWorkAgain
+          ? 'All nodes work again.'
           : `${health.headline} ${healthProblemWords(cluster, fleet.hosts)}`;
         // The strip above the page tells the trouble of the cluster that is shown.
         if (isGood || id !== fleet.cluster?.id)

@@ -2,14 +2,13 @@
 import { Monitor, Moon, Sun } from '@lucide/vue';
 import { useTheme } from '../stores/theme.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { texts } from '../words/texts/shell.ts';
 
 export function themeEntries(): MenuEntry[] {
   const theme = useTheme();
   const choices = [
-    { choice: 'system', text: texts.system, icon: Monitor },
-    { choice: 'light', text: texts.light, icon: Sun },
-    { choice: 'dark', text: texts.dark, icon: Moon },
+    { choice: 'system', text: 'System', icon: Monitor },
+    { choice: 'light', text: 'Light', icon: Sun },
+    { choice: 'dark', text: 'Dark', icon: Moon },
   ] as const;
   return choices.map(({ choice, text, icon }) => ({
     kind: 'item',

@@ -9,7 +9,6 @@ import Banner from '../ui/Banner.vue';
 import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextField from '../ui/TextField.vue';
-import { texts } from '../words/texts/storage.ts';
 import { bytes } from '../words/time.ts';
 import { contentByName, contentWords, readChecksum, type Place, type ShownStorage } from './storage-facts.ts';
 
@@ -23,8 +22,9 @@ const drawer = useDrawer();
 const upload = useUpload(clusterId);
 onBeforeUnmount(upload.cancel);
 
-const SOURCES = (['usual', 'url', 'computer'] as const).map((value) => ({ value, text: texts.sources[value] }));
-const source = ref<keyof typeof texts.sources>('usual');
+const SOURCE_WORDS = { usual: 'Usual image', url: 'URL', computer: 'This computer' };
+const SOURCES = (['usual', 'url', 'computer'] as const).map((value) => ({ value, text: SOURCE_WORDS[value] }));
+const source = ref<keyof typeof SOURCE_WORDS>('usual');
 const usual = ref(available[0]?.name ?? '');
 const url = ref('');
 const typedName = ref('');
@@ -39,10 +39,16 @@ const ownContent = computed(() => contentByName(filename.value));
 const content = computed(() =>
   source.value === 'usual' ? (available.find(({ name }) => name === usual.value)?.content ?? null) : ownContent.value,
 );
-const nameError = computed(() => (filename.value !== '' && ownContent.value === null ? texts.unknownEnding : null));
+const nameError = computed(() =>
+  filename.value !== '' && ownContent.value === null
+    ? 'The name must end in .qcow2, .img, .raw, .vmdk, .iso or .tar with its compression.'
+    : null,
+);
 const checksum = computed(() => readChecksum(typedSum.value));
 const sumError = computed(() =>
-  source.value === 'url' && typedSum.value.trim() !== '' && checksum.value === null ? texts.notAChecksum : null,
+  source.value === 'url' && typedSum.value.trim() !== '' && checksum.value === null
+    ? 'This is no checksum of MD5, SHA-1 or SHA-2.'
+    : null,
 );
 
 const fitting = computed(() =>
@@ -52,7 +58,7 @@ const fitting = computed(() =>
       id,
       node,
       value: `${id} ${node}`,
-      text: texts.targetOf(id, label, bytes(free)),
+      text: `${id} (${label}), ${bytes(free)} free`,
     })),
 );
 const chosen = ref('');
@@ -78,17 +84,22 @@ async function add(): Promise<void> {
 
 <template>
   <ActionDialog
-    :title="texts.addImage"
-    :action="source === 'computer' ? texts.upload : texts.download"
+    title="Add an image"
+    :action="source === 'computer' ? 'Upload' : 'Download'"
     :width="520"
     :disabled="content === null || target === undefined || sumError !== null"
     :act="add"
     @close="emit('close')"
   >
-    <Field v-slot="{ id }" :label="texts.from">
+    <Field v-slot="{ id }" label="From">
       <SelectInput :id="id" v-model="source" :options="SOURCES" autofocus />
     </Field>
-    <Field v-if="source === 'usual'" v-slot="{ id }" :label="texts.image" :hint="texts.usualHint">
+    <Field
+      v-if="source === 'usual'"
+      v-slot="{ id }"
+      label="Image"
+      hint="It is checked against the checksum that its publisher lists."
+    >
       <SelectInput
         :id="id"
         v-model="usual"
@@ -96,15 +107,23 @@ async function add(): Promise<void> {
       />
     </Field>
     <template v-else-if="source === 'url'">
-      <TextField v-model="url" :label="texts.url" mono />
-      <TextField v-model="typedName" :label="texts.fileName" :error="nameError" mono />
-      <TextField v-model="typedSum" :label="texts.checksum" :hint="texts.checksumHint" :error="sumError" mono />
+      <TextField v-model="url" label="URL" mono />
+      <TextField v-model="typedName" label="File name" :error="nameError" mono />
+      <TextField
+        v-model="typedSum"
+        label="Checksum"
+        hint="SHA-256, SHA-512 or another. Without it the file is not checked."
+        :error="sumError"
+        mono
+      />
     </template>
-    <Field v-else v-slot="{ id }" :label="texts.file" :error="nameError">
+    <Field v-else v-slot="{ id }" label="File" :error="nameError">
       <input :id="id" type="file" @change="pick" />
     </Field>
-    <Banner v-if="fitting.length === 0" tone="warn">{{ texts.noTarget(contentWords(content ?? '')) }}</Banner>
-    <Field v-else v-slot="{ id }" :label="texts.target">
+    <Banner v-if="fitting.length === 0" tone="warn">
+      No active storage takes this content: {{ contentWords(content ?? '') }}.
+    </Banner>
+    <Field v-else v-slot="{ id }" label="Store it on">
       <SelectInput :id="id" v-model="chosen" :options="fitting" />
     </Field>
     <p v-if="upload.progress.value !== null" role="status">{{ upload.progress.value }}</p>

@@ -6,7 +6,6 @@ import Banner from '../ui/Banner.vue';
 import FoldMark from '../ui/FoldMark.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import RowMenuButton from '../ui/RowMenuButton.vue';
-import { texts } from '../words/texts/storage.ts';
 import { bytes } from '../words/time.ts';
 import StorageContent from './StorageContent.vue';
 import { asSentence, summaryOf, type Place, type ShownStorage } from './storage-facts.ts';
@@ -28,6 +27,8 @@ const opened = ref<string | null>(null);
 /** As df(1) counts: the blocks that are reserved for root are not free. */
 const shareOf = ({ free, used }: Place): number => (used + free === 0 ? 0 : used / (used + free));
 const toneOf = (place: Place): string => (shareOf(place) >= 0.98 ? 'bad' : shareOf(place) >= 0.9 ? 'warn' : '');
+
+const SHARING_WORDS = { proven: 'Shared, proven', refuted: 'Not shared', open: 'Shared, not proven' };
 </script>
 
 <template>
@@ -36,21 +37,28 @@ const toneOf = (place: Place): string => (shareOf(place) >= 0.98 ? 'bad' : share
       <div class="fills">
         <div class="row-2 wraps">
           <h2 class="title-m breaks">{{ storage.id }}</h2>
-          <Badge v-if="storage.kind !== 'usable'">{{ texts[storage.kind] }}</Badge>
-          <Badge v-else-if="result !== null" :tone="TONES[result.verdict]" :title="asSentence(result.sentence)">{{
-            texts.verdicts[result.verdict]
+          <Badge v-if="storage.kind !== 'usable'">{{
+            storage.kind === 'disabled' ? 'Disabled' : 'Not supported'
           }}</Badge>
-          <Badge v-else-if="storage.isShared">{{ proof === null ? texts.shared : texts.proving }}</Badge>
+          <Badge v-else-if="result !== null" :tone="TONES[result.verdict]" :title="asSentence(result.sentence)">{{
+            SHARING_WORDS[result.verdict]
+          }}</Badge>
+          <Badge v-else-if="storage.isShared">{{ proof === null ? 'Shared' : 'Shared, being checked' }}</Badge>
         </div>
         <p class="muted small-text breaks">{{ summaryOf(storage) }}</p>
-        <p v-if="storage.kind === 'unsupported'" class="muted small-text">{{ texts.unsupportedWhy }}</p>
-        <p v-else-if="storage.kind === 'usable' && places.length === 0" class="muted small-text">{{ texts.noNode }}</p>
+        <p v-if="storage.kind === 'unsupported'" class="muted small-text">
+          Only folders and NFS can be used. Its section stays in storage.cfg.
+        </p>
+        <p v-else-if="storage.kind === 'usable' && places.length === 0" class="muted small-text">
+          None of its nodes answers.
+        </p>
       </div>
-      <Menu v-if="menu.length > 0" :entries="menu"><RowMenuButton :label="texts.actionsFor(storage.id)" /></Menu>
+      <Menu v-if="menu.length > 0" :entries="menu"><RowMenuButton :label="`Actions for ${storage.id}`" /></Menu>
     </header>
     <div v-if="result !== null && result.verdict !== 'proven'" class="verdict">
       <Banner :tone="TONES[result.verdict]">
-        {{ asSentence(result.sentence) }} {{ result.verdict === 'refuted' ? texts.notSharedMeans : '' }}
+        {{ asSentence(result.sentence) }}
+        {{ result.verdict === 'refuted' ? 'Migration and HA refuse guests with disks here.' : '' }}
       </Banner>
     </div>
     <template v-for="place in places" :key="place.node">
@@ -71,7 +79,7 @@ const toneOf = (place: Place): string => (shareOf(place) >= 0.98 ? 'bad' : share
           <span class="meter" aria-hidden="true">
             <i :class="toneOf(place)" :style="{ width: `${100 * shareOf(place)}%` }"></i>
           </span>
-          <span class="space muted">{{ texts.space(bytes(place.free), bytes(place.total)) }}</span>
+          <span class="space muted">{{ bytes(place.free) }} free of {{ bytes(place.total) }}</span>
         </button>
         <StorageContent
           v-if="opened === place.node"

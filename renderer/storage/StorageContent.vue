@@ -6,7 +6,6 @@ import { useCall } from '../connection/call.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Loading from '../ui/Loading.vue';
-import { texts } from '../words/texts/storage.ts';
 import { bytes, shortDate } from '../words/time.ts';
 import { asSentence, contentWords } from './storage-facts.ts';
 
@@ -25,18 +24,20 @@ watch(
   () => runLatest(async () => void (volumes.value = await backend.storageContent(clusterId, node, id))),
   { immediate: true },
 );
+
+const COLUMNS = { name: 'Name', content: 'Content', guest: 'Guest', size: 'Size', changed: 'Changed' };
 </script>
 
 <template>
   <div class="volumes stack-2">
     <Banner v-if="error !== null" tone="bad">{{ asSentence(error) }}</Banner>
     <Loading v-else-if="volumes === null" />
-    <p v-else-if="volumes.length === 0" class="muted">{{ texts.empty }}</p>
+    <p v-else-if="volumes.length === 0" class="muted">Nothing is on it.</p>
     <template v-else>
-      <table class="full-table" :aria-label="texts.contentOf(id)">
+      <table class="full-table" :aria-label="`The content of ${id}`">
         <thead>
           <tr class="faint small-text">
-            <th v-for="(text, column) in texts.columns" :key="column" scope="col" :class="column">{{ text }}</th>
+            <th v-for="(text, column) in COLUMNS" :key="column" scope="col" :class="column">{{ text }}</th>
           </tr>
         </thead>
         <tbody>
@@ -50,7 +51,7 @@ watch(
         </tbody>
       </table>
       <div v-if="volumes.length > limit">
-        <Button size="s" @click="limit = Infinity">{{ texts.showAll(volumes.length) }}</Button>
+        <Button size="s" @click="limit = Infinity">Show all {{ volumes.length }}</Button>
       </div>
     </template>
   </div>

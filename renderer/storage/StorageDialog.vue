@@ -5,9 +5,8 @@ import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
-import { texts } from '../words/texts/storage.ts';
 import TickList from './TickList.vue';
-import type { ShownStorage } from './storage-facts.ts';
+import { CONTENT_WORDS, TYPE_WORDS, type ShownStorage } from './storage-facts.ts';
 import { changedOptions, formOf } from './storage-form.ts';
 import { changeStorage } from './storages.ts';
 
@@ -46,8 +45,8 @@ function save(): Promise<void> {
 
 <template>
   <ActionDialog
-    :title="before === null ? texts.add : texts.change(form.id)"
-    :action="before === null ? texts.addAction : texts.save"
+    :title="before === null ? 'Add a storage' : `Change ${form.id}`"
+    :action="before === null ? 'Add' : 'Save'"
     :width="580"
     :disabled="!isComplete"
     :act="save"
@@ -55,39 +54,49 @@ function save(): Promise<void> {
   >
     <template v-if="before === null">
       <div class="field-pair">
-        <TextField v-model="form.id" :label="texts.name" autofocus />
-        <Field v-slot="{ id }" :label="texts.type">
-          <SelectInput :id="id" v-model="form.type" :options="choices(texts.types)" />
+        <TextField v-model="form.id" label="Name" autofocus />
+        <Field v-slot="{ id }" label="Type">
+          <SelectInput :id="id" v-model="form.type" :options="choices(TYPE_WORDS)" />
         </Field>
       </div>
       <div v-if="form.type === 'nfs'" class="field-pair">
-        <TextField v-model="form.server" :label="texts.server" />
-        <TextField v-model="form.export" :label="texts.export" mono />
+        <TextField v-model="form.server" label="Server" />
+        <TextField v-model="form.export" label="Export" mono />
       </div>
-      <TextField v-else v-model="form.path" :label="texts.path" :hint="texts.pathHint" mono />
+      <TextField
+        v-else
+        v-model="form.path"
+        label="Folder"
+        hint="The same path on each node, such as /srv/guests."
+        mono
+      />
     </template>
     <TextField
       v-if="form.type === 'nfs'"
       v-model="form.options"
-      :label="texts.mountOptions"
-      :hint="texts.mountOptionsHint"
+      label="Mount options"
+      hint="Optional, such as vers=4.2."
       mono
     />
-    <TickList v-model="form.content" :label="texts.content" :options="choices(texts.contents)" />
-    <TickList v-model="form.nodes" :label="texts.nodes" :options="nodes.map((value) => ({ value, text: value }))" />
+    <TickList v-model="form.content" label="Content" :options="choices(CONTENT_WORDS)" />
+    <TickList v-model="form.nodes" label="Nodes" :options="nodes.map((value) => ({ value, text: value }))" />
     <TextField
       v-if="before !== null && form.content.includes('backup')"
       v-model="form.retention"
-      :label="texts.retention"
-      :hint="texts.retentionHint"
+      label="Backups to keep"
+      hint="Such as keep-last=3,keep-weekly=4. Empty keeps all."
       mono
     />
     <div v-if="form.type === 'dir' || before !== null" class="stack-2">
       <template v-if="form.type === 'dir'">
-        <label class="row-2" :title="texts.isSharedHint"><Switch v-model="form.isShared" />{{ texts.isShared }}</label>
-        <label class="row-2"><Switch v-model="form.isMountPoint" />{{ texts.isMountPoint }}</label>
+        <label class="row-2" title="One node writes a file, and the others must see it."
+          ><Switch v-model="form.isShared" />All nodes see the same files</label
+        >
+        <label class="row-2"
+          ><Switch v-model="form.isMountPoint" />Use it only while a file system is mounted there</label
+        >
       </template>
-      <label v-if="before !== null" class="row-2"><Switch v-model="form.isEnabled" />{{ texts.isEnabled }}</label>
+      <label v-if="before !== null" class="row-2"><Switch v-model="form.isEnabled" />Enabled</label>
     </div>
   </ActionDialog>
 </template>

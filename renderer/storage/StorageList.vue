@@ -3,6 +3,7 @@ import { Download, Pencil, Plus, RefreshCw, ServerCrash, Trash2 } from '@lucide/
 import { computed, shallowRef } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
+import { PAGE_ASKS_AGAIN } from '../connection/freshness.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
@@ -11,8 +12,6 @@ import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
 import type { MenuEntry } from '../ui/Menu.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/storage.ts';
 import ImageDialog from './ImageDialog.vue';
 import StorageCard from './StorageCard.vue';
 import StorageDialog from './StorageDialog.vue';
@@ -54,12 +53,17 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
   if (!isOurs.value || kind === 'unsupported') return [];
   const item = { kind: 'item', disabled: !mayChange.value } as const;
   const entries: (MenuEntry | false)[] = [
-    { ...item, text: texts.changeMenu, icon: Pencil, run: () => ask({ kind: 'edit', storage }) },
+    { ...item, text: 'Change…', icon: Pencil, run: () => ask({ kind: 'edit', storage }) },
     isShared &&
-      kind === 'usable' && { ...item, text: texts.proveAgain, icon: RefreshCw, run: () => void prove(storage) },
+      kind === 'usable' && {
+        ...item,
+        text: 'Check whether it is shared',
+        icon: RefreshCw,
+        run: () => void prove(storage),
+      },
     id !== 'local' && {
       ...item,
-      text: texts.removeMenu,
+      text: 'Remove…',
       icon: Trash2,
       danger: true,
       run: () => ask({ kind: 'remove', id }),
@@ -70,33 +74,35 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
 </script>
 
 <template>
-  <ScreenFrame :title="texts.storage" :subtitle="isOurs ? '' : texts.onlyShown">
+  <ScreenFrame
+    title="Storage"
+    :subtitle="isOurs ? '' : 'Proxmox VE manages these storages. This page only shows them.'"
+  >
     <template v-if="isOurs" #actions>
-      <Button :icon="Plus" :disabled="!mayChange" @click="ask({ kind: 'edit', storage: null })">{{
-        texts.addMenu
-      }}</Button>
+      <Button :icon="Plus" :disabled="!mayChange" @click="ask({ kind: 'edit', storage: null })">Add a storage…</Button>
       <Button
         :icon="Download"
         variant="primary"
         :disabled="!mayWrite || targets.length === 0"
         @click="ask({ kind: 'image' })"
-        >{{ texts.addImageMenu }}</Button
       >
+        Add an image…
+      </Button>
     </template>
-    <Loading v-if="known === null && error === null" :text="texts.reading" />
-    <EmptyState v-else-if="storages.length === 0" :icon="ServerCrash" :title="texts.unreadable" tone="bad">
+    <Loading v-if="known === null && error === null" text="Asking the nodes" />
+    <EmptyState v-else-if="storages.length === 0" :icon="ServerCrash" title="The storages cannot be read" tone="bad">
       <p v-for="sentence in error === null ? known?.notes.slice(0, 3) : [error]" :key="sentence">{{ sentence }}</p>
-      <p>{{ everywhere.asksAgain }}</p>
+      <p>{{ PAGE_ASKS_AGAIN }}</p>
     </EmptyState>
-    <div v-else class="page full-height" tabindex="0" role="group" :aria-label="texts.storage">
+    <div v-else class="page full-height" tabindex="0" role="group" aria-label="Storage">
       <div class="stack">
-        <Banner v-if="error !== null" tone="warn">{{ texts.isOld(error) }}</Banner>
+        <Banner v-if="error !== null" tone="warn">This list is old: {{ error }}</Banner>
         <Banner v-for="sentence in known?.notes" :key="sentence" tone="warn">{{ sentence }}</Banner>
         <Banner v-for="{ id, steps, title } in downloads" :key="id" tone="accent" data-testid="download">
           <strong>{{ title }}</strong>
           <p class="muted">{{ steps.at(-1)?.output.at(-1) }}</p>
           <template #action>
-            <Button size="s" @click="backend.cancel(id)">{{ everywhere.cancel }}</Button>
+            <Button size="s" @click="backend.cancel(id)">Cancel</Button>
           </template>
         </Banner>
         <StorageCard
@@ -129,13 +135,13 @@ function menuOf(storage: ShownStorage): MenuEntry[] {
     />
     <ActionDialog
       v-else-if="asked?.kind === 'remove'"
-      :title="texts.remove(asked.id)"
-      :action="texts.removeAction"
+      :title="`Remove ${asked.id}?`"
+      action="Remove"
       variant="danger"
       :act="remove.bind(null, asked.id)"
       @close="asked = null"
     >
-      <p>{{ texts.removeMeans }}</p>
+      <p>The nodes stop using it. Its files stay where they are. It cannot be removed while a guest uses it.</p>
     </ActionDialog>
   </ScreenFrame>
 </template>

@@ -3,7 +3,6 @@ import { HardDrive } from '@lucide/vue';
 import { useFleet } from '../stores/fleet.ts';
 import EmptyState from '../ui/EmptyState.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
-import { texts } from '../words/texts/storage.ts';
 import StorageList from './StorageList.vue';
 
 const fleet = useFleet();
@@ -11,9 +10,16 @@ const fleet = useFleet();
 
 <template>
   <StorageList v-if="fleet.cluster?.capabilities.listStorages" :key="fleet.cluster.id" :cluster="fleet.cluster" />
-  <ScreenFrame v-else :title="texts.storage">
-    <EmptyState :icon="HardDrive" :title="fleet.cluster === null ? texts.noCluster : texts.notShown">
-      {{ fleet.cluster === null ? texts.noClusterWhy : texts.notShownWhy }}
+  <ScreenFrame v-else title="Storage">
+    <EmptyState
+      :icon="HardDrive"
+      :title="fleet.cluster === null ? 'There is no cluster yet' : 'This cluster has no list of storages'"
+    >
+      {{
+        fleet.cluster === null
+          ? 'The nodes of a cluster share one list of storages.'
+          : 'The app shows the storages of its own clusters and of Proxmox VE.'
+      }}
     </EmptyState>
   </ScreenFrame>
 </template>

@@ -1,6 +1,4 @@
 <script setup lang="ts">
-import { texts } from '../words/texts/storage.ts';
-
 /** A choice of at least one among several. */
 defineProps<{ label: string; options: readonly { readonly value: string; readonly text: string }[] }>();
 const chosen = defineModel<string[]>({ required: true });
@@ -14,7 +12,7 @@ const chosen = defineModel<string[]>({ required: true });
         <input v-model="chosen" type="checkbox" :value="value" />{{ text }}
       </label>
     </div>
-    <p v-if="chosen.length === 0" class="wrong small-text">{{ texts.chooseOne }}</p>
+    <p v-if="chosen.length === 0" class="wrong small-text">Choose at least one.</p>
   </fieldset>
 </template>
 

@@ -1,6 +1,5 @@
 /** Joins what the nodes say into one entry for each storage. Pure. */
 import type { ClusterStorages, SharedProof, StorageReport } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/storage.ts';
 
 export interface ShownStorage extends Pick<StorageReport, 'id' | 'type' | 'isShared' | 'content' | 'options'> {
   readonly kind: 'usable' | 'disabled' | 'unsupported';
@@ -35,22 +34,33 @@ export function placesOf(storage: ShownStorage, proof: SharedProof | null, nodeC
   const active = each.filter(({ state }) => state === 'active');
   const [first] = active;
   if (!storage.isShared || proof?.verdict === 'refuted' || first === undefined || active.length === 1) return each;
-  const label = active.length === nodeCount ? texts.allNodes : active.map(({ node }) => node).join(', ');
+  const label = active.length === nodeCount ? 'All nodes' : active.map(({ node }) => node).join(', ');
   return [{ ...first, label }, ...each.filter(({ state }) => state !== 'active')];
 }
 
 const named = (names: Readonly<Record<string, string>>, key: string): string =>
   Object.hasOwn(names, key) ? (names[key] ?? key) : key;
 
-export const contentWords = (content: string): string => named(texts.contents, content);
-export const CONTENTS = Object.keys(texts.contents);
+export const CONTENT_WORDS = {
+  images: 'Disks of machines',
+  rootdir: 'Disks of containers',
+  import: 'Cloud images',
+  iso: 'ISO images',
+  vztmpl: 'Container templates',
+  backup: 'Backups',
+  snippets: 'Snippets',
+};
+
+export const contentWords = (content: string): string => named(CONTENT_WORDS, content);
+export const CONTENTS = Object.keys(CONTENT_WORDS);
+export const TYPE_WORDS = { dir: 'Folder', nfs: 'NFS' };
 
 /** `Folder /srv/data · ISO images, Backups` */
 export function summaryOf({ content, options, type }: ShownStorage): string {
   const { export: folder = '', path = '', server } = options;
-  const where = `${named(texts.types, type)} ${type === 'nfs' && server !== undefined ? `${server}:${folder}` : path}`;
+  const where = `${named(TYPE_WORDS, type)} ${type === 'nfs' && server !== undefined ? `${server}:${folder}` : path}`;
   const isAll = CONTENTS.every((one) => content.includes(one));
-  return [where.trim(), isAll ? texts.allContent : content.map(contentWords).join(', ')].filter(Boolean).join(' · ');
+  return [where.trim(), isAll ? 'All content' : content.map(contentWords).join(', ')].filter(Boolean).join(' · ');
 }
 
 /** The agent's sentences begin in lower case, and have no full stop. */

@@ -11,8 +11,6 @@ import Dialog from '../ui/Dialog.vue';
 import Fold from '../ui/Fold.vue';
 import Loading from '../ui/Loading.vue';
 import { saveFile } from '../ui/save-file.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/support-report.ts';
 import { bytes, count, shortDate } from '../words/time.ts';
 
 /** Collects a report, saves it, and shows what it has. */
@@ -43,35 +41,27 @@ const groups = computed(() =>
   [...Map.groupBy(report.value?.contents.files ?? [], ({ node }) => node)].map(([node, files]) => ({
     files,
     icon: node === null ? Network : Server,
-    text: texts.group(
-      node ?? texts.wholeCluster,
-      count(files.length, 'file'),
-      bytes(files.reduce((sum, file) => sum + file.bytes, 0)),
-    ),
+    text: `${node ?? 'The whole cluster'}: ${count(files.length, 'file')}, ${bytes(files.reduce((sum, file) => sum + file.bytes, 0))}`,
   })),
 );
 </script>
 
 <template>
-  <Dialog :title="texts.title" :width="600" data-testid="report-dialog" @close="emit('close')">
-    <Banner v-if="error !== null" tone="bad">{{ texts.couldNotCollect }} {{ error }}</Banner>
-    <div v-else-if="report === null" class="waiting"><Loading :text="texts.collecting" /></div>
+  <Dialog title="A report to send" :width="600" data-testid="report-dialog" @close="emit('close')">
+    <Banner v-if="error !== null" tone="bad">The report could not be collected. {{ error }}</Banner>
+    <div v-else-if="report === null" class="waiting">
+      <Loading text="Collecting the logs, files and findings of all nodes" />
+    </div>
     <div v-else class="stack">
       <div class="stack-1" role="status">
         <p class="mono breaks">{{ report.fileName }}</p>
         <p class="muted">
-          {{
-            texts.has(
-              bytes(report.archive.size),
-              shortDate(sinceMs),
-              count(report.contents.incidents, 'incident'),
-              count(report.contents.findings, 'finding'),
-            )
-          }}
+          {{ bytes(report.archive.size) }}. It has the logs since {{ shortDate(sinceMs) }}, with
+          {{ count(report.contents.incidents, 'incident') }} and {{ count(report.contents.findings, 'finding') }}.
         </p>
       </div>
       <Banner v-if="report.contents.missing.length > 0" tone="warn" data-testid="report-missing">
-        <h3>{{ texts.notCollected }}</h3>
+        <h3>Not collected</h3>
         <p v-for="line in report.contents.missing" :key="line" class="muted">{{ line }}</p>
       </Banner>
       <div>
@@ -84,14 +74,14 @@ const groups = computed(() =>
           </ul>
         </Fold>
       </div>
-      <p class="muted">{{ texts.secrets }}</p>
+      <p class="muted">Keys and passwords are removed. Names and addresses are not: read it before you send it.</p>
     </div>
     <template #actions>
-      <Button v-if="error !== null" @click="collect()">{{ everywhere.tryAgain }}</Button>
-      <Button v-if="report !== null" :icon="Download" @click="save()">{{ texts.saveAgain }}</Button>
-      <Button :variant="report === null ? 'secondary' : 'primary'" @click="emit('close')">{{
-        report === null ? everywhere.cancel : everywhere.close
-      }}</Button>
+      <Button v-if="error !== null" @click="collect()">Try again</Button>
+      <Button v-if="report !== null" :icon="Download" @click="save()">Save again</Button>
+      <Button :variant="report === null ? 'secondary' : 'primary'" @click="emit('close')">
+        {{ report === null ? 'Cancel' : 'Close' }}
+      </Button>
     </template>
   </Dialog>
 </template>

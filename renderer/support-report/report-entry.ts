@@ -3,14 +3,13 @@ import { Download } from '@lucide/vue';
 import { useDialogs } from '../stores/dialogs.ts';
 import { SPANS, USUAL_SPAN } from '../timeline/spans.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { texts } from '../words/texts/support-report.ts';
 
 export const saveReport = (clusterId: string, sinceMs = Date.now() - SPANS[USUAL_SPAN]): void =>
   useDialogs().open({ kind: 'support-report', clusterId, sinceMs });
 
 export const reportEntry = (clusterId: string): MenuEntry => ({
   kind: 'item',
-  text: texts.saveReportToSend,
+  text: 'Save a report to send',
   icon: Download,
   run: () => saveReport(clusterId),
 });

@@ -4,7 +4,6 @@ import type { Task, TaskOutcome } from '../../electron/host/api.ts';
 import Badge from '../ui/Badge.vue';
 import type { Tone } from '../words/host-words.ts';
 import { clockTime, dayOf, duration, wholeTime } from '../words/time.ts';
-import { texts } from '../words/texts/task-log.ts';
 import FoldMark from '../ui/FoldMark.vue';
 
 /** One task of the log; its steps open on click. */
@@ -16,17 +15,20 @@ const { task } = defineProps<{
 
 /** These are past, and red is for what is wrong now. */
 const RESULT: Readonly<Record<TaskOutcome, { tone: Tone; text: string }>> = {
-  running: { tone: 'accent', text: texts.runs },
-  done: { tone: 'good', text: texts.done },
-  failed: { tone: 'warn', text: texts.failed },
-  cancelled: { tone: 'quiet', text: texts.cancelled },
-  undone: { tone: 'quiet', text: texts.undone },
-  'broken-off': { tone: 'warn', text: texts.brokenOff },
+  running: { tone: 'accent', text: 'runs' },
+  done: { tone: 'good', text: 'done' },
+  failed: { tone: 'warn', text: 'failed' },
+  cancelled: { tone: 'quiet', text: 'cancelled' },
+  undone: { tone: 'quiet', text: 'rolled back' },
+  'broken-off': { tone: 'warn', text: 'broken off' },
 };
 const open = ref(false);
 const result = computed(() => RESULT[task.outcome]);
 const steps = computed(() => task.steps ?? []);
 const took = computed(() => (task.endedMs === null ? null : duration(Math.max(0, task.endedMs - task.startedMs))));
+
+const originWords = (person: string, from: string | null, node: string): string =>
+  `${person}${from === null ? '' : ` from ${from}`}${node === '' ? '' : `, on ${node}`}`;
 </script>
 
 <template>
@@ -39,14 +41,14 @@ const took = computed(() => (task.endedMs === null ? null : duration(Math.max(0,
       <span class="result"><Badge :tone="result.tone">{{ result.text }}</Badge></span>
       <span class="what">
         <span class="title">{{ task.title }}</span>
-        <span class="faint">{{ texts.by(task.by, task.from, task.node) }}</span>
+        <span class="faint">{{ originWords(task.by, task.from, task.node) }}</span>
         <span v-if="task.detail !== '' && task.outcome !== 'done'" class="detail">{{ task.detail }}</span>
       </span>
       <FoldMark class="chevron" :open="open" />
     </button>
     <div v-if="open" class="more">
       <p v-if="task.detail !== '' && task.outcome === 'done'">{{ task.detail }}</p>
-      <p v-if="took !== null" class="faint">{{ texts.took(took) }}</p>
+      <p v-if="took !== null" class="faint">took {{ took }}</p>
       <ol v-if="steps.length > 0">
         <li v-for="(step, index) in steps" :key="index">
           {{ step.title }}<span v-if="step.state !== 'done'" class="faint"> ({{ step.state }})</span>

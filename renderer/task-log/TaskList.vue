@@ -12,7 +12,6 @@ import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
 import { isSameDay } from '../words/time.ts';
-import { texts } from '../words/texts/task-log.ts';
 import TaskLine from './TaskLine.vue';
 import { useTasks } from './tasks.ts';
 
@@ -31,7 +30,7 @@ const fleet = useFleet();
 const scope = ref<'cluster' | 'all'>('cluster');
 const scopes = computed(() => [
   { value: 'cluster' as const, text: fleet.cluster?.name ?? '' },
-  { value: 'all' as const, text: texts.allClustersAndHosts },
+  { value: 'all' as const, text: 'All clusters and hosts' },
 ]);
 const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(
   () => text.value.trim(),
@@ -40,14 +39,14 @@ const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(
 </script>
 
 <template>
-  <FilteredList :filter-label="texts.search" data-testid="log">
+  <FilteredList filter-label="Person, node, address, or what was done" data-testid="log">
     <template #filters>
       <TextInput
         v-model="text"
         class="text"
         type="search"
-        :placeholder="texts.search"
-        :aria-label="texts.search"
+        placeholder="Person, node, address, or what was done"
+        aria-label="Person, node, address, or what was done"
         data-testid="log-search"
       />
       <SelectInput
@@ -55,14 +54,14 @@ const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(
         v-model="scope"
         class="scope"
         :options="scopes"
-        :aria-label="texts.logOf"
+        aria-label="Log of"
         data-testid="log-scope"
       />
-      <Button v-if="text !== ''" variant="ghost" @click="text = ''">{{ texts.clear }}</Button>
+      <Button v-if="text !== ''" variant="ghost" @click="text = ''">Clear</Button>
     </template>
     <Banner v-if="error !== null" tone="bad">{{ error }}</Banner>
     <Banner v-for="reason in missing" :key="reason" tone="quiet">{{ reason }}</Banner>
-    <Loading v-if="tasks === null && error === null" :text="texts.reading" />
+    <Loading v-if="tasks === null && error === null" text="Reading the log" />
     <template v-else-if="tasks !== null && tasks.length > 0">
       <TaskLine
         v-for="(task, index) in tasks"
@@ -71,15 +70,15 @@ const { busy, error, hasOlder, missing, showOlder, tasks } = useTasks(
         :same-day="isSameDay(tasks[index - 1]?.startedMs ?? Date.now(), task.startedMs)"
       />
     </template>
-    <EmptyState v-else-if="tasks !== null && text !== ''" :icon="SearchX" :title="texts.nothingFound">
-      {{ texts.everyWordMustOccur }}
-      <template #action><Button @click="text = ''">{{ texts.clear }}</Button></template>
+    <EmptyState v-else-if="tasks !== null && text !== ''" :icon="SearchX" title="Nothing found">
+      Every word must occur in what was done, the person, their address, the node, or the result.
+      <template #action><Button @click="text = ''">Clear</Button></template>
     </EmptyState>
-    <EmptyState v-else-if="tasks !== null && missing.length === 0" :icon="ClipboardList" :title="texts.nothingDoneYet">
-      {{ texts.whatAppearsHere }}
+    <EmptyState v-else-if="tasks !== null && missing.length === 0" :icon="ClipboardList" title="Nothing was done yet">
+      Every change appears here, also one from a console.
     </EmptyState>
     <template v-if="hasOlder && tasks !== null && tasks.length > 0" #older>
-      <Button variant="ghost" :busy="busy" @click="showOlder()">{{ texts.showOlder }}</Button>
+      <Button variant="ghost" :busy="busy" @click="showOlder()">Show older</Button>
     </template>
   </FilteredList>
 </template>

@@ -7,7 +7,6 @@ import { route } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import FilteredList from '../ui/FilteredList.vue';
-import { texts } from '../words/texts/timeline.ts';
 import { dayOf, isSameDay, moment } from '../words/time.ts';
 import LogFilters from './LogFilters.vue';
 import LogLine from './LogLine.vue';
@@ -52,7 +51,7 @@ const isNewDay = ({ time }: EvidenceLine, index: number): boolean =>
 const period = computed(() => {
   if (untilMs.value === null && fromMs.value === null) return null;
   const until = moment(untilMs.value ?? Date.now());
-  return fromMs.value === null ? texts.upTo(until) : texts.between(moment(fromMs.value), until);
+  return fromMs.value === null ? `Up to ${until}` : `${moment(fromMs.value)} to ${until}`;
 });
 
 /** A long list begins anew at its oldest line. A flood within one millisecond must not hold it there. */
@@ -66,18 +65,18 @@ function showOlder(): void {
 
 <template>
   <div ref="root" class="full-height">
-    <FilteredList :filter-label="texts.filter" data-testid="log-lines" :aria-busy="busy">
+    <FilteredList filter-label="Filter" data-testid="log-lines" :aria-busy="busy">
       <template #filters>
         <LogFilters :names="cluster.members.map(({ name }) => name)" :with-span="fromMs === null" />
         <span v-if="period !== null" class="row-2 muted">
           {{ period }}
-          <Button variant="ghost" @click="setFilters({ from: '', until: '' }, false)">{{ texts.showNewest }}</Button>
+          <Button variant="ghost" @click="setFilters({ from: '', until: '' }, false)">Show the newest</Button>
         </span>
       </template>
       <NoAnswer v-if="answer === null" :error="error" @retry="askNow()" />
       <template v-else>
         <ReadingNotes :notes="answer.notes" :error="error" />
-        <div v-if="lines.length > 0" role="table" :aria-label="texts.logLines">
+        <div v-if="lines.length > 0" role="table" aria-label="Log lines">
           <template v-for="(line, index) in lines" :key="index">
             <div v-if="isNewDay(line, index)" class="day-heading" role="row">
               <span role="cell">{{ dayOf(Date.parse(line.time)) }}</span>
@@ -86,11 +85,13 @@ function showOlder(): void {
           </template>
         </div>
         <div v-else class="nothing">
-          <EmptyState :icon="SearchX" :title="texts.noMatchingLines">{{ texts.noLinesWhy }}</EmptyState>
+          <EmptyState :icon="SearchX" title="No lines">
+            Only the lines of the cluster’s programs, the kernel and systemd are read. Every word must occur in a line.
+          </EmptyState>
         </div>
       </template>
       <template v-if="answer?.more" #older>
-        <Button variant="ghost" :busy="busy" @click="showOlder()">{{ texts.showOlder }}</Button>
+        <Button variant="ghost" :busy="busy" @click="showOlder()">Show older</Button>
       </template>
     </FilteredList>
   </div>

@@ -4,7 +4,6 @@ import { goTo } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
-import { texts } from '../words/texts/timeline.ts';
 import { chooseLogs, closeLogs, dropped } from './dropped-logs.ts';
 import IncidentList from './IncidentList.vue';
 
@@ -15,33 +14,38 @@ function close(): void {
   closeLogs();
   goTo({ screen: 'timeline', rest: '' });
 }
+
+const withRest = (names: string, more: number): string => (more > 0 ? `${names} and ${more} more` : `${names}`);
+
+const HOW_TO_SAVE_LOGS =
+  'Drop files NODE.log as journalctl prints them, a folder with them, or a report. They stay on this computer.';
 </script>
 
 <template>
-  <EmptyState v-if="dropped === null" :icon="FileUp" :title="texts.noFiles">
-    {{ texts.howToSave }}
-    <template #action><Button @click="chooseLogs(false)">{{ texts.chooseFiles }}</Button></template>
+  <EmptyState v-if="dropped === null" :icon="FileUp" title="No files are open">
+    {{ HOW_TO_SAVE_LOGS }}
+    <template #action><Button @click="chooseLogs(false)">Log files or a report…</Button></template>
   </EmptyState>
   <div v-else class="stack-0 full-height">
     <p class="source row-2" data-testid="from-files">
       <FileText class="icon icon-16" aria-hidden="true" />
       <span class="fills breaks">
-        <b>{{ texts.fromFiles }}</b>
-        {{ texts.andMore(dropped.names.slice(0, MOST_NAMES).join(', '), dropped.names.length - MOST_NAMES) }}
+        <b>From files, not from a connected cluster:</b>
+        {{ withRest(dropped.names.slice(0, MOST_NAMES).join(', '), dropped.names.length - MOST_NAMES) }}
       </span>
-      <Button size="s" :icon="X" @click="close()">{{ texts.closeFiles }}</Button>
+      <Button size="s" :icon="X" @click="close()">Close the files</Button>
     </p>
     <div class="fills-down">
-      <Loading v-if="dropped.progress.kind === 'reading'" :text="texts.readingFiles(dropped.progress.percent)" />
+      <Loading v-if="dropped.progress.kind === 'reading'" :text="`Reading the files: ${dropped.progress.percent} %`" />
       <EmptyState
         v-else-if="dropped.progress.kind === 'failed'"
         :icon="CircleAlert"
         tone="bad"
-        :title="texts.couldNotExplain"
+        title="The files could not be explained"
       >
         <p class="breaks">{{ dropped.progress.message }}</p>
-        <p>{{ texts.howToSave }}</p>
-        <template #action><Button @click="chooseLogs(false)">{{ texts.chooseFiles }}</Button></template>
+        <p>{{ HOW_TO_SAVE_LOGS }}</p>
+        <template #action><Button @click="chooseLogs(false)">Log files or a report…</Button></template>
       </EmptyState>
       <IncidentList v-else :explanation="dropped.progress.explanation" :cluster="null" :error="null" :busy="false" />
     </div>

@@ -6,8 +6,7 @@ import { goTo } from '../routing/route.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import FoldMark from '../ui/FoldMark.vue';
-import { texts as health } from '../words/texts/health.ts';
-import { texts } from '../words/texts/timeline.ts';
+import { SEVERITY_WORDS } from '../words/health-words.ts';
 import { clockTime, count, wholeTime } from '../words/time.ts';
 import LogLine from './LogLine.vue';
 
@@ -36,7 +35,7 @@ function showLines(): void {
       class="icon icon-16"
       :class="[incident.severity, { now: isNow }]"
       role="img"
-      :aria-label="health.severity[incident.severity]"
+      :aria-label="SEVERITY_WORDS[incident.severity]"
     />
     <div class="stack-1 fills breaks">
       <p class="prose">
@@ -44,23 +43,23 @@ function showLines(): void {
           {{ incident.summary }}
         </button>
       </p>
-      <p v-if="incident.remedy !== null" class="prose muted"><b>{{ texts.remedy }}:</b> {{ incident.remedy }}</p>
-      <p v-if="incident.decide !== null" class="prose muted"><b>{{ texts.toDecide }}:</b> {{ incident.decide }}</p>
+      <p v-if="incident.remedy !== null" class="prose muted"><b>Remedy:</b> {{ incident.remedy }}</p>
+      <p v-if="incident.decide !== null" class="prose muted"><b>To decide:</b> {{ incident.decide }}</p>
       <div class="more row-1 wraps">
         <Button size="s" variant="ghost" :aria-expanded="open" @click="open = !open">
-          <FoldMark :open="open" />{{ texts.evidence(count(incident.evidence.length, 'line')) }}
+          <FoldMark :open="open" />Evidence: {{ count(incident.evidence.length, 'line') }}
         </Button>
-        <Button v-if="!chosen" size="s" variant="ghost" :icon="History" @click="emit('choose')">{{
-          texts.showRing
-        }}</Button>
-        <Button v-if="open && !ofFiles" size="s" variant="ghost" :icon="Logs" @click="showLines()">{{
-          texts.linesAround
-        }}</Button>
+        <Button v-if="!chosen" size="s" variant="ghost" :icon="History" @click="emit('choose')">
+          The ring as it was
+        </Button>
+        <Button v-if="open && !ofFiles" size="s" variant="ghost" :icon="Logs" @click="showLines()">
+          All lines of this time
+        </Button>
         <Badge v-if="incident.ongoing" :tone="isNow ? 'bad' : 'quiet'" dot>{{
-          isNow ? texts.ongoing : texts.untilLogsEnd
+          isNow ? 'Not over' : 'Not over when the logs end'
         }}</Badge>
       </div>
-      <div v-if="open" class="evidence" role="table" :aria-label="health.evidence">
+      <div v-if="open" class="evidence" role="table" aria-label="Evidence">
         <LogLine v-for="(line, index) in incident.evidence" :key="index" :line="line" />
       </div>
     </div>

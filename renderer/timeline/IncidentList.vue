@@ -6,7 +6,6 @@ import { route } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import FilteredList from '../ui/FilteredList.vue';
-import { texts } from '../words/texts/timeline.ts';
 import { count, dayOf, isSameDay } from '../words/time.ts';
 import { incidentOf } from './chosen-incident.ts';
 import IncidentItem from './IncidentItem.vue';
@@ -53,17 +52,17 @@ const isNewDay = ({ begin }: Incident, index: number): boolean =>
 const read = computed(() => explanation?.nodes.filter(({ lines }) => lines !== null) ?? []);
 const notes = computed(() => [
   ...(explanation?.notes ?? []),
-  ...(chosenId.value !== '' && chosen.value === null && !busy ? [texts.isGone] : []),
+  ...(chosenId.value !== '' && chosen.value === null && !busy
+    ? ['The incident of this address is not in the logs that were read.']
+    : []),
 ]);
 const isWhole = computed(() => read.value.length === names.value.length);
-const restsOn = computed(() =>
-  texts.noneIn(
-    count(
+const restsOn = computed(
+  () =>
+    `No node dropped out, and no link failed. That rests on ${count(
       read.value.reduce((sum, { lines }) => sum + (lines ?? 0), 0),
       'line',
-    ),
-    count(read.value.length, 'node'),
-  ),
+    )} of ${count(read.value.length, 'node')}.`,
 );
 
 const root = useTemplateRef<HTMLElement>('root');
@@ -85,7 +84,7 @@ const choose = (incident: Incident): void =>
 <template>
   <div ref="root" class="split">
     <div class="fills">
-      <FilteredList :filter-label="texts.filter" data-testid="incidents" :aria-busy="busy">
+      <FilteredList filter-label="Filter" data-testid="incidents" :aria-busy="busy">
         <template #filters><LogFilters :names="names" :with-span="cluster !== null" /></template>
         <slot v-if="explanation === null" />
         <div v-else class="answer" :class="{ busy }">
@@ -100,22 +99,26 @@ const choose = (incident: Incident): void =>
             />
           </template>
           <div v-if="shown.length === 0" class="nothing">
-            <EmptyState v-if="all.length > 0" :icon="SearchX" :title="texts.noMatchingIncidents">
-              {{ texts.changeOrClearFilter }}
+            <EmptyState v-if="all.length > 0" :icon="SearchX" title="No matching incidents">
+              Change or clear the filter to see more.
               <template #action>
-                <Button @click="setFilters({ text: '', node: '' })">{{ texts.clearFilter }}</Button>
+                <Button @click="setFilters({ text: '', node: '' })">Clear filter</Button>
               </template>
             </EmptyState>
-            <EmptyState v-else-if="read.length === 0" :icon="CircleQuestionMark" :title="texts.noLogRead">
-              {{ texts.noLogReadWhy }}
+            <EmptyState v-else-if="read.length === 0" :icon="CircleQuestionMark" title="No log was read">
+              Nothing is known of this time until a node answers.
             </EmptyState>
-            <EmptyState v-else :icon="CircleCheck" :title="isWhole ? texts.noIncidents : texts.noneInLogsRead">
+            <EmptyState
+              v-else
+              :icon="CircleCheck"
+              :title="isWhole ? 'No incidents' : 'No incidents in the logs that were read'"
+            >
               {{ restsOn }}
             </EmptyState>
           </div>
         </div>
         <template v-if="matching.length > limit" #older>
-          <Button variant="ghost" @click="limit += PAGE">{{ texts.showOlder }}</Button>
+          <Button variant="ghost" @click="limit += PAGE">Show older</Button>
         </template>
       </FilteredList>
     </div>

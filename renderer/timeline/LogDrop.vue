@@ -2,7 +2,6 @@
 import { FileUp } from '@lucide/vue';
 import { onScopeDispose, ref } from 'vue';
 import { route } from '../routing/route.ts';
-import { texts } from '../words/texts/timeline.ts';
 import { takeDrop } from './dropped-logs.ts';
 
 /** Takes log files that are dropped anywhere on the window. */
@@ -37,7 +36,7 @@ onScopeDispose(() => listening.abort());
 
 <template>
   <p v-if="over" class="hint title-l" data-testid="log-drop">
-    <FileUp class="icon" aria-hidden="true" />{{ texts.dropToExplain }}
+    <FileUp class="icon" aria-hidden="true" />Drop log files, a folder or a report to have them explained
   </p>
 </template>
 

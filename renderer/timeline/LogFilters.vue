@@ -4,8 +4,6 @@ import { route } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/timeline.ts';
 import { spanOf, SPANS, USUAL_SPAN, type Span } from './spans.ts';
 import { setFilters, useFilter } from './views.ts';
 
@@ -17,27 +15,19 @@ const span = computed({
   get: () => spanOf(route.value.query['since']),
   set: (value) => setFilters({ since: value === USUAL_SPAN ? '' : value, incident: '' }),
 });
-const spans = (Object.keys(SPANS) as Span[]).map((value) => ({ value, text: texts.spans[value] }));
+const SPAN_WORDS = { '1h': 'Last hour', '24h': 'Last 24 hours', '7d': 'Last 7 days', '30d': 'Last 30 days' };
+const spans = (Object.keys(SPANS) as Span[]).map((value) => ({ value, text: SPAN_WORDS[value] }));
 // The node of an address may have left the cluster.
 const nodes = computed(() =>
-  [...new Set(['', ...names, node.value])].map((value) => ({ value, text: value || texts.allNodes })),
+  [...new Set(['', ...names, node.value])].map((value) => ({ value, text: value || 'All nodes' })),
 );
 </script>
 
 <template>
-  <TextInput
-    v-model="text"
-    class="text"
-    type="search"
-    maxlength="1000"
-    :placeholder="texts.search"
-    :aria-label="texts.search"
-  />
-  <SelectInput v-model="node" :options="nodes" :aria-label="everywhere.node" />
-  <SelectInput v-if="withSpan" v-model="span" :options="spans" :aria-label="texts.time" />
-  <Button v-if="text !== '' || node !== ''" variant="ghost" @click="setFilters({ text: '', node: '' })">{{
-    texts.clear
-  }}</Button>
+  <TextInput v-model="text" class="text" type="search" maxlength="1000" placeholder="Search" aria-label="Search" />
+  <SelectInput v-model="node" :options="nodes" aria-label="Node" />
+  <SelectInput v-if="withSpan" v-model="span" :options="spans" aria-label="Time" />
+  <Button v-if="text !== '' || node !== ''" variant="ghost" @click="setFilters({ text: '', node: '' })">Clear</Button>
 </template>
 
 <style scoped>

@@ -3,7 +3,6 @@ import { computed } from 'vue';
 import type { EvidenceLine } from '../../electron/host/api.ts';
 import { visibleText } from '../../agent/visible-text.ts';
 import Name from '../ui/Name.vue';
-import { texts } from '../words/texts/timeline.ts';
 import { clockTime } from '../words/time.ts';
 
 /** A line of a node's log, as a row of a table. */
@@ -17,7 +16,7 @@ const time = computed(() => `${clockTime(Date.parse(line.time))}${line.time.slic
     <span class="node" role="cell"><Name :text="line.node" /></span>
     <span class="text breaks" role="cell">
       <span class="muted">{{ line.program }}:</span> {{ visibleText(line.text) }}
-      <span v-if="line.count !== undefined" class="muted">{{ texts.suchLines(line.count) }}</span>
+      <span v-if="line.count !== undefined" class="muted">({{ line.count }} such lines)</span>
     </span>
   </div>
 </template>

@@ -3,8 +3,6 @@ import { CircleAlert, RefreshCw } from '@lucide/vue';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/timeline.ts';
 
 /** Stands in the place of an answer that has not come. */
 defineProps<{ error: string | null }>();
@@ -12,9 +10,9 @@ const emit = defineEmits<{ retry: [] }>();
 </script>
 
 <template>
-  <Loading v-if="error === null" :text="texts.readingLogs" />
-  <EmptyState v-else :icon="CircleAlert" tone="bad" :title="texts.couldNotRead">
+  <Loading v-if="error === null" text="Reading the logs of the nodes" />
+  <EmptyState v-else :icon="CircleAlert" tone="bad" title="The logs could not be read">
     {{ error }}
-    <template #action><Button :icon="RefreshCw" @click="emit('retry')">{{ everywhere.tryAgain }}</Button></template>
+    <template #action><Button :icon="RefreshCw" @click="emit('retry')">Try again</Button></template>
   </EmptyState>
 </template>

@@ -2,7 +2,6 @@
 import { computed, useTemplateRef } from 'vue';
 import { backend } from '../connection/backend.ts';
 import { fragmentOf } from '../routing/address.ts';
-import { texts } from '../words/texts/timeline.ts';
 import { moment } from '../words/time.ts';
 import { useLogAnswer } from './node-logs.ts';
 import { SPANS, USUAL_SPAN } from './spans.ts';
@@ -20,18 +19,19 @@ const { answer, error } = useLogAnswer({
 const own = computed(() => answer.value?.incidents.filter(({ nodes }) => nodes.includes(node)).toReversed() ?? []);
 const unread = computed(() => answer.value?.nodes.filter(({ lines }) => lines === null).map(({ name }) => name) ?? []);
 const remark = computed(() => {
-  if (answer.value === null) return error.value === null ? texts.readingLogs : `${texts.couldNotRead}: ${error.value}`;
-  if (unread.value.length === answer.value.nodes.length) return `${texts.noLogRead}.`;
-  const gap = unread.value.length === 0 ? '' : texts.notAllRead(unread.value.join(', '));
-  return own.value.length > 0 ? gap : `${texts.noneOfNode} ${gap}`;
+  if (answer.value === null)
+    return error.value === null ? 'Reading the logs of the nodes' : `The logs could not be read: ${error.value}`;
+  if (unread.value.length === answer.value.nodes.length) return `No log was read.`;
+  const gap = unread.value.length === 0 ? '' : `Without the log of ${unread.value.join(', ')}.`;
+  return own.value.length > 0 ? gap : `None in the last 7 days. ${gap}`;
 });
 const addressOf = (query: Record<string, string>): string =>
   fragmentOf({ screen: 'timeline', rest: '', cluster: clusterId, query });
 </script>
 
 <template>
-  <section ref="root" class="past stack-1" :aria-label="texts.pastIncidents" data-testid="node-incidents">
-    <h3>{{ texts.pastIncidents }}</h3>
+  <section ref="root" class="past stack-1" aria-label="Past incidents" data-testid="node-incidents">
+    <h3>Past incidents</h3>
     <a
       v-for="{ begin, headline, id } in own.slice(0, MOST)"
       :key="id"
@@ -41,7 +41,7 @@ const addressOf = (query: Record<string, string>): string =>
       <span class="breaks">{{ headline }}</span>
       <time class="muted small-text" :datetime="begin">{{ moment(Date.parse(begin)) }}</time>
     </a>
-    <a v-if="own.length > MOST" class="small-text" :href="addressOf({ node })">{{ texts.showAll(own.length) }}</a>
+    <a v-if="own.length > MOST" class="small-text" :href="addressOf({ node })">Show all {{ own.length }}</a>
     <p v-if="remark !== ''" class="muted small-text breaks">{{ remark }}</p>
   </section>
 </template>

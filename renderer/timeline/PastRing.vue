@@ -11,7 +11,6 @@ import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Views from '../ui/Views.vue';
-import { texts } from '../words/texts/timeline.ts';
 import { count, moment } from '../words/time.ts';
 import { pastRing } from './past-ring.ts';
 import { setFilters } from './views.ts';
@@ -26,8 +25,8 @@ const { cluster, incident, names } = defineProps<{
 }>();
 
 const MOMENTS = [
-  { value: 'before', text: texts.before, icon: SkipBack },
-  { value: 'during', text: texts.during, icon: Siren },
+  { value: 'before', text: 'Before', icon: SkipBack },
+  { value: 'during', text: 'During', icon: Siren },
 ] as const;
 const when = computed({
   get: () => (route.value.query['ring'] === 'before' ? 'before' : 'during'),
@@ -35,13 +34,13 @@ const when = computed({
 });
 const state = computed(() => incident[when.value]);
 const ring = computed(() => pastRing(state.value, names, cluster === null ? [] : linksOf(cluster)));
-const title = computed(() => texts.ringOn(moment(Date.parse(incident.begin))));
+const title = computed(() => `The ring on ${moment(Date.parse(incident.begin))}`);
 const quorum = computed(() => {
   const { quorate } = state.value;
-  if (quorate === null) return { tone: 'quiet', words: texts.quorumUnknown } as const;
+  if (quorate === null) return { tone: 'quiet', words: 'Quorum unknown' } as const;
   return quorate
-    ? ({ tone: 'good', words: texts.hadQuorum } as const)
-    : ({ tone: 'warn', words: texts.hadNoQuorum } as const);
+    ? ({ tone: 'good', words: 'Had quorum' } as const)
+    : ({ tone: 'warn', words: 'Had no quorum' } as const);
 });
 
 const stage = useTemplateRef<HTMLElement>('stage');
@@ -75,9 +74,9 @@ function placeOf(index: number): Record<string, string> {
     @keydown.esc="setFilters({ incident: '', ring: '' })"
   >
     <header class="row-2">
-      <Badge tone="accent" :icon="History">{{ texts.past }}</Badge>
+      <Badge tone="accent" :icon="History">Past</Badge>
       <h2 class="title-m fills">{{ title }}</h2>
-      <IconButton :label="texts.closeRing" :icon="X" @click="setFilters({ incident: '', ring: '' })" />
+      <IconButton label="Close the past ring" :icon="X" @click="setFilters({ incident: '', ring: '' })" />
     </header>
     <div ref="stage" class="stage">
       <div class="drawing" :style="{ width: `${size.width}px`, height: `${size.height}px`, zoom: room / size.width }">
@@ -98,7 +97,7 @@ function placeOf(index: number): Record<string, string> {
           :style="{ transform: `translate(${layout.text.x}px, ${layout.text.y}px) translate(-50%, -50%)` }"
         >
           <Badge :tone="quorum.tone" dot>{{ quorum.words }}</Badge>
-          <span class="title-l">{{ texts.nodesOf(state.members.length, count(ring.nodes.length, 'node')) }}</span>
+          <span class="title-l">{{ state.members.length }} of {{ count(ring.nodes.length, 'node') }}</span>
         </p>
         <div v-for="(node, index) in ring.nodes" :key="node.name" class="place" :style="placeOf(index)">
           <NodeCard
@@ -113,14 +112,10 @@ function placeOf(index: number): Record<string, string> {
       </div>
     </div>
     <div class="row-2 spread wraps">
-      <Views v-model="when" :views="MOMENTS" :label="texts.moment" />
-      <Button
-        v-if="cluster !== null"
-        variant="ghost"
-        :icon="Waypoints"
-        @click="goTo({ screen: 'topology', rest: '' })"
-        >{{ texts.presentRing }}</Button
-      >
+      <Views v-model="when" :views="MOMENTS" label="Moment" />
+      <Button v-if="cluster !== null" variant="ghost" :icon="Waypoints" @click="goTo({ screen: 'topology', rest: '' })">
+        Back to the present ring
+      </Button>
     </div>
   </section>
 </template>

@@ -1,6 +1,5 @@
 <script setup lang="ts">
 import Banner from '../ui/Banner.vue';
-import { texts } from '../words/texts/timeline.ts';
 
 /** What limits an answer: logs that were not read, corrected clocks, and a read that failed. */
 defineProps<{ notes: readonly string[]; error: string | null }>();
@@ -13,7 +12,7 @@ defineProps<{ notes: readonly string[]; error: string | null }>();
     :tone="error === null ? 'quiet' : 'warn'"
     data-testid="reading-notes"
   >
-    <p v-if="error !== null">{{ texts.isOld(error) }}</p>
+    <p v-if="error !== null">The newest lines could not be read: {{ error }}</p>
     <p v-for="note in notes" :key="note">{{ note }}</p>
   </Banner>
 </template>

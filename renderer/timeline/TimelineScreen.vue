@@ -13,8 +13,6 @@ import EmptyState from '../ui/EmptyState.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
 import Views from '../ui/Views.vue';
-import { texts as report } from '../words/texts/support-report.ts';
-import { texts } from '../words/texts/timeline.ts';
 import ClusterIncidents from './ClusterIncidents.vue';
 import ClusterLines from './ClusterLines.vue';
 import { chooseLogs, dropped } from './dropped-logs.ts';
@@ -39,10 +37,10 @@ const views = computed(() => [
   ...VIEWS.map(({ icon, text, value }) => ({
     icon,
     value,
-    text: value === 'events' && unread.value > 0 ? texts.withNew(text, unread.value) : text,
+    text: value === 'events' && unread.value > 0 ? `${text} (${unread.value} new)` : text,
   })),
   ...(dropped.value !== null || view.value === 'files'
-    ? [{ icon: FileText, value: 'files' as const, text: texts.files }]
+    ? [{ icon: FileText, value: 'files' as const, text: 'Saved logs' }]
     : []),
 ]);
 
@@ -54,40 +52,49 @@ function show(next: View): void {
 }
 
 const fileEntries = (): MenuEntry[] => [
-  { kind: 'item', text: texts.chooseFiles, icon: FileText, run: () => chooseLogs(false) },
-  { kind: 'item', text: texts.chooseFolder, icon: Folder, run: () => chooseLogs(true) },
+  { kind: 'item', text: 'Log files or a report…', icon: FileText, run: () => chooseLogs(false) },
+  { kind: 'item', text: 'A folder…', icon: Folder, run: () => chooseLogs(true) },
 ];
 
 /** A report has the time that the page shows. */
 function save(): void {
   if (fleet.cluster !== null) saveReport(fleet.cluster.id, Date.now() - SPANS[spanOf(route.value.query['since'])]);
 }
+
+const SUBTITLES = {
+  incidents: 'What went wrong and why, from the logs of the nodes',
+  log: 'Everything that was done, by whom, and how it ended',
+  events: 'What the agents of all hosts report, as it happens',
+  lines: 'The logs of the nodes on one clock, the newest line first',
+  files: 'What went wrong and why, from saved logs',
+};
 </script>
 
 <template>
-  <ScreenFrame :title="texts.timeline" :subtitle="texts.about[view]">
+  <ScreenFrame title="Timeline" :subtitle="SUBTITLES[view]">
     <template #actions>
       <Menu :entries="fileEntries">
-        <Button :icon="FileUp" variant="ghost" data-testid="explain-files">{{ texts.explainFiles }}</Button>
+        <Button :icon="FileUp" variant="ghost" data-testid="explain-files">Explain files</Button>
       </Menu>
       <Button
         v-if="fleet.cluster !== null && view !== 'files'"
         :icon="Download"
         data-testid="save-report"
         @click="save()"
-        >{{ report.saveReport }}</Button
       >
+        Save a report
+      </Button>
     </template>
     <div class="stack-0 full-height">
       <div class="choice">
-        <Views :model-value="view" :views="views" :label="texts.show" @update:model-value="show" />
+        <Views :model-value="view" :views="views" label="Show" @update:model-value="show" />
       </div>
       <div class="shown fills-down">
         <EventList v-if="view === 'events'" />
         <TaskList v-else-if="view === 'log'" />
         <FileIncidents v-else-if="view === 'files'" />
-        <EmptyState v-else-if="fleet.cluster === null" :icon="History" :title="texts.noCluster">
-          {{ texts.dropOrConnect }}
+        <EmptyState v-else-if="fleet.cluster === null" :icon="History" title="No cluster is connected">
+          Drop log files, a folder or a report here to have them explained, or connect a cluster.
           <template #action><NextStep /></template>
         </EmptyState>
         <ClusterLines v-else-if="view === 'lines'" :cluster="fleet.cluster" />

@@ -3,7 +3,6 @@ import { shallowRef } from 'vue';
 import { messageOf } from '../../agent/result.ts';
 import { isReadable, MAX_BYTES, MAX_FILES } from '../../agent/support-report/saved-names.ts';
 import { goTo } from '../routing/route.ts';
-import { texts } from '../words/texts/timeline.ts';
 import { bytes } from '../words/time.ts';
 import type { DroppedFile, Progress } from './explain-worker.ts';
 import ExplainWorker from './explain-worker.ts?worker';
@@ -22,6 +21,9 @@ export function closeLogs(): void {
   dropped.value = null;
 }
 
+const tooManyFiles = (most: number): string =>
+  `The folder has more than ${most} files. Choose the one that holds the logs.`;
+
 async function open(names: readonly string[], listing: Promise<readonly DroppedFile[]>): Promise<void> {
   closeLogs();
   const worker = new ExplainWorker();
@@ -37,15 +39,18 @@ async function open(names: readonly string[], listing: Promise<readonly DroppedF
   };
   stop = end;
   worker.addEventListener('message', ({ data }: MessageEvent<Progress>) => show(data));
-  worker.addEventListener('error', () => show({ kind: 'failed', message: texts.readerFailed }));
+  worker.addEventListener('error', () =>
+    show({ kind: 'failed', message: 'The part of the page that reads them has failed. Load the page again.' }),
+  );
   show({ kind: 'reading', percent: 0 });
   goTo({ screen: 'timeline', rest: 'files' });
   try {
     const found = await listing;
-    if (found.length > MAX_FILES) throw new Error(texts.tooMany(MAX_FILES));
+    if (found.length > MAX_FILES) throw new Error(tooManyFiles(MAX_FILES));
     const files = found.filter(({ file: { name } }) => isReadable(name) || name.toLowerCase() === 'corosync.conf');
     const size = files.reduce((sum, { file }) => sum + file.size, 0);
-    if (size > MAX_BYTES) throw new Error(texts.tooLarge(bytes(size), bytes(MAX_BYTES)));
+    if (size > MAX_BYTES)
+      throw new Error(`The files have ${bytes(size)}, and at most ${bytes(MAX_BYTES)} are read. Save a shorter time.`);
     worker.postMessage(files);
   } catch (error) {
     show({ kind: 'failed', message: messageOf(error) });
@@ -70,7 +75,7 @@ async function filesBelow(entries: readonly FileSystemEntry[]): Promise<DroppedF
     for (let count = -1; reader !== null && count !== all.length;) {
       count = all.length;
       all.push(...(await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject))));
-      if (all.length > MAX_FILES) throw new Error(texts.tooMany(MAX_FILES));
+      if (all.length > MAX_FILES) throw new Error(tooManyFiles(MAX_FILES));
     }
   }
   return files;

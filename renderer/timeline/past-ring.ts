@@ -3,7 +3,6 @@ import type { RingState } from '../../electron/host/api.ts';
 import { linkNames, linksToBlame, type BrokenPair } from '../topology/member-links.ts';
 import type { NodeFacts } from '../topology/node-facts.ts';
 import { shortNames } from '../topology/short-names.ts';
-import { texts } from '../words/texts/timeline.ts';
 
 export interface PastRing {
   /** In ring order. Their ids are their places, because saved logs may lack the real ones. */
@@ -30,7 +29,7 @@ export function pastRing(state: RingState, order: readonly string[], knownLinks:
   const nodes = names.map((name, nodeId): NodeFacts => {
     const lost = blamed.get(nodeId) ?? [];
     const isIn = live.has(nodeId);
-    const words = !isIn ? texts.wasOut : lost.length > 0 ? texts.wasDown(linkNames(lost)) : texts.wasInRing;
+    const words = !isIn ? 'Out of the ring' : lost.length > 0 ? `Lost ${linkNames(lost)}` : 'In the ring';
     return {
       nodeId,
       name,

@@ -2,14 +2,13 @@
 import { ClipboardList, Logs, ScrollText, Siren } from '@lucide/vue';
 import { computed, type WritableComputedRef } from 'vue';
 import { goTo, route } from '../routing/route.ts';
-import { texts } from '../words/texts/timeline.ts';
 
 /** `key` follows `g` in a shortcut. */
 export const VIEWS = [
-  { value: 'incidents', text: texts.incidents, icon: Siren, key: null },
-  { value: 'log', text: texts.whatPeopleDid, icon: ClipboardList, key: 'l' },
-  { value: 'events', text: texts.events, icon: ScrollText, key: 'e' },
-  { value: 'lines', text: texts.logLines, icon: Logs, key: null },
+  { value: 'incidents', text: 'Incidents', icon: Siren, key: null },
+  { value: 'log', text: 'What people did', icon: ClipboardList, key: 'l' },
+  { value: 'events', text: 'Events', icon: ScrollText, key: 'e' },
+  { value: 'lines', text: 'Log lines', icon: Logs, key: null },
 ] as const;
 export type View = (typeof VIEWS)[number]['value'] | 'files';
 

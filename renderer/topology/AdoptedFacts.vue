@@ -3,18 +3,17 @@ import { computed } from 'vue';
 import type { AdoptedNode, ClusterMember } from '../../electron/host/api.ts';
 import { programWords } from '../words/cluster-words.ts';
 import { count, latency } from '../words/time.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** Shows the report of Corosync on a node without our agent. */
 const { adopted, members } = defineProps<{ adopted: AdoptedNode; members: readonly ClusterMember[] }>();
-const nameOf = (id: number): string => members.find(({ nodeId }) => nodeId === id)?.name ?? texts.node(id);
+const nameOf = (id: number): string => members.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
 const links = computed(() =>
   adopted.links.map(({ link, peer, connected, latencyUs, latencyMaxUs, mtu, downs }) => {
     const measured = latencyUs === null ? null : latency(latencyUs);
-    const most = latencyMaxUs === null ? null : texts.atMost(latency(latencyMaxUs));
+    const most = latencyMaxUs === null ? null : `at most ${latency(latencyMaxUs)}`;
     const room = mtu === null ? null : `MTU ${mtu}`;
-    const falls = downs === 0 ? null : texts.down(count(downs, 'time'));
-    const words = [connected ? measured : texts.noAnswer, connected ? most : null, connected ? room : null, falls];
+    const falls = downs === 0 ? null : `down ${count(downs, 'time')}`;
+    const words = [connected ? measured : 'no answer', connected ? most : null, connected ? room : null, falls];
     return {
       key: `${peer}-${link}`,
       to: nameOf(peer),
@@ -31,23 +30,19 @@ const links = computed(() =>
     <p class="programs">{{ programWords(adopted) }}</p>
     <table v-if="links.length > 0">
       <caption>
-        {{ texts.linksMeasuredFromThisNode }}
+        Links, measured from this node
       </caption>
       <tbody>
         <tr v-for="one in links" :key="one.key">
-          <th scope="row">{{ one.to }}<span class="link">{{ texts.link(one.link) }}</span></th>
+          <th scope="row">{{ one.to }}<span class="link">link {{ one.link }}</span></th>
           <td :class="{ bad: !one.connected }">{{ one.words }}</td>
         </tr>
       </tbody>
     </table>
     <p v-if="adopted.statistics !== null" class="statistics">
-      {{
-        texts.sinceStartFormedTokenLost(
-          count(adopted.statistics.ringsFormed, 'ring'),
-          count(adopted.statistics.tokenLost, 'time'),
-          count(adopted.statistics.retransmits, 'message'),
-        )
-      }}
+      Since start: {{ count(adopted.statistics.ringsFormed, 'ring') }} formed, token lost
+      {{ count(adopted.statistics.tokenLost, 'time') }},
+      {{ count(adopted.statistics.retransmits, 'message') }} retransmitted.
     </p>
     <p v-for="gap in adopted.gaps" :key="gap" class="gap">{{ gap }}</p>
   </div>

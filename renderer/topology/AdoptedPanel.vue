@@ -5,7 +5,6 @@ import type { AdoptedCluster, ClusterView } from '../../electron/host/api.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import { adoptedWords } from '../words/cluster-words.ts';
-import { texts } from '../words/texts/topology.ts';
 import Leftovers from './Leftovers.vue';
 
 /** The side panel of a cluster without our agent: its software, and what can be changed from here. */
@@ -16,23 +15,23 @@ const quiet = computed(() => cluster.reportedBy === null);
 <template>
   <section class="stack-3 side-section" aria-labelledby="adopted-title" data-testid="adopted">
     <header>
-      <h2 id="adopted-title">{{ texts.readOverSsh }}</h2>
+      <h2 id="adopted-title">Read over SSH</h2>
       <p class="badges">
-        <Badge tone="accent" data-testid="adopted-badge">{{ texts.nothingInstalled }}</Badge>
+        <Badge tone="accent" data-testid="adopted-badge">Nothing installed</Badge>
         <Badge>{{ adoptedWords(adopted) }}</Badge>
       </p>
     </header>
-    <Banner v-if="quiet" tone="quiet">{{ texts.noNodeIsReachableShowing }}</Banner>
+    <Banner v-if="quiet" tone="quiet">No node is reachable. Showing the last known state.</Banner>
     <Leftovers v-else-if="cluster.capabilities.removal === 'must-be-off'" :key="cluster.id" :cluster="cluster" />
     <p v-if="cluster.findings.length === 0 && !quiet" class="fine" data-testid="adopted-fine">
-      {{ texts.filesAndVersionsMatch }}
+      Files and versions match on every node.
     </p>
     <details>
-      <summary>{{ texts.whatCanBeDone }}</summary>
+      <summary>What can be done from here</summary>
       <ul class="words">
-        <li v-for="one in adopted.can" :key="one"><Check class="icon good" :aria-label="texts.can" />{{ one }}</li>
+        <li v-for="one in adopted.can" :key="one"><Check class="icon good" aria-label="Can:" />{{ one }}</li>
         <li v-for="one in adopted.cannot" :key="one" class="muted">
-          <Minus class="icon" :aria-label="texts.cannot" />{{ one }}
+          <Minus class="icon" aria-label="Cannot:" />{{ one }}
         </li>
       </ul>
     </details>

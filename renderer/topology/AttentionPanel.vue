@@ -5,7 +5,6 @@ import { count } from '../words/time.ts';
 import DownWords from './DownWords.vue';
 import { sorted } from './node-facts.ts';
 import type { NodeFacts } from './node-facts.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** The nodes with a problem that the ring has no room to tell, the worst first. */
 const { nodes } = defineProps<{ nodes: readonly NodeFacts[] }>();
@@ -22,7 +21,7 @@ const troubled = computed(() => sorted(nodes, 'state', false).filter(({ tone }) 
     aria-labelledby="attention-title"
     data-testid="attention"
   >
-    <h2 id="attention-title">{{ texts.needsAttention }}</h2>
+    <h2 id="attention-title">Needs attention</h2>
     <button
       v-for="node in troubled.slice(0, MAX_SHOWN)"
       :key="node.nodeId"
@@ -37,7 +36,7 @@ const troubled = computed(() => sorted(nodes, 'state', false).filter(({ tone }) 
       <span v-else class="words">{{ node.brief }}</span>
     </button>
     <p v-if="troubled.length > MAX_SHOWN" class="rest muted small-text">
-      {{ texts.and(count(troubled.length - MAX_SHOWN, texts.moreNode)) }}
+      and {{ count(troubled.length - MAX_SHOWN, 'more node') }}
     </p>
   </section>
 </template>

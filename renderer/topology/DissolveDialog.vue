@@ -8,8 +8,6 @@ import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
 import TextField from '../ui/TextField.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { clusterId } = defineProps<{ clusterId: string }>();
 const emit = defineEmits<{ close: [] }>();
@@ -17,7 +15,7 @@ const fleet = useFleet();
 const drawer = useDrawer();
 const cluster = fleet.clusters.find(({ id }) => id === clusterId);
 /** The dialog keeps the name and the nodes, because the cluster disappears while it is dissolved. */
-const name = ref(cluster?.name ?? everywhere.cluster);
+const name = ref(cluster?.name ?? 'the cluster');
 const nodes = (cluster?.members ?? []).map((member) => member.name).join(', ');
 const typed = ref('');
 const hasConsent = ref(false);
@@ -36,10 +34,10 @@ const dissolve = async (): Promise<void> => drawer.follow(await backend.dissolve
 
 <template>
   <ActionDialog
-    :title="texts.dissolve(name)"
+    :title="`Dissolve ${name}?`"
     :width="560"
     data-testid="dissolve-dialog"
-    :action="texts.dissolveWith(name)"
+    :action="`Dissolve ${name}`"
     action-test-id="dissolve-confirm"
     variant="danger"
     :disabled="!confirmed"
@@ -47,21 +45,24 @@ const dissolve = async (): Promise<void> => drawer.follow(await backend.dissolve
     @close="emit('close')"
   >
     <p>
-      {{ texts.everyNodeLeavesCluster }}
+      Every node leaves the cluster and becomes a host of its own, with its own files and guests. Each keeps a copy of
+      the whole configuration tree.
     </p>
-    <p data-testid="dissolve-nodes">{{ texts.nodesOfCluster(nodes) }}</p>
+    <p data-testid="dissolve-nodes">Its nodes: {{ nodes }}</p>
     <AskedDependents :cluster-id="clusterId" change="dissolve" @consent="hasConsent = true">
       <Banner tone="warn">
-        {{ texts.hostsKeepTheirAccess }}
+        The hosts keep their access to shared storage. From then on nothing keeps two of them from using the same disk:
+        take that access away first.
       </Banner>
       <Banner v-if="guarded.length > 0" tone="warn" data-testid="dissolve-firewall">
-        {{ texts.firewallEnds(guarded.join(', ')) }}
+        The firewall ends with the cluster: all ports of {{ guarded.join(', ') }} are open afterwards. Set up another
+        firewall there first.
       </Banner>
     </AskedDependents>
     <TextField
       v-model="typed"
-      :label="texts.typeToConfirm(name)"
-      :hint="texts.nameOfCluster"
+      :label="`Type ${name} to confirm`"
+      hint="The name of the cluster, so that this does not happen by accident."
       data-testid="dissolve-name"
       autofocus
     />

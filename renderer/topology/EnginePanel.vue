@@ -7,7 +7,6 @@ import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
 import { ENGINE_WORDS, otherEngine } from '../words/cluster-words.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** The engine of the cluster, and a button to change it. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -16,7 +15,7 @@ const other = computed(() => otherEngine(cluster.engine));
 const entries = computed<MenuEntry[]>(() => [
   {
     kind: 'item',
-    text: texts.dissolveMenu(cluster.name),
+    text: `Dissolve ${cluster.name}…`,
     icon: Unplug,
     danger: true,
     testId: 'dissolve',
@@ -27,11 +26,11 @@ const entries = computed<MenuEntry[]>(() => [
 </script>
 
 <template>
-  <section class="side-section" :aria-label="texts.engine">
+  <section class="side-section" aria-label="Engine">
     <header class="head">
-      <h3 class="title-m">{{ texts.engine }}</h3>
+      <h3 class="title-m">Engine</h3>
       <Menu :entries="entries">
-        <IconButton :label="texts.moreActionsFor(cluster.name)" :icon="EllipsisVertical" />
+        <IconButton :label="`More actions for ${cluster.name}`" :icon="EllipsisVertical" />
       </Menu>
     </header>
     <p class="line">
@@ -45,7 +44,7 @@ const entries = computed<MenuEntry[]>(() => [
         data-testid="move-engine"
         @click="dialogs.open({ kind: 'move-engine', clusterId: cluster.id, to: other })"
       >
-        {{ texts.moveTo(other === 'totem' ? 'the ' : '', ENGINE_WORDS[other]) }}
+        Move to {{ other === 'totem' ? 'the ' : '' }}{{ ENGINE_WORDS[other] }}
       </Button>
     </p>
   </section>

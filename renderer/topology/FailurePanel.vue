@@ -9,11 +9,10 @@ import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Name from '../ui/Name.vue';
+import { count } from '../words/time.ts';
 import type { BrokenPair } from './member-links.ts';
 import { outcomeOf } from './outcome.ts';
 import { failLink, toggleFailed, whatIf } from './what-if.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** Says which failures the cluster survives, and what would happen if chosen nodes or a link failed. */
 const { cluster, broken } = defineProps<{ cluster: ClusterView; broken: readonly BrokenPair[] }>();
@@ -22,15 +21,15 @@ const links = computed(() => linksOf(cluster));
 const survives = computed(() => {
   const { quorum, health } = cluster;
   if (!quorum.quorate) return [];
-  const words = health.survives === 1 ? texts.anyOneNode : texts.anyNodesOneAfterOther(health.survives);
+  const words = health.survives === 1 ? 'Any one node' : `Any ${health.survives} nodes, one after the other`;
   return [
     // In every other state the strip above the page says this.
     ...(health.level === 'good'
-      ? [{ key: 'nodes', text: health.survives === 0 ? texts.anyOneNode : words, yes: health.survives > 0 }]
+      ? [{ key: 'nodes', text: health.survives === 0 ? 'Any one node' : words, yes: health.survives > 0 }]
       : []),
     ...links.value.map((link) => ({
       key: `${link}`,
-      text: links.value.length === 1 ? texts.itsOnlyLink : texts.linkWith(link),
+      text: links.value.length === 1 ? 'Its only link' : `Link ${link}`,
       yes: outcomeOf(cluster, broken, { nodeIds: [], link }).quorate,
     })),
   ];
@@ -49,42 +48,45 @@ const outcome = computed(() => {
 <template>
   <section v-if="whatIf !== null" class="panel asked" aria-labelledby="what-if-title" data-testid="what-if">
     <header class="head">
-      <h2 id="what-if-title">{{ texts.whatIfTheseFailed }}</h2>
-      <IconButton :label="everywhere.close" :icon="X" @click="whatIf = null" />
+      <h2 id="what-if-title">What if these failed?</h2>
+      <IconButton label="Close" :icon="X" @click="whatIf = null" />
     </header>
-    <p class="muted small-text">{{ texts.clickNodesOrLinkNothing }}</p>
+    <p class="muted small-text">Click nodes or a link. Nothing is changed.</p>
     <p class="chips">
       <button
         v-for="{ nodeId, name } in chosen"
         :key="nodeId"
         type="button"
         class="chip on"
-        :aria-label="texts.leaveOut(name)"
+        :aria-label="`Leave ${name} out`"
         @click="toggleFailed(nodeId)"
       >
         <Name :text="name" /><X class="icon-12" aria-hidden="true" />
       </button>
       <button
         v-for="link in links"
-        :key="texts.link(link)"
+        :key="`link ${link}`"
         type="button"
         class="chip"
         :class="{ on: whatIf.link === link }"
         :aria-pressed="whatIf.link === link"
         @click="failLink(whatIf.link === link ? null : link)"
       >
-        {{ texts.linkWith(link) }}
+        Link {{ link }}
       </button>
     </p>
     <div v-if="outcome !== null" class="outcome" role="status" data-testid="what-if-outcome">
       <p class="line">
         <Badge :tone="outcome.quorate ? 'good' : 'bad'" dot>{{
-          outcome.quorate ? texts.staysQuorate : texts.noQuorum
+          outcome.quorate ? 'Stays quorate' : 'No quorum'
         }}</Badge>
-        <span>{{ texts.ofVotesNeeded(outcome.votes, cluster.quorum.expectedVotes, cluster.quorum.quorum) }}</span>
+        <span
+          >{{ outcome.votes }} of {{ count(cluster.quorum.expectedVotes, 'vote') }},
+          {{ cluster.quorum.quorum }} needed</span
+        >
       </p>
       <template v-if="outcome.stops.length > 0">
-        <h3>{{ texts.stops }}</h3>
+        <h3>Stops</h3>
         <ul>
           <li v-for="words in outcome.stops" :key="words">{{ words }}</li>
           <li v-if="stopping.length > 0" data-testid="what-if-guests">{{ namesOf(stopping, 10) }}</li>
@@ -94,7 +96,7 @@ const outcome = computed(() => {
   </section>
   <section v-else-if="survives.length > 0 && cluster.members.length > 1" class="panel" aria-labelledby="survives-title">
     <header class="head">
-      <h2 id="survives-title">{{ texts.survives }}</h2>
+      <h2 id="survives-title">Survives losing</h2>
       <Button
         size="s"
         variant="ghost"
@@ -102,7 +104,7 @@ const outcome = computed(() => {
         data-testid="ask-what-if"
         @click="whatIf = { nodeIds: [], link: null }"
       >
-        {{ texts.whatIf }}
+        What if…
       </Button>
     </header>
     <dl>

@@ -8,8 +8,6 @@ import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
 import { mayJoin } from '../words/cluster-words.ts';
 import NextStep from './NextStep.vue';
-import { texts as demo } from '../words/texts/demo.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const fleet = useFleet();
 /** A host that has not reported yet may belong to a cluster. */
@@ -28,13 +26,14 @@ const foreign = computed(() => fleet.freeHosts.find((host) => host.connection.ki
 
 const STEPS = [
   {
-    title: texts.addHost,
-    words: texts.hostIsLinuxServer,
+    title: 'Add a host',
+    words:
+      'A host is a Linux server that Ringmaster reaches over SSH. Nothing is installed until you say so. If it belongs to a cluster, that cluster appears here.',
   },
-  { title: texts.createClusterOnIt, words: texts.oneHostIsEnough },
+  { title: 'Create a cluster on it', words: 'One host is enough to begin with.' },
   {
-    title: texts.dragOtherHostsOntoRing,
-    words: texts.withThreeOrMoreCluster,
+    title: 'Drag other hosts onto the ring',
+    words: 'With three or more, the cluster keeps working when one of them fails.',
   },
 ] as const;
 
@@ -43,16 +42,16 @@ const labHosts = computed(() => fleet.hosts.filter(({ lab }) => lab));
 const isUp = ({ agent }: HostView): boolean => agent.kind === 'running';
 
 function startingWords(host: HostView): string {
-  if (host.connection.kind !== 'connected') return texts.booting;
-  if (host.clusterId !== null) return texts.inCluster;
-  return isUp(host) ? texts.ready : texts.installingAgent;
+  if (host.connection.kind !== 'connected') return 'Booting';
+  if (host.clusterId !== null) return 'In the cluster';
+  return isUp(host) ? 'Ready' : 'Installing the agent';
 }
 </script>
 
 <template>
-  <Loading v-if="fleet.lab?.demo && fleet.lab.starting" :text="demo.isStarting" />
-  <EmptyState v-else-if="fleet.lab?.starting === true" :icon="FlaskConical" :title="texts.labIsStarting">
-    {{ texts.itsNodesBootAndForm }}
+  <Loading v-if="fleet.lab?.demo && fleet.lab.starting" text="The demo is starting" />
+  <EmptyState v-else-if="fleet.lab?.starting === true" :icon="FlaskConical" title="The lab is starting">
+    Its nodes boot and form a cluster on this machine. That takes a few seconds.
     <ul class="nodes">
       <li v-for="host in labHosts" :key="host.id">
         <component
@@ -66,7 +65,7 @@ function startingWords(host: HostView): string {
       </li>
     </ul>
   </EmptyState>
-  <EmptyState v-else-if="fleet.hosts.length === 0" :icon="Server" :title="texts.welcomeToRingmaster">
+  <EmptyState v-else-if="fleet.hosts.length === 0" :icon="Server" title="Welcome to Ringmaster">
     <ol class="steps">
       <li v-for="{ title, words } in STEPS" :key="title">
         <strong class="step">{{ title }}</strong>
@@ -75,15 +74,16 @@ function startingWords(host: HostView): string {
     </ol>
     <template #action><NextStep /><TryDemo /></template>
   </EmptyState>
-  <Loading v-else-if="looking" :text="texts.checkingYourHosts" />
-  <EmptyState v-else :icon="Rotate3d" :title="texts.noClusterYet">
+  <Loading v-else-if="looking" text="Checking your hosts" />
+  <EmptyState v-else :icon="Rotate3d" title="No cluster yet">
     <template v-if="ready !== null">
-      {{ texts.noneOfYourHosts(ready.host.name) }}
+      None of your hosts is in a cluster. Create one on {{ ready.host.name }}, then let the other hosts join it.
     </template>
     <template v-else-if="foreign !== null">
-      {{ texts.belongsToCreateCluster(foreign.host.name, foreign.foreign?.owner ?? '') }}
+      {{ foreign.host.name }} belongs to {{ foreign.foreign?.owner }}. Create a cluster with Proxmox VE, and it appears
+      here. To create a cluster with Ringmaster, add another host.
     </template>
-    <template v-else>{{ texts.noneOfYourHostsIsConnected }}</template>
+    <template v-else>None of your hosts is connected yet. The panel on the right shows why.</template>
     <template #action><NextStep /><TryDemo /></template>
   </EmptyState>
 </template>

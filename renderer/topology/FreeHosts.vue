@@ -18,7 +18,6 @@ import RowMenuButton from '../ui/RowMenuButton.vue';
 import { isOutdated, mayJoin, removedWords } from '../words/cluster-words.ts';
 import { hostAddress, hostWords } from '../words/host-words.ts';
 import { witnessedCluster } from '../words/witness-words.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { cluster, draggedIds } = defineProps<{
   /** The cluster that hosts can join; null while there is none. */
@@ -44,8 +43,8 @@ const several = computed(() => cluster?.capabilities.joinSeveral === true && rea
 const ticked = ref<readonly string[]>([]);
 const chosen = computed(() => (several.value ? ready.value.filter(({ id }) => ticked.value.includes(id)) : []));
 const hint = computed(() => {
-  if (cluster === null) return texts.createClusterOnOne;
-  return several.value ? texts.dragHostsOntoRing : texts.dragHostOntoRing;
+  if (cluster === null) return 'Create a cluster on one of these.';
+  return several.value ? 'Drag hosts onto the ring to join them.' : 'Drag a host onto the ring to join it.';
 });
 
 function chooseAll(): void {
@@ -54,9 +53,9 @@ function chooseAll(): void {
 
 /** The label of the button that leads to Hosts; null when the host does not need the user. */
 function actionLabel({ connection }: HostView): string | null {
-  if (connection.kind === 'unknown-key') return texts.verify;
-  if (['changed-key', 'login-refused', 'sudo-refused'].includes(connection.kind)) return texts.details;
-  return connection.kind === 'needs-credentials' ? texts.signIn : null;
+  if (connection.kind === 'unknown-key') return 'Verify…';
+  if (['changed-key', 'login-refused', 'sudo-refused'].includes(connection.kind)) return 'Details…';
+  return connection.kind === 'needs-credentials' ? 'Sign in…' : null;
 }
 
 function press(event: PointerEvent, host: HostView): void {
@@ -71,25 +70,25 @@ function join(hosts: readonly HostView[]): void {
 function entries(host: HostView): MenuEntry[] {
   const create: MenuEntry = {
     kind: 'item',
-    text: texts.createClusterHere,
+    text: 'Create a cluster here…',
     icon: Rotate3d,
     disabled: !usable(host) || !mayJoin(host, null),
     run: () => dialogs.open({ kind: 'create', hostId: host.id }),
   };
   const show: MenuEntry = {
     kind: 'item',
-    text: texts.showInHosts,
+    text: 'Show in Hosts',
     icon: Wrench,
     run: () => goTo({ screen: 'hosts', rest: '' }),
   };
   const own: MenuEntry[] =
     removedWords(host) === null || !usable(host)
       ? []
-      : [{ kind: 'item', text: texts.makeItHost, icon: HousePlug, run: () => void standAlone(host) }];
+      : [{ kind: 'item', text: 'Make it a host of its own', icon: HousePlug, run: () => void standAlone(host) }];
   if (cluster === null) return [create, ...own, ...hostGuestsEntries(host), show];
   const joinIt: MenuEntry = {
     kind: 'item',
-    text: texts.joinMenu(cluster.name),
+    text: `Join ${cluster.name}…`,
     icon: LogIn,
     disabled: !joinable(host),
     run: () => join([host]),
@@ -98,7 +97,7 @@ function entries(host: HostView): MenuEntry[] {
 }
 
 async function standAlone(host: HostView): Promise<void> {
-  await toasts.attempt(texts.couldNotSeparate(host.host.name), async () =>
+  await toasts.attempt(`Could not separate ${host.host.name}`, async () =>
     drawer.follow(await backend.standAlone(host.id)),
   );
 }
@@ -108,10 +107,10 @@ async function standAlone(host: HostView): Promise<void> {
   <section class="free" aria-labelledby="free-title">
     <header class="head">
       <div class="words">
-        <h2 id="free-title">{{ texts.notInCluster }}</h2>
+        <h2 id="free-title">Not in a cluster</h2>
         <p v-if="fleet.freeHosts.length > 0" class="muted small-text">{{ hint }}</p>
       </div>
-      <IconButton :label="texts.addHost" :icon="Plus" @click="dialogs.open({ kind: 'add-host' })" />
+      <IconButton label="Add a host" :icon="Plus" @click="dialogs.open({ kind: 'add-host' })" />
     </header>
     <div v-if="several" class="choice">
       <label class="all">
@@ -121,10 +120,10 @@ async function standAlone(host: HostView): Promise<void> {
           :indeterminate="chosen.length > 0 && chosen.length < ready.length"
           data-testid="choose-all"
           @change="chooseAll()"
-        />{{ texts.allHosts(ready.length) }}
+        />All {{ ready.length }} hosts
       </label>
       <Button v-if="chosen.length > 1" size="s" variant="primary" data-testid="join-chosen" @click="join(chosen)">
-        {{ texts.joinHosts(chosen.length) }}
+        Join {{ chosen.length }} hosts…
       </Button>
     </div>
     <ul v-if="fleet.freeHosts.length > 0" class="list stack-2">
@@ -140,7 +139,7 @@ async function standAlone(host: HostView): Promise<void> {
               v-model="ticked"
               type="checkbox"
               :value="host.id"
-              :aria-label="texts.choose(host.host.name)"
+              :aria-label="`Choose ${host.host.name}`"
               :data-testid="`choose-${host.host.name}`"
             />
           </label>
@@ -156,32 +155,32 @@ async function standAlone(host: HostView): Promise<void> {
             :icon="LoaderCircle"
             class="busy"
             @click="drawer.show(fleet.operationOn(host.id)?.id ?? '')"
-            >{{ texts.inProgress }}</Button
           >
+            In progress
+          </Button>
           <Button
             v-else-if="joinable(host)"
             size="s"
-            :aria-label="texts.joinTo(host.host.name, cluster?.name ?? '')"
+            :aria-label="`Join ${host.host.name} to ${cluster?.name ?? ''}…`"
             @click="join([host])"
-            >{{ texts.join }}</Button
           >
+            Join…
+          </Button>
           <Button v-else-if="actionLabel(host) !== null" size="s" @click="goTo({ screen: 'hosts', rest: '' })">
             {{ actionLabel(host) }}
           </Button>
           <Menu :entries="entries(host)">
-            <RowMenuButton :label="texts.actionsFor(host.host.name)" />
+            <RowMenuButton :label="`Actions for ${host.host.name}`" />
           </Menu>
           <template v-if="witnessedCluster(host, fleet.clusters) !== null">
             <span class="line-end"></span>
-            <Badge class="state" tone="accent">{{
-              texts.witnessOf(witnessedCluster(host, fleet.clusters) ?? '')
-            }}</Badge>
+            <Badge class="state" tone="accent">Witness of {{ witnessedCluster(host, fleet.clusters) ?? '' }}</Badge>
           </template>
           <div v-if="removedWords(host) !== null" class="removed" data-testid="removed-host">
             <p>{{ removedWords(host) }}</p>
-            <Button v-if="usable(host)" size="s" :icon="HousePlug" @click="standAlone(host)">{{
-              texts.makeItHost
-            }}</Button>
+            <Button v-if="usable(host)" size="s" :icon="HousePlug" @click="standAlone(host)">
+              Make it a host of its own
+            </Button>
           </div>
           <span v-if="!joinable(host) || hostWords(host).tone !== 'good'" class="line-end"></span>
           <Badge v-if="!joinable(host) || hostWords(host).tone !== 'good'" class="state" :tone="hostWords(host).tone">
@@ -190,8 +189,10 @@ async function standAlone(host: HostView): Promise<void> {
         </li>
       </Menu>
     </ul>
-    <p v-else-if="fleet.lab?.starting === true" class="muted small-text">{{ texts.hostsOfLabAppearOnce }}</p>
-    <p v-else class="muted small-text">{{ texts.allYourHosts }}</p>
+    <p v-else-if="fleet.lab?.starting === true" class="muted small-text">
+      The hosts of the lab appear once it has started.
+    </p>
+    <p v-else class="muted small-text">All your hosts are in a cluster. Add another host to extend it.</p>
   </section>
 </template>
 

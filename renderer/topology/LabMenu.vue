@@ -7,8 +7,6 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
-import { texts as demo } from '../words/texts/demo.ts';
-import { texts } from '../words/texts/topology.ts';
 import { count } from '../words/time.ts';
 
 const { lab } = defineProps<{ lab: LabView }>();
@@ -28,26 +26,26 @@ const shownName = ({ name, hostId }: LabNode): string => fleet.host(hostId)?.hos
 
 /** `npm run lab` goes on to use the first name of a node that was renamed. */
 const withFirstName = (words: string, node: LabNode): string =>
-  shownName(node) === node.name ? words : texts.inTheLab(words, node.name);
+  shownName(node) === node.name ? words : `${words}, ${node.name} in the lab`;
 
 function powerEntry(node: LabNode): MenuEntry {
   const { name, state } = node;
   return state === 'running'
     ? {
         kind: 'item',
-        text: texts.kill(shownName(node)),
+        text: `Kill ${shownName(node)}`,
         note: withFirstName('running', node),
         icon: Power,
         testId: `lab-kill-${name}`,
-        run: () => void attempt(texts.couldNotKill(shownName(node)), () => backend.labKill(name)),
+        run: () => void attempt(`Could not kill ${shownName(node)}`, () => backend.labKill(name)),
       }
     : {
         kind: 'item',
-        text: texts.start(shownName(node)),
+        text: `Start ${shownName(node)}`,
         note: withFirstName('stopped', node),
         icon: Play,
         testId: `lab-start-${name}`,
-        run: () => void attempt(texts.couldNotStart(shownName(node)), () => backend.labStart(name)),
+        run: () => void attempt(`Could not start ${shownName(node)}`, () => backend.labStart(name)),
       };
 }
 
@@ -58,13 +56,13 @@ function linkEntries(): MenuEntry[] {
       .filter((link) => node.state === 'running' && !node.cut && node.cutLinks?.includes(link) !== true)
       .map((link): MenuEntry => ({
         kind: 'item',
-        text: demo.cutLink(link, shownName(node)),
+        text: `Cut link ${link} of ${shownName(node)}`,
         icon: Cable,
         testId: `lab-cut-${node.name}-link-${link}`,
-        run: () => void attempt(demo.couldNotCutLink, () => backend.labCutLink(node.name, link)),
+        run: () => void attempt('Could not cut the link', () => backend.labCutLink(node.name, link)),
       })),
   );
-  return entries.length === 0 ? [] : [{ kind: 'line' }, { kind: 'label', text: demo.cutLinks }, ...entries];
+  return entries.length === 0 ? [] : [{ kind: 'line' }, { kind: 'label', text: 'Cut one link' }, ...entries];
 }
 
 function networkEntries(): MenuEntry[] {
@@ -73,23 +71,23 @@ function networkEntries(): MenuEntry[] {
   const links = lab.nodes.flatMap(({ cutLinks = [] }) => cutLinks);
   const heal: MenuEntry = {
     kind: 'item',
-    text: texts.healNetwork,
-    note: texts.cutOff([...cut.map(shownName), ...(links.length > 0 ? [count(links.length, 'link')] : [])].join(', ')),
+    text: 'Heal the network',
+    note: `${[...cut.map(shownName), ...(links.length > 0 ? [count(links.length, 'link')] : [])].join(', ')} cut off`,
     icon: HeartPulse,
     testId: 'lab-heal',
-    run: () => void attempt(texts.couldNotHealNetwork, () => backend.labHeal()),
+    run: () => void attempt('Could not heal the network', () => backend.labHeal()),
   };
   return [
     { kind: 'line' },
-    { kind: 'label', text: texts.network },
+    { kind: 'label', text: 'Network' },
     ...(cut.length + links.length > 0 ? [heal] : []),
     ...whole.map((node): MenuEntry => ({
       kind: 'item',
-      text: texts.cutOffWith(shownName(node)),
+      text: `Cut ${shownName(node)} off`,
       icon: Scissors,
       testId: `lab-cut-${node.name}`,
       run: () =>
-        void attempt(texts.couldNotCutOff(shownName(node)), () =>
+        void attempt(`Could not cut ${shownName(node)} off`, () =>
           backend.labCut([...cut, node].map(({ name }) => name)),
         ),
     })),
@@ -97,7 +95,7 @@ function networkEntries(): MenuEntry[] {
 }
 
 const entries = computed<MenuEntry[]>(() => [
-  { kind: 'label', text: lab.demo ? demo.menuLabel : texts.labOnThisMachine },
+  { kind: 'label', text: lab.demo ? 'Simulated nodes of the demo' : 'Lab on this machine' },
   ...lab.nodes.map(powerEntry),
   ...(lab.canCut ? networkEntries() : []),
   ...linkEntries(),
@@ -107,8 +105,8 @@ const entries = computed<MenuEntry[]>(() => [
 <template>
   <Menu v-if="!lab.demo || fleet.cluster === null || fleet.cluster.simulated" :entries="entries">
     <Button :icon="FlaskConical" data-testid="lab-menu">
-      {{ texts.lab }}
-      <LoaderCircle v-if="busy > 0" class="busy icon-14" :aria-label="texts.working" />
+      Lab
+      <LoaderCircle v-if="busy > 0" class="busy icon-14" aria-label="working" />
       <ChevronDown v-else class="icon-14" aria-hidden="true" />
     </Button>
   </Menu>

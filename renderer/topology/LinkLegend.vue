@@ -4,7 +4,6 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import Menu from '../ui/Menu.vue';
 import { linkEntries } from './link-menu.ts';
 import type { BrokenPair } from './member-links.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** Says which line of the ring is which link. */
 const { cluster, links, broken } = defineProps<{
@@ -23,7 +22,7 @@ const rows = computed(() =>
 </script>
 
 <template>
-  <div v-if="rows.length > 1" class="legend" role="group" :aria-label="texts.links">
+  <div v-if="rows.length > 1" class="legend" role="group" aria-label="Links">
     <Menu
       v-for="{ link, second, down, network } in rows"
       :key="link"
@@ -34,11 +33,11 @@ const rows = computed(() =>
       <button
         type="button"
         class="link"
-        :title="texts.fromClickForActions(network ?? '')"
+        :title="`From ${network ?? ''}. Click for actions.`"
         :data-testid="`legend-link-${link}`"
       >
         <span class="sample" :class="{ second, down }" aria-hidden="true"></span>
-        {{ texts.linkWith(link) }}<span v-if="down" class="down">{{ texts.partlyDown }}</span>
+        Link {{ link }}<span v-if="down" class="down">partly down</span>
       </button>
     </Menu>
   </div>

@@ -10,15 +10,13 @@ import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
 import { ENGINE_WORDS } from '../words/cluster-words.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { clusterId, to } = defineProps<{ clusterId: string; to: EngineKind }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const drawer = useDrawer();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
-const name = computed(() => cluster.value?.name ?? everywhere.cluster);
+const name = computed(() => cluster.value?.name ?? 'the cluster');
 const plan = ref<EngineMovePlan | null>(null);
 const planning = useCall();
 
@@ -29,21 +27,21 @@ const move = async (): Promise<void> => drawer.follow(await backend.moveEngine(c
 
 <template>
   <ActionDialog
-    :title="texts.moveToQuestion(name, to === 'totem' ? 'the ' : '', ENGINE_WORDS[to])"
+    :title="`Move ${name} to ${to === 'totem' ? 'the ' : ''}${ENGINE_WORDS[to]}?`"
     :width="560"
     data-testid="move-dialog"
-    :action="texts.moveNow"
+    action="Move now"
     :disabled="plan === null"
     :act="move"
     @close="emit('close')"
   >
     <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
-    <Loading v-else-if="plan === null" :text="texts.checkingCluster" />
+    <Loading v-else-if="plan === null" text="Checking the cluster" />
     <div v-else class="words stack-3" data-testid="move-plan">
-      <p v-if="to === 'corosync'">{{ texts.onNodesWithoutCorosyncPackage }}</p>
+      <p v-if="to === 'corosync'">On nodes without Corosync, the package of their distribution is installed first.</p>
       <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>
       <template v-if="plan.notes.length > 0">
-        <p class="muted">{{ texts.corosyncConfBecomesVersion(plan.version) }}</p>
+        <p class="muted">corosync.conf becomes version {{ plan.version }}:</p>
         <ul>
           <li v-for="note in plan.notes" :key="note">{{ note }}</li>
         </ul>

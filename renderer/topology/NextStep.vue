@@ -6,7 +6,6 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import { mayJoin } from '../words/cluster-words.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** The buttons of an empty page: to a first cluster, or to the hosts when their cluster is unreachable. */
 const fleet = useFleet();
@@ -17,9 +16,7 @@ const ready = computed(
 </script>
 
 <template>
-  <Button v-if="fleet.cluster !== null" :icon="Server" @click="goTo({ screen: 'hosts', rest: '' })">{{
-    texts.showHosts
-  }}</Button>
+  <Button v-if="fleet.cluster !== null" :icon="Server" @click="goTo({ screen: 'hosts', rest: '' })">Show hosts</Button>
   <template v-else>
     <Button
       v-if="ready !== null"
@@ -27,13 +24,14 @@ const ready = computed(
       :icon="Rotate3d"
       @click="dialogs.open({ kind: 'create', hostId: ready.id })"
     >
-      {{ texts.createClusterOn(ready.host.name) }}
+      Create a cluster on {{ ready.host.name }}
     </Button>
     <Button
       :variant="fleet.hosts.length === 0 ? 'primary' : 'secondary'"
       :icon="Plus"
       @click="dialogs.open({ kind: 'add-host' })"
-      >{{ texts.addHost }}</Button
     >
+      Add a host
+    </Button>
   </template>
 </template>

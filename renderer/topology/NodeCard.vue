@@ -9,7 +9,6 @@ import { CARD } from './geometry.ts';
 import type { Density } from './geometry.ts';
 import NodeMark from './NodeMark.vue';
 import type { NodeFacts } from './node-facts.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { node, density } = defineProps<{
   node: NodeFacts;
@@ -54,7 +53,7 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
     :data-testid="`node-${node.name}`"
     :data-state="node.state"
     :data-trouble="node.trouble ?? undefined"
-    :title="past ? node.name : `${node.name} · ${node.address}${node.here ? texts.viewedFromThisNode : ''}`"
+    :title="past ? node.name : `${node.name} · ${node.address}${node.here ? ' · Viewed from this node' : ''}`"
     @pointerdown="emit('press', $event)"
     @click="emit('select', $event)"
   >
@@ -64,7 +63,7 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
       <Eye
         v-if="node.here && density === 'full' && hasRoom()"
         class="icon faint icon-12"
-        :aria-label="texts.viewedFromThisNodeTitle"
+        aria-label="Viewed from this node"
       />
       <span v-if="density === 'full'" class="address" :class="{ unseen: !hasRoom() }">{{ node.address }}</span>
       <span v-else-if="node.tone === 'good' && node.latencyUs !== null" class="address">{{
@@ -75,15 +74,15 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
       <DownWords v-if="node.downSinceMs !== null" :since-ms="node.downSinceMs" :label="node.label" />
       {{ node.downSinceMs === null ? node.brief : '' }}
       <template v-if="density === 'full' && node.downSinceMs !== null && (node.guests ?? 0) > 0">
-        <br />{{ texts.onIt(count(node.guests ?? 0, 'guest')) }}
+        <br />{{ count(node.guests ?? 0, 'guest') }} on it.
       </template>
     </span>
     <template v-else-if="density === 'full'">
       <span v-if="node.cpu !== null && node.memory !== null" class="bars">
-        <span>{{ texts.cpu }}</span>
+        <span>CPU</span>
         <span class="bar"><i :style="{ transform: `scaleX(${node.cpu})` }" :class="{ high: node.cpu > 0.9 }"></i></span>
         <span class="amount">{{ percent(node.cpu) }}</span>
-        <span>{{ texts.memory }}</span>
+        <span>Memory</span>
         <span class="bar"
           ><i :style="{ transform: `scaleX(${node.memory})` }" :class="{ high: node.memory > 0.9 }"></i
         ></span>
@@ -102,7 +101,7 @@ const hasRoom = (): boolean => node.shortName.length <= 10;
       node.brief
     }}</span>
     <span v-else class="line foot">
-      <span v-if="node.cpu !== null">{{ texts.cpuWith(percent(node.cpu)) }}</span>
+      <span v-if="node.cpu !== null">CPU {{ percent(node.cpu) }}</span>
       <span>{{ node.guests === null ? node.address : count(node.guests, 'guest') }}</span>
     </span>
     <span v-if="!past" class="unseen">{{ count(node.votes, 'vote') }}</span>

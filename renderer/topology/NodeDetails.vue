@@ -21,12 +21,11 @@ import Menu from '../ui/Menu.vue';
 import Name from '../ui/Name.vue';
 import { canRemove, ifItFailedWords } from '../words/cluster-words.ts';
 import { hostWords } from '../words/host-words.ts';
-import { bytes, clockTime, duration, shortDate } from '../words/time.ts';
+import { bytes, clockTime, count, duration, shortDate } from '../words/time.ts';
 import AdoptedFacts from './AdoptedFacts.vue';
 import { linkWords } from './member-links.ts';
 import { downLabel } from './node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { cluster, member } = defineProps<{ cluster: ClusterView; member: ClusterMember }>();
 const emit = defineEmits<{ close: [] }>();
@@ -57,33 +56,33 @@ function sinceWords(sinceMs: number): string {
 }
 const state = computed(() => {
   const { down, trouble, maintenanceMs } = member;
-  if (maintenanceMs !== null) return { tone: 'quiet', words: texts.standby } as const;
+  if (maintenanceMs !== null) return { tone: 'quiet', words: 'Standby' } as const;
   if (down !== null) return { tone: 'bad', words: downLabel(down, trouble) } as const;
-  return { tone: member.state === 'member' ? 'good' : 'quiet', words: texts.inRing } as const;
+  return { tone: member.state === 'member' ? 'good' : 'quiet', words: 'In the ring' } as const;
 });
 
 const versions = computed(() => {
   const { runningVersion, diskVersion } = member;
   if (runningVersion === null && diskVersion === null) return 'unknown (unreachable)';
   const differs = runningVersion !== null && runningVersion !== cluster.configVersion;
-  const running = runningVersion === null ? texts.notRunning : `${runningVersion}`;
-  const disk = diskVersion === runningVersion ? '' : texts.onDisk(diskVersion ?? 'none');
-  return `${running}${disk}${differs ? texts.others(cluster.configVersion) : ''}`;
+  const running = runningVersion === null ? 'not running' : `${runningVersion}`;
+  const disk = diskVersion === runningVersion ? '' : `, ${diskVersion ?? 'none'} on disk`;
+  return `${running}${disk}${differs ? `, the others ${cluster.configVersion}` : ''}`;
 });
 /** The node's present report. */
 const report = computed(() => fleet.reportOf(member.hostId));
 </script>
 
 <template>
-  <section ref="section" class="stack-3 side-section" :aria-label="texts.detailsOf(member.name)">
+  <section ref="section" class="stack-3 side-section" :aria-label="`Details of ${member.name}`">
     <header class="head">
       <h2 class="name title-l"><Name :text="member.name" /></h2>
       <Badge :tone="state.tone" dot>{{ state.words }}</Badge>
       <span class="space"></span>
       <Menu :entries="() => nodeEntries(cluster, member)">
-        <IconButton :label="texts.moreActionsFor(member.name)" :icon="EllipsisVertical" data-testid="node-menu" />
+        <IconButton :label="`More actions for ${member.name}`" :icon="EllipsisVertical" data-testid="node-menu" />
       </Menu>
-      <IconButton :label="texts.closeDetails" :icon="X" @click="emit('close')" />
+      <IconButton label="Close details" :icon="X" @click="emit('close')" />
     </header>
 
     <FindingList :findings="member.findings ?? []" data-testid="node-trouble" />
@@ -95,60 +94,62 @@ const report = computed(() => fleet.reportOf(member.hostId));
         :icon="SquareTerminal"
         :disabled="!isConnected"
         @click="openConsole(host.id)"
-        >{{ texts.console }}</Button
       >
+        Console
+      </Button>
       <Button
         v-if="host !== null"
         size="s"
         :icon="ScrollText"
         @click="goTo({ screen: 'timeline', rest: 'events', query: { node: host.host.name } })"
-        >{{ texts.events }}</Button
       >
+        Events
+      </Button>
       <Button
         v-if="canRemove(cluster)"
         size="s"
         data-testid="remove-node"
         @click="dialogs.open({ kind: 'remove-node', clusterId: cluster.id, nodeId: member.nodeId })"
       >
-        {{ texts.remove }}
+        Remove…
       </Button>
     </div>
 
     <dl class="facts">
       <template v-if="member.maintenanceMs !== null">
-        <dt>{{ texts.standby }}</dt>
-        <dd v-if="member.standby?.by === null">{{ texts.setInHa }}</dd>
+        <dt>Standby</dt>
+        <dd v-if="member.standby?.by === null">Set in the cluster’s HA</dd>
         <dd v-else>
-          {{ texts.since(sinceWords(member.maintenanceMs))
-          }}<span class="sub">{{ member.standby ? texts.by(member.standby.by) : texts.knownHereOnly }}</span>
+          Since {{ sinceWords(member.maintenanceMs)
+          }}<span class="sub">{{ member.standby ? `By ${member.standby.by}` : 'Only this app knows it.' }}</span>
         </dd>
       </template>
       <template v-if="member.down !== null">
         <template v-if="member.down.sinceMs !== null">
-          <dt>{{ texts.downSince }}</dt>
+          <dt>Down since</dt>
           <dd data-testid="left-ring">{{ sinceWords(member.down.sinceMs) }}</dd>
         </template>
         <!-- A finding above says it with its remedy. -->
         <template v-if="!member.findings?.some(({ severity }) => severity === 'error')">
-          <dt>{{ texts.why }}</dt>
+          <dt>Why</dt>
           <dd>
             {{ member.down.why
-            }}<span v-if="member.left && member.left.reason !== member.down.why" class="sub">{{
-              texts.ringSays(member.left.reason)
-            }}</span>
+            }}<span v-if="member.left && member.left.reason !== member.down.why" class="sub"
+              >The ring says: {{ member.left.reason }}</span
+            >
           </dd></template
         >
       </template>
       <template v-if="member.guests !== null">
-        <dt>{{ texts.guests }}</dt>
+        <dt>Guests</dt>
         <dd>{{ member.guests }}<NodeGuests :node="member.name" /></dd>
       </template>
       <template v-if="report?.load">
-        <dt>{{ texts.memory }}</dt>
-        <dd>{{ texts.of(bytes(report.load.memoryUsed), bytes(report.load.memoryTotal)) }}</dd>
+        <dt>Memory</dt>
+        <dd>{{ bytes(report.load.memoryUsed) }} of {{ bytes(report.load.memoryTotal) }}</dd>
       </template>
       <template v-for="{ link, address, peers } in links" :key="link">
-        <dt>{{ texts.linkWith(link) }}</dt>
+        <dt>Link {{ link }}</dt>
         <dd :data-testid="`link-${link}`">
           <span class="mono">{{ address }}</span>
           <span v-for="{ peer, words, broken } in peers" :key="peer" class="sub peer" :class="{ bad: broken }">
@@ -159,21 +160,21 @@ const report = computed(() => fleet.reportOf(member.hostId));
           </span>
         </dd>
       </template>
-      <dt>{{ texts.configuration }}</dt>
+      <dt>Configuration</dt>
       <dd>{{ versions }}</dd>
-      <dt>{{ texts.nodeId }}</dt>
-      <dd>{{ member.nodeId }}<template v-if="member.votes !== 1">{{ texts.votes(member.votes) }}</template></dd>
+      <dt>Node id</dt>
+      <dd>{{ member.nodeId }}<template v-if="member.votes !== 1">, {{ count(member.votes, 'vote') }}</template></dd>
       <template v-if="host === null || host.host.name !== member.name || !isConnected">
-        <dt>{{ texts.host }}</dt>
+        <dt>Host</dt>
         <dd v-if="host !== null">{{ host.host.name }}<span class="sub">{{ hostWords(host).label }}</span></dd>
-        <dd v-else>{{ texts.notAdded }}<span class="sub">{{ texts.addItUnderHosts }}</span></dd>
+        <dd v-else>not added<span class="sub">Add it under Hosts to manage it.</span></dd>
       </template>
       <template v-for="service in report?.services" :key="service.name">
         <template v-if="service.state !== 'running' || service.restarts > 0">
-          <dt>{{ service.name === 'engine' ? texts.engine : service.name }}</dt>
+          <dt>{{ service.name === 'engine' ? 'Engine' : service.name }}</dt>
           <dd>
             {{ service.state
-            }}<template v-if="service.restarts > 0">{{ texts.restartedTimes(service.restarts) }}</template
+            }}<template v-if="service.restarts > 0">, restarted {{ count(service.restarts, 'time') }}</template
             ><span v-if="service.reason !== null" class="sub bad">{{ service.reason }}</span>
           </dd>
         </template>
@@ -194,9 +195,9 @@ const report = computed(() => fleet.reportOf(member.hostId));
       v-if="member.ifItFailed !== null"
       :tone="!cluster.quorum.quorate || member.ifItFailed.quorate ? 'quiet' : 'warn'"
     >
-      <h3>{{ texts.ifFailed(member.name) }}</h3>
+      <h3>If {{ member.name }} failed</h3>
       <p class="muted">{{ ifItFailedWords(cluster, member.ifItFailed) }}</p>
-      <p v-if="running.length > 0" class="muted">{{ texts.wouldStop(namesOf(running, 6)) }}</p>
+      <p v-if="running.length > 0" class="muted">These guests would stop: {{ namesOf(running, 6) }}.</p>
     </Banner>
   </section>
 </template>

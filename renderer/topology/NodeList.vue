@@ -8,8 +8,6 @@ import SortableHead, { type Column, type Order } from '../ui/SortableHead.vue';
 import NodeRow from './NodeRow.vue';
 import { matching, sorted } from './node-facts.ts';
 import type { NodeFacts, SortKey } from './node-facts.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { nodes, selected, failing } = defineProps<{
   nodes: readonly NodeFacts[];
@@ -20,13 +18,13 @@ const emit = defineEmits<{ select: [nodeId: number, event: MouseEvent]; more: [e
 
 const NUMBER = { className: 'number', fromLargest: true } as const;
 const COLUMNS: readonly Column<SortKey>[] = [
-  { key: 'name', text: everywhere.node },
-  { key: 'state', text: texts.state },
+  { key: 'name', text: 'Node' },
+  { key: 'state', text: 'State' },
   { key: null, text: '' },
-  { key: 'latencyUs', text: texts.latency, ...NUMBER },
+  { key: 'latencyUs', text: 'Latency', ...NUMBER },
   { key: 'cpu', text: 'CPU', ...NUMBER },
-  { key: 'memory', text: texts.memory, ...NUMBER },
-  { key: 'guests', text: texts.guests, ...NUMBER },
+  { key: 'memory', text: 'Memory', ...NUMBER },
+  { key: 'guests', text: 'Guests', ...NUMBER },
   { key: null, text: '' },
 ];
 
@@ -47,13 +45,13 @@ const shown = computed(() => sorted(matching(nodes, search.value), order.value.k
     <SearchField
       v-model="search"
       class="search"
-      :label="texts.searchNodes"
-      :placeholder="texts.nameAddressState"
+      label="Search the nodes"
+      placeholder="Name, address, state…"
       :found="shown.length"
       :all="nodes.length"
       input-test-id="search-nodes"
     />
-    <div class="table" role="table" :aria-label="texts.nodes" :aria-rowcount="shown.length + 1" data-testid="node-list">
+    <div class="table" role="table" aria-label="Nodes" :aria-rowcount="shown.length + 1" data-testid="node-list">
       <SortableHead v-model="order" :columns="COLUMNS" />
       <NodeRow
         v-for="node in shown"
@@ -65,9 +63,9 @@ const shown = computed(() => sorted(matching(nodes, search.value), order.value.k
         @more="emit('more', $event)"
       />
     </div>
-    <EmptyState v-if="shown.length === 0" :icon="SearchX" :title="texts.noMatchingNodes">
-      {{ texts.noNameAddressOrState(search) }}
-      <template #action><Button @click="search = ''">{{ texts.clearSearch }}</Button></template>
+    <EmptyState v-if="shown.length === 0" :icon="SearchX" title="No matching nodes">
+      No name, address or state contains “{{ search }}”.
+      <template #action><Button @click="search = ''">Clear search</Button></template>
     </EmptyState>
   </div>
 </template>

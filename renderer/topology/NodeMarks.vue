@@ -1,10 +1,10 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
+import { count } from '../words/time.ts';
 import NodeMark from './NodeMark.vue';
 import { partsOf } from './islands.ts';
 import type { NodeFacts } from './node-facts.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** All nodes as small marks; those of each part of a divided cluster are together. */
 const { cluster, nodes } = defineProps<{
@@ -28,7 +28,8 @@ const parts = computed(() =>
   <div class="stack-3">
     <div v-for="part in parts" :key="part.nodeIds[0]" class="part">
       <p v-if="parts.length > 1" class="words" :class="{ lacking: !part.quorate }">
-        {{ texts.ofVotes(part.votes, cluster.quorum.expectedVotes, part.quorate ? 'quorate' : texts.noQuorumInside) }}
+        {{ part.votes }} of {{ count(cluster.quorum.expectedVotes, 'vote') }} ·
+        {{ part.quorate ? 'quorate' : 'no quorum' }}
       </p>
       <div class="marks" :style="{ '--text': `${longest}ch` }">
         <NodeMark

@@ -5,7 +5,6 @@ import type { Tone } from '../words/host-words.ts';
 import { latency } from '../words/time.ts';
 import DownWords from './DownWords.vue';
 import type { NodeFacts } from './node-facts.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** One node of the list. `node` stays the same object while nothing changes, so that the row is left alone. */
 defineProps<{ node: NodeFacts; selected: boolean; failing: boolean }>();
@@ -45,7 +44,7 @@ const BADGE: Readonly<Record<Tone, string>> = {
     <span role="cell" class="number">{{ percent(node.memory) }}</span>
     <span role="cell" class="number">{{ node.guests ?? '–' }}</span>
     <span role="cell">
-      <RowMenuButton :label="texts.actionsFor(node.name)" @click.stop="emit('more', $event)" />
+      <RowMenuButton :label="`Actions for ${node.name}`" @click.stop="emit('more', $event)" />
     </span>
   </div>
 </template>

@@ -1,6 +1,5 @@
 <script setup lang="ts">
 import type { RemovalPlan } from '../../electron/host/api.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** The votes of a cluster now, and without the nodes that are to be removed. */
 const { plan, names } = defineProps<{ plan: RemovalPlan; names: string }>();
@@ -11,18 +10,18 @@ const { plan, names } = defineProps<{ plan: RemovalPlan; names: string }>();
     <thead>
       <tr>
         <td></td>
-        <th scope="col">{{ texts.now }}</th>
-        <th scope="col">{{ texts.without(names) }}</th>
+        <th scope="col">Now</th>
+        <th scope="col">Without {{ names }}</th>
       </tr>
     </thead>
     <tbody>
       <tr>
-        <th scope="row">{{ texts.votesPresent }}</th>
-        <td>{{ texts.ofWithWith(plan.before.present, plan.before.expected) }}</td>
-        <td>{{ texts.ofWithWith(plan.after.present, plan.after.expected) }}</td>
+        <th scope="row">Votes present</th>
+        <td>{{ plan.before.present }} of {{ plan.before.expected }}</td>
+        <td>{{ plan.after.present }} of {{ plan.after.expected }}</td>
       </tr>
       <tr>
-        <th scope="row">{{ texts.votesNeeded }}</th>
+        <th scope="row">Votes needed</th>
         <td>{{ plan.before.quorum }}</td>
         <td>{{ plan.after.quorum }}</td>
       </tr>

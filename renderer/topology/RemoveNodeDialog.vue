@@ -12,8 +12,6 @@ import { useGuests } from '../guests/guests.ts';
 import { lastSpread } from '../guests/migrating-away.ts';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/topology.ts';
 import RemovalVotes from './RemovalVotes.vue';
 
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
@@ -22,7 +20,7 @@ const fleet = useFleet();
 const drawer = useDrawer();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
 const member = computed(() => cluster.value?.members.find((one) => one.nodeId === nodeId) ?? null);
-const name = ref(member.value?.name ?? texts.nodeWith(nodeId));
+const name = ref(member.value?.name ?? `node ${nodeId}`);
 const { removal = 'leaves', removeWithoutQuorum = true } = cluster.value?.capabilities ?? {};
 const plan = shallowRef<RemovalPlan | null>(null);
 const planning = useCall();
@@ -73,10 +71,10 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
 
 <template>
   <ActionDialog
-    :title="texts.removeFrom(name, cluster?.name ?? everywhere.cluster)"
+    :title="`Remove ${name} from ${cluster?.name ?? 'the cluster'}?`"
     :width="560"
     data-testid="remove-dialog"
-    :action="texts.removeWith(name)"
+    :action="`Remove ${name}`"
     action-test-id="remove-confirm"
     variant="danger"
     :disabled="!ready || isMigrating"
@@ -84,10 +82,11 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     @close="emit('close')"
   >
     <p v-if="removal === 'must-be-off'">
-      {{ texts.proxmoxVeCanOnlyRemove(name) }}
+      Proxmox VE can only remove nodes that are off. Migrate the guests, power {{ name }} off, and never start it again
+      with its present configuration. Then pvecm removes it.
     </p>
     <p v-else-if="removal === 'stops-corosync'">
-      {{ texts.corosyncStopsOnTogether(name) }}
+      Corosync and the cluster’s services stop on {{ name }}. Its file and key are kept as backups.
     </p>
     <MayStop
       v-if="isInRing"
@@ -95,7 +94,7 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
       :node-id="nodeId"
       :kind="removal === 'must-be-off' ? 'off' : 'leave'"
     />
-    <Loading v-if="planning.busy.value" :text="texts.checkingCluster" />
+    <Loading v-if="planning.busy.value" text="Checking the cluster" />
     <template v-if="plan !== null">
       <RemovalVotes v-if="!isInRing" :plan="plan" :names="name" />
       <Banner v-for="warning in warnings" :key="warning" tone="warn">{{ warning }}</Banner>
@@ -106,13 +105,17 @@ const remove = async (): Promise<void> => drawer.follow(await backend.removeNode
     </template>
     <template v-else-if="planning.error.value !== null">
       <Banner v-if="isUnplanned" tone="warn">
-        {{ texts.voteOfIsMissing(name) }}
+        The vote of {{ name }} is missing, so the cluster has no quorum and is read-only. Removing {{ name }} restores
+        the quorum.
       </Banner>
       <Banner v-else tone="bad">{{ planning.error.value }}</Banner>
     </template>
     <label v-if="mustBeOff" class="word">
       <input v-model="isOff" type="checkbox" data-testid="is-off" />
-      <span>{{ texts.isSwitchedOff(name) }}</span>
+      <span
+        >{{ name }} is switched off. If it still ran, both parts could go on by themselves, and guests could run
+        twice.</span
+      >
     </label>
   </ActionDialog>
 </template>

@@ -6,7 +6,6 @@ import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import MayStop from '../may-stop/MayStop.vue';
 import { ENGINE_WORDS } from '../words/cluster-words.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
 const emit = defineEmits<{ close: [] }>();
@@ -14,7 +13,7 @@ const fleet = useFleet();
 const drawer = useDrawer();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
 const member = computed(() => cluster.value?.members.find((one) => one.nodeId === nodeId) ?? null);
-const name = computed(() => member.value?.name ?? texts.nodeWith(nodeId));
+const name = computed(() => member.value?.name ?? `node ${nodeId}`);
 /** The quorum is lost until the engine is back. */
 const pauses = computed(() => cluster.value?.quorum.quorate === true && member.value?.ifItFailed?.quorate === false);
 
@@ -23,17 +22,18 @@ const restart = async (): Promise<void> => drawer.follow(await backend.restartEn
 
 <template>
   <ActionDialog
-    :title="texts.restartEngineOn(name)"
+    :title="`Restart the engine on ${name}?`"
     :width="520"
     data-testid="restart-dialog"
-    :action="texts.restartEngine"
+    action="Restart engine"
     action-test-id="restart-confirm"
     :variant="pauses ? 'danger' : 'primary'"
     :act="restart"
     @close="emit('close')"
   >
     <p>
-      {{ texts.leavesRingForFewSeconds(name, cluster === null ? texts.engineInside : ENGINE_WORDS[cluster.engine]) }}
+      {{ name }} leaves the ring for a few seconds while
+      {{ cluster === null ? 'the engine' : ENGINE_WORDS[cluster.engine] }} restarts. Its guests keep running.
     </p>
     <MayStop :cluster-id="clusterId" :node-id="nodeId" kind="pause" />
   </ActionDialog>

@@ -6,7 +6,6 @@ import { clusterTone, quorumWords, votesWords } from '../words/cluster-words.ts'
 import { count } from '../words/time.ts';
 import { voteBars } from './geometry.ts';
 import type { RingPart } from './islands.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { cluster, part, dropping } = defineProps<{
   cluster: ClusterView;
@@ -18,7 +17,7 @@ const { cluster, part, dropping } = defineProps<{
 
 const state = computed(() => {
   if (part !== null)
-    return { tone: part.quorate ? 'good' : 'bad', words: part.quorate ? texts.quorate : texts.noQuorum } as const;
+    return { tone: part.quorate ? 'good' : 'bad', words: part.quorate ? 'Quorate' : 'No quorum' } as const;
   return { tone: clusterTone(cluster), words: quorumWords(cluster) };
 });
 const votes = computed(() => part?.votes ?? cluster.quorum.totalVotes);
@@ -32,9 +31,7 @@ const effect = computed(() => {
 
 <template>
   <div class="centre">
-    <p v-if="dropping !== null" class="drop">
-      {{ texts.dropToJoin }} <strong>{{ dropping }}</strong><br />{{ texts.to(cluster.name) }}
-    </p>
+    <p v-if="dropping !== null" class="drop">Drop to join <strong>{{ dropping }}</strong><br />to {{ cluster.name }}</p>
     <div v-else :data-testid="part === null ? 'quorum-summary' : 'island-summary'" class="summary" role="status">
       <Badge :tone="state.tone" dot>{{ state.words }}</Badge>
       <span class="votes">{{
@@ -49,7 +46,7 @@ const effect = computed(() => {
         ></span>
       </span>
       <span class="muted small-text"
-        >{{ texts.needed(cluster.quorum.quorum) }}<template v-if="effect !== null"> · {{ effect }}</template></span
+        >{{ cluster.quorum.quorum }} needed<template v-if="effect !== null"> · {{ effect }}</template></span
       >
     </div>
   </div>

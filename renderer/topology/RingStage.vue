@@ -13,7 +13,6 @@ import { partsOf } from './islands.ts';
 import type { BrokenPair } from './member-links.ts';
 import type { NodeFacts } from './node-facts.ts';
 import { linksOf } from '../addresses/choices.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { cluster, nodes, broken, selected, dropping, failing } = defineProps<{
   cluster: ClusterView;
@@ -111,7 +110,7 @@ const links = computed(() => linksOf(cluster));
     :class="{ welcome, over: dropping !== null, settled }"
     data-testid="ring"
     role="group"
-    :aria-label="texts.ringOf(cluster.name, cluster.summary)"
+    :aria-label="`The ring of ${cluster.name}: ${cluster.summary}`"
   >
     <template v-if="size.width > 0">
       <template v-for="part in parts" :key="part.nodeIds.join()">
@@ -134,7 +133,7 @@ const links = computed(() => linksOf(cluster));
             width: `${STRAIT}px`,
           }"
         >
-          <span :title="part.between"><Unlink class="icon-16" role="img" :aria-label="texts.cutOffTitle" /></span>
+          <span :title="part.between"><Unlink class="icon-16" role="img" aria-label="Cut off" /></span>
         </p>
         <RingLines
           :layout="part.layout"
@@ -182,7 +181,7 @@ const links = computed(() => linksOf(cluster));
             v-if="density !== 'mark'"
             type="button"
             class="more"
-            :aria-label="texts.actionsFor(node.name)"
+            :aria-label="`Actions for ${node.name}`"
             aria-haspopup="menu"
             @click="emit('more', $event)"
           >

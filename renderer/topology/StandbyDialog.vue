@@ -4,15 +4,13 @@ import { backend } from '../connection/backend.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import MayStop from '../may-stop/MayStop.vue';
-import { texts as stopTexts } from '../words/texts/may-stop.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
 const emit = defineEmits<{ close: [] }>();
 const fleet = useFleet();
 const cluster = computed(() => fleet.clusters.find(({ id }) => id === clusterId) ?? null);
 const member = computed(() => cluster.value?.members.find((one) => one.nodeId === nodeId) ?? null);
-const name = computed(() => member.value?.name ?? texts.nodeWith(nodeId));
+const name = computed(() => member.value?.name ?? `node ${nodeId}`);
 /** High availability that moves what runs on the node. */
 const manager = computed(() => cluster.value?.capabilities.standbyBy ?? null);
 
@@ -21,17 +19,19 @@ const begin = (): Promise<void> => backend.maintain(clusterId, nodeId, true);
 
 <template>
   <ActionDialog
-    :title="texts.beginStandbyOf(name)"
+    :title="`Put ${name} in standby?`"
     :width="520"
     data-testid="maintenance-dialog"
-    :action="texts.begin"
+    action="Put in standby"
     action-test-id="maintenance-confirm"
     :act="begin"
     @close="emit('close')"
   >
-    <p>{{ texts.noAlarmWhileItIsDown(name) }}</p>
-    <p v-if="manager !== null">{{ texts.movesWhatItRuns(manager, name) }}</p>
-    <h3>{{ stopTexts.mayBeSwitchedOff(name) }}</h3>
+    <p>Ringmaster gives no alarm while {{ name }} is down. The node goes on until you restart it or switch it off.</p>
+    <p v-if="manager !== null">
+      {{ manager }} now moves what it manages on {{ name }} to other nodes. It may return when the standby ends.
+    </p>
+    <h3>May {{ name }} be switched off now?</h3>
     <MayStop :cluster-id="clusterId" :node-id="nodeId" />
   </ActionDialog>
 </template>

@@ -41,7 +41,6 @@ import type { NodeFacts } from './node-facts.ts';
 import { nodeEntries } from './node-menu.ts';
 import { useTopologyView } from './view-choice.ts';
 import { toggleFailed, whatIf } from './what-if.ts';
-import { texts } from '../words/texts/topology.ts';
 
 const fleet = useFleet();
 const dialogs = useDialogs();
@@ -65,8 +64,8 @@ watch(
 
 const { view, choose } = useTopologyView(() => cluster.value?.members.length ?? 0);
 const VIEWS = [
-  { value: 'ring', text: texts.ring, icon: Waypoints },
-  { value: 'list', text: texts.list, icon: List },
+  { value: 'ring', text: 'Ring', icon: Waypoints },
+  { value: 'list', text: 'List', icon: List },
 ] as const;
 
 const broken = computed(() => (cluster.value === null ? [] : brokenIn(cluster.value)));
@@ -79,8 +78,8 @@ const subtitle = computed(() => {
   const links = linksOf(shown).length;
   const engine = softwareWords(shown);
   return [
-    `${count(shown.members.length, 'node')}${links > 1 ? texts.onLinks(links) : ''}`,
-    ...[engine, texts.configurationWith(shown.configVersion)],
+    `${count(shown.members.length, 'node')}${links > 1 ? ` on ${links} links` : ''}`,
+    ...[engine, `configuration ${shown.configVersion}`],
   ].join(' · ');
 });
 
@@ -148,16 +147,16 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
 </script>
 
 <template>
-  <ScreenFrame :title="cluster?.name ?? texts.topology" :subtitle="subtitle">
+  <ScreenFrame :title="cluster?.name ?? 'Topology'" :subtitle="subtitle">
     <template #actions>
       <template v-if="cluster !== null">
-        <Views :model-value="view" :views="VIEWS" :label="texts.showNodesAs" @update:model-value="choose" />
+        <Views :model-value="view" :views="VIEWS" label="Show the nodes as" @update:model-value="choose" />
         <LabMenu v-if="fleet.lab !== null" :lab="fleet.lab" />
         <Menu :entries="() => (cluster === null ? [] : addNodeEntries(cluster))">
-          <Button variant="primary" :icon="Plus" data-testid="add-node">{{ texts.addNode }}</Button>
+          <Button variant="primary" :icon="Plus" data-testid="add-node">Add a node</Button>
         </Menu>
         <Menu :entries="() => (cluster === null ? [] : clusterEntries(cluster))">
-          <IconButton :label="texts.moreActionsFor(cluster.name)" :icon="EllipsisVertical" data-testid="cluster-menu" />
+          <IconButton :label="`More actions for ${cluster.name}`" :icon="EllipsisVertical" data-testid="cluster-menu" />
         </Menu>
       </template>
       <LabMenu v-else-if="fleet.lab !== null" :lab="fleet.lab" />
@@ -195,9 +194,9 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <NodeList v-else :nodes="nodes" :selected="selectedId" :failing="failing" @select="click" @more="openMenu" />
         </div>
       </Menu>
-      <aside v-if="fleet.hosts.length > 0" ref="side" class="side side-column" :aria-label="texts.nodesAndHosts">
+      <aside v-if="fleet.hosts.length > 0" ref="side" class="side side-column" aria-label="Nodes and hosts">
         <p v-if="leaving.drag.value !== null" class="drop" :class="{ over: leaving.drag.value.over }">
-          {{ texts.dropHereToRemove(leaving.drag.value.name, cluster?.name ?? '') }}
+          Drop {{ leaving.drag.value.name }} here to remove it from {{ cluster?.name }}
         </p>
         <template v-if="cluster !== null">
           <UpgradePanel v-if="cluster.capabilities.upgradeAgents" :cluster="cluster" />
@@ -206,8 +205,8 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           <CheckupPanel v-else-if="cluster.capabilities.realMachines" :cluster="cluster" />
           <Menu opens="right-click" :entries="() => aim()">
             <div @contextmenu.capture="takeAim">
-              <section v-if="view === 'list'" class="stack-3 side-section" :aria-label="texts.allNodes">
-                <h2>{{ texts.allNodes }}</h2>
+              <section v-if="view === 'list'" class="stack-3 side-section" aria-label="All nodes">
+                <h2>All nodes</h2>
                 <NodeMarks
                   :cluster="cluster"
                   :nodes="nodes"
@@ -234,7 +233,7 @@ function openMenu({ currentTarget, target, clientX, clientY }: MouseEvent): void
           @toggle="showsSettings = ($event.target as HTMLDetailsElement).open"
         >
           <summary data-testid="cluster-settings">
-            <ChevronRight class="chevron" aria-hidden="true" />{{ texts.engineWitnessNameAndLinks }}
+            <ChevronRight class="chevron" aria-hidden="true" />Engine, witness, name and links
           </summary>
           <template v-if="showsSettings">
             <EnginePanel :cluster="cluster" />

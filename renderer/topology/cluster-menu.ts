@@ -8,7 +8,6 @@ import { useFleet } from '../stores/fleet.ts';
 import { reportEntry } from '../support-report/report-entry.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { ENGINE_WORDS, mayJoin, otherEngine } from '../words/cluster-words.ts';
-import { texts } from '../words/texts/topology.ts';
 
 export const canJoin = (host: HostView, cluster: ClusterView): boolean =>
   host.connection.kind === 'connected' && host.agent.kind !== 'installing' && mayJoin(host, cluster);
@@ -20,7 +19,7 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
   return [
     ...free.map((host): MenuEntry => ({
       kind: 'item',
-      text: texts.joinMenu(host.host.name),
+      text: `Join ${host.host.name}…`,
       icon: LogIn,
       note: host.host.address,
       run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: [host.id] }),
@@ -29,14 +28,14 @@ export function addNodeEntries(cluster: ClusterView): MenuEntry[] {
       ? [
           {
             kind: 'item' as const,
-            text: texts.joinAll(free.length),
+            text: `Join all ${free.length} hosts…`,
             icon: ListPlus,
             run: () => dialogs.open({ kind: 'join', clusterId: cluster.id, hostIds: free.map(({ id }) => id) }),
           },
         ]
       : []),
     ...(free.length > 0 ? [{ kind: 'line' as const }] : []),
-    { kind: 'item', text: texts.addAnotherHost, icon: Plus, run: () => dialogs.open({ kind: 'add-host' }) },
+    { kind: 'item', text: 'Add another host…', icon: Plus, run: () => dialogs.open({ kind: 'add-host' }) },
   ];
 }
 
@@ -48,7 +47,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
   const witnessed = cluster.quorum.witness !== undefined;
   const test: MenuEntry = {
     kind: 'item',
-    text: texts.testNetwork,
+    text: 'Test the network',
     icon: Cable,
     run: () => goTo({ screen: 'network', rest: '', cluster: clusterId }),
   };
@@ -60,21 +59,21 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
     reportEntry(clusterId),
     ...when(changeLive && newLink(cluster) !== null, {
       kind: 'item',
-      text: texts.addLink,
+      text: 'Add a link…',
       icon: Plus,
       disabled,
       run: () => dialogs.open({ kind: 'addresses', clusterId, link: null }),
     }),
     ...when(changeWitness, {
       kind: 'item',
-      text: witnessed ? texts.removeWitness : texts.addWitness,
+      text: witnessed ? 'Remove the witness…' : 'Add a witness…',
       icon: Scale,
       disabled,
       run: () => dialogs.open({ kind: witnessed ? 'remove-witness' : 'add-witness', clusterId }),
     }),
     ...when(changeLive, {
       kind: 'item',
-      text: texts.renameCluster,
+      text: 'Rename the cluster…',
       icon: PencilLine,
       disabled,
       run: () => dialogs.open({ kind: 'rename', clusterId, nodeId: null }),
@@ -83,7 +82,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       kind: 'item',
       icon: Rotate3d,
       disabled,
-      text: texts.moveToMenu(other === 'totem' ? 'the ' : '', ENGINE_WORDS[other]),
+      text: `Move to ${other === 'totem' ? 'the ' : ''}${ENGINE_WORDS[other]}…`,
       run: () => dialogs.open({ kind: 'move-engine', clusterId, to: other }),
     }),
     ...when(
@@ -91,7 +90,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       { kind: 'line' },
       {
         kind: 'item',
-        text: texts.dissolveMenu(cluster.name),
+        text: `Dissolve ${cluster.name}…`,
         icon: Unplug,
         danger: true,
         disabled,

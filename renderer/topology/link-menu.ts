@@ -6,7 +6,6 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { failLink, whatIf } from './what-if.ts';
-import { texts } from '../words/texts/topology.ts';
 
 export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
   const dialogs = useDialogs();
@@ -16,17 +15,17 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
   );
   const isFailing = whatIf.value?.link === link;
   return [
-    { kind: 'label', text: texts.linkWith(link) },
+    { kind: 'label', text: `Link ${link}` },
     {
       kind: 'item',
-      text: texts.copyAddressesOfLink(link),
+      text: `Copy the addresses of link ${link}`,
       icon: Copy,
       run: () =>
-        void toasts.attempt(texts.couldNotCopyAddresses, () => navigator.clipboard.writeText(addresses.join('\n'))),
+        void toasts.attempt('Could not copy the addresses', () => navigator.clipboard.writeText(addresses.join('\n'))),
     },
     {
       kind: 'item',
-      text: texts.whatIfLinkFailed(link),
+      text: `What if link ${link} failed?`,
       icon: Unplug,
       chosen: isFailing,
       run: () => {
@@ -36,13 +35,13 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
     },
     {
       kind: 'item',
-      text: texts.showLinkOverTime(link),
+      text: `Show link ${link} over time`,
       icon: ChartLine,
       run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id, query: { link: String(link) } }),
     },
     {
       kind: 'item',
-      text: texts.testNetwork,
+      text: 'Test the network',
       icon: Cable,
       run: () => goTo({ screen: 'network', rest: '', cluster: cluster.id }),
     },
@@ -51,7 +50,7 @@ export function linkEntries(cluster: ClusterView, link: number): MenuEntry[] {
       : [
           {
             kind: 'item' as const,
-            text: texts.changeOrRemoveLink(link),
+            text: `Change or remove link ${link}…`,
             icon: PencilLine,
             disabled: cluster.writability !== 'writable' || cluster.apply !== null,
             run: () => dialogs.open({ kind: 'addresses', clusterId: cluster.id, link }),

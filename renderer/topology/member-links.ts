@@ -1,7 +1,6 @@
 /** The links between members: which are down, whose fault that is, and words for them. Pure. */
 import type { ClusterMember, ClusterView, MemberLink, PeerLink } from '../../electron/host/api.ts';
 import { clockTime, latency } from '../words/time.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** Two members, and the links between them that are down. */
 export interface BrokenPair {
@@ -93,12 +92,12 @@ export function linkWords({ peers, sum }: MemberLink, members: readonly ClusterM
 }
 
 function statusWords({ state, since, latencyUs, mtu, failures }: PeerLink): string {
-  if (state === 'untested') return texts.noAnswerYet;
-  if (state === 'down') return since ? texts.downSinceWith(clockTime(since)) : texts.noAnswer;
+  if (state === 'untested') return 'no answer yet';
+  if (state === 'down') return since ? `down since ${clockTime(since)}` : 'no answer';
   const parts = [latencyUs === null ? 'up' : latency(latencyUs)];
   // Older agents do not report it.
   if (mtu) parts.push(`MTU ${mtu}`);
-  if (failures > 0) parts.push(failures === 1 ? texts.failedOnce : `failed ${failures} times`);
+  if (failures > 0) parts.push(failures === 1 ? 'failed once' : `failed ${failures} times`);
   return parts.join(' · ');
 }
 

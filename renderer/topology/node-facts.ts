@@ -4,7 +4,6 @@ import type { Tone } from '../words/host-words.ts';
 import { linkNames, linksToBlame } from './member-links.ts';
 import type { BrokenPair } from './member-links.ts';
 import { shortNames } from './short-names.ts';
-import { texts } from '../words/texts/topology.ts';
 
 /** Only plain values, so that two can be compared: what has not changed is not drawn again. */
 export interface NodeFacts {
@@ -93,7 +92,7 @@ function fastest(links: readonly LinkStatus[]): Map<number, number> {
 
 /** `Cut off`: the node runs, but the others do not hear it. */
 export const downLabel = (down: MemberDown, trouble: ClusterMember['trouble']): string =>
-  down.ssh && trouble?.part !== 'engine' ? texts.cutOffTitle : texts.downTitle;
+  down.ssh && trouble?.part !== 'engine' ? 'Cut off' : 'Down';
 
 /** The most important fact about a node. */
 function stateOf(
@@ -104,32 +103,32 @@ function stateOf(
   const fact = (tone: Tone, label: string, words: string, brief = words) => ({ tone, label, words, brief });
   // The app is changing this node now, for instance while it joins. That it is away is no fault.
   if (changing !== undefined && (down !== null || trouble !== null))
-    return fact('quiet', texts.changing, sentence(changing));
+    return fact('quiet', 'Changing', sentence(changing));
   if (down !== null) {
     const [tone, label] = maintenanceMs === null ? (['bad', downLabel(down, trouble)] as const) : QUIET;
     return fact(tone, label, sentence(down.why), sentence(label));
   }
   if (trouble !== null) {
     return trouble.part === 'files'
-      ? fact('bad', texts.noFiles, texts.etcPveIsDown)
-      : fact('bad', texts.noEngine, texts.engineIsDown);
+      ? fact('bad', 'No files', '/etc/pve does not work.')
+      : fact('bad', 'No engine', 'The engine is down.');
   }
   if (runningVersion !== null && runningVersion !== configVersion) {
-    const words = texts.runsConfigurationOthers(runningVersion, configVersion);
-    return fact('warn', texts.differs, words, texts.configurationNot(runningVersion, configVersion));
+    const words = `Runs configuration ${runningVersion}, the others ${configVersion}.`;
+    return fact('warn', 'Differs', words, `Configuration ${runningVersion}, not ${configVersion}`);
   }
   if (links.length > 0) {
     const names = linkNames(links);
     const words = sentence(`${names} ${links.length === 1 ? 'is' : 'are'} down`);
-    return fact('warn', texts.linkDown, words);
+    return fact('warn', 'Link down', words);
   }
   if (machineFault !== undefined)
-    return fact('warn', texts.machineFault, sentence(machineFault), sentence(causeIn(machineFault)));
-  if (maintenanceMs !== null) return fact('quiet', texts.standby, texts.inStandby);
-  return fact('good', texts.good, texts.inRing);
+    return fact('warn', 'Attention', sentence(machineFault), sentence(causeIn(machineFault)));
+  if (maintenanceMs !== null) return fact('quiet', 'Standby', 'In standby');
+  return fact('good', 'Good', 'In the ring');
 }
 
-const QUIET = ['quiet', texts.standby] as const;
+const QUIET = ['quiet', 'Standby'] as const;
 
 /** Cuts the details and the step that helps, because a card has no room for them. */
 const causeIn = (why: string): string => why.replace(/[:;] .*$/s, '');

@@ -11,8 +11,6 @@ import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { canRemove } from '../words/cluster-words.ts';
 import { toggleFailed, whatIf } from './what-if.ts';
-import { texts as stopTexts } from '../words/texts/may-stop.ts';
-import { texts } from '../words/texts/topology.ts';
 
 export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEntry[] {
   const { addresses, name, nodeId, hostId, state, down, maintenanceMs } = member;
@@ -29,7 +27,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
           ...(isConnected ? consoleEntries(host) : []),
           {
             kind: 'item',
-            text: texts.showItsEvents,
+            text: 'Show its events',
             icon: ScrollText,
             run: () =>
               goTo({ screen: 'timeline', rest: 'events', cluster: cluster.id, query: { node: host.host.name } }),
@@ -40,14 +38,14 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       ? [
           {
             kind: 'item',
-            text: stopTexts.menu,
+            text: 'May I switch it off now?',
             icon: Power,
             testId: 'menu-may-stop',
             run: () => dialogs.open({ kind: 'may-stop', clusterId: cluster.id, nodeId }),
           },
           {
             kind: 'item',
-            text: texts.whatIfFailed(name),
+            text: `What if ${name} failed?`,
             icon: Skull,
             chosen: isFailing,
             run: () => {
@@ -63,7 +61,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
       : [
           {
             kind: 'item',
-            text: texts.restartItsEngine,
+            text: 'Restart its engine…',
             icon: RotateCw,
             testId: 'menu-restart-engine',
             disabled: cluster.apply !== null,
@@ -71,7 +69,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
           },
           {
             kind: 'item',
-            text: texts.rename,
+            text: 'Rename…',
             icon: PencilLine,
             disabled: !isChangeable || state !== 'member',
             run: () => dialogs.open({ kind: 'rename', clusterId: cluster.id, nodeId }),
@@ -85,22 +83,22 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             kind: 'item',
             icon: Wrench,
             testId: 'menu-maintenance',
-            ...(member.standby?.isForeign === true && { disabled: true, note: texts.setInPacemaker }),
-            text: maintenanceMs === null ? texts.beginStandby : texts.endStandby,
+            ...(member.standby?.isForeign === true && { disabled: true, note: 'set in Pacemaker' }),
+            text: maintenanceMs === null ? 'Put in standby…' : 'End standby',
             run: () =>
               maintenanceMs === null
                 ? dialogs.open({ kind: 'standby', clusterId: cluster.id, nodeId })
-                : void toasts.attempt(texts.couldNotEndStandby, () => backend.maintain(cluster.id, nodeId, false)),
+                : void toasts.attempt('Could not end the standby', () => backend.maintain(cluster.id, nodeId, false)),
           },
         ];
   return [
     { kind: 'label', text: name },
     ...addresses.map(({ address, link }): MenuEntry => ({
       kind: 'item',
-      text: texts.copy(address),
+      text: `Copy ${address}`,
       icon: Copy,
-      note: addresses.length > 1 ? texts.link(link) : '',
-      run: () => void toasts.attempt(texts.couldNotCopyAddress, () => navigator.clipboard.writeText(address)),
+      note: addresses.length > 1 ? `link ${link}` : '',
+      run: () => void toasts.attempt('Could not copy the address', () => navigator.clipboard.writeText(address)),
     })),
     copyAddressEntry({ screen: 'topology', rest: name, cluster: cluster.id }),
     ...ofHost,
@@ -110,7 +108,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
     ...ofAgent,
     {
       kind: 'item',
-      text: texts.removeFromMenu(name, cluster.name),
+      text: `Remove ${name} from ${cluster.name}…`,
       icon: Unplug,
       danger: true,
       disabled: !canRemove(cluster),

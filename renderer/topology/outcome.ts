@@ -4,7 +4,6 @@ import { partAfter } from '../../agent/quorum/part-after.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
 import type { BrokenPair } from './member-links.ts';
-import { texts } from '../words/texts/topology.ts';
 
 export interface Failure {
   readonly nodeIds: readonly number[];
@@ -38,9 +37,11 @@ export function outcomeOf(cluster: ClusterView, broken: readonly BrokenPair[], {
   const hasFiles = cluster.capabilities.shareFiles;
   const cut = ring.filter(({ nodeId }) => !nodeIds.includes(nodeId)).length - left.nodeIds.length;
   const stops = [
-    ...(guests > 0 ? [`${count(guests, 'guest')} on ${lost.length === 1 ? texts.thisNode : texts.theseNodes}.`] : []),
-    ...(quorate && cut > 0 ? [texts.changesOnThatOthers(count(cut, 'node'))] : []),
-    ...(quorate ? [] : [hasFiles ? texts.changesInEtcPve : texts.servicesThatNeedQuorum]),
+    ...(guests > 0 ? [`${count(guests, 'guest')} on ${lost.length === 1 ? 'this node' : 'these nodes'}.`] : []),
+    ...(quorate && cut > 0 ? [`Changes on ${count(cut, 'node')} that the others no longer hear.`] : []),
+    ...(quorate
+      ? []
+      : [hasFiles ? 'Changes in /etc/pve, and starting or migrating guests.' : 'Services that need quorum.']),
   ];
   return { votes, quorate, stops };
 }

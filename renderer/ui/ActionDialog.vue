@@ -1,6 +1,5 @@
 <script setup lang="ts">
 import { useCall } from '../connection/call.ts';
-import { everywhere } from '../words/texts/everywhere.ts';
 import Banner from './Banner.vue';
 import Button from './Button.vue';
 import Dialog from './Dialog.vue';
@@ -35,15 +34,16 @@ async function run(): Promise<void> {
       <Banner v-if="acting.error.value !== null" tone="bad">{{ acting.error.value }}</Banner>
     </div>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button
         :variant="variant"
         :disabled="disabled"
         :busy="acting.busy.value"
         :data-testid="actionTestId"
         @click="run()"
-        >{{ action }}</Button
       >
+        {{ action }}
+      </Button>
     </template>
   </Dialog>
 </template>

@@ -3,15 +3,14 @@ import { Check, Copy } from '@lucide/vue';
 import { onBeforeUnmount, ref } from 'vue';
 import { useToasts } from '../stores/toasts.ts';
 import IconButton from './IconButton.vue';
-import { texts } from '../words/texts/ui.ts';
 
-const { text, label = texts.copy } = defineProps<{ text: string; label?: string }>();
+const { text, label = 'Copy' } = defineProps<{ text: string; label?: string }>();
 const toasts = useToasts();
 const copied = ref(false);
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 async function copy(): Promise<void> {
-  if (!(await toasts.attempt(texts.couldNotCopy, () => navigator.clipboard.writeText(text)))) return;
+  if (!(await toasts.attempt('Could not copy', () => navigator.clipboard.writeText(text)))) return;
   copied.value = true;
   clearTimeout(timer);
   timer = setTimeout(() => (copied.value = false), 1500);
@@ -21,5 +20,5 @@ onBeforeUnmount(() => clearTimeout(timer));
 </script>
 
 <template>
-  <IconButton :label="copied ? texts.copied : label" :icon="copied ? Check : Copy" @click="copy()" />
+  <IconButton :label="copied ? 'Copied' : label" :icon="copied ? Check : Copy" @click="copy()" />
 </template>

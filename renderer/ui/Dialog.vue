@@ -10,7 +10,6 @@ import {
   DialogTitle,
 } from 'reka-ui';
 import IconButton from './IconButton.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
 
 defineOptions({ inheritAttrs: false });
 const {
@@ -51,7 +50,7 @@ function focusFirst(event: Event): void {
             <DialogDescription v-if="description !== ''" class="description">{{ description }}</DialogDescription>
           </div>
           <DialogClose as-child>
-            <IconButton :label="everywhere.close" :icon="X" />
+            <IconButton label="Close" :icon="X" />
           </DialogClose>
         </header>
         <div class="body">

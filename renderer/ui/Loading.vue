@@ -1,6 +1,5 @@
 <script setup lang="ts">
-import { texts } from '../words/texts/ui.ts';
-const { text = texts.loading } = defineProps<{ text?: string }>();
+const { text = 'Loading' } = defineProps<{ text?: string }>();
 </script>
 
 <template>

@@ -38,7 +38,6 @@ import {
   DropdownMenuSeparator,
   DropdownMenuTrigger,
 } from 'reka-ui';
-import { texts } from '../words/texts/ui.ts';
 
 const {
   entries,
@@ -102,7 +101,7 @@ const place = computed(() => (opens === 'click' ? { align, side, sideOffset: 4 }
             <component :is="entry.icon" v-if="entry.icon !== undefined" class="icon icon-14" aria-hidden="true" />
             <span class="text">{{ entry.text }}</span>
             <span v-if="entry.note !== undefined" class="faint small-text">{{ entry.note }}</span>
-            <Check v-if="entry.chosen === true" class="icon icon-14" :aria-label="texts.chosen" />
+            <Check v-if="entry.chosen === true" class="icon icon-14" aria-label="chosen" />
           </component>
         </template>
       </component>

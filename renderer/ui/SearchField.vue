@@ -1,6 +1,5 @@
 <script setup lang="ts">
 import { useTemplateRef } from 'vue';
-import { everywhere } from '../words/texts/everywhere.ts';
 
 /** Filters the list of a page. `/` goes to the first search field of any page. Escape empties it, then leaves it. */
 defineProps<{
@@ -33,7 +32,7 @@ function leave(): void {
       @keydown.esc.stop="leave()"
     />
     <kbd v-if="search === ''" aria-hidden="true">/</kbd>
-    <span v-else class="found">{{ everywhere.found(found, all) }}</span>
+    <span v-else class="found">{{ found }} of {{ all }}</span>
   </label>
 </template>
 

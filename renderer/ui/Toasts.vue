@@ -10,7 +10,6 @@ import {
   ToastViewport,
 } from 'reka-ui';
 import { useToasts } from '../stores/toasts.ts';
-import { texts } from '../words/texts/ui.ts';
 
 const toasts = useToasts();
 </script>
@@ -34,7 +33,7 @@ const toasts = useToasts();
         <ToastTitle class="title">{{ message.title }}</ToastTitle>
         <ToastDescription v-if="message.detail !== null" class="muted">{{ message.detail }}</ToastDescription>
       </div>
-      <ToastClose class="close" v-bind="{ 'aria-label': texts.dismiss }"
+      <ToastClose class="close" v-bind="{ 'aria-label': 'Dismiss' }"
         ><X class="icon-14" aria-hidden="true"
       /></ToastClose>
     </ToastRoot>

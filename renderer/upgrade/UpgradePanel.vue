@@ -10,7 +10,6 @@ import { useDrawer } from '../operation/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Button from '../ui/Button.vue';
-import { texts } from '../words/texts/upgrade.ts';
 
 /** The nodes with an older agent, what waits for their upgrade, and the button for it. Nothing when there are none. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -46,26 +45,29 @@ const upgrade = async (): Promise<void> => drawer.follow(await backend.upgradeAg
 </script>
 
 <template>
-  <section v-if="older.length > 0" class="panel" :aria-label="texts.upgrade" data-testid="upgrade">
-    <h3 class="title-m">{{ texts.upgrade }}</h3>
-    <p>{{ texts.newerAgentFor(older.map(({ name }) => name).join(', ')) }}</p>
-    <p v-if="hasFirstRelease" class="muted">{{ texts.waitForUpgrade }}</p>
+  <section v-if="older.length > 0" class="panel" aria-label="Upgrade" data-testid="upgrade">
+    <h3 class="title-m">Upgrade</h3>
+    <p>This app has a newer agent for {{ older.map(({ name }) => name).join(', ') }}.</p>
+    <p v-if="hasFirstRelease" class="muted">
+      Until then the log of tasks lacks these nodes, and nodes can only be removed one by one.
+    </p>
     <template v-if="obstacle !== undefined && !isRunning">
-      <p>{{ texts.wouldEndAt(obstacle.name) }}</p>
+      <p>The upgrade would end at {{ obstacle.name }}, because its engine may not restart now.</p>
       <MayStop :key="obstacle.nodeId" :cluster-id="cluster.id" :node-id="obstacle.nodeId" kind="pause" />
     </template>
-    <Button size="s" :busy="isRunning" data-testid="upgrade-all" @click="isAsking = true">{{
-      texts.upgradeAllNodesMenu
-    }}</Button>
+    <Button size="s" :busy="isRunning" data-testid="upgrade-all" @click="isAsking = true">Upgrade all nodes…</Button>
     <ActionDialog
       v-if="isAsking"
-      :title="texts.upgradeQuestion(cluster.name)"
-      :action="texts.upgradeAllNodes"
+      :title="`Upgrade the nodes of ${cluster.name}?`"
+      action="Upgrade all nodes"
       action-test-id="upgrade-confirm"
       :act="upgrade"
       @close="isAsking = false"
     >
-      <p>{{ texts.oneAfterOther }}</p>
+      <p>
+        One node after the other gets the new agent, and leaves the ring for some seconds. Its guests keep running, and
+        /etc/pve stays writable on the others.
+      </p>
       <AskedDependents :cluster-id="cluster.id" change="upgrade" />
     </ActionDialog>
   </section>

@@ -14,8 +14,6 @@ import Button from '../ui/Button.vue';
 import Field from '../ui/Field.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
-import { everywhere } from '../words/texts/everywhere.ts';
-import { texts } from '../words/texts/witness.ts';
 
 const { clusterId } = defineProps<{ clusterId: string }>();
 const emit = defineEmits<{ close: [] }>();
@@ -23,7 +21,7 @@ const fleet = useFleet();
 const drawer = useDrawer();
 const dialogs = useDialogs();
 
-const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? everywhere.cluster);
+const name = computed(() => fleet.clusters.find(({ id }) => id === clusterId)?.name ?? 'the cluster');
 const hostId = ref('');
 /** The chosen host stays in the list when its connection is lost. */
 const options = computed(() =>
@@ -61,34 +59,39 @@ const add = async (): Promise<void> => drawer.follow(await backend.addWitness(cl
 
 <template>
   <ActionDialog
-    :title="texts.addWitnessTo(name)"
-    :description="texts.hostOutsideOfCluster"
+    :title="`Add a witness to ${name}`"
+    description="A host outside of the cluster. Its vote decides which half of the nodes goes on."
     :width="600"
     data-testid="witness-dialog"
-    :action="texts.add"
+    action="Add"
     action-test-id="witness-confirm"
     :disabled="plan === null"
     :act="add"
     @close="emit('close')"
   >
     <Banner v-if="options.length === 0" tone="quiet">
-      {{ texts.allConnectedHostsAreNodes(name) }}
+      All connected hosts are nodes of {{ name }}. The witness needs a machine of its own, which may be small: it stores
+      no data.
       <template #action>
-        <Button size="s" @click="dialogs.open({ kind: 'add-host' })">{{ texts.addHost }}</Button>
+        <Button size="s" @click="dialogs.open({ kind: 'add-host' })">Add a host…</Button>
       </template>
     </Banner>
     <div v-else class="stack">
-      <Field v-slot="{ id, describedBy }" :label="texts.host" :hint="texts.notGuestOfThisCluster">
+      <Field
+        v-slot="{ id, describedBy }"
+        label="Host"
+        hint="Not a guest of this cluster: it would be lost together with its node."
+      >
         <SelectInput :id="id" v-model="hostId" :options="options" :aria-describedby="describedBy" />
       </Field>
       <Banner v-if="planning.error.value !== null" tone="bad">{{ planning.error.value }}</Banner>
-      <Loading v-else-if="plan === null" :text="texts.checkingCluster" />
+      <Loading v-else-if="plan === null" text="Checking the cluster" />
       <template v-else>
         <div class="words stack-2" data-testid="witness-plan">
           <p v-for="sentence in plan.sentences" :key="sentence">{{ sentence }}</p>
         </div>
         <DependentAnswers :answers="plan.dependents" />
-        <PlannedSteps :steps="plan.steps" :aria-label="texts.steps" />
+        <PlannedSteps :steps="plan.steps" aria-label="Steps" />
       </template>
     </div>
   </ActionDialog>

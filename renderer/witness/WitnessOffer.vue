@@ -5,7 +5,6 @@ import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import { whyWitness } from '../words/witness-words.ts';
-import { texts } from '../words/texts/witness.ts';
 
 /** Offered when the second node has joined. */
 const { clusterId, operationId } = defineProps<{
@@ -30,12 +29,13 @@ const why = computed(() => {
     :title="why"
     data-testid="witness-offer"
     @click="dialogs.open({ kind: 'add-witness', clusterId })"
-    >{{ texts.addWitness }}</Button
   >
+    Add a witness…
+  </Button>
   <Banner v-else-if="why !== null" tone="accent" class="offer" data-testid="witness-offer">
     {{ why }}
     <template #action>
-      <Button size="s" @click="dialogs.open({ kind: 'add-witness', clusterId })">{{ texts.addWitness }}</Button>
+      <Button size="s" @click="dialogs.open({ kind: 'add-witness', clusterId })">Add a witness…</Button>
     </template>
   </Banner>
 </template>

@@ -7,7 +7,6 @@ import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
 import { whyWitness, witnessWords } from '../words/witness-words.ts';
-import { texts } from '../words/texts/witness.ts';
 
 /** The witness of the cluster, or the offer of one. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -19,13 +18,8 @@ const blocked = computed(() => cluster.writability !== 'writable' || cluster.app
 </script>
 
 <template>
-  <section
-    v-if="words !== null || why !== null"
-    class="side-section"
-    :aria-label="texts.witness"
-    data-testid="witness-panel"
-  >
-    <h3 class="heading">{{ texts.witness }}</h3>
+  <section v-if="words !== null || why !== null" class="side-section" aria-label="Witness" data-testid="witness-panel">
+    <h3 class="heading">Witness</h3>
     <template v-if="words !== null">
       <p class="line">
         <Name class="name" :text="words.name" />
@@ -39,7 +33,7 @@ const blocked = computed(() => cluster.writability !== 'writable' || cluster.app
           data-testid="remove-witness"
           @click="dialogs.open({ kind: 'remove-witness', clusterId: cluster.id })"
         >
-          {{ texts.removeMenu }}
+          Remove…
         </Button>
       </p>
       <p class="sentence">{{ words.sentence }}</p>
@@ -53,7 +47,7 @@ const blocked = computed(() => cluster.writability !== 'writable' || cluster.app
         data-testid="add-witness"
         @click="dialogs.open({ kind: 'add-witness', clusterId: cluster.id })"
       >
-        {{ texts.addWitness }}
+        Add a witness…
       </Button>
     </template>
   </section>

@@ -1,7 +1,6 @@
 /** The rules of the firewall as sentences. Pure. */
 import { MACROS, macroTraffic, protocolName, readProtocol, type Rule } from '../../agent/firewall/conf/index.ts';
 import type { RuleInForce } from '../../agent/firewall/rules/in-force.ts';
-import { texts } from './texts/firewall.ts';
 
 interface RuleWords {
   /** `Allow`, `Refuse` */
@@ -13,35 +12,35 @@ interface RuleWords {
 }
 
 const DIRECTIONS: Readonly<Record<string, string>> = {
-  in: texts.incoming,
-  out: texts.outgoing,
-  forward: texts.forwarded,
+  in: 'incoming',
+  out: 'outgoing',
+  forward: 'forwarded',
 };
 
 export function ruleWords({ action, direction, group, macro, options }: Rule): RuleWords {
   const said = (name: Parameters<typeof options.get>[0]): string | null => options.get(name)?.text ?? null;
   const [iface, source, target, log] = [said('iface'), said('source'), said('dest'), said('log')];
   const where = [
-    source === null ? '' : texts.from(placeWords(source)),
-    target === null ? '' : texts.toPlace(placeWords(target)),
-    iface === null ? '' : texts.onInterface(iface),
-    log === null || log === 'nolog' ? '' : texts.andLogIt,
+    source === null ? '' : ` from ${placeWords(source)}`,
+    target === null ? '' : ` to ${placeWords(target)}`,
+    iface === null ? '' : ` on ${iface}`,
+    log === null || log === 'nolog' ? '' : ', and log it',
   ].join('');
-  if (group !== null) return { verb: texts.use, rest: texts.rulesOfGroup(group.text) + where, note: '' };
+  if (group !== null) return { verb: 'Use', rest: `the rules of group ${group.text}` + where, note: '' };
   const kind = DIRECTIONS[direction.text.toLowerCase()] ?? direction.text;
   const written = action?.text.toUpperCase() ?? '';
   const known = macro === null ? null : macroTraffic(macro.text);
   return {
-    verb: written === 'ACCEPT' ? texts.allow : written === 'DROP' || written === 'REJECT' ? texts.refuse : written,
+    verb: written === 'ACCEPT' ? 'Allow' : written === 'DROP' || written === 'REJECT' ? 'Refuse' : written,
     rest: `${kind} ${trafficWords(known === null ? (macro?.text ?? null) : nameOf(known.name), said)}${where}`,
-    note: [known === null ? '' : aboutMacro(known.name), written === 'REJECT' ? texts.withAnAnswer : '']
+    note: [known === null ? '' : aboutMacro(known.name), written === 'REJECT' ? 'the sender is told' : '']
       .filter((part) => part !== '')
       .join('; '),
   };
 }
 
 export const givenWords = ({ action, direction, packets }: RuleInForce): Omit<RuleWords, 'note'> => ({
-  verb: action === 'ACCEPT' ? texts.allow : texts.refuse,
+  verb: action === 'ACCEPT' ? 'Allow' : 'Refuse',
   rest: `${DIRECTIONS[direction] ?? direction} ${packets.replace(/^all /, '')}`,
 });
 
@@ -64,10 +63,16 @@ function trafficWords(macro: string | null, said: (name: 'proto' | 'dport' | 'sp
   const [proto, toPorts, fromPorts, icmp] = [said('proto'), said('dport'), said('sport'), said('icmp-type')];
   const protocol = proto === null ? null : readProtocol(proto);
   const name = protocol === null ? proto : protocolName(protocol).toUpperCase();
-  const ports = toPorts === null ? '' : texts.onPorts(portWords(toPorts));
-  const sender = fromPorts === null ? '' : texts.fromPorts(portWords(fromPorts));
+  const ports = toPorts === null ? '' : ` port ${portWords(toPorts)}`;
+  const sender = fromPorts === null ? '' : ` from port ${portWords(fromPorts)}`;
   if (macro !== null) return macro + sender;
-  return name === null ? texts.traffic : `${name}${icmp === null ? '' : ` ${icmp}`}${ports}${sender}`;
+  return name === null ? 'traffic' : `${name}${icmp === null ? '' : ` ${icmp}`}${ports}${sender}`;
 }
 
 const portWords = (ports: string): string => ports.replaceAll(',', ', ').replaceAll(':', ' to ');
+
+export const ALWAYS_LET_THROUGH =
+  'The traffic of the cluster, and SSH from where you have logged in, are always let through.';
+
+export const guestWords = (vmid: number | string, name: string | null = null): string =>
+  `guest ${vmid}${name === null ? '' : ` (${name})`}`;

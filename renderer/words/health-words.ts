@@ -142,3 +142,5 @@ export function culprit({ members }: ClusterView): ClusterMember | null {
 
 const sentence = (clause: string): string =>
   `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${/[.!?]$/.test(clause) ? '' : '.'}`;
+
+export const SEVERITY_WORDS = { error: 'error', warning: 'warning', info: 'note' };

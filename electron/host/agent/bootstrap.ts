@@ -14,7 +14,6 @@ import { quote } from '../../../agent/shell-word.ts';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 
 /** The agent's directory, as a shell expression. A rootless lab node has a root of its own. */
 export const AGENT_HOME = '"${RINGMASTER_ROOT:-}/var/lib/ringmaster"';
@@ -58,7 +57,7 @@ ${SIGNS_SCRIPT}`,
   const [system = '', machine = '', target = '', usable = ''] = about.split('\n').map((line) => line.trim());
   const version = usable === 'usable' ? (target.split('/').at(-1) ?? '') : '';
   const found = readSigns(signs);
-  if (found === null) throw new Error(words.foreignSoftwareUnknown);
+  if (found === null) throw new Error('Could not check whether other software manages this host.');
   return {
     system,
     machine,
@@ -80,13 +79,16 @@ export async function bootstrapAgent(
 ): Promise<Result<{ version: string; fresh: boolean; notes: readonly string[] }, string>> {
   const incoming = `${AGENT_HOME}/incoming/${randomBytes(8).toString('hex')}`;
   try {
-    onProgress(words.checkingHost, 0);
+    onProgress('Checking the host', 0);
     const found = await detectAgent(connection);
     const arch = await runtimeToFetch(found, bundleDirectory);
     if (arch !== null && fetchRuntime !== undefined) {
-      onProgress(words.fetchingRuntime(found.machine), 0);
+      onProgress(`Fetching the runtime for ${found.machine}`, 0);
       await fetchRuntime(arch).catch((error: unknown) => {
-        throw new Error(words.runtimeNotFetched(found.machine, messageOf(error)), { cause: error });
+        throw new Error(
+          `This host needs the agent's runtime for ${found.machine}, which this computer could not fetch (${messageOf(error)}). Nothing was changed on the host.`,
+          { cause: error },
+        );
       });
     }
     const manifest = await readManifest(bundleDirectory);
@@ -94,10 +96,12 @@ export async function bootstrapAgent(
     if (unsupported !== null) return err(unsupported);
     if (found.packaged === true && found.version !== null) {
       if (found.version === manifest.version) return ok({ version: manifest.version, fresh: false, notes: [] });
-      return err(words.belongsToPackage(manifest.version));
+      return err(
+        `The agent there belongs to the package ringmaster-agent. Upgrade that package to ${manifest.version}.`,
+      );
     }
     const runtime = manifest.runtimes[ARCHITECTURES[found.machine] ?? ''];
-    if (runtime === undefined) return err(words.noRuntimeFor(found.machine));
+    if (runtime === undefined) return err(`The agent bundle has no runtime for ${found.machine}.`);
 
     const runtimeHome = `${AGENT_HOME}/runtimes/${quote(runtime.id)}`;
     const programHome = `${AGENT_HOME}/agents/${quote(manifest.version)}`;
@@ -106,9 +110,9 @@ export async function bootstrapAgent(
     );
     const parts: { part: BundlePart; home: string; file: string; name: string }[] = [];
     if (!has.stdout.includes('runtime'))
-      parts.push({ part: runtime, home: runtimeHome, file: 'node', name: words.theRuntime });
+      parts.push({ part: runtime, home: runtimeHome, file: 'node', name: 'the runtime' });
     if (!has.stdout.includes('program'))
-      parts.push({ part: manifest.program, home: programHome, file: 'agent.mjs', name: words.theAgent });
+      parts.push({ part: manifest.program, home: programHome, file: 'agent.mjs', name: 'the agent' });
 
     const total = parts.reduce((sum, { part }) => sum + part.bytes, 0);
     if (total > 0) {
@@ -116,16 +120,18 @@ export async function bootstrapAgent(
       const needed = total * 5;
       const free = Number((await connection.exec(`df -Pk "\${RINGMASTER_ROOT:-/}" | awk 'NR==2 {print $4}'`)).stdout);
       if (Number.isFinite(free) && free > 0 && free * 1024 < needed) {
-        return err(words.diskTooFull(Math.round(free / 1024), Math.round(needed / 1048576)));
+        return err(
+          `The host has ${Math.round(free / 1024)} MiB free; the agent needs ${Math.round(needed / 1048576)} MiB.`,
+        );
       }
       await expectSuccess(
         connection.exec(`mkdir -p ${incoming} && chmod 700 ${AGENT_HOME}/incoming`),
-        words.toCreateDirectory,
+        'create a directory',
       );
     }
     let before = 0;
     for (const { part, home, file, name } of parts) {
-      const doing = words.uploading(name);
+      const doing = `Uploading ${name}`;
       onProgress(doing, before / total);
       const at = before;
       await upload(connection, join(bundleDirectory, part.file), part, incoming, { home, file }, (bytes) =>
@@ -133,12 +139,12 @@ export async function bootstrapAgent(
       );
       before += part.bytes;
     }
-    onProgress(words.startingAgent, 1);
+    onProgress('Starting the agent', 1);
     const done = await connection.exec(`RINGMASTER_AUTHOR=${quote(author())} ${programHome}/ringmaster-agent install`);
     const notes = [...done.stderr.matchAll(NOTE)].map(([, note = '']) => note);
     if (done.code === 0) return ok({ version: manifest.version, fresh: found.version === null, notes });
     const failure = lastOutput({ ...done, stderr: done.stderr.replaceAll(NOTE, '') });
-    return err([words.couldNot(words.toInstallAgent, failure), ...notes].join('\n'));
+    return err([`Could not install the agent on the host: ${failure}`, ...notes].join('\n'));
   } catch (error) {
     return err(messageOf(error));
   } finally {
@@ -168,7 +174,7 @@ export function isUpgrade(running: string, bundled: string | null): bundled is s
 /** Makes a version that is still on the host the current one again. Rejects with the output of the agent when it fails. */
 export async function returnToAgent(connection: SshConnection, version: string): Promise<void> {
   const command = `${AGENT_HOME}/agents/${quote(version)}/ringmaster-agent install`;
-  await expectSuccess(connection.exec(`RINGMASTER_AUTHOR=${quote(author())} ${command}`), words.toInstallAgent);
+  await expectSuccess(connection.exec(`RINGMASTER_AUTHOR=${quote(author())} ${command}`), 'install the agent');
 }
 
 /**
@@ -177,7 +183,7 @@ export async function returnToAgent(connection: SshConnection, version: string):
  */
 export async function removeAgent(connection: SshConnection, keepData: boolean): Promise<void> {
   const command = `${AGENT_HOME}/current/ringmaster-agent uninstall${keepData ? ' --keep-data' : ''}`;
-  await expectSuccess(connection.exec(command), words.toRemoveAgent);
+  await expectSuccess(connection.exec(command), 'remove the agent');
 }
 
 /**
@@ -189,7 +195,7 @@ export function whyNotRemove(
   own: string | null,
 ): string | null {
   if (foreign === null || version === own) return null;
-  return words.removeByHand(foreign.owner, version ?? 'unknown', AGENT_HOME);
+  return `This host belongs to ${foreign.owner}, and its agent (${version ?? 'unknown'}) has another version than the one in this app, and could unmount /etc/pve when it removes itself. Remove it by hand: stop and disable the services whose names begin with ringmaster-, then delete /etc/systemd/system/ringmaster-* and ${AGENT_HOME}.`;
 }
 
 /** The processors for which the app has a runtime, or can fetch one. */
@@ -201,15 +207,15 @@ export const availableRuntimes = async (bundleDirectory: string, fetchRuntime?: 
 /** Why the agent cannot run there; null when it can. `bundled` lists the available runtimes. */
 export function whyUnsupported(found: InstalledAgent, bundled: readonly string[]): string | null {
   if (found.system !== 'Linux') {
-    const system = found.system === '' ? words.unknownSystem : found.system;
-    return words.needsLinux(system);
+    const system = found.system === '' ? 'an unknown system' : found.system;
+    return `This host runs ${system}. A node must run Linux.`;
   }
   const architecture = ARCHITECTURES[found.machine];
   if (architecture === undefined) {
-    return words.unknownProcessor(found.machine);
+    return `This host's processor is ${found.machine}. The agent runs on x86_64 and aarch64 (64-bit ARM).`;
   }
   if (!bundled.includes(architecture)) {
-    return words.notBuiltFor(found.machine);
+    return `This app was built without the agent for ${found.machine}. Build it with "npm run build:agent".`;
   }
   return found.foreign === null ? null : refusal(found.foreign);
 }
@@ -226,17 +232,17 @@ async function upload(
   const archive = `${incoming}/${quote(part.file)}`;
   const unpacked = `${incoming}/unpacked`;
   const uploaded = await connection.exec(`cat > ${archive}`, await readFile(source), onBytes);
-  if (uploaded.code !== 0) throw new Error(words.uploadFailed(lastOutput(uploaded)));
-  const summed = await expectSuccess(connection.exec(`sha256sum < ${archive}`), words.toCheckUpload);
+  if (uploaded.code !== 0) throw new Error(`The upload to the host failed: ${lastOutput(uploaded)}`);
+  const summed = await expectSuccess(connection.exec(`sha256sum < ${archive}`), 'check the upload');
   if (summed.stdout.slice(0, 64) !== part.sha256) {
-    throw new Error(words.uploadDamaged);
+    throw new Error('The upload arrived damaged: its SHA-256 on the host differs. Try again.');
   }
   await expectSuccess(
     connection.exec(
       // Sync before the move: after a power cut, empty files would otherwise count as installed.
       `rm -rf ${unpacked} && mkdir ${unpacked} && tar -xzf ${archive} -C ${unpacked} --no-same-owner && rm -f ${archive} && { sync -f ${unpacked} 2>/dev/null || sync; }`,
     ),
-    words.toUnpackAgent,
+    'unpack the agent',
   );
   // If another run has installed the same part, its copy stays. A leftover without the main file is replaced.
   const move = `mv -T ${unpacked} ${home}`;
@@ -244,20 +250,20 @@ async function upload(
     connection.exec(
       `mkdir -p "$(dirname ${home})" && { ${move} 2>/dev/null || test -e ${home}/${file} || { rm -rf ${home} && ${move}; }; }`,
     ),
-    words.toMoveAgent,
+    'move the agent into place',
   );
 }
 
 async function expectSuccess(running: Promise<Executed>, purpose: string): Promise<Executed> {
   const done = await running;
-  if (done.code !== 0) throw new Error(words.couldNot(purpose, lastOutput(done)));
+  if (done.code !== 0) throw new Error(`Could not ${purpose} on the host: ${lastOutput(done)}`);
   return done;
 }
 
 function lastOutput(done: Executed): string {
   const lines = `${done.stdout}\n${done.stderr}`.trim().split('\n');
   const said = lines.slice(-3).join(' ').trim();
-  return said === '' ? words.exitCode(done.code) : said;
+  return said === '' ? `exit code ${done.code}` : said;
 }
 
 const part = z.object({
@@ -281,10 +287,10 @@ export async function readManifest(bundleDirectory: string): Promise<BundleManif
   try {
     text = await readFile(join(bundleDirectory, 'manifest.json'), 'utf8');
   } catch {
-    throw new Error(words.noBundle(bundleDirectory));
+    throw new Error(`There is no agent bundle in ${bundleDirectory}. Build it with "npm run build:agent".`);
   }
   const parsed = manifest.safeParse(safeJson(text));
-  if (!parsed.success) throw new Error(words.bundleDamaged(bundleDirectory));
+  if (!parsed.success) throw new Error(`The agent bundle's manifest in ${bundleDirectory} is damaged. Build it again.`);
   return parsed.data;
 }
 

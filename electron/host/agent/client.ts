@@ -23,7 +23,6 @@ import {
   parseStep,
   parseTasks,
 } from './received.ts';
-import { words } from '../../words/index.ts';
 
 type Remote = {
   readonly [Name in keyof AgentApi]: (
@@ -121,6 +120,8 @@ const CALLS: Readonly<Record<keyof AgentApi, 'quick' | 'long'>> = {
   cancel: 'long',
 };
 
+export const AGENT_FAILED_SILENTLY = 'The agent failed without a reason.';
+
 /** Starts the rpc command of the agent on the host. Rejects with a sentence when that fails. `heard` is called for every message. */
 export async function openAgent(
   connection: SshConnection,
@@ -136,7 +137,7 @@ export async function openAgent(
   const closed = new Promise<Error>((resolve) => (end = resolve));
   const disconnect = (reason: Error | null): void => {
     const said = lastOutput.trim().split('\n').at(-1) ?? '';
-    end(reason ?? new Error(said === '' ? words.agentClosed : words.agentEnded(said)));
+    end(reason ?? new Error(said === '' ? 'The agent closed the connection.' : `The agent ended: ${said}`));
     command.close();
   };
   const wire = jsonLines(command.stdout, command.stdin, disconnect);
@@ -164,10 +165,10 @@ export async function openAgent(
   const call = async (name: keyof AgentApi, args: unknown[]): Promise<unknown> => {
     const answer = rpc.$callRaw({ method: name, args }) as Promise<unknown>;
     try {
-      return await (CALLS[name] === 'quick' ? within(answer, QUICK_MS, words.agentSilent) : answer);
+      return await (CALLS[name] === 'quick' ? within(answer, QUICK_MS, 'The agent does not answer.') : answer);
     } catch (error) {
       if (rpc.$closed) throw new Error((await closed).message, { cause: error });
-      throw new Error(visibleText(carriedMessage(error) ?? words.failedSilently), { cause: error });
+      throw new Error(visibleText(carriedMessage(error) ?? AGENT_FAILED_SILENTLY), { cause: error });
     }
   };
   const calls = Object.fromEntries(
@@ -177,7 +178,9 @@ export async function openAgent(
   try {
     const greeting = await calls.hello();
     if (greeting.protocol !== AGENT_PROTOCOL) {
-      throw new Error(words.otherProtocol(greeting.version));
+      throw new Error(
+        `The agent on this host (${greeting.version}) uses another protocol version than this app. Reinstall the agent to update it.`,
+      );
     }
     let known = callsOf(greeting, null);
     return {
@@ -212,7 +215,7 @@ export async function openAgent(
       tasks: async (query) => parseTasks(await calls.tasks(query)),
       events: async (limit) => (await calls.events(limit)).slice(-limit).map(parseEvent),
       greeting,
-      close: () => disconnect(new Error(words.appClosed)),
+      close: () => disconnect(new Error('The app closed the connection.')),
       closed,
     };
   } catch (error) {
@@ -242,3 +245,6 @@ function ownMethods(events: AgentEvents, disconnect: (reason: Error) => void): A
   };
   return Object.assign(Object.create(null) as AgentEvents, own);
 }
+
+export const agentTooOldForStorage = (node: string): string =>
+  `The agent on ${node} is too old for this page. Upgrade it.`;

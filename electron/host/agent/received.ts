@@ -18,7 +18,6 @@ import type { GuestNumbers } from '../../../agent/conf/guest-numbers.ts';
 import { readReport, type HostReport } from '../../../agent/probe/report.ts';
 import { parseTask } from '../../../agent/node/task-log/task.ts';
 import type { EventEntry, GuestMaterial, GuestReport, NodeReport, Step, Task } from '../../../agent/rpc/api.ts';
-import { words } from '../../words/index.ts';
 
 /** Received data exceeds a limit that no real cluster reaches. The message is for the user. */
 export class LimitExceeded extends Error {
@@ -36,23 +35,23 @@ export function sanitized<T>(given: T): T {
   let sum = 0;
   const count = (amount: number, at: string): void => {
     sum += amount;
-    if (sum > MAX_SIZE) throw new LimitExceeded(words.reportTooLarge(at));
+    if (sum > MAX_SIZE) throw new LimitExceeded(`the report is too large, from "${at}" on`);
   };
   const copy = (value: unknown, at: string, depth: number): unknown => {
     count(1, at);
     if (typeof value === 'number') {
       if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
-      throw new LimitExceeded(words.numberTooLarge(at));
+      throw new LimitExceeded(`the number "${at}" is too large`);
     }
     if (typeof value === 'string') {
       count(value.length, at);
       if (value.length <= MAX_TEXT_LENGTH) return visibleText(value);
-      throw new LimitExceeded(words.textTooLong(at));
+      throw new LimitExceeded(`the text "${at}" is too long`);
     }
     if (typeof value !== 'object' || value === null) return value;
-    if (depth > DEEPEST) throw new LimitExceeded(words.nestedTooDeeply(at));
+    if (depth > DEEPEST) throw new LimitExceeded(`"${at}" is nested too deeply`);
     if (Array.isArray(value)) {
-      if (value.length > MAX_LIST_LENGTH) throw new LimitExceeded(words.listTooLong(at));
+      if (value.length > MAX_LIST_LENGTH) throw new LimitExceeded(`the list "${at}" is too long`);
       return value.map((one, index) => copy(one, `${at}.${index}`, depth + 1));
     }
     const within = at === '' ? '' : `${at}.`;
@@ -284,8 +283,8 @@ export function parseReport(given: unknown): NodeReport {
   if (parsed.success) return parsed.data as unknown as NodeReport;
   const issue = parsed.error.issues[0];
   const at = issue?.path.join('.') ?? '';
-  if (issue?.code === 'too_big') throw refusal(words.exceeds(at, issue.maximum));
-  throw new Error(words.reportUnreadable(at));
+  if (issue?.code === 'too_big') throw refusal(`"${at}" exceeds ${issue.maximum}`);
+  throw new Error(`The agent's report cannot be read (${at}): it may be of another version. Reinstall the agent.`);
 }
 /** Leaves out what is no report of a network test, for instance one of another version. */
 export const parseProbeReports = (given: unknown): HostReport[] =>
@@ -304,4 +303,7 @@ function within(given: unknown): unknown {
   }
 }
 
-const refusal = (why: string): LimitExceeded => new LimitExceeded(words.reportRejected(why));
+const refusal = (why: string): LimitExceeded =>
+  new LimitExceeded(
+    `The report of this host is rejected, because no real cluster reaches this size: ${why}. The host may be compromised.`,
+  );

@@ -1,6 +1,5 @@
 /** The calls about corosync.conf, the engine and the votes of a cluster. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { expectVotesOn } from '../drivers/agent/single-host.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
 import { machinesOf } from '../fleet/machines.ts';
@@ -17,11 +16,14 @@ import {
   nodeName,
   presentName,
   priority,
+  TOO_LONG,
+  TOO_MANY_NODES,
+  TOO_SHORT,
 } from './schemas.ts';
 
 const nodeAddresses = z
   .record(presentName, address)
-  .refine((given) => Object.keys(given).length <= 400, words.tooManyNodes);
+  .refine((given) => Object.keys(given).length <= 400, TOO_MANY_NODES);
 
 const liveRequest = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('add-link'), link, addresses: nodeAddresses, priority }),
@@ -54,7 +56,7 @@ export const confCalls = {
         text: confText,
         baseDigest: digest,
         method: z.enum(['reload', 'rolling-restart', 'whole-restart']),
-        confirmWithinMs: z.number().int().min(5_000, words.tooShort).max(3_600_000, words.tooLong),
+        confirmWithinMs: z.number().int().min(5_000, TOO_SHORT).max(3_600_000, TOO_LONG),
         disarmHa: z.boolean().optional(),
       }),
     ]),
@@ -112,7 +114,7 @@ export const confCalls = {
     run: starts(byDriver((driver) => driver.bringBack)),
   },
   expectVotes: {
-    input: z.tuple([id, z.number().int().min(1, words.expectsOneVote).max(1_000_000)]),
+    input: z.tuple([id, z.number().int().min(1, 'At least one vote is expected.').max(1_000_000)]),
     permission: 'changes',
     run: (context, hostId, votes) => {
       const { fleet } = context;

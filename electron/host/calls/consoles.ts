@@ -1,8 +1,8 @@
 /** The calls about consoles: shells on hosts, and those of guests once they are open. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
+import { notConnected } from '../fleet/remote-host.ts';
 import type { Calls } from './call.ts';
-import { id, terminalSize } from './schemas.ts';
+import { id, terminalSize, TOO_LONG } from './schemas.ts';
 
 /** Read-only mode allows consoles, which serve for reading too; their tabs show the mode. */
 export const consoleCalls = {
@@ -11,7 +11,7 @@ export const consoleCalls = {
     permission: 'always',
     run: async ({ consoles, fleet }, hostId, size, asRoot) => {
       const { ssh, entry } = fleet.host(hostId);
-      if (ssh === null) throw new Error(words.notConnected(entry.name));
+      if (ssh === null) throw new Error(notConnected(entry.name));
       return consoles.add(await ssh.terminal(size, asRoot));
     },
   },
@@ -21,7 +21,7 @@ export const consoleCalls = {
     run: ({ consoles }, consoleId, from) => consoles.read(consoleId, from),
   },
   writeConsole: {
-    input: z.tuple([id, z.string().max(100_000, words.tooLong)]),
+    input: z.tuple([id, z.string().max(100_000, TOO_LONG)]),
     permission: 'always',
     run: async ({ consoles }, consoleId, text) => void (await consoles.write(consoleId, text)),
   },

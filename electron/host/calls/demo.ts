@@ -1,6 +1,5 @@
 /** The calls that start and end the demo. Those of the lab play failures on it. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import type { Calls } from './call.ts';
 import { link, nodeName } from './schemas.ts';
 
@@ -19,6 +18,6 @@ export const demoCalls = {
     input: z.tuple([nodeName, link]),
     permission: 'always',
     run: ({ fleet }, name, number) =>
-      fleet.withLab((lab) => lab.cutLink?.(name, number) ?? Promise.reject(new Error(words.demoDoesNotRun))),
+      fleet.withLab((lab) => lab.cutLink?.(name, number) ?? Promise.reject(new Error('The demo does not run.'))),
   },
 } satisfies Partial<Calls>;

@@ -1,21 +1,20 @@
 /** The calls about the files of /etc/pve. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { fileVersion } from '../drivers/agent/file-history.ts';
 import { filesOn } from '../drivers/pick-driver.ts';
 import type { Calls } from './call.ts';
-import { id, seenFile, treePath } from './schemas.ts';
+import { id, isMissing, seenFile, treePath } from './schemas.ts';
 
 /** A path that may be changed. corosync.conf is excluded: it is changed by an apply, which every node can roll back. */
 const changedPath = treePath
-  .min(1, words.isMissing(words.thePath))
-  .refine((path) => path !== 'corosync.conf', words.confHasOwnPage);
+  .min(1, isMissing('The path'))
+  .refine((path) => path !== 'corosync.conf', 'corosync.conf is changed on its own page, with automatic rollback.');
 
 /** Base64 of at most 1 MiB. */
 const fileContents = z
   .string()
-  .max(4 * Math.ceil((1024 * 1024) / 3), words.fileTooLarge)
-  .regex(/^[A-Za-z0-9+/]*={0,2}$/, words.notBase64);
+  .max(4 * Math.ceil((1024 * 1024) / 3), 'A file in /etc/pve has at most 1 MiB.')
+  .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'The contents are not in base64.');
 
 export const fileCalls = {
   listPage: {
@@ -63,7 +62,7 @@ export const fileCalls = {
     run: ({ fleet }, hostId, path) => filesOn(fleet, hostId).fileHistory(path),
   },
   fileVersion: {
-    input: z.tuple([id, z.string().regex(/^[0-9a-f]{10}$/, words.notAVersion)]),
+    input: z.tuple([id, z.string().regex(/^[0-9a-f]{10}$/, 'This is not the name of a version.')]),
     permission: 'always',
     run: ({ fleet }, hostId, version) => fileVersion(fleet, hostId, version),
   },

@@ -1,12 +1,11 @@
 /** The calls about the firewall of a cluster. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { byDriver, starts, type Calls } from './call.ts';
-import { address, confText, id, presentName, seenFile, treePath } from './schemas.ts';
+import { address, confText, id, presentName, seenFile, TOO_LONG, TOO_SHORT, treePath } from './schemas.ts';
 
 const firewallPath = treePath.regex(
   /^(?:firewall\/(?:cluster|[1-9][0-9]{2,8})\.fw|nodes\/[^/]+\/host\.fw)$/,
-  words.notAFirewallFile,
+  'is no file of the firewall: firewall/cluster.fw, nodes/NAME/host.fw or firewall/VMID.fw',
 );
 
 const firewallText = z.union([z.null(), confText]);
@@ -25,7 +24,7 @@ export const firewallCalls = {
           .array(z.object({ path: firewallPath, text: firewallText, seen: seenFile }))
           .min(1)
           .max(400),
-        confirmWithinMs: z.number().int().min(5_000, words.tooShort).max(3_600_000, words.tooLong),
+        confirmWithinMs: z.number().int().min(5_000, TOO_SHORT).max(3_600_000, TOO_LONG),
       }),
     ]),
     permission: 'changes',
@@ -47,7 +46,7 @@ export const firewallCalls = {
       z.object({
         source: address,
         node: presentName,
-        port: z.string().max(40, words.tooLong),
+        port: z.string().max(40, TOO_LONG),
         files: z
           .array(z.object({ path: firewallPath, text: firewallText }))
           .max(400)

@@ -2,7 +2,6 @@
 import type { BackendApi } from '../api.ts';
 import { calls } from './all-calls.ts';
 import type { CallContext, Permission } from './call.ts';
-import { words } from '../../words/index.ts';
 
 type Call = keyof BackendApi;
 const NAMES = Object.keys(calls) as Call[];
@@ -27,7 +26,7 @@ export function checkedArguments(name: Call, given: unknown): readonly unknown[]
   const first = parsed.error.issues[0];
   const at = first === undefined ? [] : first.path.slice(1);
   const where = at.length === 0 ? '' : ` (${at.join('.')})`;
-  throw new Error(`${first?.message ?? words.notValid}${where}`);
+  throw new Error(`${first?.message ?? 'The input is not valid.'}${where}`);
 }
 
 /** The API with validated arguments. */

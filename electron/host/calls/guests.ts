@@ -1,34 +1,34 @@
 /** The calls about guests, their screens and their images. */
 import { z } from 'zod';
 import { RESERVE } from '../../../agent/guests/storages/receive-script.ts';
-import { words } from '../../words/index.ts';
+import { agentTooOldForStorage } from '../agent/client.ts';
 import { changeHostGuests, listHostGuests } from '../drivers/agent/single-host.ts';
 import type { Method } from '../drivers/driver.ts';
 import { guestIn, labelOf, sshOfNode } from '../drivers/guest-operation.ts';
 import { guestDriverOf, type GuestDriver } from '../drivers/pick-driver.ts';
 import { publicKeys } from '../guests/public-keys.ts';
 import { starts, type Calls } from './call.ts';
-import { id, nodeName, optionName, presentName, terminalSize, word } from './schemas.ts';
+import { id, nodeName, optionName, presentName, terminalSize, TOO_LONG, word } from './schemas.ts';
 
-const vmid = z.number().int().min(100, words.notAGuestNumber).max(999_999_999, words.notAGuestNumber);
+const vmid = z.number().int().min(100, 'is not the number of a guest').max(999_999_999, 'is not the number of a guest');
 
 const vmids = z.array(vmid).min(1).max(10_000);
 
-const storageId = z.string().regex(/^[A-Za-z][A-Za-z0-9_.-]{0,99}$/, words.notAStorage);
+const storageId = z.string().regex(/^[A-Za-z][A-Za-z0-9_.-]{0,99}$/, 'is not the id of a storage');
 
 /** The value becomes one line of the guest's file, and one argument of a command. */
-const optionValue = word(words.theValue, 10_000);
+const optionValue = word('the value', 10_000);
 
 const guestOptions = z.record(optionName, optionValue);
 
 const base64 = z
   .string()
-  .max(4 * 1024 * 1024, words.tooLong)
-  .regex(/^[A-Za-z0-9+/]*={0,2}$/, words.notBase64);
+  .max(4 * 1024 * 1024, TOO_LONG)
+  .regex(/^[A-Za-z0-9+/]*={0,2}$/, 'The contents are not in base64.');
 
-const snapshotName = word(words.theName, 255);
+const snapshotName = word('The name', 255);
 
-const largerDisk = z.object({ slot: optionName, size: word(words.theValue, 20) });
+const largerDisk = z.object({ slot: optionName, size: word('the value', 20) });
 
 const namedGuest = z.object({ vmid, kind: z.enum(['vm', 'container']), node: presentName });
 
@@ -40,7 +40,7 @@ const guestsRequest = z.discriminatedUnion('kind', [
     kind: z.literal('spread'),
     moves: z
       .array(z.object({ vmid, target: presentName }))
-      .min(1, words.nameAGuest)
+      .min(1, 'Name at least one guest.')
       .max(1_000),
   }),
   z.object({ kind: z.literal('back-up'), vmids, to: storageId, mode: z.enum(['snapshot', 'suspend', 'stop']) }),
@@ -60,7 +60,7 @@ const guestsRequest = z.discriminatedUnion('kind', [
     kind: z.literal('snapshot'),
     vmid,
     name: snapshotName,
-    description: z.string().max(8192, words.tooLong),
+    description: z.string().max(8192, TOO_LONG),
     withMemory: z.boolean(),
   }),
   z.object({ kind: z.literal('rollback'), vmid, name: snapshotName, start: z.boolean() }),
@@ -79,7 +79,7 @@ const guestsRequest = z.discriminatedUnion('kind', [
   z.object({
     kind: z.literal('restore'),
     node: presentName,
-    archive: word(words.theValue, 4096),
+    archive: word('the value', 4096),
     storage: storageId.nullable(),
     start: z.boolean(),
     unique: z.boolean(),
@@ -148,7 +148,8 @@ export const guestCalls = {
     run: async (context, clusterId, number) => {
       const driver = guestDriverOf(context.fleet, clusterId);
       const guest = guestIn(await driver.guests(context, clusterId), number);
-      if (guest.kind !== 'vm') throw new Error(words.noScreen(labelOf(guest)));
+      if (guest.kind !== 'vm')
+        throw new Error(`${labelOf(guest)} has no screen, because it is a container. Open its console.`);
       const { command, password } = await driver.openGuestScreen(context, clusterId, guest);
       return { id: context.screens.add(command), password };
     },
@@ -178,7 +179,7 @@ export const guestCalls = {
           .string()
           .regex(
             /^[A-Za-z0-9][A-Za-z0-9._+-]{0,200}\.(?:iso|img|qcow2|raw|vmdk|tar(?:\.(?:gz|xz|zst|bz2))?)$/i,
-            words.notAnImageName,
+            'is not the name of an image: it ends in .iso, .img, .qcow2, .raw, .vmdk or .tar.*, and has no spaces',
           ),
         size: z.number().int().min(1).max(Number.MAX_SAFE_INTEGER),
         content: z.enum(['import', 'iso', 'vztmpl']).optional(),
@@ -189,11 +190,12 @@ export const guestCalls = {
       const { fleet, uploads } = context;
       const { storages } = await guestDriverOf(fleet, clusterId).guestMaterial(context, clusterId, node);
       const storage = storages.find((one) => one.id === image.storage);
-      if (storage === undefined) throw new Error(words.noSuchStorage(image.storage, node));
+      if (storage === undefined) throw new Error(`${node} has no storage ${image.storage}.`);
       const { content = 'iso' } = image;
       const folder = content === 'iso' ? storage.isoFolder : storage.folders?.[content];
-      if (folder === undefined) throw new Error(words.olderAgentKnowsNoStorage(node));
-      if (image.size + RESERVE > storage.free) throw new Error(words.noRoomForUpload(storage.id, node));
+      if (folder === undefined) throw new Error(agentTooOldForStorage(node));
+      if (image.size + RESERVE > storage.free)
+        throw new Error(`The storage ${storage.id} on ${node} has no room for this file.`);
       return uploads.begin(sshOfNode(fleet, clusterId, node, node), folder, image);
     },
   },

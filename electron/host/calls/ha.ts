@@ -1,14 +1,16 @@
 /** The calls about high availability (HA). */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { byDriver, starts, type Calls } from './call.ts';
 import { id, nodeName, optionName, presentName, secret } from './schemas.ts';
 
 const resourceName = z
   .string()
-  .regex(/^(?:(?:vm|ct):)?[1-9][0-9]{2,8}$|^service:[A-Za-z0-9_.@\\:-]{1,200}$/, words.notAnHaName);
+  .regex(
+    /^(?:(?:vm|ct):)?[1-9][0-9]{2,8}$|^service:[A-Za-z0-9_.@\\:-]{1,200}$/,
+    'is neither a guest such as vm:100 nor a service such as service:nginx',
+  );
 
-const fenceAgent = z.string().regex(/^fence_[a-z0-9_]{1,60}$/, words.notAFenceAgent);
+const fenceAgent = z.string().regex(/^fence_[a-z0-9_]{1,60}$/, 'is not the name of an agent such as fence_ipmilan');
 
 const haRequest = z.object({
   names: z.array(resourceName).max(100),

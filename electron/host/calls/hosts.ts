@@ -1,24 +1,27 @@
 /** The calls about hosts: their list, how they are reached, and their agents. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { CLUSTER_COLOURS } from '../cluster-marks.ts';
 import { installAgent, uninstallAgent } from '../drivers/agent/single-host.ts';
 import { addOtherNodes, offerOtherNodes } from '../fleet/other-nodes/add-nodes.ts';
 import { configuredHosts, readUserConfig } from '../ssh/user-config.ts';
 import { byDriver, starts, type Calls } from './call.ts';
-import { address, id, nodeId, secret, word } from './schemas.ts';
+import { address, id, isTooLong, nodeId, secret, TOO_MANY_NODES, word } from './schemas.ts';
 
 const hostAddress = z.object({
-  name: z.string().trim().max(100, words.isTooLong(words.theName, 100)),
+  name: z.string().trim().max(100, isTooLong('The name', 100)),
   address,
-  port: z.number(words.portIsNumber).int(words.portIsWhole).min(1, words.portTooLow).max(65535, words.portTooHigh),
+  port: z
+    .number('The port is a number.')
+    .int('The port is a whole number.')
+    .min(1, 'The port is at least 1.')
+    .max(65535, 'The port is at most 65535.'),
   user: z
     .string()
     .trim()
-    .max(64, words.isTooLong(words.theUserName, 64))
-    .regex(/^(?:[A-Za-z0-9_][A-Za-z0-9._\\@-]*)?$/, words.userForm),
-  identityFile: z.union([z.null(), word(words.thePathOfKey, 4096)]),
-  jump: word(words.theJumpHosts, 1000).optional(),
+    .max(64, isTooLong('The user name', 64))
+    .regex(/^(?:[A-Za-z0-9_][A-Za-z0-9._\\@-]*)?$/, 'The user name contains a character that is not allowed.'),
+  identityFile: z.union([z.null(), word('The path of the key', 4096)]),
+  jump: word('The list of jump hosts', 1000).optional(),
 });
 
 const secretQuestion = z.object({
@@ -38,7 +41,7 @@ export const hostCalls = {
     run: ({ fleet }, clusterId) => offerOtherNodes(fleet, clusterId),
   },
   addOtherNodes: {
-    input: z.tuple([id, z.array(nodeId).max(400, words.tooManyNodes)]),
+    input: z.tuple([id, z.array(nodeId).max(400, TOO_MANY_NODES)]),
     permission: 'always',
     run: ({ fleet }, clusterId, nodeIds) => addOtherNodes(fleet, clusterId, nodeIds),
   },
@@ -63,7 +66,7 @@ export const hostCalls = {
     run: ({ fleet }, hostId) => fleet.host(hostId).reconnect(),
   },
   approveKey: {
-    input: z.tuple([id, z.string().regex(/^SHA256:[A-Za-z0-9+/]{43}$/, words.notAFingerprint)]),
+    input: z.tuple([id, z.string().regex(/^SHA256:[A-Za-z0-9+/]{43}$/, 'This is not a fingerprint.')]),
     permission: 'always',
     run: ({ fleet }, hostId, fingerprint) => fleet.host(hostId).approveKey(fingerprint),
   },

@@ -1,6 +1,5 @@
 /** The calls about the lab: the failures that a user plays. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import type { Calls } from './call.ts';
 import { nodeName } from './schemas.ts';
 
@@ -17,7 +16,7 @@ export const labCalls = {
     run: ({ fleet }, name) => fleet.withLab((lab) => lab.start(name)),
   },
   labCut: {
-    input: z.tuple([z.array(nodeName).min(1, words.nameANode).max(64)]),
+    input: z.tuple([z.array(nodeName).min(1, 'Name at least one node.').max(64)]),
     permission: 'always',
     run: ({ fleet }, names) => fleet.withLab((lab) => lab.cut(names)),
   },

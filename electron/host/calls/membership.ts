@@ -1,6 +1,5 @@
 /** The calls that create and dissolve clusters, and that add and remove members and witnesses. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { createCluster, standAlone } from '../drivers/agent/single-host.ts';
 import { refuseMixing } from '../fleet/demo-runs.ts';
 import type { Method } from '../drivers/driver.ts';
@@ -20,10 +19,14 @@ const newLink = z.object({
 const createRequest = z.object({
   clusterName,
   engine,
-  links: z.array(newLink).max(8, words.linkNumbers),
+  links: z.array(newLink).max(8, 'Links have the numbers 0 to 7.'),
   linkMode: z.union([z.null(), z.enum(['passive', 'active'])]),
-  nodeId: z.union([z.null(), z.number().int().min(1, words.nodeIdTooLow).max(0xffffffff)]),
-  votes: z.number().int(words.votesAreWhole).min(0, words.votesTooLow).max(255, words.votesTooHigh),
+  nodeId: z.union([z.null(), z.number().int().min(1, 'A node id is at least 1.').max(0xffffffff)]),
+  votes: z
+    .number()
+    .int('Votes are a whole number.')
+    .min(0, 'Votes are not negative.')
+    .max(255, 'A node has at most 255 votes.'),
 });
 
 /** No real host enters a cluster of the demo, and no simulated host a real cluster. */

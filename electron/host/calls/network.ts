@@ -1,7 +1,7 @@
 /** The calls that test the network. */
 import { z } from 'zod';
 import { MAX_POINTS } from '../../../agent/health/link-history/series.ts';
-import { words } from '../../words/index.ts';
+import { clusterIsSimulated, hostIsSimulated } from '../../demo/plan.ts';
 import { isOfDemo } from '../fleet/demo-runs.ts';
 import { checkNetworkBeforeCreate } from '../network/before-changes.ts';
 import type { Calls } from './call.ts';
@@ -43,10 +43,9 @@ export const networkCalls = {
     permission: 'always',
     run: ({ fleet, networkTests }, request) => {
       const { clusterId, freeHostIds } = request;
-      if (clusterId !== null && isOfDemo(clusterId))
-        throw new Error(words.clusterIsSimulated(fleet.cluster(clusterId).name));
+      if (clusterId !== null && isOfDemo(clusterId)) throw new Error(clusterIsSimulated(fleet.cluster(clusterId).name));
       const simulated = freeHostIds.find(isOfDemo);
-      if (simulated !== undefined) throw new Error(words.hostIsSimulated(fleet.host(simulated).entry.name));
+      if (simulated !== undefined) throw new Error(hostIsSimulated(fleet.host(simulated).entry.name));
       return { operation: networkTests.start(request) };
     },
   },

@@ -1,66 +1,80 @@
 /** The schemas of arguments that several features share. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 
 export const id = z.string().min(1).max(200);
+
+export const TOO_LONG = 'This is too long.';
+export const TOO_SHORT = 'This is too short.';
+export const TOO_MANY_NODES = 'These are too many nodes.';
+export const isMissing = (what: string): string => `${what} is missing.`;
+export const isTooLong = (what: string, most: number): string => `${what} is longer than ${most} characters.`;
+const hasControlCharacter = (what: string): string => `${what} contains a control character.`;
 
 /** No control characters and no leading dash, because these values reach ssh, shells and configuration files. */
 export const word = (what: string, most: number): z.ZodString =>
   z
     .string()
     .trim()
-    .min(1, words.isMissing(what))
-    .max(most, words.isTooLong(what, most))
-    .regex(/^[^\p{Cc}]*$/u, words.hasControlCharacter(what))
-    .regex(/^[^-]/, words.beginsWithDash(what));
+    .min(1, isMissing(what))
+    .max(most, isTooLong(what, most))
+    .regex(/^[^\p{Cc}]*$/u, hasControlCharacter(what))
+    .regex(/^[^-]/, `${what} may not begin with a dash.`);
 
-export const address = word(words.theAddress, 253).regex(/^[A-Za-z0-9._:%[\]-]+$/, words.addressForm);
+export const address = word('The address', 253).regex(
+  /^[A-Za-z0-9._:%[\]-]+$/,
+  'The address is a host name or an IP address, without spaces.',
+);
 
 /** A path below /etc/pve: relative, without `..`; '' is the root. */
 export const treePath = z
   .string()
-  .max(4096, words.isTooLong(words.thePath, 4096))
-  .regex(/^(?!\/)[^\0]*$/, words.pathIsRelative)
-  .refine((path) => !path.split('/').includes('..'), words.pathClimbs);
+  .max(4096, isTooLong('The path', 4096))
+  .regex(/^(?!\/)[^\0]*$/, 'The path is relative to /etc/pve.')
+  .refine((path) => !path.split('/').includes('..'), 'The path may not contain "..".');
 
 export const clusterName = z
   .string()
   .trim()
-  .regex(/^[A-Za-z0-9](?:[A-Za-z0-9-]{0,13}[A-Za-z0-9])?$/, words.clusterNameForm);
+  .regex(
+    /^[A-Za-z0-9](?:[A-Za-z0-9-]{0,13}[A-Za-z0-9])?$/,
+    'A cluster name is 1 to 15 letters, digits and dashes, and begins and ends with a letter or digit.',
+  );
 
-export const engine = z.enum(['totem', 'corosync'], words.engineForm);
+export const engine = z.enum(['totem', 'corosync'], 'The engine is "totem" or "corosync".');
 
-export const nodeId = z.number().int().min(1, words.nodeIdTooLow).max(0xffffffff);
+export const nodeId = z.number().int().min(1, 'A node id is at least 1.').max(0xffffffff);
 
-export const nodeName = z.string().regex(/^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/, words.notANodeName);
+export const nodeName = z
+  .string()
+  .regex(/^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/, 'This is not a valid name of a node.');
 
 /** Corosync takes any text for a name, and a cluster that has such a name can be changed like any other. */
 export const presentName = z
   .string()
   .min(1)
-  .max(255, words.isTooLong(words.theName, 255))
-  .regex(/^[^\p{Cc}]*$/u, words.hasControlCharacter(words.theName));
+  .max(255, isTooLong('The name', 255))
+  .regex(/^[^\p{Cc}]*$/u, hasControlCharacter('The name'));
 
-export const link = z.number().int().min(0, words.linkNumbers).max(7, words.linkNumbers);
+export const link = z.number().int().min(0, 'Links have the numbers 0 to 7.').max(7, 'Links have the numbers 0 to 7.');
 
-export const priority = z.union([z.null(), z.number().int().min(0).max(255, words.priorityTooHigh)]);
+export const priority = z.union([z.null(), z.number().int().min(0).max(255, 'A priority is at most 255.')]);
 
-export const confText = z.string().max(1024 * 1024, words.confTooLarge);
+export const confText = z.string().max(1024 * 1024, 'The file is larger than 1 MiB.');
 
-export const digest = z.string().regex(/^[0-9a-f]{64}$/, words.notADigest);
+export const digest = z.string().regex(/^[0-9a-f]{64}$/, 'This is not a SHA-256 digest.');
 
 export const seenFile = z.union([z.null(), digest]);
 
 /** sudo reads one line as the password; anything after a line break would become input of the command. */
 export const secret = z
   .string()
-  .min(1, words.isEmpty)
-  .max(1000, words.tooLong)
-  .regex(/^[^\r\n\0]*$/, words.hasLineBreak);
+  .min(1, 'This is empty.')
+  .max(1000, TOO_LONG)
+  .regex(/^[^\r\n\0]*$/, 'This contains a line break.');
 
 export const terminalSize = z.object({
   columns: z.number().int().min(2).max(2000),
   rows: z.number().int().min(1).max(2000),
 });
 
-export const optionName = z.string().regex(/^[a-z][a-z0-9_-]{0,40}$/, words.notAnOption);
+export const optionName = z.string().regex(/^[a-z][a-z0-9_-]{0,40}$/, 'is not the name of an option');

@@ -1,7 +1,7 @@
 /** The calls before and after work on a node. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { driverOf } from '../drivers/pick-driver.ts';
+import { noMemberReachable } from '../fleet/clusters.ts';
 import type { Calls } from './call.ts';
 import { id, nodeId } from './schemas.ts';
 
@@ -12,7 +12,7 @@ export const standbyCalls = {
     run: (context, clusterId, stopping) => {
       const cluster = context.fleet.cluster(clusterId);
       const node = cluster.members.find((one) => one.nodeId === stopping);
-      if (node === undefined) throw new Error(words.noMemberReachable(cluster.name));
+      if (node === undefined) throw new Error(noMemberReachable(cluster.name));
       return driverOf(cluster).askBeforeStop(context, clusterId, node);
     },
   },
@@ -22,7 +22,7 @@ export const standbyCalls = {
     run: async (context, clusterId, maintained, begins) => {
       const cluster = context.fleet.cluster(clusterId);
       const member = cluster.members.find((one) => one.nodeId === maintained);
-      if (member === undefined || member.hostId === null) throw new Error(words.addNodeFirst);
+      if (member === undefined || member.hostId === null) throw new Error('Add this node as a host first.');
       const node = { name: member.name, nodeId: maintained, hostId: member.hostId };
       const { fleet } = context;
       try {

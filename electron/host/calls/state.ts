@@ -1,9 +1,8 @@
 /** The calls that read the state of the app, its events and the log of tasks. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { findTasks } from '../task-log/find-tasks.ts';
 import type { Calls } from './call.ts';
-import { id } from './schemas.ts';
+import { id, TOO_LONG } from './schemas.ts';
 
 export const stateCalls = {
   watch: {
@@ -19,7 +18,7 @@ export const stateCalls = {
   tasks: {
     input: z.tuple([
       z.object({
-        text: z.string().max(1000, words.tooLong).optional(),
+        text: z.string().max(1000, TOO_LONG).optional(),
         beforeMs: z.number().optional(),
         sinceMs: z.number().optional(),
         most: z.number().int().min(1).max(200),

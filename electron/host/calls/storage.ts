@@ -1,28 +1,27 @@
 /** The calls about storages and the downloads of images. The agent checks the values, as it does for pvesm. */
 import { z } from 'zod';
-import { words } from '../../words/index.ts';
 import { byDriver, starts, type Calls } from './call.ts';
-import { id, presentName, word } from './schemas.ts';
+import { id, presentName, TOO_LONG, word } from './schemas.ts';
 
-const storage = word(words.theStorage, 100);
-const options = z.record(z.string().regex(/^[a-z][a-z_-]{0,40}$/), z.string().max(4096, words.tooLong));
-const filename = word(words.theFileName, 255).optional();
+const storage = word('The name of the storage', 100);
+const options = z.record(z.string().regex(/^[a-z][a-z_-]{0,40}$/), z.string().max(4096, TOO_LONG));
+const filename = word('The file name', 255).optional();
 
 const request = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('add'), id: storage, type: z.enum(['dir', 'nfs']), options }),
   z.object({ kind: z.literal('set'), id: storage, options }),
   z.object({ kind: z.literal('remove'), id: storage }),
-  z.object({ kind: z.literal('download'), id: storage, name: word(words.theValue, 255), filename }),
+  z.object({ kind: z.literal('download'), id: storage, name: word('the value', 255), filename }),
   z.object({
     kind: z.literal('download-url'),
     id: storage,
-    url: word(words.theUrl, 8192),
+    url: word('The URL', 8192),
     content: z.enum(['import', 'iso', 'vztmpl']),
     filename,
     checksum: z
       .object({
         algorithm: z.enum(['md5', 'sha1', 'sha224', 'sha256', 'sha384', 'sha512']),
-        sum: word(words.theValue, 128),
+        sum: word('the value', 128),
       })
       .nullable(),
   }),

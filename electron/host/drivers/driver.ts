@@ -131,3 +131,11 @@ export const refused =
   ({ fleet }, clusterId) => {
     throw new Error(why(fleet.cluster(clusterId).name));
   };
+
+export const nothingToCleanUp = (cluster: string): string =>
+  `The app cleans up only after nodes of Proxmox VE, and ${cluster} has none.`;
+
+export const NOT_STRANDED = 'This node is not stranded with an old corosync.conf now. Nothing was changed.';
+export const NO_NODE_REACHABLE = 'No node of this cluster is reachable.';
+
+export const noSuchNode = (cluster: string, nodeId: number): string => `${cluster} has no node ${nodeId} any more.`;

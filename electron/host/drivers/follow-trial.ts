@@ -1,6 +1,5 @@
 /** Shows in the operation of an apply how its trial has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { words } from '../../words/index.ts';
 import type { EndedApply } from '../api.ts';
 import type { Operations } from '../operations.ts';
 
@@ -28,10 +27,10 @@ export async function followTrial(
       operations.endTrial(
         operation,
         kept
-          ? { state: 'done', result: words.versionConfirmed(last.version, last.by) }
+          ? { state: 'done', result: `Version ${last.version} is kept on every node. Confirmed by ${last.by}.` }
           : {
               state: 'cancelled',
-              error: words.versionRolledBack(last.version, last.reason.replace(/\.$/, '')),
+              error: `Version ${last.version} was rolled back: ${last.reason.replace(/\.$/, '')}.`,
             },
       );
       return;
@@ -40,3 +39,6 @@ export async function followTrial(
     }
   }
 }
+
+export const FIREWALL_ON_TRIAL = 'Every node has the new rules. They are on trial until you keep them.';
+export const CONF_ON_TRIAL = 'Every node has loaded the new file. It is on trial until you keep the changes.';

@@ -1,9 +1,8 @@
 /** Changes several guests as one operation, each on its own node. The driver says how one guest is changed. */
 import { messageOf } from '../../../agent/result.ts';
-import { words } from '../../words/index.ts';
 import type { ClusterGuests, GuestsRequest, GuestView, OperationView } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import type { RemoteHost } from '../fleet/remote-host.ts';
+import { notConnected, type RemoteHost } from '../fleet/remote-host.ts';
 import type { Running } from '../operations.ts';
 import type { SshConnection } from '../ssh/connection.ts';
 import type { DriverContext } from './driver.ts';
@@ -34,14 +33,14 @@ export function startGuestOperation(
     const guest = guestIn({ guests }, vmid);
     const own = requestFor(vmid, request);
     if (own.kind === 'move' && guest.node === own.target)
-      throw new Error(words.guestIsThere(labelOf(guest), guest.node));
+      throw new Error(`${labelOf(guest)} is on ${guest.node} already.`);
     return { guest, ...prepare(guest, own) };
   });
   const labels = chosen.length <= 3 ? chosen.map(({ guest }) => labelOf(guest)).join(', ') : null;
   return operations.start(
     {
       kind: 'change-guests',
-      ...titlesOf(request, labels ?? words.severalGuests(chosen.length)),
+      ...titlesOf(request, labels ?? `${chosen.length} guests`),
       cancellable,
       locks: chosen.map(({ guest }) => `${id}/guest/${guest.vmid}`),
       ...placeOfOperation(fleet, id, { doing: request.kind, vmids: wanted }),
@@ -59,10 +58,10 @@ export function startGuestOperation(
           }
         }),
       );
-      if (running.signal.aborted) throw new Error(words.cancelled);
+      if (running.signal.aborted) throw new Error('Cancelled.');
       if (failures.length === 0) return;
       const why = failures.join(' ');
-      throw new Error(chosen.length === 1 ? why : words.someFailed(failures.length, chosen.length, why));
+      throw new Error(chosen.length === 1 ? why : `${failures.length} of ${chosen.length} failed. ${why}`);
     },
   );
 }
@@ -72,7 +71,7 @@ export const isHost = (fleet: Fleet, id: string): boolean => fleet.hosts().some(
 /** The guests of a member are changed through its cluster, whose operations lock them. */
 export function refuseMember(fleet: Fleet, hostId: string): void {
   if (fleet.hosts().some(({ clusterId, id, leftCluster }) => id === hostId && clusterId !== null && !leftCluster))
-    throw new Error(words.guestsBelongToCluster(fleet.host(hostId).entry.name));
+    throw new Error(`${fleet.host(hostId).entry.name} is in a cluster. Its guests are on the page Guests.`);
 }
 
 type ChangedGuests = NonNullable<OperationView['guests']>;
@@ -85,9 +84,11 @@ export const placeOfOperation = (
 ): { readonly clusterId?: string; readonly guests: ChangedGuests } =>
   isHost(fleet, id) ? { guests: { ...guests, hostId: id } } : { clusterId: id, guests };
 
+export const guestGone = (vmid: number): string => `There is no guest ${vmid} any more.`;
+
 export function guestIn({ guests }: Pick<ClusterGuests, 'guests'>, vmid: number): GuestView {
   const guest = guests.find((one) => one.vmid === vmid);
-  if (guest === undefined) throw new Error(words.guestGone(vmid));
+  if (guest === undefined) throw new Error(guestGone(vmid));
   return guest;
 }
 
@@ -97,7 +98,10 @@ const requestFor = (vmid: number, request: Changing): OwnRequest =>
     ? { kind: 'move', vmids: [vmid], target: request.moves.find((one) => one.vmid === vmid)?.target ?? '' }
     : request;
 
-export const labelOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string => words.guest(name, vmid);
+export const guestName = (name: string | null, vmid: number): string =>
+  name === null ? `guest ${vmid}` : `${name} (${vmid})`;
+
+export const labelOf = ({ name, vmid }: Pick<GuestView, 'name' | 'vmid'>): string => guestName(name, vmid);
 
 /** The host of a node that answers. Throws with a sentence about `what`. */
 export function hostOfNode(fleet: Fleet, clusterId: string, node: string, what: string): RemoteHost {
@@ -105,47 +109,60 @@ export function hostOfNode(fleet: Fleet, clusterId: string, node: string, what: 
     ? clusterId
     : (fleet.cluster(clusterId).members.find((member) => member.name === node)?.hostId ?? null);
   const host = hostId === null ? null : fleet.host(hostId);
-  if (host?.answers !== true) throw new Error(words.guestNodeUnreachable(what, node));
+  if (host?.answers !== true)
+    throw new Error(`${what} is on ${node}, which cannot be reached now. It must answer before the guest can change.`);
   return host;
 }
 
 /** The SSH connection to a node that answers. Throws with a sentence about `what`. */
 export function sshOfNode(fleet: Fleet, clusterId: string, node: string, what: string): SshConnection {
   const { entry, ssh } = hostOfNode(fleet, clusterId, node, what);
-  if (ssh === null) throw new Error(words.notConnected(entry.name));
+  if (ssh === null) throw new Error(notConnected(entry.name));
   return ssh;
 }
 
 function titlesOf(request: Changing, guests: string): { readonly title: string; readonly result: string } {
   switch (request.kind) {
     case 'start':
-      return { title: words.startGuests(guests), result: words.guestsStarted(guests) };
+      return { title: `Start ${guests}`, result: `Started: ${guests}.` };
     case 'shut-down':
-      return { title: words.shutDownGuests(guests), result: words.guestsShutDown(guests) };
+      return { title: `Shut down ${guests}`, result: `Shut down: ${guests}.` };
     case 'stop':
-      return { title: words.stopGuests(guests), result: words.guestsStopped(guests) };
+      return { title: `Stop ${guests} at once`, result: `Stopped: ${guests}.` };
     case 'destroy':
-      return { title: words.destroyGuests(guests), result: words.guestsDestroyed(guests) };
+      return { title: `Destroy ${guests}`, result: `Destroyed: ${guests}.` };
     case 'move':
       return {
-        title: words.migrateGuests(guests, request.target),
-        result: words.guestsMigrated(guests, request.target),
+        title: `Migrate ${guests} to ${request.target}`,
+        result: `Now on ${request.target}: ${guests}.`,
       };
     case 'spread':
-      return { title: words.spreadGuests(guests), result: words.guestsSpread(guests) };
+      return { title: `Migrate ${guests} to the other nodes`, result: `Now on other nodes: ${guests}.` };
     case 'back-up':
-      return { title: words.backUpGuests(guests), result: words.guestsBackedUp(guests) };
+      return { title: `Back up ${guests}`, result: `Backed up: ${guests}.` };
     case 'template':
-      return { title: words.makeTemplate(guests), result: words.templateMade(guests) };
+      return { title: `Convert ${guests} to a template`, result: `${guests} is a template.` };
     case 'resize':
-      return { title: words.enlargeDisk(request.slot, guests), result: words.diskEnlarged(request.slot, guests) };
+      return {
+        title: `Enlarge ${request.slot} of ${guests}`,
+        result: `${request.slot} of ${guests} has the new size.`,
+      };
     case 'snapshot':
-      return { title: words.takeSnapshot(request.name, guests), result: words.snapshotTaken(request.name, guests) };
+      return {
+        title: `Take the snapshot ${request.name} of ${guests}`,
+        result: `${guests} has the snapshot ${request.name}.`,
+      };
     case 'rollback':
-      return { title: words.rollBackGuest(guests, request.name), result: words.guestRolledBack(guests, request.name) };
+      return {
+        title: `Roll ${guests} back to ${request.name}`,
+        result: `${guests} was rolled back to ${request.name}.`,
+      };
     case 'delete-snapshot':
-      return { title: words.deleteSnapshot(request.name, guests), result: words.snapshotDeleted(request.name, guests) };
+      return {
+        title: `Delete the snapshot ${request.name} of ${guests}`,
+        result: `The snapshot ${request.name} of ${guests} is deleted.`,
+      };
     case 'change':
-      return { title: words.changeGuest(guests), result: words.guestChanged(guests) };
+      return { title: `Change the options of ${guests}`, result: `${guests} has the new options.` };
   }
 }

@@ -6,7 +6,7 @@ import { questionsFor } from '../../../agent/inspect/checkup/questions.ts';
 import { readExamination } from '../../../agent/inspect/checkup/read-answers.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { err, ok, type Result } from '../../../agent/result.ts';
-import { words } from '../../words/index.ts';
+import { clusterIsSimulated } from '../../demo/plan.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterCheckup, ClusterMember, ClusterView } from '../api.ts';
 import type { SshConnection } from '../ssh/connection.ts';
@@ -17,7 +17,7 @@ const INSPECT_MS = 10_000;
 
 export async function checkCluster(fleet: Fleet, clusterId: string): Promise<ClusterCheckup> {
   const before = fleet.cluster(clusterId);
-  if (!before.capabilities.realMachines) throw new Error(words.clusterIsSimulated(before.name));
+  if (!before.capabilities.realMachines) throw new Error(clusterIsSimulated(before.name));
   const asked = await Promise.all(
     before.members.map(async (member) => ({ member, told: await examine(fleet, before, member) })),
   );
@@ -38,10 +38,10 @@ async function examine(
   { engine, members }: ClusterView,
   node: ClusterMember,
 ): Promise<Result<Examination, string>> {
-  if (node.hostId === null) return err(words.logsNoHost);
+  if (node.hostId === null) return err('it is not in the list of hosts');
   const host = fleet.host(node.hostId);
   const { ssh } = host;
-  if (ssh === null) return err(words.isNotConnected);
+  if (ssh === null) return err('it is not connected');
   const subject = { node, members, hasAgent: host.client !== null, usesCorosync: engine === 'corosync' };
   // The inspection comes first, because it would take a question that hangs in /etc/pve for a program that waits there.
   if (host.adopted !== null)

@@ -1,4 +1,5 @@
 /** Combines the reports of its members into the view of one cluster. Pure. */
+import { counted } from '../../../agent/counted.ts';
 import { collectFacts, type Source } from '../../../agent/health/cluster/collect.ts';
 import type { Inspection } from '../../../agent/health/cluster/facts.ts';
 import { clusterFindings, ownFindings } from '../../../agent/health/cluster/rules.ts';
@@ -12,7 +13,6 @@ import { failuresOnBrokenPaths } from './broken-paths.ts';
 import { healthOf, whyDown } from './health.ts';
 import { memberLinks } from './member-links.ts';
 import { mostCredibleFirst } from './report-ranking.ts';
-import { words } from '../../words/index.ts';
 
 /** The last report of a host, and whether the host is still reachable. */
 export interface HostReport {
@@ -102,7 +102,7 @@ export function clusterView(
     const marked = standby.find(({ nodeId }) => nodeId === one.nodeId);
     const seenBefore = previous?.members.find(({ nodeId }) => nodeId === one.nodeId)?.maintenanceMs;
     const trouble = answering === null ? null : healthProblemOf(answering);
-    const shownName = one.name ?? one.addresses[0]?.address ?? words.node(one.nodeId);
+    const shownName = one.name ?? one.addresses[0]?.address ?? `node ${one.nodeId}`;
     const host = hosts.find(({ id: known }) => known === hostId);
     return {
       nodeId: one.nodeId,
@@ -286,11 +286,11 @@ function detourWords(seen: readonly EngineReport[], members: readonly ClusterMem
   // One node may notice the detour before the others do.
   const detours = seen.map(({ report }) => report.engine.detours ?? []).find(({ length }) => length > 0) ?? [];
   const [first, ...others] = detours;
-  const nameOf = (id: number): string => members.find(({ nodeId }) => nodeId === id)?.name ?? words.node(id);
+  const nameOf = (id: number): string => members.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
   if (first === undefined) return null;
   return others.length > 0
-    ? words.pairsNeedOthers(detours.length)
-    : words.onlyThrough(nameOf(first.from), nameOf(first.to), nameOf(first.through));
+    ? `${detours.length} pairs of nodes reach each other only through others`
+    : `${nameOf(first.from)} and ${nameOf(first.to)} reach each other only through ${nameOf(first.through)}`;
 }
 
 /** Does the node report a link between it and another member as down? All links of an absent node are down. */
@@ -319,10 +319,12 @@ function islandsOf(best: EngineReport, reachable: readonly EngineReport[]): Clus
 }
 
 function votesWords({ state, quorum }: Engine, live: boolean): string {
-  if (live && state.kind === 'down') return words.noNodeInRing;
+  if (live && state.kind === 'down') return 'No reachable node is in the ring.';
   const { quorate, totalVotes, expectedVotes } = quorum;
-  const votes = (quorate ? words.quorate : words.noQuorum)(totalVotes, expectedVotes, quorum.quorum);
-  return live ? votes : words.lastKnown(votes);
+  const votes = quorate
+    ? `Quorate: ${totalVotes} of ${counted(expectedVotes, 'vote')}, ${quorum.quorum} needed.`
+    : `No quorum: ${totalVotes} of ${counted(expectedVotes, 'vote')}, ${quorum.quorum} needed.`;
+  return live ? votes : `Last known: ${votes}`;
 }
 
 const sentence = (words: string): string => (/[.!?]$/.test(words) ? words : `${words}.`);

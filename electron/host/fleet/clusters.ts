@@ -119,3 +119,5 @@ export function wasRemoved(hostId: string, { reportedBy, quorum, members }: Clus
   const isKnown = reportedBy !== null && reportedBy !== hostId && quorum.quorate;
   return isKnown && !members.some((member) => member.hostId === hostId);
 }
+
+export const noMemberReachable = (cluster: string): string => `No member of ${cluster} is reachable.`;

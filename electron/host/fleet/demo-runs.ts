@@ -4,7 +4,6 @@
  */
 import { randomBytes } from 'node:crypto';
 import { Demo } from '../../demo/demo.ts';
-import { words } from '../../words/index.ts';
 import type { ClusterState } from '../api.ts';
 
 /** renderer/demo/demo-ids.ts knows this form too. */
@@ -14,7 +13,7 @@ export const isOfDemo = (id: string): boolean => RUN.test(id);
 
 /** Throws a sentence when some of these hosts and clusters are simulated and others are real. */
 export function refuseMixing(ids: readonly string[]): void {
-  if (new Set(ids.map(isOfDemo)).size > 1) throw new Error(words.demoDoesNotMix);
+  if (new Set(ids.map(isOfDemo)).size > 1) throw new Error('Simulated and real hosts cannot be in one cluster.');
 }
 
 export class DemoRuns {
@@ -32,7 +31,7 @@ export class DemoRuns {
 
   /** A demo that runs is replaced by a new one. */
   start(): void {
-    if (this.#directory === null) throw new Error(words.noDemo);
+    if (this.#directory === null) throw new Error('This app has a lab, and so it has no demo.');
     const demo = new Demo(this.#directory);
     this.end();
     this.present = { name: `demo-${randomBytes(3).toString('hex')}`, demo, isStarting: true };

@@ -26,9 +26,9 @@ import { withoutDefaultName } from './host-names.ts';
 import { isSameHost, loginOfJump, wakeHostsBehind } from './jump-hosts.ts';
 import { type Keychain, RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { sameQuestion } from '../ssh/credentials.ts';
+import { stoppedAnswering } from '../ssh/login-failures.ts';
 import { paceOf } from './pace.ts';
 import { RemoteHost } from './remote-host.ts';
-import { words } from '../../words/index.ts';
 
 interface FleetOptions {
   readonly settingsDirectory: string;
@@ -188,14 +188,14 @@ export class Fleet {
     const hosts = this.hosts();
     if (!isReadOnly(this.#settings.marks, hosts, id)) return null;
     const clusterId = hosts.find((host) => host.id === id)?.clusterId ?? id;
-    const name = this.clusters().find((cluster) => cluster.id === clusterId)?.name ?? words.clusterOfHost;
-    return words.clusterIsReadOnly(name);
+    const name = this.clusters().find((cluster) => cluster.id === clusterId)?.name ?? 'The cluster of this host';
+    return `${name} is in read-only mode in this app. To change it, choose "Allow changes" at the top of its pages.`;
   }
 
   /** Throws when there is no such host. */
   host(id: string): RemoteHost {
     const host = this.#hosts.get(id);
-    if (host === undefined) throw new Error(words.hostGone);
+    if (host === undefined) throw new Error('This host is no longer in the list.');
     return host;
   }
 
@@ -203,7 +203,7 @@ export class Fleet {
   cluster(id: string): ClusterView {
     this.clusters();
     const view = this.#views.find((one) => one.id === id);
-    if (view === undefined) throw new Error(words.clusterGone);
+    if (view === undefined) throw new Error('This cluster no longer exists.');
     return view;
   }
 
@@ -244,7 +244,8 @@ export class Fleet {
   add(entry: HostAddress): string {
     const id = `host-${randomBytes(6).toString('hex')}`;
     const host = this.#checked(id, entry);
-    if (this.#listed().length >= MAX_HOSTS) throw new Error(words.tooManyHosts(MAX_HOSTS));
+    if (this.#listed().length >= MAX_HOSTS)
+      throw new Error(`The list has ${MAX_HOSTS} hosts, and no room for more. Remove one that you do not need.`);
     this.#settings.save([...this.#listed(), { id, host }]);
     this.#open(id, host, null);
     this.#changed();
@@ -254,7 +255,7 @@ export class Fleet {
   /** Another name changes nothing else; another way to reach the host starts a new connection. */
   change(id: string, entry: HostAddress): void {
     const host = this.host(id);
-    if (host.lab) throw new Error(words.labKnowsAddress(host.entry.name));
+    if (host.lab) throw new Error(`${host.entry.name} belongs to the lab, which knows its address.`);
     const next = this.#checked(id, entry);
     this.#settings.save(this.#listed().map((one) => (one.id === id ? { id, host: next } : one)));
     const isSameWay = JSON.stringify({ ...host.entered, name: '' }) === JSON.stringify({ ...next, name: '' });
@@ -272,7 +273,7 @@ export class Fleet {
     const same = [...this.#hosts.values()].find(
       (host) => host.id !== id && !host.simulated && isSameHost(host.entered, entry),
     );
-    if (same !== undefined) throw new Error(words.alreadyListed(entry.address, same.entry.name));
+    if (same !== undefined) throw new Error(`${entry.address} is already in the list as ${same.entry.name}.`);
     return withoutDefaultName(entry);
   }
 
@@ -293,7 +294,7 @@ export class Fleet {
 
   remove(id: string): void {
     const host = this.host(id);
-    if (host.lab) throw new Error(words.belongsToLab(host.entry.name));
+    if (host.lab) throw new Error(`${host.entry.name} belongs to the lab. "npm run lab -- down" removes the lab.`);
     this.#settings.save(this.#listed().filter((one) => one.id !== id));
     host.stop();
     this.#hosts.delete(id);
@@ -353,7 +354,7 @@ export class Fleet {
   /** Changes the lab, and then reads its state again, also after a failure. */
   async withLab(work: (lab: Lab) => Promise<void>): Promise<void> {
     const lab = this.#lab;
-    if (lab === null) throw new Error(words.noLab);
+    if (lab === null) throw new Error('No lab is up. "npm run lab -- up" brings one up.');
     // A cluster that is broken on purpose may never be whole.
     if (this.demos.present !== null) this.demos.present.isStarting = false;
     try {
@@ -373,7 +374,7 @@ export class Fleet {
       const status = await lab.status();
       if (lab === this.#lab) this.#updateLabHosts(status);
     } catch (error) {
-      if (this.#labStatus !== null) this.#note('warning', words.labSilent(messageOf(error)));
+      if (this.#labStatus !== null) this.#note('warning', `The lab does not answer: ${messageOf(error)}`);
       this.#labStatus = null;
       this.#changed();
     } finally {
@@ -487,5 +488,5 @@ export class Fleet {
 /** A connection over which nothing comes counts as lost, before SSH gives it up. */
 const connectionOf = ({ silent, connection, entry, heardMs }: RemoteHost): ConnectionState =>
   silent && connection.kind === 'connected'
-    ? { kind: 'unreachable', reason: words.stoppedAnswering(entry.name), sinceMs: heardMs }
+    ? { kind: 'unreachable', reason: stoppedAnswering(entry.name), sinceMs: heardMs }
     : connection;

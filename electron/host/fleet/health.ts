@@ -1,10 +1,10 @@
 /** How healthy a cluster is, and why a member does not take part. Pure. */
+import { counted } from '../../../agent/counted.ts';
 import type { Departure, EngineState, QuorumStatus } from '../../../agent/engine/engine.ts';
 import { isWitnessAway } from '../../../agent/health/cluster/collect.ts';
 import type { NodeReport, HealthProblem } from '../../../agent/rpc/api.ts';
 import { decidingOn, survivableFailures } from '../../../agent/quorum/failures.ts';
 import type { ClusterHealth, ClusterMember, ConnectionState, EngineKind, MemberDown } from '../api.ts';
-import { words } from '../../words/index.ts';
 
 interface HealthFacts {
   readonly engine: EngineKind;
@@ -33,11 +33,11 @@ interface HealthFacts {
 
 export function healthOf(cluster: HealthFacts): ClusterHealth {
   const { detour = null, engine, quorum, members, live, readOnly, linkDown, hasFiles } = cluster;
-  if (!live) return { level: 'unreachable', survives: 0, headline: words.noNodeAnswers };
-  const halted = hasFiles ? words.readOnly : words.servicesPaused;
+  if (!live) return { level: 'unreachable', survives: 0, headline: 'Unreachable: no node answers.' };
+  const halted = hasFiles ? 'Read-only' : 'Services that need quorum are paused';
   const why = whyHalted(cluster);
   if (why !== null) return { level: 'read-only', survives: 0, headline: `${halted}${why}.` };
-  if (readOnly) return { level: 'read-only', survives: 0, headline: `${words.readOnly}${whyFilesHalt(cluster)}.` };
+  if (readOnly) return { level: 'read-only', survives: 0, headline: `Read-only${whyFilesHalt(cluster)}.` };
 
   const working = members.filter(({ state, down }) => state === 'member' && down === null);
   // The others have yet to notice that these are down.
@@ -46,65 +46,79 @@ export function healthOf(cluster: HealthFacts): ClusterHealth {
   // The failing member may be the one that connects the others.
   const canSplit = detour !== null && working.some(({ ifItFailed }) => ifItFailed?.quorate === false);
   const survives = canSplit ? 0 : survivableFailures(working, { ...quorum, totalVotes }, decidingOn(engine, hasFiles));
-  const halts = hasFiles ? words.makesReadOnly : words.pausesServices;
+  const halts = hasFiles ? 'makes the cluster read-only' : 'pauses services that need quorum';
   const away = members.filter((one) => !working.includes(one));
   const changing = away.filter((one) => one.changing !== undefined);
   const unplanned = away.filter((one) => one.maintenanceMs === null && one.changing === undefined).length;
   if (unplanned > 0 && survives === 0) {
-    return { level: 'degraded', survives, headline: words.degraded(halts) };
+    return { level: 'degraded', survives, headline: `Degraded: one more failure ${halts}.` };
   }
   const deadFiles = members.filter(({ trouble }) => trouble?.part === 'files').length;
   const fault =
     unplanned > 0
-      ? words.nodesDown(unplanned)
+      ? `${counted(unplanned, 'node')} down`
       : away.length > 0
         ? awayWords(changing.length, away.length)
         : deadFiles > 0
-          ? words.filesDownOn(deadFiles)
+          ? `/etc/pve does not work on ${counted(deadFiles, 'node')}`
           : (detour ??
-            (cluster.losesMessages === true ? words.ringLosesMessages : null) ??
-            (linkDown ? words.linkIsDown : isWitnessAway(quorum) ? words.witnessIsAway : machineWords(members)));
+            (cluster.losesMessages === true ? 'The ring loses messages' : null) ??
+            (linkDown
+              ? 'A link is down'
+              : isWitnessAway(quorum)
+                ? 'The witness does not vote'
+                : machineWords(members)));
   if (fault === null) {
     const fragile = survives === 0 && members.length > 1;
-    return { level: 'good', survives, headline: fragile ? words.allNodesWorkNow(halts) : words.allNodesWork };
+    return { level: 'good', survives, headline: fragile ? `All nodes work. One failure ${halts}.` : 'All nodes work.' };
   }
-  const most = survives === 0 ? words.oneFailure(halts) : words.survives(survives);
+  const most =
+    survives === 0
+      ? `one failure ${halts}`
+      : `the cluster survives ${survives === 1 ? 'one more failure' : `${survives} more failures`}`;
   return { level: 'notice', survives, headline: `${fault}: ${most}.` };
 }
 
 function machineWords(members: HealthFacts['members']): string | null {
   const faulty = members.filter(({ machineFault }) => machineFault !== undefined).length;
-  return faulty === 0 ? null : words.machineFaultOn(faulty);
+  return faulty === 0 ? null : `The name, an address or a disk needs attention on ${counted(faulty, 'node')}`;
 }
 
 /** Counts the nodes that are away on purpose. */
 const awayWords = (changing: number, away: number): string =>
-  changing > 0 ? words.nodesChanging(changing) : words.nodesInStandby(away);
+  changing > 0 ? `${counted(changing, 'node')} being changed` : `${counted(away, 'node')} in standby`;
 
 /** A node cannot see that, so it advises to expect fewer votes. Then both parts would write. */
 const isAbsentOn = (members: HealthFacts['members']): boolean =>
   members.some(({ down, state }) => state === 'absent' && down?.ssh === true);
 
 function whyFilesHalt({ members, whyReadOnly = null }: HealthFacts): string {
-  if (whyReadOnly === null) return words.untilSynchronized;
+  if (whyReadOnly === null) return ' while /etc/pve is synchronized';
   const advice = /If the absent nodes are really off.*/;
-  return words.because(isAbsentOn(members) ? whyReadOnly.replace(advice, words.absentAreOn) : whyReadOnly);
+  const repair = 'Not all of them are off: repair the network between the nodes, or their engines';
+  const reason = isAbsentOn(members) ? whyReadOnly.replace(advice, repair) : whyReadOnly;
+  return `: ${reason.replace(/\.$/, '')}`;
 }
 
 /** Continues the sentence "Read-only"; null while the cluster has quorum. */
 function whyHalted({ engine, engineState, hostname, quorum, members }: HealthFacts): string | null {
-  if (engineState.kind === 'down') return words.engineDownOn(hostname);
-  if (engineState.kind === 'outdated') return words.untilNewConf(hostname);
+  if (engineState.kind === 'down') return `: no reachable node is in the ring, and the engine on ${hostname} is down`;
+  if (engineState.kind === 'outdated') return ` until ${hostname} has the new corosync.conf`;
   if (quorum.quorate) return null;
-  if (engineState.kind === 'forming') return words.untilRingForms;
+  if (engineState.kind === 'forming') return ' until the ring has formed';
   if (quorum.totalVotes < quorum.quorum) {
     const missing = nodesMissing(members, quorum);
-    return missing === null ? words.untilEnoughReturn : words.untilReturn(missing);
+    if (missing === null) return ' until enough nodes return';
+    return missing === 1 ? ' until one more node returns' : ` until ${missing} more nodes return`;
   }
   if (quorum.flags.includes('2Node') && engine === 'totem') {
-    return isAbsentOn(members) ? words.otherIsOn : words.otherMayGoOn;
+    return isAbsentOn(members)
+      ? ', because the other node may go on alone. It is switched on: repair the network between the two, or its engine'
+      : ', because the other node may go on alone. If it is switched off, run "pvecm expected 1"';
   }
-  return quorum.flags.includes('WaitForAll') ? words.untilAllPresent : words.untilEngineGrants;
+  return quorum.flags.includes('WaitForAll')
+    ? ' until all nodes have been present at once (wait_for_all)'
+    : ' until the engine grants quorum';
 }
 
 /** The fewest absent nodes that restore quorum when they return; null when all of them are not enough. */
@@ -139,6 +153,9 @@ export function whyDown(member: AbsentMember): MemberDown {
   return { sinceMs: left?.atMs ?? trouble?.sinceMs ?? lostMs, why: reasonOf(member), ssh };
 }
 
+const whyUnheard = (port: number | null): string =>
+  `SSH answers, and the other nodes do not hear it${port === null ? '' : ` on UDP port ${port}`}`;
+
 function reasonOf({ left, connection, agentFailed, engine, trouble }: AbsentMember): string {
   // Trouble with its /etc/pve or its machine does not explain why a node is absent from the ring.
   if (trouble?.part === 'engine' || trouble?.part === 'ring') return trouble.reason;
@@ -146,13 +163,13 @@ function reasonOf({ left, connection, agentFailed, engine, trouble }: AbsentMemb
     case 'down':
       return engine.state.reason;
     case 'outdated':
-      return words.waitsForConf;
+      return 'it waits for the new corosync.conf';
     case 'forming':
     case 'operational':
-      return words.unheard(engine.port ?? null);
+      return whyUnheard(engine.port ?? null);
     case undefined:
   }
-  if (connection?.kind === 'unreachable') return connection.refused === true ? words.sshRefused : words.sshSilent;
-  if (connection?.kind === 'connected' && agentFailed) return words.agentDoesNot;
-  return left?.reason ?? words.notHeard;
+  if (connection?.kind === 'unreachable') return connection.refused === true ? 'SSH refused' : 'no answer to SSH';
+  if (connection?.kind === 'connected' && agentFailed) return 'SSH answers, its agent does not';
+  return left?.reason ?? 'the other nodes do not hear it';
 }

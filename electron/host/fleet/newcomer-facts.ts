@@ -1,7 +1,6 @@
 /** The name and the addresses of a host that is to join, with our agent or without it. */
 import type { OwnAddress } from '../../../agent/rpc/api.ts';
-import { words } from '../../words/index.ts';
-import type { RemoteHost } from './remote-host.ts';
+import { notConnected, type RemoteHost } from './remote-host.ts';
 
 interface HostFacts {
   readonly name: string;
@@ -13,7 +12,7 @@ export async function newcomerFacts(host: RemoteHost): Promise<HostFacts> {
   if (host.reachable && host.report !== null) {
     return { name: host.report.hostname, addresses: host.report.addresses };
   }
-  if (host.ssh === null) throw new Error(words.notConnected(host.entry.name));
+  if (host.ssh === null) throw new Error(notConnected(host.entry.name));
   const { stdout } = await host.ssh.exec('uname -n; ip -o addr show scope global 2>/dev/null; exit 0');
   const [name = '', ...lines] = stdout.split('\n');
   const addresses = lines.flatMap((line) => {

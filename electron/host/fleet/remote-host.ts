@@ -29,8 +29,8 @@ import { AgentPulse, paceOf } from './pace.ts';
 import { newsIn } from './report-news.ts';
 import { shownName } from './host-names.ts';
 import { saveLine } from '../saving.ts';
+import { CONNECTION_CLOSED } from '../ssh/login-failures.ts';
 import { retryDelayMs, interruptibleWait } from './reconnect.ts';
-import { words } from '../../words/index.ts';
 
 interface RemoteHostEvents {
   /** The connection, the agent or the report has changed. */
@@ -80,6 +80,10 @@ const REPORT_DROPPED_EVERY_MS = 2000;
 /** Versions and packages are read only on every 40th inspection. */
 const FULL_EVERY = 40;
 const INSPECTIONS_BETWEEN_SEARCHES = 5;
+
+export const notConnected = (name: string): string => `${name} is not connected.`;
+
+export const agentSilentOn = (name: string): string => `The agent on ${name} does not answer.`;
 
 export class RemoteHost {
   readonly id: string;
@@ -171,7 +175,7 @@ export class RemoteHost {
 
   /** Inspects a host without an agent now. Rejects when it is not connected. */
   async inspect(): Promise<AdoptedFacts | null> {
-    if (this.#ssh === null) throw new Error(words.notConnected(this.entry.name));
+    if (this.#ssh === null) throw new Error(notConnected(this.entry.name));
     return this.#readCorosync(this.#ssh);
   }
 
@@ -190,7 +194,7 @@ export class RemoteHost {
   /** `question` is the one the user answered: meanwhile the host may ask for another secret. */
   giveSecret(question: SecretQuestion, value: string): void {
     if (this.connection.kind !== 'needs-credentials' || !sameQuestion(this.connection.question, question)) {
-      throw new Error(words.asksNoLonger(this.entry.name));
+      throw new Error(`${this.entry.name} no longer asks for this.`);
     }
     this.secrets.give(question, value);
     this.reconnect();
@@ -198,7 +202,7 @@ export class RemoteHost {
 
   approveKey(fingerprint: string): void {
     if (this.#unknownKey?.fingerprint !== fingerprint) {
-      throw new Error(words.keyChangedAgain);
+      throw new Error('The host has another key now. Compare the fingerprint again.');
     }
     saveLine(this.#options.appKnownHosts, this.#unknownKey.line);
     this.#unknownKey = null;
@@ -227,8 +231,8 @@ export class RemoteHost {
 
   async #replaceAgent(replace: (ssh: SshConnection) => Promise<void>): Promise<void> {
     const ssh = this.#ssh;
-    if (ssh === null) throw new Error(words.notConnected(this.entry.name));
-    if (this.#installing !== null) throw new Error(words.alreadyInstalling(this.entry.name));
+    if (ssh === null) throw new Error(notConnected(this.entry.name));
+    if (this.#installing !== null) throw new Error(`The agent is already being installed on ${this.entry.name}.`);
     const work = replace(ssh);
     this.#installing = work;
     try {
@@ -246,7 +250,7 @@ export class RemoteHost {
     this.#setAgent({ kind: 'unknown' });
     this.#pause.wake();
     await until(() => isBack() || this.#stopped, 30_000, 50);
-    if (!isBack()) throw new Error(words.agentSilentOn(this.entry.name));
+    if (!isBack()) throw new Error(agentSilentOn(this.entry.name));
   }
 
   async #remove(ssh: SshConnection): Promise<void> {
@@ -257,7 +261,7 @@ export class RemoteHost {
   }
 
   async uninstall(): Promise<void> {
-    if (this.#ssh === null) throw new Error(words.notConnected(this.entry.name));
+    if (this.#ssh === null) throw new Error(notConnected(this.entry.name));
     const work = this.#remove(this.#ssh);
     this.#installing = work.catch(() => undefined);
     try {
@@ -280,7 +284,9 @@ export class RemoteHost {
     const opened = await this.#connect();
     if (!opened.ok) {
       const { error } = opened;
-      throw new Error(words.noNewConnection(this.entry.name, 'reason' in error ? error.reason : words.otherHostKey));
+      throw new Error(
+        `${this.entry.name} lets no new connection in (${'reason' in error ? error.reason : 'its host key is another one than before'}). Roll back the change, or wait until the nodes do so by themselves.`,
+      );
     }
     const ignored = (): void => undefined;
     try {
@@ -294,7 +300,7 @@ export class RemoteHost {
   /** Logs in over a connection of its own. Resolves to why that failed, or to null. */
   async whyNoNewLogin(): Promise<string | null> {
     const opened = await this.#connect();
-    if (!opened.ok) return 'reason' in opened.error ? opened.error.reason : words.otherHostKey;
+    if (!opened.ok) return 'reason' in opened.error ? opened.error.reason : 'its host key is another one than before';
     opened.value.close();
     return null;
   }
@@ -328,7 +334,7 @@ export class RemoteHost {
         failures = woken ? 0 : failures + 1;
         continue;
       }
-      if (failures > 0 || this.report !== null) this.#options.events.logged('notice', words.connectedAgain);
+      if (failures > 0 || this.report !== null) this.#options.events.logged('notice', 'Connected again.');
       failures = 0;
       this.#ssh = opened.value;
       let lost: string | null = null;
@@ -343,12 +349,12 @@ export class RemoteHost {
       this.#client = null;
       if (this.#stopped) return;
       this.agent = { kind: 'unknown' };
-      const reason: string = lost ?? words.connectionClosed;
+      const reason: string = lost ?? CONNECTION_CLOSED;
       const now = Date.now();
       // SSH gives up some seconds after the host went silent.
       const sinceMs = now - this.heardMs < GIVES_UP_MS ? this.heardMs : now;
       this.#setConnection({ kind: 'unreachable', reason, sinceMs });
-      this.#options.events.logged('warning', words.connectionLost(reason));
+      this.#options.events.logged('warning', `Connection lost. ${reason}`);
       await this.#pause.wait(200);
     }
   }
@@ -511,7 +517,7 @@ export class RemoteHost {
         }
         const { kind } = state.question;
         // The reason of a sudo failure already says this.
-        const reason = refused && kind !== 'sudo' ? words.wrongSecret(kind, state.reason) : state.reason;
+        const reason = refused && kind !== 'sudo' ? `Wrong ${kind}. ${state.reason}` : state.reason;
         this.#setConnection({ ...state, reason });
       }
     }

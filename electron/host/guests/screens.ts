@@ -5,7 +5,6 @@
 import { randomBytes } from 'node:crypto';
 import type { ScreenOutput } from '../api.ts';
 import type { OpenedCommand } from '../ssh/command.ts';
-import { words } from '../../words/index.ts';
 
 /** A read without new bytes is answered after this time, so that a page that is gone is noticed. */
 const ANSWER_WITHIN_MS = 25_000;
@@ -19,6 +18,11 @@ interface Screen {
   readMs: number;
   ended: string | null;
 }
+
+const SCREEN_CLOSED = 'The screen was closed.';
+
+const screenEnded = (said: string): string =>
+  said === '' ? 'The guest has closed its screen.' : `The screen has ended: ${said}`;
 
 export class Screens {
   readonly #open = new Map<string, Screen>();
@@ -34,14 +38,14 @@ export class Screens {
     });
     command.stdin.on('error', () => undefined);
     void command.closed.then(() => {
-      screen.ended ??= words.screenEnded(screen.said.trim().split('\n').at(-1) ?? '');
+      screen.ended ??= screenEnded(screen.said.trim().split('\n').at(-1) ?? '');
     });
     return id;
   }
 
   async read(id: string): Promise<ScreenOutput> {
     const screen = this.#open.get(id);
-    if (screen === undefined) return { data: '', ended: words.screenClosed };
+    if (screen === undefined) return { data: '', ended: SCREEN_CLOSED };
     screen.readMs = performance.now();
     const { closed, stdout } = screen.command;
     let bytes = stdout.read() as Buffer | null;
@@ -64,7 +68,7 @@ export class Screens {
     const screen = this.#open.get(id);
     if (screen === undefined) return;
     this.#open.delete(id);
-    screen.ended ??= words.screenClosed;
+    screen.ended ??= SCREEN_CLOSED;
     // Its channel closes only after all output has been read.
     screen.command.stdout.resume();
     screen.command.close();

@@ -1,10 +1,10 @@
 /** Uploads images from the page into a storage of a node, part by part, because they may be larger than the memory. */
 import { randomBytes } from 'node:crypto';
 import { EXISTS, receiveScript } from '../../../agent/guests/storages/receive-script.ts';
+import { AGENT_FAILED_SILENTLY } from '../agent/client.ts';
 import type { ImageUpload } from '../api.ts';
 import type { OpenedCommand } from '../ssh/command.ts';
 import type { SshConnection } from '../ssh/connection.ts';
-import { words } from '../../words/index.ts';
 
 interface Upload {
   readonly command: OpenedCommand;
@@ -37,7 +37,7 @@ export class Uploads {
 
   async send(id: string, data: string): Promise<void> {
     const upload = this.#open.get(id);
-    if (upload === undefined) throw new Error(words.uploadGone);
+    if (upload === undefined) throw new Error('This upload has ended. Start it again.');
     const { closed, stdin } = upload.command;
     const sent = new Promise<null>((resolve) => stdin.write(Buffer.from(data, 'base64'), () => resolve(null)));
     const ended = await Promise.race([sent, closed.then((code) => ({ code }))]);
@@ -56,8 +56,8 @@ export class Uploads {
 
   #fault(id: string, { said, volume }: Upload, code: number | null): Error {
     this.#open.delete(id);
-    if (code === EXISTS) return new Error(words.uploadExists(volume));
-    return new Error(words.uploadBroken(said.trim().split('\n').at(-1) ?? words.failedSilently));
+    if (code === EXISTS) return new Error(`${volume} exists already on this storage.`);
+    return new Error(`The upload was interrupted: ${said.trim().split('\n').at(-1) ?? AGENT_FAILED_SILENTLY}`);
   }
 
   closeAll(): void {

@@ -4,7 +4,6 @@ import { findLines, type FoundLines, type LineQuery } from '../../../agent/incid
 import { explainNodes, readNodeLogs, SCRIPT_MS } from '../../../agent/incidents/nodes/read-nodes.ts';
 import type { LogSource, NodeLogs } from '../../../agent/incidents/nodes/read-nodes.ts';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { words } from '../../words/index.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RemoteHost } from '../fleet/remote-host.ts';
 import { simulatedLog } from './simulated-log.ts';
@@ -23,10 +22,10 @@ interface Read {
 const reads = new WeakMap<Fleet, Map<string, Promise<Read | null>>>();
 
 async function outputOn(host: RemoteHost | null, script: string): Promise<Uint8Array> {
-  if (host === null) throw new Error(words.logsNoHost);
-  if (host.ssh === null || host.silent) throw new Error(words.isNotConnected);
+  if (host === null) throw new Error('it is not in the list of hosts');
+  if (host.ssh === null || host.silent) throw new Error('it is not connected');
   const command = await withinOr(host.ssh.open(script), SCRIPT_MS, null);
-  if (command === null) throw new Error(words.isNotConnected);
+  if (command === null) throw new Error('it is not connected');
   const chunks: Buffer[] = [];
   let size = 0;
   command.stderr.resume();
@@ -38,7 +37,7 @@ async function outputOn(host: RemoteHost | null, script: string): Promise<Uint8A
   });
   const code = await withinOr(command.closed, SCRIPT_MS, null);
   command.close();
-  if (code !== 0) throw new Error(words.logsNotRead);
+  if (code !== 0) throw new Error('the command that reads its logs did not end well');
   return Buffer.concat(chunks);
 }
 

@@ -1,7 +1,6 @@
 /** Collects a report to send, over the connections that the app has to the members of a cluster. */
 import { randomBytes } from 'node:crypto';
 import { collectReport } from '../../../agent/support-report/collect.ts';
-import { words } from '../../words/index.ts';
 import type { CollectedReport } from '../api.ts';
 import { checkCluster } from '../fleet/check-cluster.ts';
 import type { Fleet } from '../fleet/fleet.ts';
@@ -29,7 +28,7 @@ export async function supportReport(
     nowMs: Date.now(),
     mark: id,
     conf,
-    ...(simulated && { whyNoFiles: words.reportIsSimulated }),
+    ...(simulated && { whyNoFiles: 'Simulated nodes have no files of a system and no tools.' }),
     knownFindings: [...members.flatMap((member) => member.findings ?? []), ...findings],
     checkUp: () => checkCluster(fleet, clusterId),
   });
@@ -44,7 +43,7 @@ export async function supportReport(
 /** The archive is forgotten with its last piece. */
 export function reportPiece(id: string, piece: number): string {
   const bytes = archives.get(id);
-  if (bytes === undefined) throw new Error(words.reportIsGone);
+  if (bytes === undefined) throw new Error('The report is no longer kept. Collect it again.');
   const end = (piece + 1) * PIECE_BYTES;
   if (end >= bytes.length) archives.delete(id);
   return bytes.toString('base64', end - PIECE_BYTES, end);

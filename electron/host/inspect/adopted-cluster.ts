@@ -2,7 +2,6 @@
 import type { AdoptedCluster, AdoptedManager, AdoptedNode, ClusterMember } from '../api.ts';
 import type { AdoptedFacts } from './facts.ts';
 import { dialectOf, majorOf } from './read-versions.ts';
-import { words } from '../../words/index.ts';
 
 /** Packages that are worth a line, under the name that people use. */
 const PROGRAMS: readonly (readonly [string, string])[] = [
@@ -83,11 +82,14 @@ const byVersion = (a: string, b: string): number => a.localeCompare(b, 'en', { n
 export function whyReadOnly(nodes: readonly AskedNode[]): string | null {
   const majors = new Set(nodes.flatMap(({ facts }) => facts.major ?? []));
   if (majors.has(1)) {
-    return words.corosync1IsShownOnly;
+    return 'Corosync 1 has no nodelist that can be changed while it runs, so this cluster is shown but cannot be changed.';
   }
-  if (majors.size > 1) return words.releasesDiffer;
+  if (majors.size > 1)
+    return 'The nodes run different releases of Corosync. Nothing can be changed until all run the same.';
   return null;
 }
+
+const OFFERS_LOCAL_FILE = 'Edit /etc/corosync/corosync.conf on trial, on every node at once.';
 
 function abilities(
   manager: AdoptedManager,
@@ -96,16 +98,28 @@ function abilities(
 ): Pick<AdoptedCluster, 'can' | 'cannot'> {
   const readOnly = whyReadOnly(nodes);
   const isProxmox = manager === 'proxmox';
-  const cannot: string[] = [isProxmox ? words.neverEvents : words.neverBrowsing];
-  const files = isProxmox ? [words.offersFiles] : [];
-  if (readOnly !== null) return { can: [words.offersSeeing, ...files], cannot: [readOnly, ...cannot] };
+  const cannot: string[] = [
+    isProxmox
+      ? 'Follow events: that needs the agent on the nodes.'
+      : 'Browse /etc/pve under Files, and follow events: both need the agent on the nodes.',
+  ];
+  const files = isProxmox
+    ? ['Read and change the other files in /etc/pve under Files. Proxmox VE keeps no history of them.']
+    : [];
+  if (readOnly !== null) return { can: ['See its nodes, votes and links.', ...files], cannot: [readOnly, ...cannot] };
   const can = {
-    proxmox: [words.offersTreeFile, words.offersPvecm],
-    pacemaker: [words.offersLocalFile, words.offersNodesWithPacemaker],
-    plain: [words.offersLocalFile, words.offersNodes],
+    proxmox: [
+      'Edit /etc/pve/corosync.conf on trial; pmxcfs copies it to every node, as always.',
+      'Add and remove nodes with pvecm of Proxmox VE.',
+    ],
+    pacemaker: [OFFERS_LOCAL_FILE, 'Add and remove nodes; Pacemaker is started and stopped with Corosync.'],
+    plain: [OFFERS_LOCAL_FILE, 'Add and remove nodes that have Corosync installed.'],
   }[manager];
-  if (isProxmox) cannot.unshift(words.neverLocalFile);
-  if (manager === 'pacemaker') cannot.unshift(words.neverResources);
-  if (lowest === 2) cannot.unshift(words.neverKnet);
-  return { can: [words.offersSeeingDrift, ...can, ...files], cannot };
+  if (isProxmox)
+    cannot.unshift(
+      'Change /etc/corosync/corosync.conf, which belongs to pmxcfs, except to roll back a change that cost the quorum.',
+    );
+  if (manager === 'pacemaker') cannot.unshift('Change resources: use pcs or crm.');
+  if (lowest === 2) cannot.unshift('Use knet links: they came with Corosync 3.');
+  return { can: ['See its nodes, votes, links and drift.', ...can, ...files], cannot };
 }

@@ -17,7 +17,8 @@ import type { NodeId } from '../../../agent/totem/ids.ts';
 import { isConfigured, localNode } from './facts.ts';
 import type { AdoptedFacts } from './facts.ts';
 import { pacemakerStandby, proxmoxStandby } from './read-standby.ts';
-import { words } from '../../words/index.ts';
+
+const TREE_HANGS = 'requests to /etc/pve get no answer: see "journalctl -u pve-cluster"';
 
 /** The engine's part is null where the host belongs to no cluster. */
 export function asReport(facts: AdoptedFacts): NodeReport {
@@ -39,10 +40,12 @@ export function asReport(facts: AdoptedFacts): NodeReport {
     ...(standby !== undefined && { standby }),
     apply: openApply(facts),
     firewallChange: openFirewallChange(facts),
-    ...(lacksTree(facts) && { trouble: { part: 'files', reason: words.pveClusterDown, sinceMs: null } }),
+    ...(lacksTree(facts) && {
+      trouble: { part: 'files', reason: 'pve-cluster does not run: systemctl start pve-cluster', sinceMs: null },
+    }),
     ...(facts.treeHangs && {
-      trouble: { part: 'files', reason: words.treeHangs, sinceMs: null },
-      findings: [fault('files', 'tree-hangs', words.treeHangs)],
+      trouble: { part: 'files', reason: TREE_HANGS, sinceMs: null },
+      findings: [fault('files', 'tree-hangs', TREE_HANGS)],
     }),
   };
 }
@@ -83,11 +86,11 @@ function engineStatus(facts: AdoptedFacts): EngineStatus {
 function stateOf({ running, quorum, cmap, units, gaps }: AdoptedFacts): EngineState {
   if (!running.corosync) {
     const failed = units.get('corosync') === 'failed';
-    return { kind: 'down', reason: failed ? words.serviceFailed : words.corosyncDown };
+    return { kind: 'down', reason: failed ? 'corosync.service has failed' : 'Corosync does not run' };
   }
   if (quorum !== null) return { kind: 'operational' };
   // Votes are not counted everywhere: a ring of Corosync 1 may have no quorum provider at all.
-  return cmap.size > 0 ? { kind: 'operational' } : { kind: 'down', reason: gaps[0] ?? words.corosyncSilent };
+  return cmap.size > 0 ? { kind: 'operational' } : { kind: 'down', reason: gaps[0] ?? 'Corosync does not answer' };
 }
 
 /** A host that runs no Corosync is known by the addresses it has, or by its name. */

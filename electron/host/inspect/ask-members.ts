@@ -1,8 +1,8 @@
 /** Asks a cluster over SSH: one member after the other, until one answers. */
 import { within } from '../../../agent/os/wait.ts';
 import { messageOf } from '../../../agent/result.ts';
-import { words } from '../../words/index.ts';
 import type { SshConnection } from '../ssh/connection.ts';
+import { HOST_SILENT } from './ask.ts';
 import { NODE_SHELL } from './node-shell.ts';
 
 export interface Member {
@@ -33,15 +33,15 @@ export async function askMembers<T>(
       reasons.push(`${member.name}: ${messageOf(error).replace(/\.?$/, '.')}`);
     }
   }
-  if (reasons.length > 0 || nothing === undefined) throw new Error(words.noMemberTells(reasons.join(' ')));
+  if (reasons.length > 0 || nothing === undefined) throw new Error(`No node gives an answer. ${reasons.join(' ')}`);
   return nothing;
 }
 
 /** Resolves to what the script printed. Rejects with its last line when it fails. */
 export async function runOn({ ssh }: Member, script: string, withinMs: number): Promise<string> {
   const running = ssh.exec(`${NODE_SHELL}\n${script}`);
-  const { code, stderr, stdout } = await within(running, withinMs, words.hostSilent);
+  const { code, stderr, stdout } = await within(running, withinMs, HOST_SILENT);
   if (code === 0) return stdout;
   const last = (stderr.trim() || stdout.slice(stdout.lastIndexOf('\f') + 1).trim()).split('\n').at(-1) ?? '';
-  throw new Error(last === '' ? words.stepFailed(code) : last);
+  throw new Error(last === '' ? `a step failed (exit code ${code})` : last);
 }

@@ -7,7 +7,6 @@ import type { AdoptedFacts } from './facts.ts';
 import { BRIEF, WHOLE } from './questions.ts';
 import { askScript, readSections } from '../../../agent/health/readers/sections.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { words } from '../../words/index.ts';
 
 /** For one question, in seconds: a healthy tool answers within a tenth of one. */
 const QUESTION_S = 4;
@@ -29,6 +28,8 @@ export async function askHost(
   return facts && withRetransmits(facts, before);
 }
 
+export const HOST_SILENT = 'The host did not answer.';
+
 async function answersOf(ssh: SshConnection, whole: boolean): Promise<ReadonlyMap<string, Answer>> {
   const mark = `=${randomBytes(12).toString('hex')}=`;
   const command = await ssh.open(askScript(whole ? WHOLE : BRIEF, mark, QUESTION_S));
@@ -47,6 +48,6 @@ async function answersOf(ssh: SshConnection, whole: boolean): Promise<ReadonlyMa
   } finally {
     clearTimeout(timer);
   }
-  if (chunks.length === 0) throw new Error(words.hostSilent);
+  if (chunks.length === 0) throw new Error(HOST_SILENT);
   return readSections(Buffer.concat(chunks).toString('utf8'), mark);
 }

@@ -20,7 +20,6 @@ import { textOf } from '../../../agent/health/readers/sections.ts';
 import type { Answer } from '../../../agent/health/readers/sections.ts';
 import { readTrialState } from './trial-state.ts';
 import type { TrialState } from './trial-state.ts';
-import { words } from '../../words/index.ts';
 
 /** Facts that change only with an installation or a boot. */
 export interface Standing {
@@ -167,11 +166,11 @@ export function localNode(cmap: ReadonlyMap<string, string>): number | null {
 const WHAT: Readonly<Record<string, string>> = {
   conf: '/etc/corosync/corosync.conf',
   'tree-conf': '/etc/pve/corosync.conf',
-  cmap: words.corosyncKeys,
-  stats: words.corosyncStatistics,
-  quorum: words.corosyncVotes,
-  links: words.corosyncLinks,
-  packages: words.packageVersions,
+  cmap: 'Corosync’s keys (corosync-cmapctl)',
+  stats: 'its statistics (corosync-cmapctl -m stats)',
+  quorum: 'its votes (corosync-quorumtool)',
+  links: 'its links (corosync-cfgtool)',
+  packages: 'the versions of its packages',
 };
 
 function gapsOf(
@@ -190,9 +189,9 @@ function gapsOf(
     // Corosync 1 keeps its keys elsewhere, and only Corosync 3 has the map of statistics.
     if ((name === 'cmap' || name === 'stats') && seen.major === 1) continue;
     if (name === 'stats' && seen.major === 2) continue;
-    if (answer.kind === 'late') gaps.push(words.didNotComeInTime(what));
-    else if (answer.kind === 'cut') gaps.push(words.connectionBrokeOff(what));
-    else if (answer.kind === 'missing' && seen.running) gaps.push(words.commandMissing(what));
+    if (answer.kind === 'late') gaps.push(`${what}: no answer in time.`);
+    else if (answer.kind === 'cut') gaps.push(`${what}: the connection was lost.`);
+    else if (answer.kind === 'missing' && seen.running) gaps.push(`${what}: the command is not installed.`);
     else if (answer.kind === 'said' && answer.code !== 0 && seen.running && name !== 'quorum' && name !== 'packages') {
       gaps.push(`${what}: ${lastLine(answer.text)}`);
     }
@@ -202,7 +201,7 @@ function gapsOf(
 
 function lastLine(text: string): string {
   const line = text.trim().split('\n').at(-1) ?? '';
-  return line === '' ? words.cannotBeRead : /[.!?]$/.test(line) ? line : `${line}.`;
+  return line === '' ? 'it cannot be read.' : /[.!?]$/.test(line) ? line : `${line}.`;
 }
 
 /**

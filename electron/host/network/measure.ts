@@ -9,7 +9,6 @@ import { networkFindings, type NetworkFinding } from '../../../agent/health/netw
 import { messageOf } from '../../../agent/result.ts';
 import type { AgentClient } from '../agent/client.ts';
 import type { Participant } from './participants.ts';
-import { words } from '../../words/index.ts';
 
 export interface Measured {
   readonly plan: ProbePlan;
@@ -41,7 +40,7 @@ export async function measure(measuring: Measuring): Promise<Measured> {
     const client = one.whyNot === null && one.addresses.length > 0 ? clientOf(one) : null;
     return client === null ? [] : [{ id: one.id, client }];
   });
-  if (asked.length < 2) throw new Error(words.needsTwoHosts);
+  if (asked.length < 2) throw new Error('A network test needs at least two connected hosts with the agent.');
   const plan: ProbePlan = {
     id: randomBytes(8).toString('hex'),
     hosts,
@@ -55,7 +54,7 @@ export async function measure(measuring: Measuring): Promise<Measured> {
   const reasons = new Map(
     participants.flatMap(({ id, whyNot, addresses }): [number, string][] => {
       if (whyNot !== null) return [[id, `${whyNot}.`]];
-      return addresses.length > 0 ? [] : [[id, words.sharesNoNetwork]];
+      return addresses.length > 0 ? [] : [[id, 'it has no address on the networks of the others.']];
     }),
   );
   const reports = new Map<number, HostReport>();

@@ -9,7 +9,6 @@ import type { Fleet } from '../fleet/fleet.ts';
 import type { Operations } from '../operations.ts';
 import { measure, type Measured } from './measure.ts';
 import { clusterParticipants, freeParticipants, type Participant } from './participants.ts';
-import { words } from '../../words/index.ts';
 
 export class NetworkTests {
   readonly #fleet: Fleet;
@@ -30,13 +29,13 @@ export class NetworkTests {
   /** Returns the id of the operation. Throws while another test of the same hosts runs. */
   start(request: NetworkTestRequest): string {
     const { clusterId, packets, intervalMs, soakS } = request;
-    const name = clusterId === null ? words.freeHosts : this.#fleet.cluster(clusterId).name;
+    const name = clusterId === null ? 'Free hosts' : this.#fleet.cluster(clusterId).name;
     return this.#operations.start(
       // Other changes may run meanwhile, so this locks neither the cluster nor its hosts.
       {
         kind: 'test-network',
-        title: clusterId === null ? words.testFreeHosts : words.testNetwork(name),
-        result: words.seeNetworkPage,
+        title: clusterId === null ? 'Test the free hosts' : `Test the network of ${name}`,
+        result: 'The network page shows the measurements.',
         cancellable: true,
         locks: [`network ${clusterId}`],
         ...(clusterId === null ? {} : { clusterId }),
@@ -60,7 +59,7 @@ export class NetworkTests {
           });
           this.#changed();
         };
-        const shown = { id: 'measure', title: words.sendPackets, command: null, where: name };
+        const shown = { id: 'measure', title: 'Send packets between all hosts', command: null, where: name };
         step({ ...shown, state: 'running', output: [] });
         const measured = await measure({
           participants,
@@ -77,8 +76,8 @@ export class NetworkTests {
         });
         show(measured, 1, Date.now());
         const output = measured.findings.map(findingText);
-        step({ ...shown, state: 'done', output: output.length === 0 ? [words.noProblems] : output });
-        if (signal.aborted) throw new Error(words.cancelled);
+        step({ ...shown, state: 'done', output: output.length === 0 ? ['No problems found.'] : output });
+        if (signal.aborted) throw new Error('Cancelled.');
       },
     );
   }
@@ -92,7 +91,8 @@ export class NetworkTests {
     const free = hosts.filter(({ id, clusterId: of }) => freeHostIds.includes(id) && of === null);
     if (clusterId === null) return freeParticipants(free, enginePorts(null));
     const cluster = this.#fleet.cluster(clusterId);
-    if (!cluster.capabilities.testNetwork) throw new Error(words.needsAgent(cluster.name));
+    if (!cluster.capabilities.testNetwork)
+      throw new Error(`${cluster.name} runs without the agent, which a network test needs.`);
     return clusterParticipants(cluster, hosts, free, enginePorts(await this.#confOf(clusterId)));
   }
 

@@ -3,7 +3,6 @@ import { networkOf } from '../../../agent/conf/index.ts';
 import { TEST_PORT, type ProbeAddress, type ProbeHost } from '../../../agent/probe/plan.ts';
 import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { ClusterMember, HostView } from '../api.ts';
-import { words } from '../../words/index.ts';
 
 export interface Participant extends ProbeHost {
   /** The host entry; null for a member that is not in the host list. */
@@ -38,7 +37,7 @@ export function clusterParticipants(
       id: nodeId,
       name,
       hostId,
-      whyNot: host === undefined ? words.notListed : whyNot(host),
+      whyNot: host === undefined ? 'it is not in the list under Hosts' : whyNot(host),
       addresses: addresses.map(({ link, address }) => ({
         link,
         address,
@@ -101,7 +100,7 @@ const reachedBy = (addresses: ReadonlyMap<string, string>, hosts: readonly Host[
 const nameOf = ({ report, host }: Host): string => report?.hostname ?? host.name;
 
 function whyNot({ connection, agent, foreign }: Host): string | null {
-  if (connection.kind !== 'connected') return words.isNotConnected;
+  if (connection.kind !== 'connected') return 'it is not connected';
   if (agent.kind === 'running') return null;
-  return foreign === null ? words.hasNoAgent : words.belongsTo(foreign.owner);
+  return foreign === null ? 'the agent does not run there' : `it belongs to ${foreign.owner}`;
 }

@@ -5,7 +5,6 @@
 import { readFileSync } from 'node:fs';
 import ssh2 from 'ssh2';
 import type { BaseAgent, Client, ParsedKey, SignCallback, SigningRequestOptions } from 'ssh2';
-import { words } from '../../words/index.ts';
 
 /** The suffix that a certificate adds to the name of a key's algorithm. */
 const SUFFIX = '-cert-v01@openssh.com';
@@ -167,14 +166,16 @@ export class CertifyingAgent extends ssh2.BaseAgent {
 const REQUEST_IDENTITIES = Buffer.from([0, 0, 0, 1, 11]);
 const IDENTITIES_ANSWER = 12;
 
+const SSH_AGENT_CLOSED = 'The SSH agent closed the connection.';
+
 /** The binary public keys and certificates in an agent (draft-miller-ssh-agent). */
 function listIdentities(agent: BaseAgent): Promise<Buffer[]> {
   return new Promise((resolve, reject) => {
     agent.getStream?.((error, stream) => {
       if (error !== undefined && error !== null) return reject(error);
-      if (stream === undefined) return reject(new Error(words.sshAgentClosed));
+      if (stream === undefined) return reject(new Error(SSH_AGENT_CLOSED));
       let answer = Buffer.alloc(0);
-      stream.on('error', reject).on('close', () => reject(new Error(words.sshAgentClosed)));
+      stream.on('error', reject).on('close', () => reject(new Error(SSH_AGENT_CLOSED)));
       stream.on('data', (chunk: Buffer) => {
         answer = Buffer.concat([answer, chunk]);
         if (answer.length < 5 || answer.length < 4 + answer.readUInt32BE(0)) return;
@@ -262,7 +263,7 @@ const times = <T>(count: number, work: () => T): T[] => Array.from({ length: cou
 function fieldsOf(bytes: Buffer): { string(): Buffer; number(size: 4 | 8): number } {
   let at = 0;
   const take = (length: number): Buffer => {
-    if (at + length > bytes.length) throw new RangeError(words.messageCutOff);
+    if (at + length > bytes.length) throw new RangeError('The message of the SSH agent is incomplete.');
     at += length;
     return bytes.subarray(at - length, at);
   };

@@ -3,7 +3,6 @@ import type { Client } from 'ssh2';
 import { once } from 'node:events';
 import type { Readable, Writable } from 'node:stream';
 import { withinOr } from '../../../agent/os/wait.ts';
-import { words } from '../../words/index.ts';
 
 export interface Executed {
   readonly code: number;
@@ -35,7 +34,7 @@ export function start(
     try {
       client.exec(command, { env: { ...env } }, (error, channel) => {
         if (error !== undefined) {
-          reject(new Error(words.refusesCommands(error.message)));
+          reject(new Error(`The host refuses to run commands: ${error.message}`));
           return;
         }
         const ended = new Promise<number | null>((done) => {
@@ -81,7 +80,7 @@ export async function finish(
   const code = await running.closed;
   await Promise.race([sent, running.closed]);
   if (code === null) {
-    throw new Error((await lossOf(closed)) ?? words.endedBySignal);
+    throw new Error((await lossOf(closed)) ?? 'The command was ended by a signal.');
   }
   return { code, stdout: stdout(), stderr: stderr() };
 }

@@ -16,7 +16,6 @@ import { type ConnectOptions, openSession, type Session } from './log-in.ts';
 import type { ConnectFailure } from './login-failures.ts';
 import { openTerminal, type Terminal } from './terminal.ts';
 import type { SshTarget } from './target.ts';
-import { words } from '../../words/index.ts';
 
 export type { ConnectFailure, ConnectOptions, Executed, OpenedCommand, SshTarget };
 
@@ -100,6 +99,9 @@ function connectionOf(session: Session, usesSudo: boolean, open: SshConnection['
   };
 }
 
+const runsNoCommands = (host: string, user: string, said: string): string =>
+  `The login shell of ${user} at ${host} runs no commands. ${said === '' ? 'It gives no reason.' : `It says: ${said}`}`;
+
 /** Fails with a sentence when the login shell runs no commands. Rejects when the connection is lost. */
 async function openAsAccount(session: Session, command: string): Promise<Result<OpenedCommand, string>> {
   const running = await start(session.client, session.closed, asAccount(command));
@@ -107,7 +109,7 @@ async function openAsAccount(session: Session, command: string): Promise<Result<
   if (said === null) return ok(running);
   const loss = await lossOf(session.closed);
   if (loss !== null) throw new Error(loss);
-  return err(words.runsNoCommands(session.host, session.user, said));
+  return err(runsNoCommands(session.host, session.user, said));
 }
 
 /**

@@ -19,7 +19,6 @@ import {
 import { hostLabel } from './known-hosts.ts';
 import type { ResolvedTarget } from './target.ts';
 import type { SecretQuestion } from '../api.ts';
-import { words } from '../../words/index.ts';
 
 /** The name of a server in known_hosts. */
 export const serverLabel = ({ hostKeyAlias, address, port }: ResolvedTarget): string =>
@@ -74,7 +73,7 @@ export function gatherCredentials(
       prompt: (_name, _instructions, _language, prompts, finish) =>
         finish(prompts.length === 1 && prompts[0]?.echo !== true ? [password] : []),
     });
-    offered.push(words.thePassword);
+    offered.push('the password');
   }
 
   const certificatesFor = (file: string): Certificate[] => {
@@ -82,7 +81,7 @@ export function gatherCredentials(
     if (found === null) return [];
     const now = Date.now();
     if (isValid(found, now)) return [found];
-    problems.push(words.certificateUnusable(file, now < found.validFromMs ? words.notValidYet : words.expired));
+    problems.push(`The certificate ${file} ${now < found.validFromMs ? 'is not valid yet' : 'has expired'}.`);
     return [];
   };
   const certificates = target.certificateFiles.flatMap(certificatesFor);
@@ -93,26 +92,26 @@ export function gatherCredentials(
       text = readFileSync(file);
     } catch (error) {
       if (named && (agent === null || publicKeyOf(file) === null))
-        problems.push(words.keyUnreadable(file, (error as NodeJS.ErrnoException).code ?? 'error'));
+        problems.push(`The key ${file} cannot be read (${(error as NodeJS.ErrnoException).code ?? 'error'}).`);
       return;
     }
     const parsed = readKey(text, secrets({ kind: 'passphrase', target: file }));
     if (!(parsed instanceof Error) && !parsed.isPrivateKey()) {
       // A public key in IdentityFile chooses one of the keys in the SSH agent.
-      if (agent === null) problems.push(words.keyOnlyPublic(file));
+      if (agent === null) problems.push(`${file} is a public key, and there is no SSH agent that has its private key.`);
     } else if (!(parsed instanceof Error)) {
       const own = [...certificates, ...certificatesFor(`${file}-cert.pub`)];
       for (const certificate of own.filter(({ key }) => key.equals(parsed.getPublicSSH()))) {
         methods.push({ type: 'publickey', username, key: certified(parsed, certificate) });
-        offered.push(words.certificateOf(file));
+        offered.push(`the certificate of ${file}`);
       }
       methods.push({ type: 'publickey', username, key: parsed });
       tried.push(parsed.getPublicSSH());
-      offered.push(words.keyOf(file));
+      offered.push(`the key ${file}`);
     } else if (/passphrase|integrity|decrypt/i.test(parsed.message)) {
       locked.push(file);
     } else if (named) {
-      problems.push(words.keyUnknown(file, parsed.message));
+      problems.push(`The key ${file} is not a private key this app can read (${parsed.message}).`);
     }
   };
 
@@ -121,11 +120,11 @@ export function gatherCredentials(
   if (agent !== null && agent !== '') {
     const chosen = (target.identityFiles ?? defaultKeys).map(publicKeyOf).filter((key) => key !== null);
     const failed = (): void => {
-      if (target.agent !== undefined) problems.push(words.sshAgentSilent(agent));
+      if (target.agent !== undefined) problems.push(`The SSH agent at ${agent} does not answer.`);
     };
     const choice = { certificates, chosen, tried, onlyChosen: target.identitiesOnly, failed, signing };
     methods.push({ type: 'agent', username, agent: new CertifyingAgent(agent, choice) });
-    offered.push(words.keysOfSshAgent);
+    offered.push('the keys and certificates of the SSH agent');
   }
   if (target.identityFiles === null) for (const file of defaultKeys) addKey(file, false);
   return { methods, locked, problems, offered };

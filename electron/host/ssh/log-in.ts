@@ -19,13 +19,19 @@ import {
   tooLargeOf,
   recordedTypes,
 } from './known-hosts.ts';
-import { type ConnectFailure, describeError, failureOf, rejectedByPam, withNotes } from './login-failures.ts';
+import {
+  CONNECTION_CLOSED,
+  describeError,
+  failureOf,
+  rejectedByPam,
+  withNotes,
+  type ConnectFailure,
+} from './login-failures.ts';
 import { loginPatience } from './login-patience.ts';
 import { runProxyCommand } from './proxy-command.ts';
 import { resolveWithSsh } from './ssh-program.ts';
 import { nameUnsafeForShells, type ResolvedTarget, type SshTarget } from './target.ts';
 import { resolveTarget } from './user-config.ts';
-import { words } from '../../words/index.ts';
 
 export interface ListedLogin {
   readonly target: SshTarget;
@@ -61,7 +67,7 @@ export interface Session {
   readonly end: () => void;
 }
 
-const CLOSED = words.connectionClosed;
+const CLOSED = CONNECTION_CLOSED;
 
 /** Jump hosts in a row, and jump hosts of jump hosts. */
 const MAX_JUMPS = 8;
@@ -69,7 +75,7 @@ const MAX_JUMPS = 8;
 /** The target with the user's SSH settings, or a sentence that says why it cannot be reached. */
 export async function settingsOf(target: SshTarget, { userConfig }: ConnectOptions): Promise<ResolvedTarget | string> {
   const unsafe = nameUnsafeForShells(target);
-  if (unsafe !== null) return words.unsafeName(unsafe);
+  if (unsafe !== null) return `"${unsafe}" has characters that SSH does not allow in the name of a host or a user.`;
   return userConfig === undefined ? resolveWithSsh(target) : resolveTarget(target, parseConfig(userConfig));
 }
 
@@ -83,7 +89,11 @@ export async function openSession(
   if (typeof resolved === 'string') return err({ kind: 'unreachable', reason: resolved });
 
   const large = tooLargeOf([...options.knownHostsFiles, ...resolved.knownHostsFiles]);
-  if (large !== null) return err({ kind: 'unreachable', reason: words.knownHostsTooLarge(large, quote(large)) });
+  if (large !== null)
+    return err({
+      kind: 'unreachable',
+      reason: `${large} is larger than 16 MiB. Remove the keys of hosts that are gone: ssh-keygen -R HOST -f ${quote(large)}`,
+    });
 
   const requested = typesOnRecord(resolved, options).join();
   let session = await connect(resolved, options, depth);
@@ -124,7 +134,10 @@ async function connect(
   const said = session.error.kind === 'unreachable' ? await route?.lastWords?.() : undefined;
   route?.end();
   if (said === undefined || said === '') return session;
-  return err({ kind: 'unreachable', reason: words.proxyCommandFailed(target.name, said) });
+  return err({
+    kind: 'unreachable',
+    reason: `The ProxyCommand for ${target.name} gives no connection. It says: ${said}`,
+  });
 }
 
 /** Null for a server that is reached directly. */
@@ -140,7 +153,7 @@ export async function routeTo(
   const last = target.jumps.at(-1);
   if (last === undefined) return ok(null);
   if (depth === MAX_JUMPS) {
-    return err({ kind: 'unreachable', reason: words.tooManyJumps(target.address) });
+    return err({ kind: 'unreachable', reason: `There are too many jump hosts on the way to ${target.address}.` });
   }
   // As with `ssh -J a,b host`, the jump hosts before the last one lead to it; the first is reached by its own settings.
   const before = target.jumps.slice(0, -1).map(jumpWords).join(',');
@@ -150,7 +163,7 @@ export async function routeTo(
   const jumpSession = await openSession(jump, { ...options, secrets }, depth + 1);
   if (!jumpSession.ok) {
     return jumpSession.error.kind === 'unreachable'
-      ? err({ kind: 'unreachable', reason: words.atJumpHost(last.address, jumpSession.error.reason) })
+      ? err({ kind: 'unreachable', reason: `At the jump host ${last.address}: ${jumpSession.error.reason}` })
       : jumpSession;
   }
   const { client, end } = jumpSession.value;
@@ -159,7 +172,7 @@ export async function routeTo(
   });
   if (!(through instanceof Error)) return ok({ stream: through, end });
   end();
-  const reason = words.jumpHostCannotReach(last.address, target.address, through.message);
+  const reason = `${last.address} cannot reach ${target.address}: ${through.message}`;
   return err({ kind: 'unreachable', reason });
 }
 

@@ -2,7 +2,6 @@
 import type { ConnectionState, SecretQuestion } from '../api.ts';
 import { accountOf, type Credentials, type ReadSecret } from './credentials.ts';
 import type { ResolvedTarget } from './target.ts';
-import { words } from '../../words/index.ts';
 
 /** Why a connection failed. Corresponds to ConnectionState. */
 export type ConnectFailure =
@@ -25,6 +24,9 @@ export type ConnectFailure =
     }
   | Extract<ConnectionState, { kind: 'changed-key' | 'login-refused' | 'sudo-refused' }>;
 
+const refusedLogin = (address: string, user: string, offered: string): string =>
+  `${address} refused the login of ${user} (offered: ${offered === '' ? 'nothing' : offered}).`;
+
 export function failureOf(
   error: Error & { level?: string; code?: string | number },
   target: ResolvedTarget,
@@ -46,16 +48,16 @@ export function failureOf(
   };
   const locked = credentials.locked[0];
   if (locked !== undefined && (target.identityFiles?.includes(locked) === true || !takesPassword)) {
-    return ask({ kind: 'passphrase', target: locked }, words.keyNeedsPassphrase(locked));
+    return ask({ kind: 'passphrase', target: locked }, `The key ${locked} needs a passphrase.`);
   }
-  const refusal = words.refusedLogin(target.address, target.user, credentials.offered.join(', '));
+  const refusal = refusedLogin(target.address, target.user, credentials.offered.join(', '));
   // Ubuntu installs root without a password, and the app logs in as root unless a user is named.
-  const advice = target.user === 'root' ? [words.rootMayBeLocked] : [];
+  const advice = target.user === 'root' ? ['If root may not log in there, enter a user who may use sudo.'] : [];
   const reason = [refusal, ...credentials.problems, ...advice].join(' ');
   if (takesPassword) return ask({ kind: 'password', target: accountOf(target) }, reason);
   return {
     kind: 'login-refused',
-    reason: `${reason} ${words.serverTakesKeysOnly(target.user)}`,
+    reason: `${reason} The server accepts only keys: add a public key to ${target.user}'s authorized_keys there.`,
   };
 }
 
@@ -67,35 +69,46 @@ export function withNotes(failure: ConnectFailure, notes: readonly string[]): Co
 
 /** sshd closes the connection when PAM rejects an account although the key or password is right. */
 export function rejectedByPam({ user, address }: ResolvedTarget, said: string): ConnectFailure {
-  const why = said === '' ? words.accountMayBeLocked : words.serverSays(said);
-  return { kind: 'login-refused', reason: words.closedDuringLogin(address, user, why) };
+  const why = said === '' ? 'The account may be locked, or the host is still starting.' : `It says: ${said}`;
+  return { kind: 'login-refused', reason: `${address} closed the connection during the login of ${user}. ${why}` };
 }
+
+export const nobodyThere = (at: string): string =>
+  `Nothing answers at ${at}. Check the address, and whether the host is on.`;
+
+export const nameUnknown = (address: string): string => `The name ${address} cannot be resolved.`;
+
+export const closedConnection = (at: string): string => `${at} closed the connection.`;
+
+export const stoppedAnswering = (at: string): string => `${at} has stopped answering.`;
 
 /** Describes a network or ssh2 error. */
 export function describeError(
   error: Error & { level?: string; code?: string | number },
   target: Pick<ResolvedTarget, 'address' | 'port'>,
 ): string {
-  const at = words.addressAndPort(target.address, target.port);
+  const at = `${target.address} port ${target.port}`;
   switch (error.code) {
     case 'ECONNREFUSED':
-      return words.refusesConnection(at);
+      return `A host answers at ${at}, but not with SSH: connection refused. Check the port, and whether sshd runs there.`;
     case 'ENOTFOUND':
     case 'EAI_AGAIN':
-      return words.nameUnknown(target.address);
+      return nameUnknown(target.address);
     // The hosts of a network report this when none of them has the address.
     case 'EHOSTUNREACH':
     case 'ETIMEDOUT':
-      return words.nobodyThere(at);
+      return nobodyThere(at);
     case 'ENETUNREACH':
-      return words.noRoute(at);
+      return `${at} is unreachable: this machine has no route to that network.`;
     case 'ECONNRESET':
     case 'EPIPE':
-      return words.closedConnection(at);
+      return closedConnection(at);
     default:
   }
   if (error.level === 'client-timeout') {
-    return error.message.includes('Keepalive') ? words.stoppedAnswering(at) : words.nobodyThere(at);
+    return error.message.includes('Keepalive') ? stoppedAnswering(at) : nobodyThere(at);
   }
   return `${at}: ${error.message}.`;
 }
+
+export const CONNECTION_CLOSED = 'The connection was closed.';

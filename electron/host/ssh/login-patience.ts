@@ -3,7 +3,7 @@
  * would count it.
  */
 import type { Client } from 'ssh2';
-import { words } from '../../words/index.ts';
+import { CONNECTION_CLOSED } from './login-failures.ts';
 
 /** sshd closes a login after two minutes (sshd_config(5), LoginGraceTime). */
 const SIGNS_WITHIN_MS = 110_000;
@@ -19,7 +19,7 @@ export function loginPatience(client: Client, mostMs: number): { readonly signin
     clearTimeout(timer);
     if (isOver) return;
     timer = setTimeout(() => {
-      client.emit('error', Object.assign(new Error(words.connectionClosed), { level: 'client-timeout' }));
+      client.emit('error', Object.assign(new Error(CONNECTION_CLOSED), { level: 'client-timeout' }));
       client.destroy();
     }, ms);
   };

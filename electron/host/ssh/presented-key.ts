@@ -3,9 +3,8 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import { withinOr } from '../../../agent/os/wait.ts';
 import { err, ok, type Result } from '../../../agent/result.ts';
-import { words } from '../../words/index.ts';
 import { type ConnectOptions, hostKeyOrder, routeTo } from './log-in.ts';
-import { describeError } from './login-failures.ts';
+import { closedConnection, describeError, nobodyThere } from './login-failures.ts';
 import type { ResolvedTarget } from './target.ts';
 
 /** The key, or why there is none. `types` are requested first. The time limit holds for the route and for the server, each. */
@@ -14,13 +13,13 @@ export async function presentedKey(
   options: ConnectOptions,
   types: readonly string[],
 ): Promise<Result<Buffer, string>> {
-  const silent = err(words.nobodyThere(words.addressAndPort(target.address, target.port)));
+  const silent = err(nobodyThere(`${target.address} port ${target.port}`));
   const routing = routeTo(target, options, 0);
   const route = await withinOr(routing, 2 * options.timeoutMs, null);
   const client = new ssh2.Client();
   try {
     if (route === null) return silent;
-    if (!route.ok) return err('reason' in route.error ? route.error.reason : words.otherHostKey);
+    if (!route.ok) return err('reason' in route.error ? route.error.reason : 'its host key is another one than before');
     return await withinOr(exchangeKeys(client, target, route.value?.stream, types), options.timeoutMs, silent);
   } finally {
     client.destroy();
@@ -36,7 +35,7 @@ const exchangeKeys = (
 ): Promise<Result<Buffer, string>> =>
   new Promise((resolve) => {
     client.on('error', (error) => resolve(err(describeError(error, target))));
-    client.on('close', () => resolve(err(words.closedConnection(words.addressAndPort(target.address, target.port)))));
+    client.on('close', () => resolve(err(closedConnection(`${target.address} port ${target.port}`))));
     client.connect({
       host: target.address,
       port: target.port,

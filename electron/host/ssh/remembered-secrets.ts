@@ -9,7 +9,6 @@ import { withinOr } from '../../../agent/os/wait.ts';
 import type { SecretQuestion } from '../api.ts';
 import { SECRETS_VERSION, writeSettings } from '../settings.ts';
 import { sameQuestion } from './credentials.ts';
-import { words } from '../../words/index.ts';
 
 /** Given by the shell that the app runs in. */
 export interface Keychain {
@@ -80,7 +79,7 @@ export class RememberedSecrets {
 
   /** Encrypts a secret for `keep`. */
   async seal(value: string): Promise<string> {
-    if (this.#keychain === null || !this.#isAvailable) throw new Error(words.noKeychain);
+    if (this.#keychain === null || !this.#isAvailable) throw new Error('The keychain of the system is not available.');
     return (await this.#keychain.encrypt(value)).toString('base64');
   }
 

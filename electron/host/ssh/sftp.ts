@@ -5,7 +5,6 @@
 import type { FileEntryWithStats, SFTPWrapper, Stats } from 'ssh2';
 import protocol from 'ssh2/lib/protocol/SFTP.js';
 import { visibleText } from '../../../agent/visible-text.ts';
-import { words } from '../../words/index.ts';
 import type { SshConnection } from './connection.ts';
 
 /** Why the server refuses a request (draft-ietf-secsh-filexfer-02, section 7). */
@@ -42,6 +41,8 @@ const END_OF_FILE = 1;
 /** A server with a dead mount never answers. */
 const ANSWERS_WITHIN_MS = 15_000;
 
+const SFTP_ENDED = 'The SFTP server of the host has ended.';
+
 export async function openSftp(ssh: SshConnection): Promise<Sftp> {
   const command = await ssh.open(SERVER);
   command.stderr.resume();
@@ -77,9 +78,9 @@ export async function openSftp(ssh: SshConnection): Promise<Sftp> {
     let timer: NodeJS.Timeout | undefined;
     try {
       return await new Promise<T>((resolve, reject) => {
-        if (closed) throw new Error(words.sftpEnded);
+        if (closed) throw new Error(SFTP_ENDED);
         timer = setTimeout(() => {
-          reject(new Error(words.sftpSilent));
+          reject(new Error('The SFTP server of the host does not answer.'));
           end();
         }, ANSWERS_WITHIN_MS);
         // The value is missing only for requests without a result.
@@ -92,7 +93,15 @@ export async function openSftp(ssh: SshConnection): Promise<Sftp> {
 
   await ask<void>((answer) => {
     client.once('ready', () => answer(null));
-    void command.closed.then((code) => answer(new Error(code === NOT_FOUND ? words.noSftpServer : words.sftpEnded)));
+    void command.closed.then((code) =>
+      answer(
+        new Error(
+          code === NOT_FOUND
+            ? 'The host has no SFTP server. On Debian the package openssh-sftp-server has one.'
+            : SFTP_ENDED,
+        ),
+      ),
+    );
     client._init();
   });
   return {

@@ -8,7 +8,6 @@ import { type ConfigFile, stateOf } from './config-file.ts';
 import { systemKnownHosts } from './known-hosts.ts';
 import { ownAccount, resolvedTarget, type ResolvedTarget, type Settings, type SshTarget } from './target.ts';
 import { readUserConfig, resolveTarget, settingsFor, userConfigFile } from './user-config.ts';
-import { words } from '../../words/index.ts';
 
 /** The settings, or why there are none. */
 type Answer = Settings | string;
@@ -93,8 +92,9 @@ async function run({ address, port, user }: SshTarget): Promise<Answer> {
   try {
     return parseSettings(await runProgram('ssh', args, { timeoutMs: ANSWERS_WITHIN_MS, inheritsEnv: true }));
   } catch (error) {
-    if (error instanceof ProgramError && error.kind === 'missing') return words.noSshProgram;
-    return words.sshRefusesSettings((stderrOf(error) || messageOf(error)).split('\n')[0] ?? '');
+    if (error instanceof ProgramError && error.kind === 'missing')
+      return 'This machine has no ssh program, so the app reads ~/.ssh/config itself.';
+    return `ssh cannot read the SSH settings, so the app reads ~/.ssh/config itself. ssh says: ${(stderrOf(error) || messageOf(error)).split('\n')[0] ?? ''}`;
   }
 }
 

@@ -1,6 +1,5 @@
 /** Describes how to reach a host: the address from the app, completed by the SSH settings for that host. */
 import { homedir, hostname, userInfo, type UserInfo } from 'node:os';
-import { words } from '../../words/index.ts';
 
 /** The target as the user entered it. An empty `user` means the configured one, else root. */
 export interface SshTarget {
@@ -79,9 +78,11 @@ export function resolvedTarget(
 
   const jumpWords = entered.jump ?? one('proxyjump');
   const jumps = jumpWords === null ? [] : withTokens(jumpWords, forRoute).split(',').map(jumpOf);
-  if (jumps.includes(null)) return words.noJumpHosts(jumpWords ?? '');
+  if (jumps.includes(null))
+    return `"${jumpWords ?? ''}" names no jump hosts. Each is [user@]host[:port], separated by commas.`;
   const proxyCommand = jumps.length > 0 ? null : one('proxycommand');
-  if (proxyCommand !== null && one('proxyusefdpass') === 'yes') return words.noPassedSockets(entered.address);
+  if (proxyCommand !== null && one('proxyusefdpass') === 'yes')
+    return `The SSH settings of ${entered.address} use ProxyUseFdpass, which this app does not support. Use a ProxyCommand without it, or ProxyJump.`;
 
   const configuredKeys = all('identityfile');
   const areDefault = configuredKeys.length !== 1 && configuredKeys.every((file) => DEFAULT_KEY.test(file));

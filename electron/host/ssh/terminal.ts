@@ -4,7 +4,6 @@ import type { Readable } from 'node:stream';
 import { forAnyShell } from '../../../agent/os/sudo.ts';
 import type { TerminalSize } from '../api.ts';
 import { chooseLocale, localeOf } from './locale.ts';
-import { words } from '../../words/index.ts';
 
 export interface Terminal {
   /** The host waits while it is paused. */
@@ -43,7 +42,7 @@ export async function openTerminal(
     void connectionClosed.then((reason) => reject(new Error(reason)));
     const opened = (error: Error | undefined, channel: ClientChannel): void => {
       if (error === undefined) resolve(terminalOf(channel, connectionClosed));
-      else reject(new Error(words.opensNoTerminal(error.message)));
+      else reject(new Error(`The host opens no terminal: ${error.message}`));
     };
     try {
       if (command === null) client.shell(pty, { env: { ...env } }, opened);

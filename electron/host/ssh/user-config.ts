@@ -12,7 +12,6 @@ import {
   type SshTarget,
   withTokens,
 } from './target.ts';
-import { words } from '../../words/index.ts';
 
 export const userConfigFile = (): string => join(homedir(), '.ssh', 'config');
 
@@ -52,7 +51,8 @@ export function resolveTarget(
   note?: string,
 ): ResolvedTarget | string {
   const { settings, ignored } = settingsFor(target, config);
-  const notes = ignored.length === 0 ? [] : [words.settingsIgnored([...new Set(ignored)].join(', '))];
+  const notes =
+    ignored.length === 0 ? [] : [`It cannot apply these settings there: ${[...new Set(ignored)].join(', ')}.`];
   return resolvedTarget(target, settings, defaultUser, note === undefined ? notes : [note, ...notes]);
 }
 

@@ -5,7 +5,6 @@ import type { AgentClient } from '../agent/client.ts';
 import type { ClusterView, FoundTasks, TaskQuery } from '../api.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { OwnTasks } from './own-tasks.ts';
-import { words } from '../../words/index.ts';
 
 /** A place with its own log: a cluster, whose nodes share one, or a host that is in no cluster. */
 interface Place {
@@ -45,16 +44,16 @@ async function ask(
   { agents, name }: Place,
   query: TaskQuery,
 ): Promise<{ tasks: readonly Task[]; reason: string | null }> {
-  let reason = words.logUnreachable(name);
+  let reason = `The log of ${name} is not here: none of its hosts can be reached.`;
   for (const agent of agents) {
     if (!agent.can('tasks')) {
-      reason = words.logNeedsNewerAgent(name);
+      reason = `${name} keeps no log yet: its agent is older. Upgrade it.`;
       continue;
     }
     try {
       return { tasks: await agent.tasks(query), reason: null };
     } catch (error) {
-      reason = words.logUnreadable(name, messageOf(error));
+      reason = `The log of ${name} cannot be read: ${messageOf(error)}`;
     }
   }
   return { tasks: [], reason };

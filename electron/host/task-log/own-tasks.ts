@@ -7,7 +7,6 @@ import { TASK_FORMAT, latest, shortSteps, type Task } from '../../../agent/node/
 import { appendTo, readTasks } from '../../../agent/node/task-log/task-files.ts';
 import { isLiving, processMark } from '../../../agent/os/process-state.ts';
 import type { ClusterView, EndedApply, OperationKind, OperationView } from '../api.ts';
-import { words } from '../../words/index.ts';
 
 interface OwnTaskPorts {
   readonly settingsDirectory: string;
@@ -53,7 +52,9 @@ export class OwnTasks {
     const wanted = latest(readTasks(this.#folder)).filter((task) => cluster === null || belongsTo(task, cluster));
     const tasks = wanted.map((task): Task => {
       const isBroken = task.process === undefined ? task.startedMs < this.#startedMs : !isLiving(task.process);
-      return task.outcome === 'running' && isBroken ? { ...task, outcome: 'broken-off', detail: words.appEnded } : task;
+      return task.outcome === 'running' && isBroken
+        ? { ...task, outcome: 'broken-off', detail: 'The app ended before the task was done.' }
+        : task;
     });
     return [...tasks, ...this.#ports.applies(cluster?.name ?? null).map(taskOfApply)];
   }
@@ -102,7 +103,7 @@ function taskOfApply({
     format: TASK_FORMAT,
     id,
     kind: 'apply-conf',
-    title: words.appliedVersion(version),
+    title: `Apply corosync.conf version ${version}`,
     by: author,
     from: null,
     node: leader,
@@ -110,6 +111,6 @@ function taskOfApply({
     endedMs,
     outcome: OUTCOME[outcome],
     detail: by === author ? reason : `${reason} (${by})`,
-    steps: [{ title: words.changes, state: 'done', output: [...changes] }],
+    steps: [{ title: 'Changes', state: 'done', output: [...changes] }],
   };
 }

@@ -4,7 +4,6 @@
  */
 import { existsSync } from 'node:fs';
 import { runProgram } from '../../../agent/os/run-program.ts';
-import { words } from '../../words/index.ts';
 
 export type LoginOutcome = 'accepted' | 'refused' | 'too-many';
 
@@ -15,8 +14,8 @@ const CHECKER = ['/usr/sbin/unix_chkpwd', '/sbin/unix_chkpwd'].find((file) => ex
 
 /** Why nobody can log in on this machine; null when it is possible. */
 export function whyNoLogins(): string | null {
-  if (CHECKER === null) return words.noPasswordChecker;
-  return process.getuid?.() === 0 ? null : words.onlyRootChecks;
+  if (CHECKER === null) return 'unix_chkpwd of PAM is missing (Debian’s package libpam-modules-bin)';
+  return process.getuid?.() === 0 ? null : 'only root can check the passwords of accounts';
 }
 
 const ACCOUNT = /^[a-z_][a-z0-9_.-]{0,31}$/i;

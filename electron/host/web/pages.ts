@@ -1,6 +1,5 @@
 /** Pages that the browser mode serves beside the app: for errors, and for the login. */
 import { freshToken } from './security.ts';
-import { words } from '../../words/index.ts';
 
 const escaped = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
@@ -32,7 +31,7 @@ export const signInPage = (message: string | null): string => `<!doctype html>
 <meta name="viewport" content="width=device-width">
 <!-- Without a referrer the browser would not name the form's origin. -->
 <meta name="referrer" content="same-origin">
-<title>${words.logIn} – Ringmaster</title>
+<title>Log in – Ringmaster</title>
 <style>
   :root { color-scheme: light dark; font: 16px/1.5 system-ui, sans-serif; }
   body { max-width: 20rem; margin: 18vh auto; padding: 0 1.5rem; }
@@ -45,9 +44,9 @@ export const signInPage = (message: string | null): string => `<!doctype html>
 <h1>Ringmaster</h1>
 ${message === null ? '' : `<p role="alert">${escaped(message)}</p>`}
 <form method="post" action="/login">
-  <label>${words.account} <input name="account" autocomplete="username" autocapitalize="none" required autofocus></label>
-  <label>${words.password} <input name="password" type="password" autocomplete="current-password" required></label>
-  <button>${words.logIn}</button>
+  <label>Account <input name="account" autocomplete="username" autocapitalize="none" required autofocus></label>
+  <label>Password <input name="password" type="password" autocomplete="current-password" required></label>
+  <button>Log in</button>
 </form>
 </html>
 `;
@@ -69,7 +68,7 @@ export function loginPage(key: string): { readonly html: string; readonly policy
 <meta charset="utf-8">
 <meta name="color-scheme" content="dark light">
 <title>Ringmaster</title>
-<noscript>${words.needsJavaScript}</noscript>
+<noscript>Ringmaster needs JavaScript, which is disabled in this browser.</noscript>
 <script nonce="${nonce}">
 localStorage.setItem('${STORED_AS}', '${key}');
 location.replace('/');

@@ -26,7 +26,6 @@ import {
   sameToken,
 } from './security.ts';
 import { staticFile } from './static-files.ts';
-import { words } from '../../words/index.ts';
 
 interface ServedApp {
   connectRenderer(channel: RendererChannel): () => void;
@@ -127,11 +126,15 @@ export async function serveBrowser(
       return logIn(request, response, entrance.logins);
     }
     if (entrance === undefined && !isOwnHost(request.headers.host, port)) {
-      return page(response, 421, messagePage(words.wrongHostName, words.localOnly));
+      return page(
+        response,
+        421,
+        messagePage('Wrong host name', 'This server answers to 127.0.0.1 and localhost only.'),
+      );
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') {
       response.setHeader('Allow', 'GET, HEAD');
-      return page(response, 405, messagePage(words.methodNotAllowed, words.getOnly));
+      return page(response, 405, messagePage('Method not allowed', 'This server only accepts GET requests.'));
     }
     const [path = '/', query = ''] = (request.url ?? '/').split('?', 2);
     const token = entrance === undefined ? new URLSearchParams(query).get('token') : null;
@@ -155,11 +158,11 @@ export async function serveBrowser(
       sessions = sessions.filter((one) => one !== session);
       entrance.logins.ended(session.account ?? '', addressOf(request));
       for (const [socket, owner] of owners) if (owner === session) socket.terminate();
-      return page(response, 200, signInPage(words.loggedOut), SIGN_IN_POLICY);
+      return page(response, 200, signInPage('You are logged out.'), SIGN_IN_POLICY);
     }
     const file = await staticFile(options.staticDirectory, path);
     if (file === null) {
-      return page(response, 404, messagePage(words.notFound, words.nothingHere));
+      return page(response, 404, messagePage('Not found', 'There is nothing at this address.'));
     }
     response.writeHead(200, {
       ...SECURITY_HEADERS,
@@ -171,13 +174,17 @@ export async function serveBrowser(
   }
 
   async function logIn(request: IncomingMessage, response: ServerResponse, logins: Logins): Promise<void> {
-    if (!isAllowedOrigin(request)) return page(response, 403, messagePage(words.refused, words.logInFromPage));
+    if (!isAllowedOrigin(request))
+      return page(response, 403, messagePage('Refused', 'Log in from this server’s page.'));
     const form = await readForm(request);
-    if (form === null) return page(response, 413, messagePage(words.refused, words.formTooLong));
+    if (form === null) return page(response, 413, messagePage('Refused', 'The form is too long.'));
     const account = form.get('account') ?? '';
     const outcome = await logins.attempt(account, form.get('password') ?? '', addressOf(request));
     if (outcome === 'accepted') return openSession(response, account);
-    const message = outcome === 'refused' ? words.loginRefused : words.tooManyLogins;
+    const message =
+      outcome === 'refused'
+        ? 'Wrong name or password, or the account is not in the group ringmaster.'
+        : 'Too many failed logins. Try again in 15 minutes.';
     page(response, outcome === 'refused' ? 401 : 429, signInPage(message), SIGN_IN_POLICY);
   }
 
@@ -276,5 +283,13 @@ function page(response: ServerResponse, status: number, html: string, policy = C
   response.end(html);
 }
 
-const USED = messagePage(words.linkUsed, `${words.linkWorksOnce} ${words.startAgain}`);
-const NOT_LOGGED_IN = messagePage(words.notLoggedIn, `${words.openWithLink} ${words.startAgain}`);
+const HOW_TO_START_AGAIN = 'Start Ringmaster again (npm start), or open the newest link that it printed.';
+
+const USED = messagePage(
+  'This link has been used',
+  `Each link works once, so that nobody can log in with a link from a history or a log. ${HOW_TO_START_AGAIN}`,
+);
+const NOT_LOGGED_IN = messagePage(
+  'Not logged in',
+  `Open Ringmaster with the link that it prints when it starts. ${HOW_TO_START_AGAIN}`,
+);

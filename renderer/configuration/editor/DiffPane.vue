@@ -2,7 +2,6 @@
 import { onBeforeUnmount, onMounted, useTemplateRef, watch } from 'vue';
 import { useTheme } from '../../stores/theme.ts';
 import { hoversOutliveEditors, COMMON, COROSYNC, monaco, newModel, themeName } from './monaco.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 /** Two versions of a file side by side. */
 const {
@@ -43,7 +42,7 @@ onMounted(() => {
 
 /** Monaco 0.57 clears originalAriaLabel and modifiedAriaLabel right after it has created the editors. */
 function nameSides(): void {
-  const [left, right] = names ?? [texts.leftFile, texts.rightFile];
+  const [left, right] = names ?? ['Left file', 'Right file'];
   editor?.getOriginalEditor().updateOptions({ ariaLabel: left });
   editor?.getModifiedEditor().updateOptions({ ariaLabel: right });
 }

@@ -7,7 +7,6 @@ import { useTheme } from '../../stores/theme.ts';
 import { markersOf, openTexts } from './text-help.ts';
 import { changedPart } from '../draft.ts';
 import { hoversOutliveEditors, COMMON, COROSYNC, monaco, newModel, themeName } from './monaco.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 /** The text editor, for corosync.conf unless told otherwise. Only opening another file resets the undo history. */
 const {
@@ -73,7 +72,7 @@ onMounted(() => {
     model,
     theme: themeName(theme.dark),
     // Monaco keeps Tab for indentation until it is told otherwise.
-    ariaLabel: texts.pressCtrlMToLeave(name),
+    ariaLabel: `${name}. Press Ctrl+M to leave with Tab.`,
     ...readOnlyOptions(),
     fixedOverflowWidgets: true,
     glyphMargin: false,
@@ -86,10 +85,10 @@ onMounted(() => {
   });
   hoversOutliveEditors();
   const keybindings = [monaco.KeyMod.CtrlCmd | monaco.KeyCode.KeyS];
-  const review = editor.addAction({ id: 'review', label: texts.compare, keybindings, run: () => emit('review') });
+  const review = editor.addAction({ id: 'review', label: 'Compare', keybindings, run: () => emit('review') });
   const copy = editor.addAction({
     id: 'copy-address',
-    label: texts.copyAddressOfThisLine,
+    label: 'Copy address of this line',
     contextMenuGroupId: '9_cutcopypaste',
     run: (here) => copyAddress(addressOf(here.getPosition()?.lineNumber ?? 1)),
   });

@@ -3,8 +3,9 @@ import type * as Monaco from 'monaco-editor/editor/editor.api.js';
 import { completions, foldings, format, hover, nameAt, outline, renameNode } from '../../../agent/conf/index.ts';
 import { valueRange } from '../../../agent/conf/syntax.ts';
 import { useToasts } from '../../stores/toasts.ts';
-import { texts } from '../../words/texts/configuration.ts';
 import { rangeOf, registerHelp } from './text-help.ts';
+
+const ONLY_NODE_CAN_BE_RENAMED = 'Only a node can be renamed: go to its name.';
 
 export function registerLanguage(monaco: typeof Monaco, id: string): void {
   monaco.languages.register({ id });
@@ -51,16 +52,16 @@ export function registerLanguage(monaco: typeof Monaco, id: string): void {
         endLineNumber: lineNumber,
         endColumn: column,
       };
-      if (found === null) return { range: nowhere, text: '', rejectReason: texts.onlyNodeCanBeRenamed };
+      if (found === null) return { range: nowhere, text: '', rejectReason: ONLY_NODE_CAN_BE_RENAMED };
       return { range: rangeOf(valueRange(found.entry)), text: found.name };
     },
     provideRenameEdits: (model, { lineNumber, column }, to) => {
       const found = nameAt(model.getValue(), lineNumber, column);
-      if (found === null) return { edits: [], rejectReason: texts.onlyNodeCanBeRenamed };
+      if (found === null) return { edits: [], rejectReason: ONLY_NODE_CAN_BE_RENAMED };
       const renamed = renameNode(model.getValue(), found.name, to);
       if (!renamed.ok) {
         // Monaco only logs the reason to the console.
-        useToasts().show('bad', texts.wasNotRenamed(found.name), renamed.error);
+        useToasts().show('bad', `${found.name} was not renamed`, renamed.error);
         return { edits: [], rejectReason: renamed.error };
       }
       const edits = renamed.value.map((edit) => ({

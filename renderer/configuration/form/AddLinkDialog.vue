@@ -6,8 +6,6 @@ import Button from '../../ui/Button.vue';
 import Dialog from '../../ui/Dialog.vue';
 import AddressField from './AddressField.vue';
 import { offersFor, onlyCommonNetwork, type Machine } from './address-offers.ts';
-import { everywhere } from '../../words/texts/everywhere.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 /** Asks for the address of every node on the new link. */
 const { text, link, machines } = defineProps<{
@@ -44,42 +42,38 @@ function add(): void {
 
 <template>
   <Dialog
-    :title="texts.addLink(link)"
-    :description="texts.redundantNetworkBetweenNodesUsed"
+    :title="`Add link ${link}`"
+    description="A redundant network between the nodes, used when another link fails. Choose each node’s address on it."
     :width="560"
     data-testid="add-link"
     @close="emit('close')"
   >
     <div class="stack-3">
       <Banner v-if="without.length > 0" tone="warn" data-testid="no-second-network">
-        {{
-          texts.noFreeAddressOtherLinks(
-            without.map(({ name }) => name).join(', '),
-            without.length === 1 ? 'has' : 'have',
-          )
-        }}
+        {{ without.map(({ name }) => name).join(', ') }} {{ without.length === 1 ? 'has' : 'have' }} no free address:
+        other links use all of them. A new link needs another network that connects every node.
       </Banner>
       <label v-for="{ node, name, offers, addresses, old } in rows" :key="node.nodeId ?? 0" class="row">
         <span class="name">{{ name }}</span>
-        <span v-if="addresses !== null && offers.length === 0" class="none">{{ texts.noFreeAddress }}</span>
+        <span v-if="addresses !== null && offers.length === 0" class="none">no free address</span>
         <span v-else class="choice">
           <AddressField
             :value="chosen.get(node.nodeId ?? 0) ?? ''"
             :offers="offers"
-            :label="texts.addressOfOnLink(name, link)"
-            :placeholder="addresses === null ? texts.addressOnThatNetwork : texts.chooseAddress"
+            :label="`Address of ${name} on link ${link}`"
+            :placeholder="addresses === null ? 'address on that network' : 'choose an address'"
             @set="(address) => choose(node.nodeId, address)"
           />
-          <span v-if="addresses === null" class="hint">{{ texts.notConnectedItsInterfaces }}</span>
-          <span v-else-if="old" class="hint">{{ texts.unreachableTheseAreItsLast }}</span>
+          <span v-if="addresses === null" class="hint">Not connected: its interfaces are unknown.</span>
+          <span v-else-if="old" class="hint">Unreachable: these are its last known addresses.</span>
         </span>
       </label>
-      <Banner v-if="refusal !== null" tone="bad">{{ texts.linkWasNotAdded(refusal) }}</Banner>
+      <Banner v-if="refusal !== null" tone="bad">The link was not added: {{ refusal }}.</Banner>
     </div>
     <template #actions>
-      <Button @click="emit('close')">{{ everywhere.cancel }}</Button>
+      <Button @click="emit('close')">Cancel</Button>
       <Button variant="primary" :disabled="missing.length > 0" data-testid="add-link-now" @click="add()">
-        {{ texts.addLinkTitle }}
+        Add link
       </Button>
     </template>
   </Dialog>

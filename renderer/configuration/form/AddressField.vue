@@ -2,7 +2,6 @@
 import { computed, nextTick, ref, useTemplateRef, watch } from 'vue';
 import SelectInput from '../../ui/SelectInput.vue';
 import type { Offer } from './address-offers.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 /** A node's address on a link: chosen from its interfaces, or typed. */
 const {
@@ -32,11 +31,11 @@ watch(
   },
 );
 const options = computed(() => {
-  const present = value === '' ? placeholder : texts.notOnAnyInterface(value);
+  const present = value === '' ? placeholder : `${value} · not on any interface`;
   return [
     ...(offers.some(({ address }) => address === value) ? [] : [{ value, text: present }]),
     ...offers.map((one) => ({ value: one.address, text: `${one.address} · ${one.interface}, ${one.network}` })),
-    { value: OTHER, text: texts.enterAnotherAddress },
+    { value: OTHER, text: 'Enter another address…' },
   ];
 });
 

@@ -27,7 +27,6 @@ import NodeTable from './NodeTable.vue';
 import { linksWords, nameOfSetting, situationOf, votesWords } from '../../words/setting-words.ts';
 import SettingRow from './SettingRow.vue';
 import { placeProblems, searchSettings, settingsOf, withSetting, type Setting } from './settings.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 /** The file as a form. Every field changes only its own line of the text. */
 const text = defineModel<string>({ required: true });
@@ -43,9 +42,9 @@ const COMMON = ['totem.token', 'totem.secauth', 'quorum.two_node', 'quorum.wait_
 /** Shown only with a problem: nobody chooses them. */
 const AUTOMATIC = ['totem.version', 'totem.config_version'];
 const PROTECTIONS: readonly { readonly value: Protection; readonly text: string }[] = [
-  { value: 'encrypted', text: texts.encryptedAndSigned },
-  { value: 'signed', text: texts.signedOnly },
-  { value: 'none', text: texts.off },
+  { value: 'encrypted', text: 'Encrypted and signed' },
+  { value: 'signed', text: 'Signed only' },
+  { value: 'none', text: 'Off' },
 ];
 
 const fleet = useFleet();
@@ -110,7 +109,7 @@ function newLink(): void {
     return;
   }
   const link = [0, 1, 2, 3, 4, 5, 6, 7].find((one) => !situation.value.links.includes(one));
-  refusal.value = link === undefined ? texts.allEightLinks : null;
+  refusal.value = link === undefined ? 'all eight links are in use' : null;
   adding.value = link ?? null;
 }
 
@@ -168,26 +167,14 @@ defineExpose({ show, showProblem });
         v-model="search"
         type="search"
         class="search"
-        :placeholder="texts.searchAllSettings"
-        :aria-label="texts.searchAllSettings"
+        placeholder="Search all settings"
+        aria-label="Search all settings"
         data-testid="form-search"
       />
-      <IconButton
-        :label="texts.undo"
-        :icon="Undo2"
-        :disabled="!undoable.undo"
-        data-testid="form-undo"
-        @click="emit('undo')"
-      />
-      <IconButton
-        :label="texts.redo"
-        :icon="Redo2"
-        :disabled="!undoable.redo"
-        data-testid="form-redo"
-        @click="emit('redo')"
-      />
+      <IconButton label="Undo" :icon="Undo2" :disabled="!undoable.undo" data-testid="form-undo" @click="emit('undo')" />
+      <IconButton label="Redo" :icon="Redo2" :disabled="!undoable.redo" data-testid="form-redo" @click="emit('redo')" />
     </div>
-    <Banner v-if="refusal !== null" tone="bad">{{ texts.notChanged(refusal) }}</Banner>
+    <Banner v-if="refusal !== null" tone="bad">Not changed: {{ refusal }}.</Banner>
     <div v-if="placed.others.length > 0" class="card whole" data-testid="form-problems">
       <ProblemList
         :problems="placed.others"
@@ -196,8 +183,8 @@ defineExpose({ show, showProblem });
       />
     </div>
 
-    <section v-if="searching" :aria-label="texts.settingsFound">
-      <p v-if="found.length === 0" class="muted">{{ texts.noSettingMatches(search) }}</p>
+    <section v-if="searching" aria-label="Settings found">
+      <p v-if="found.length === 0" class="muted">No setting matches "{{ search }}".</p>
       <div v-else class="card">
         <SettingRow
           v-for="setting in found"
@@ -212,7 +199,7 @@ defineExpose({ show, showProblem });
       </div>
     </section>
     <template v-else>
-      <section :aria-label="texts.commonSettings">
+      <section aria-label="Common settings">
         <div class="card">
           <template v-for="setting in common" :key="setting.id">
             <SettingRow
@@ -236,9 +223,7 @@ defineExpose({ show, showProblem });
             </SettingRow>
             <template v-if="setting.id === 'totem.token'">
               <FormRow name="Links" :effect="linksWords(situation)">
-                <Button size="s" :icon="Plus" data-testid="form-add-link" @click="newLink()">{{
-                  texts.addLinkTitle
-                }}</Button>
+                <Button size="s" :icon="Plus" data-testid="form-add-link" @click="newLink()">Add link</Button>
               </FormRow>
               <FormRow name="Votes" :effect="votesWords(situation)" data-testid="form-votes" />
             </template>
@@ -248,8 +233,8 @@ defineExpose({ show, showProblem });
 
       <section>
         <header class="head">
-          <h2>{{ texts.nodes }}</h2>
-          <Button size="s" :icon="Plus" data-testid="form-add-node" @click="newNode()">{{ texts.addNode }}</Button>
+          <h2>Nodes</h2>
+          <Button size="s" :icon="Plus" data-testid="form-add-node" @click="newNode()">Add node</Button>
         </header>
         <NodeTable
           v-model="text"
@@ -272,7 +257,7 @@ defineExpose({ show, showProblem });
 
       <section>
         <header class="head">
-          <h2>{{ texts.otherSettingsInThisFile }}</h2>
+          <h2>Other settings in this file</h2>
         </header>
         <div v-if="others.length > 0" class="card">
           <SettingRow
@@ -286,7 +271,7 @@ defineExpose({ show, showProblem });
             @reveal="(line) => emit('reveal', line)"
           />
         </div>
-        <p class="muted after">{{ texts.allOtherSettingsHaveTheir }}</p>
+        <p class="muted after">All other settings have their defaults. Search to find and change them.</p>
       </section>
     </template>
   </div>

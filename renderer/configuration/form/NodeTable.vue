@@ -10,7 +10,6 @@ import ProblemList from '../ProblemList.vue';
 import { offersFor, type Machine } from './address-offers.ts';
 import AddressField from './AddressField.vue';
 import { withSetting } from './settings.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 /** The nodelist as a table with a row per node and a column per link. */
 const text = defineModel<string>({ required: true });
@@ -34,7 +33,7 @@ const nodes = computed(() => {
     return {
       node,
       index,
-      who: node.name ?? texts.node(node.nodeId ?? index + 1),
+      who: node.name ?? `node ${node.nodeId ?? index + 1}`,
       problems: problems.get(index) ?? [],
       id: written('nodeid'),
       votes: written('quorum_votes'),
@@ -70,26 +69,26 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
 </script>
 
 <template>
-  <div class="scroll" tabindex="0" role="region" :aria-label="texts.nodes">
+  <div class="scroll" tabindex="0" role="region" aria-label="Nodes">
     <table class="table">
       <thead>
         <tr>
-          <th scope="col">{{ texts.id }}</th>
-          <th scope="col">{{ texts.name }}</th>
-          <th scope="col">{{ texts.votes }}</th>
+          <th scope="col">Id</th>
+          <th scope="col">Name</th>
+          <th scope="col">Votes</th>
           <th v-for="link in links" :key="link" scope="col">
             <span class="link">
-              {{ texts.link(link) }}
+              Link {{ link }}
               <IconButton
                 v-if="links.length > 1"
-                :label="texts.removeLinkFromEveryNode(link)"
+                :label="`Remove link ${link} from every node`"
                 :icon="Trash2"
                 @click="take(removeLink(text, link))"
               />
             </span>
           </th>
           <th scope="col">
-            <span class="unseen">{{ texts.remove }}</span>
+            <span class="unseen">Remove</span>
           </th>
         </tr>
       </thead>
@@ -103,7 +102,7 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
                 mono
                 :model-value="id"
                 inputmode="numeric"
-                :aria-label="texts.idOf(who)"
+                :aria-label="`Id of ${who}`"
                 @change="set(index, 'nodeid', typed($event))"
               />
               <template v-else>{{ node.nodeId }}</template>
@@ -113,7 +112,7 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
                 class="name"
                 mono
                 :model-value="node.name ?? ''"
-                :aria-label="texts.nameOfNode(node.nodeId ?? index + 1)"
+                :aria-label="`Name of node ${node.nodeId ?? index + 1}`"
                 @input="typed($event) !== '' && set(index, 'name', typed($event))"
                 @change="set(index, 'name', typed($event))"
               />
@@ -125,7 +124,7 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
                 :model-value="votes"
                 placeholder="1"
                 inputmode="numeric"
-                :aria-label="texts.votesOf(who)"
+                :aria-label="`Votes of ${who}`"
                 @change="set(index, 'quorum_votes', typed($event))"
               />
             </td>
@@ -133,13 +132,13 @@ const typed = (event: Event): string => (event.target instanceof HTMLInputElemen
               <AddressField
                 :value="node.addresses.find((one) => one.link === link)?.address ?? ''"
                 :offers="offers(link)"
-                :label="texts.addressOfOnLinkWith(who, link)"
+                :label="`Address of ${who} on link ${link}`"
                 @set="(address) => set(index, `ring${link}_addr`, address)"
                 @typed="(address) => address !== '' && set(index, `ring${link}_addr`, address)"
               />
             </td>
             <td>
-              <IconButton :label="texts.removeWith(who)" :icon="Trash2" @click="remove(index)" />
+              <IconButton :label="`Remove ${who}`" :icon="Trash2" @click="remove(index)" />
             </td>
           </tr>
           <tr v-if="found.length > 0">

@@ -6,7 +6,6 @@ import Switch from '../../ui/Switch.vue';
 import TextInput from '../../ui/TextInput.vue';
 import { unitOf } from '../../words/setting-words.ts';
 import type { Setting } from './settings.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 /** Changes the value of one setting: a switch, a list, or a text field that changes the file while one types. */
 defineOptions({ inheritAttrs: false });
@@ -30,7 +29,7 @@ const options = computed(() => {
   const { value } = setting;
   // An invalid value stays visible, so that it can be corrected.
   const strange = value !== null && !known.includes(value) ? [{ value, text: value }] : [];
-  const none = value === null ? [{ value: '', text: standard === '' ? texts.notSet : texts.defaultIt(standard) }] : [];
+  const none = value === null ? [{ value: '', text: standard === '' ? 'Not set' : `Default (${standard})` }] : [];
   return [...none, ...strange, ...known.map((one) => ({ value: one, text: one }))];
 });
 

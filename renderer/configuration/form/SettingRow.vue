@@ -8,7 +8,6 @@ import FormRow from './FormRow.vue';
 import { effectWords, nameOfSetting, originOf, type Situation } from '../../words/setting-words.ts';
 import SettingControl from './SettingControl.vue';
 import type { Setting } from './settings.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 /** One setting with its effect, the reason for its value, its problems, and the control that changes it. */
 const { setting, situation, problems } = defineProps<{
@@ -26,7 +25,7 @@ const emit = defineEmits<{
 const id = useId();
 const origin = computed(() => originOf(setting, situation));
 /** Most settings have their default: no badge marks them. */
-const BADGE = { set: texts.setHere, default: '', computed: texts.computed } as const;
+const BADGE = { set: 'Set here', default: '', computed: 'Computed' } as const;
 /** config_version is raised automatically, and only file format 2 exists. */
 const fixed = computed(() => setting.path === 'totem' && ['config_version', 'version'].includes(setting.name));
 const invalid = computed(() => problems.some(({ severity }) => severity === 'error'));
@@ -45,9 +44,8 @@ const invalid = computed(() => problems.some(({ severity }) => severity === 'err
       <p class="origin faint breaks small-text">
         <code>{{ setting.name }}</code>
         <template v-if="setting.line !== null"
-          >{{ texts.setIn }}
-          <button type="button" class="line" @click="emit('reveal', setting.line)">
-            {{ texts.lineWith(setting.line) }}</button
+          >Set in
+          <button type="button" class="line" @click="emit('reveal', setting.line)">line {{ setting.line }}</button
           >{{ origin.words }}</template
         >
         <template v-else>{{ origin.words }}</template>
@@ -68,7 +66,7 @@ const invalid = computed(() => problems.some(({ severity }) => severity === 'err
     <template #reset>
       <IconButton
         v-if="setting.value !== null && !fixed"
-        :label="texts.removeUseDefault(setting.name)"
+        :label="`Remove ${setting.name} (use default)`"
         :icon="RotateCcw"
         @click="emit('set', null)"
       />

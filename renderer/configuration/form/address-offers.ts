@@ -1,7 +1,6 @@
 /** The addresses that a node can have on a link. Pure. */
 import { model, networkOf, parse, plainAddress, type ConfNode } from '../../../agent/conf/index.ts';
 import type { ClusterView, HostView, ShownReport } from '../../../electron/host/api.ts';
-import { texts } from '../../words/texts/configuration.ts';
 
 export interface Offer {
   readonly address: string;
@@ -36,7 +35,7 @@ export function machineOf(node: ConfNode, cluster: ClusterView | null, hosts: re
   const report = host?.report ?? null;
   return {
     node,
-    name: node.name ?? texts.node(node.nodeId ?? '?'),
+    name: node.name ?? `node ${node.nodeId ?? '?'}`,
     addresses: report === null ? null : offersOf(report),
     old: host?.connection.kind !== 'connected',
   };

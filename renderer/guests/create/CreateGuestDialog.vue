@@ -16,9 +16,6 @@ import Loading from '../../ui/Loading.vue';
 import SelectInput from '../../ui/SelectInput.vue';
 import TextField from '../../ui/TextField.vue';
 import { bytes, count } from '../../words/time.ts';
-import { everywhere } from '../../words/texts/everywhere.ts';
-import { texts as pageTexts } from '../../words/texts/guest-page.ts';
-import { texts } from '../../words/texts/guests.ts';
 import { nameOf } from '../guest-facts.ts';
 import { useGuestsAt } from '../guests-at.ts';
 import { fileOf, storagesFor, volumesOf } from '../images.ts';
@@ -64,14 +61,23 @@ const takesLogin = computed(() =>
     ? image.value !== null && image.value.kind !== 'iso'
     : ofTemplate.details.value?.disks.some(({ use }) => use === 'cloud-init') === true,
 );
+
+const IMAGE_HINTS = {
+  iso: 'A disc to install from. The guest starts with it.',
+  disk: 'A cloud image, or another disk that is ready to run. The guest gets a copy.',
+  template: 'The files of a container, which starts within a second.',
+};
+
 const imageHint = computed(() => {
   if (ofTemplate.details.value !== null)
-    return takesLogin.value ? pageTexts.templateHint : pageTexts.templateLacksCloudInit;
-  return image.value === null || image.value.kind === 'backup' ? '' : texts.imageHint[image.value.kind];
+    return takesLogin.value
+      ? 'The guest is a clone of this template, with its disks and cards.'
+      : 'This template has no cloud-init drive, so the guest keeps its users and addresses.';
+  return image.value === null || image.value.kind === 'backup' ? '' : IMAGE_HINTS[image.value.kind];
 });
 const imageOptions = computed(() => [
-  ...images.value.map((one) => ({ value: one.volume, text: texts.imageOf(fileOf(one), bytes(one.size)) })),
-  ...templates.value.map((one) => ({ value: `${one.vmid}`, text: pageTexts.templateOption(nameOf(one), one.vmid) })),
+  ...images.value.map((one) => ({ value: one.volume, text: `${fileOf(one)}, ${bytes(one.size)}` })),
+  ...templates.value.map((one) => ({ value: `${one.vmid}`, text: `${nameOf(one)}, template ${one.vmid}` })),
 ]);
 
 /** Nodes that have the image, the one with the most free memory first. */
@@ -135,15 +141,20 @@ watch(
 
 const size = ref<SizeName | 'own'>(usualSize(rooms[0]?.free ?? null));
 const MIB = 1024 * 1024;
+const SIZE_WORDS = { small: 'Small', medium: 'Medium', large: 'Large', own: 'As set below' };
+
+const sizeWords = (size: string, cores: string, memory: string, disk: string): string =>
+  `${size}: ${cores}, ${memory} of memory, ${disk} of disk`;
+
 const sizeOptions = computed(() => [
   ...Object.entries(SIZES).map(([key, { cores, disk, memory }]) => ({
     value: key as SizeName,
-    text: texts.sizeWords(
-      texts.sizes[key as SizeName],
+    text: sizeWords(
+      SIZE_WORDS[key as SizeName],
       ...([count(cores, 'processor'), bytes(memory * MIB), bytes(disk * 1024 * MIB)] as const),
     ),
   })),
-  ...(size.value === 'own' ? [{ value: 'own' as const, text: texts.sizes.own }] : []),
+  ...(size.value === 'own' ? [{ value: 'own' as const, text: SIZE_WORDS.own }] : []),
 ]);
 watchEffect(() => {
   if (size.value === 'own') return;
@@ -215,12 +226,12 @@ async function create(): Promise<void> {
     @back="followed = null"
     @close="emit('close')"
   />
-  <Dialog v-else :title="texts.createTitle" :width="520" data-testid="create-guest-dialog" @close="close()">
+  <Dialog v-else title="Create a guest" :width="520" data-testid="create-guest-dialog" @close="close()">
     <form class="stack" @submit.prevent="create()">
-      <TextField v-model="name" :label="texts.name" :error="badName" autofocus data-testid="guest-name" />
+      <TextField v-model="name" label="Name" :error="badName" autofocus data-testid="guest-name" />
       <Loading v-if="found === null || keys === null" />
       <template v-else>
-        <Field v-slot="{ id, describedBy }" :label="texts.image" :hint="imageHint">
+        <Field v-slot="{ id, describedBy }" label="Image" :hint="imageHint">
           <div class="row-2">
             <SelectInput
               v-if="imageOptions.length > 0"
@@ -232,16 +243,16 @@ async function create(): Promise<void> {
               data-testid="guest-image"
             />
             <p v-else class="grows muted">
-              {{ texts.noImages }}
-              <a v-if="!isOnHost" href="#/storage" @click="close()">{{ pageTexts.getImage }}</a>
+              No node has an image yet.
+              <a v-if="!isOnHost" href="#/storage" @click="close()">Download an image</a>
             </p>
-            <Button :icon="Upload" :busy="uploading.busy.value" @click="picker?.click()">{{ texts.upload }}</Button>
+            <Button :icon="Upload" :busy="uploading.busy.value" @click="picker?.click()">Upload…</Button>
             <input ref="picker" type="file" accept=".iso,.img,.qcow2,.raw" hidden @change="take" />
           </div>
         </Field>
         <p v-if="upload.progress.value !== null" role="status">{{ upload.progress.value }}</p>
         <Banner v-if="uploading.error.value !== null" tone="bad">{{ uploading.error.value }}</Banner>
-        <Field v-slot="{ id }" :label="texts.size">
+        <Field v-slot="{ id }" label="Size">
           <SelectInput :id="id" v-model="size" :options="sizeOptions" data-testid="guest-size" />
         </Field>
         <BridgeOffer :cluster-id="clusterId" :nodes="found" @started="close()" />
@@ -254,7 +265,7 @@ async function create(): Promise<void> {
           :asks-address="hasBridge"
           :problems="tried ? badLogin : null"
         />
-        <Fold :text="texts.moreSettings" :icon="Settings2" data-testid="guest-more">
+        <Fold text="More" :icon="Settings2" data-testid="guest-more">
           <MoreSettings
             v-model="more"
             :nodes="nodes"
@@ -270,16 +281,17 @@ async function create(): Promise<void> {
       <Banner v-if="request.error.value !== null" tone="bad">{{ request.error.value }}</Banner>
     </form>
     <template #actions>
-      <span class="grows muted">{{ more.node === '' ? '' : texts.chosenNode(more.node) }}</span>
-      <Button @click="close()">{{ everywhere.cancel }}</Button>
+      <span class="grows muted">{{ more.node === '' ? '' : `It will run on ${more.node}.` }}</span>
+      <Button @click="close()">Cancel</Button>
       <Button
         variant="primary"
         :disabled="(image === null && ofTemplate.details.value === null) || upload.progress.value !== null"
         :busy="request.busy.value"
         data-testid="create-guest-ok"
         @click="create()"
-        >{{ texts.create }}</Button
       >
+        Create a guest
+      </Button>
     </template>
   </Dialog>
 </template>

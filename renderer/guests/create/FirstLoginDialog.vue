@@ -7,8 +7,6 @@ import Banner from '../../ui/Banner.vue';
 import Button from '../../ui/Button.vue';
 import Dialog from '../../ui/Dialog.vue';
 import Loading from '../../ui/Loading.vue';
-import { everywhere } from '../../words/texts/everywhere.ts';
-import { texts } from '../../words/texts/guest-page.ts';
 import SshLine from '../page/SshLine.vue';
 import { useDetails } from '../page/details.ts';
 import { addressIn } from '../place.ts';
@@ -43,29 +41,36 @@ function showPage(): void {
 </script>
 
 <template>
-  <Dialog :title="texts.logInTo(name)" :width="520" data-testid="first-login" @close="emit('close')">
+  <Dialog :title="`Log in to ${name}`" :width="520" data-testid="first-login" @close="emit('close')">
     <div class="stack">
       <Banner v-if="failure !== null" tone="bad">{{ failure }}</Banner>
-      <Loading v-else-if="details === null && error === null" :text="texts.creating(name, node)" />
+      <Loading v-else-if="details === null && error === null" :text="`Creating ${name} on ${node}`" />
       <template v-else-if="login !== null">
         <SshLine :login="login" />
-        <Banner v-if="login.port === 'answers'" tone="good">{{ texts.sshAnswers(node) }}</Banner>
-        <Banner v-else-if="login.port === 'other-machine'" tone="bad">{{ texts.addressTaken(login.address) }}</Banner>
-        <Banner v-else>{{ texts.sshSilent }}</Banner>
+        <Banner v-if="login.port === 'answers'" tone="good">Its SSH port answers, as seen from {{ node }}.</Banner>
+        <Banner v-else-if="login.port === 'other-machine'" tone="bad">
+          Another machine answers at {{ login.address }}. Give the guest a free address.
+        </Banner>
+        <Banner v-else>Its SSH port does not answer yet. A first boot can take some minutes.</Banner>
       </template>
       <template v-else-if="details !== null">
-        <p v-if="details.cards.every(({ bridge }) => bridge === null)">{{ texts.unreachable }}</p>
+        <p v-if="details.cards.every(({ bridge }) => bridge === null)">
+          It has started. It is on no bridge, so SSH cannot reach it: use its console.
+        </p>
         <template v-else>
-          <Loading :text="texts.waitsForAddress" />
-          <p v-if="kind === 'vm'" class="muted">{{ texts.askDhcpServer(details.cards[0]?.mac ?? '') }}</p>
+          <Loading text="It has started. Waiting for its address" />
+          <p v-if="kind === 'vm'" class="muted">
+            Many cloud images have no guest agent to report it. Your DHCP server lists the address under
+            {{ details.cards[0]?.mac ?? '' }}.
+          </p>
         </template>
       </template>
       <Banner v-if="error !== null" tone="warn">{{ error }}</Banner>
     </div>
     <template #actions>
-      <Button v-if="failure !== null" @click="emit('back')">{{ texts.backToForm }}</Button>
-      <Button @click="emit('close')">{{ everywhere.close }}</Button>
-      <Button v-if="vmid !== null" variant="primary" @click="showPage()">{{ texts.showPage }}</Button>
+      <Button v-if="failure !== null" @click="emit('back')">Back</Button>
+      <Button @click="emit('close')">Close</Button>
+      <Button v-if="vmid !== null" variant="primary" @click="showPage()">Show its page</Button>
     </template>
   </Dialog>
 </template>

@@ -4,7 +4,6 @@ import type { PublicKey } from '../../../electron/host/api.ts';
 import Field from '../../ui/Field.vue';
 import SelectInput from '../../ui/SelectInput.vue';
 import TextField from '../../ui/TextField.vue';
-import { texts } from '../../words/texts/guest-page.ts';
 import type { loginProblems, LoginForm } from './login.ts';
 
 /** Asks who logs in to a new guest, and at which address. */
@@ -23,8 +22,8 @@ const choice = ref(keys.find(({ key }) => key === former)?.file ?? 'paste');
 const pasted = ref(choice.value === 'paste' ? (former ?? '') : '');
 const options = computed(() => [
   ...keys.map(({ file }) => ({ value: file, text: file })),
-  { value: 'paste', text: texts.pasteKey },
-  { value: 'none', text: texts.noKey },
+  { value: 'paste', text: 'Paste a key…' },
+  { value: 'none', text: 'No key' },
 ]);
 watchEffect(() => {
   const own = keys.find(({ file }) => file === choice.value)?.key ?? null;
@@ -34,32 +33,32 @@ watchEffect(() => {
 
 <template>
   <div class="field-pair">
-    <TextField v-if="asksUser" v-model="form.user" :label="texts.user" :error="problems?.user ?? null" />
-    <Field v-slot="{ id }" :label="texts.sshKey" :hint="asksUser ? '' : texts.forRoot">
+    <TextField v-if="asksUser" v-model="form.user" label="User" :error="problems?.user ?? null" />
+    <Field v-slot="{ id }" label="SSH key" :hint="asksUser ? '' : 'For the user root.'">
       <SelectInput :id="id" v-model="choice" :options="options" />
     </Field>
   </div>
-  <TextField v-if="choice === 'paste'" v-model="pasted" :label="texts.publicKey" :error="problems?.key ?? null" mono />
+  <TextField v-if="choice === 'paste'" v-model="pasted" label="Public key" :error="problems?.key ?? null" mono />
   <div v-if="asksAddress" class="field-pair">
     <TextField
       v-model="form.address"
-      :label="texts.address"
-      :placeholder="texts.dhcp"
-      :hint="texts.addressHint"
+      label="Address"
+      placeholder="DHCP"
+      hint="Such as 192.168.15.40/24."
       :error="problems?.address ?? null"
     />
     <TextField
       v-if="form.address.trim() !== ''"
       v-model="form.gateway"
-      :label="texts.gateway"
+      label="Gateway"
       :error="problems?.gateway ?? null"
     />
   </div>
   <TextField
     v-if="asksAddress && form.address.trim() !== ''"
     v-model="form.nameServers"
-    :label="texts.nameServers"
-    :placeholder="texts.nodesNameServers"
+    label="Name servers"
+    placeholder="Those of the node"
     :error="problems?.nameServers ?? null"
   />
 </template>

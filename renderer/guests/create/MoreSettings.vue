@@ -22,7 +22,6 @@ import SelectInput from '../../ui/SelectInput.vue';
 import Switch from '../../ui/Switch.vue';
 import TextField from '../../ui/TextField.vue';
 import { bytes } from '../../words/time.ts';
-import { texts } from '../../words/texts/guests.ts';
 
 /** Shows the defaults of a new guest, and lets a person change them. */
 const { bridges, nodes, storages } = defineProps<{
@@ -38,16 +37,16 @@ const emit = defineEmits<{ resize: [] }>();
 
 const nodeOptions = computed(() => nodes.map((node) => ({ value: node, text: node })));
 const storageOptions = computed(() =>
-  storages.map(({ free, id }) => ({ value: id, text: texts.free(id, bytes(free)) })),
+  storages.map(({ free, id }) => ({ value: id, text: `${id}, ${bytes(free)} free` })),
 );
 const bridgeOptions = computed(() => [
   ...bridges.map((bridge) => ({ value: bridge, text: bridge })),
-  { value: '', text: texts.noNetwork },
+  { value: '', text: 'Behind the address of the node' },
 ]);
 const NUMBERS = [
-  { key: 'cores', label: texts.processors },
-  { key: 'memory', label: texts.memoryMib },
-  { key: 'disk', label: texts.diskGib },
+  { key: 'cores', label: 'Processors' },
+  { key: 'memory', label: 'Memory in MiB' },
+  { key: 'disk', label: 'Disk in GiB' },
 ] as const;
 </script>
 
@@ -62,17 +61,17 @@ const NUMBERS = [
       inputmode="numeric"
       @input="emit('resize')"
     />
-    <Field v-slot="{ id }" class="half" :label="texts.node">
+    <Field v-slot="{ id }" class="half" label="Node">
       <SelectInput :id="id" v-model="form.node" :options="nodeOptions" />
     </Field>
-    <Field v-if="!isClone" v-slot="{ id }" class="half" :label="texts.network">
+    <Field v-if="!isClone" v-slot="{ id }" class="half" label="Network">
       <SelectInput :id="id" v-model="form.bridge" :options="bridgeOptions" />
     </Field>
-    <Field v-if="!isClone" v-slot="{ id }" class="whole" :label="texts.diskStorage">
+    <Field v-if="!isClone" v-slot="{ id }" class="whole" label="Storage of the disk">
       <SelectInput :id="id" v-model="form.storage" :options="storageOptions" />
     </Field>
-    <label class="switch"><Switch v-model="form.start" />{{ texts.startNow }}</label>
-    <label class="switch"><Switch v-model="form.onBoot" />{{ texts.onBoot }}</label>
+    <label class="switch"><Switch v-model="form.start" />Start it now</label>
+    <label class="switch"><Switch v-model="form.onBoot" />Start it when its node starts</label>
   </div>
 </template>
 

@@ -1,5 +1,4 @@
 /** The login to a new guest: what a person types, what is wrong with it, and the options that it becomes. Pure. */
-import { texts } from '../../words/texts/guest-page.ts';
 
 export interface LoginForm {
   user: string;
@@ -25,8 +24,11 @@ const IPV4 = new RegExp(`^(?:${BYTE}\\.){3}${BYTE}$`);
 const isIpv6 = (text: string): boolean => /^[0-9a-f:]+$/i.test(text) && URL.canParse(`http://[${text}]`);
 
 function keyProblem(key: string): string | null {
-  if (/PRIVATE KEY|^PuTTY-User-Key-File/.test(key)) return texts.isPrivateKey;
-  return /^(?:ssh|ecdsa|sk)-[\w@.-]+\s+AAAA[A-Za-z0-9+/]{16,}={0,2}(?:\s|$)/.test(key) ? null : texts.notAKey;
+  if (/PRIVATE KEY|^PuTTY-User-Key-File/.test(key))
+    return 'This is a private key. Paste the public one, whose file ends in .pub.';
+  return /^(?:ssh|ecdsa|sk)-[\w@.-]+\s+AAAA[A-Za-z0-9+/]{16,}={0,2}(?:\s|$)/.test(key)
+    ? null
+    : 'Paste the line of a .pub file. It begins like ssh-ed25519 AAAA.';
 }
 
 const nameServersOf = (form: LoginForm | null): string[] =>
@@ -39,11 +41,16 @@ export function loginProblems(form: LoginForm): Readonly<Record<keyof LoginForm,
   const isIp = (text: string): boolean => (isV6 ? isIpv6(text) : IPV4.test(text));
   const isAddress = isIp(ip) && Number(prefix) >= 1 && Number(prefix) <= (isV6 ? 128 : 32);
   return {
-    user: /^[a-z_][a-z0-9_.-]{0,31}$/.test(form.user.trim()) ? null : texts.notAUser,
+    user: /^[a-z_][a-z0-9_.-]{0,31}$/.test(form.user.trim())
+      ? null
+      : 'Use small letters, digits, - and _; begin with a letter.',
     key: form.key === null ? null : keyProblem(form.key.trim()),
-    address: address === '' || isAddress ? null : texts.notAnAddress,
-    gateway: address === '' || gateway === '' || isIp(gateway) ? null : texts.notAGateway,
-    nameServers: nameServersOf(form).every((one) => IPV4.test(one) || isIpv6(one)) ? null : texts.notNameServers,
+    address: address === '' || isAddress ? null : 'Enter an address with its prefix, such as 192.168.15.40/24.',
+    gateway:
+      address === '' || gateway === '' || isIp(gateway) ? null : 'Enter an address of the same kind, without a prefix.',
+    nameServers: nameServersOf(form).every((one) => IPV4.test(one) || isIpv6(one))
+      ? null
+      : 'Enter addresses, separated by spaces.',
   };
 }
 

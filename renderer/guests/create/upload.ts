@@ -3,7 +3,6 @@ import { computed, shallowRef, type ComputedRef } from 'vue';
 import type { ImageUpload } from '../../../electron/host/api.ts';
 import { backend } from '../../connection/backend.ts';
 import { base64Of } from '../../files/decode.ts';
-import { texts } from '../../words/texts/guests.ts';
 
 /** Bytes of one part. */
 const PART = 1024 * 1024;
@@ -40,7 +39,7 @@ export function useUpload(clusterId: string): {
         state.value = { name, size, sent: at + part.length };
       }
       const volume = await backend.endUpload(id);
-      if (volume === null) throw new Error(texts.uploadBroken);
+      if (volume === null) throw new Error('The upload is not complete. Start it again.');
       return volume;
     } finally {
       state.value = null;
@@ -50,7 +49,7 @@ export function useUpload(clusterId: string): {
   const progress = computed(() => {
     if (state.value === null) return null;
     const { name, sent, size } = state.value;
-    return texts.uploading(name, Math.floor((sent / size) * 100));
+    return `${name}: ${Math.floor((sent / size) * 100)} %`;
   });
   return { progress, send, cancel: () => (isCancelled = true) };
 }

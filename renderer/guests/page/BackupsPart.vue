@@ -8,8 +8,6 @@ import { useDialogs } from '../../stores/dialogs.ts';
 import Button from '../../ui/Button.vue';
 import Loading from '../../ui/Loading.vue';
 import { bytes, shortDate } from '../../words/time.ts';
-import { texts } from '../../words/texts/guest-page.ts';
-import { texts as guestTexts } from '../../words/texts/guests.ts';
 import type { GuestPlace } from '../place.ts';
 import type { GuestQuestion } from '../questions.ts';
 import Item from './Item.vue';
@@ -45,21 +43,20 @@ const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', cl
 </script>
 
 <template>
-  <Part :title="texts.backups">
+  <Part title="Backups">
     <template #action>
       <Button
         v-if="!place.isHost && jobs?.length"
         size="s"
         variant="ghost"
         @click="goTo({ screen: 'files', rest: 'jobs.cfg', cluster: place.id })"
-        >{{ texts.showSchedule }}</Button
       >
-      <Button v-if="canChange" size="s" @click="ask({ kind: 'back-up', guests: [guest] })">{{
-        guestTexts.backUpMenu
-      }}</Button>
+        Show jobs.cfg
+      </Button>
+      <Button v-if="canChange" size="s" @click="ask({ kind: 'back-up', guests: [guest] })">Back up…</Button>
     </template>
-    <Item v-for="job in jobs" :key="job.id" :name="texts.schedule" :note="job.id">{{ jobWords(job) }}</Item>
-    <p v-if="jobs?.length === 0" class="muted">{{ texts.noJob }}</p>
+    <Item v-for="job in jobs" :key="job.id" name="Schedule" :note="job.id">{{ jobWords(job) }}</Item>
+    <p v-if="jobs?.length === 0" class="muted">No job in jobs.cfg backs it up.</p>
     <Item
       v-for="{ madeMs, size, volume } in showsAll ? backups : backups.slice(0, FIRST)"
       :key="`${volume} ${size}`"
@@ -68,16 +65,16 @@ const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', cl
     >
       {{ bytes(size) }}
       <template v-if="canChange" #action>
-        <Button size="s" variant="ghost" @click="ask({ kind: 'restore', archive: volume })">{{ texts.restore }}</Button>
+        <Button size="s" variant="ghost" @click="ask({ kind: 'restore', archive: volume })">Restore…</Button>
       </template>
     </Item>
     <div v-if="!showsAll && backups.length > FIRST">
-      <Button size="s" variant="ghost" @click="showsAll = true">{{ texts.showAll(backups.length) }}</Button>
+      <Button size="s" variant="ghost" @click="showsAll = true">Show all {{ backups.length }}</Button>
     </div>
     <p v-for="sentence in problems" :key="sentence" class="muted breaks">{{ sentence }}</p>
     <template v-if="problems.length === 0 && backups.length === 0">
       <Loading v-if="found === null" />
-      <p v-else class="muted">{{ texts.noBackups }}</p>
+      <p v-else class="muted">It has no backup.</p>
     </template>
   </Part>
 </template>

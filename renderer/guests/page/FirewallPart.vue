@@ -6,7 +6,6 @@ import { useRegularLook } from '../../files/regular-look.ts';
 import { goTo } from '../../routing/route.ts';
 import Badge from '../../ui/Badge.vue';
 import Button from '../../ui/Button.vue';
-import { texts } from '../../words/texts/guest-page.ts';
 import type { GuestPlace } from '../place.ts';
 import Part from './Part.vue';
 import { firewallWords } from './detail-words.ts';
@@ -32,13 +31,13 @@ const show = (): void =>
 </script>
 
 <template>
-  <Part :title="texts.firewall">
+  <Part title="Firewall">
     <template v-if="hasPage || (!place.isHost && details.firewall.isEnabled)" #action>
-      <Button size="s" variant="ghost" @click="show()">{{ texts.showRules }}</Button>
+      <Button size="s" variant="ghost" @click="show()">Show its rules</Button>
     </template>
     <p class="row-2">
       <Badge v-if="reported !== null && reported.state !== 'unknown'" :tone="isInForce ? 'good' : 'warn'" dot>{{
-        isInForce ? texts.inForce : texts.notInForce
+        isInForce ? 'In force' : 'Not in force'
       }}</Badge>
       <span class="fills muted">{{ ofFiles.words }}</span>
     </p>

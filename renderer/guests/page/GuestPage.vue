@@ -19,7 +19,6 @@ import Loading from '../../ui/Loading.vue';
 import Menu from '../../ui/Menu.vue';
 import ScreenFrame from '../../ui/ScreenFrame.vue';
 import { duration } from '../../words/time.ts';
-import { texts } from '../../words/texts/guests.ts';
 import { nameOf, runs, type ShownGuest } from '../guest-facts.ts';
 import { canStart, guestEntries, startGuests } from '../guest-menu.ts';
 import type { GuestPlace } from '../place.ts';
@@ -42,13 +41,13 @@ const GuestScreen = defineAsyncComponent({
 });
 const shown = computed(() => guests?.find((one) => one.guest.vmid === vmid) ?? null);
 const guest = computed(() => shown.value?.guest ?? null);
-const name = computed(() => (guest.value === null ? texts.guest(vmid) : nameOf(guest.value)));
+const name = computed(() => (guest.value === null ? `Guest ${vmid}` : nameOf(guest.value)));
 const state = computed(() => shown.value?.state ?? null);
 const subtitle = computed(() => {
   if (guest.value === null || state.value === null) return '';
   const { kind, node, upMs } = guest.value;
   return [
-    `${kind === 'vm' ? texts.vm : texts.container} ${vmid} ${texts.onNode(node)}`,
+    `${kind === 'vm' ? 'Virtual machine' : 'Container'} ${vmid} on ${node}`,
     `${state.value.label}${upMs === null ? '' : ` ${duration(upMs)}`}`,
   ].join(' · ');
 });
@@ -64,26 +63,27 @@ const openConsole = (): void => openGuestConsole({ clusterId: place.id, vmid, na
   <ScreenFrame :title="name" :subtitle="subtitle">
     <template #actions>
       <span ref="back" tabindex="-1"></span>
-      <Button :icon="ArrowLeft" variant="ghost" @click="goTo({ screen: 'guests', rest: '', query: route.query })">{{
-        texts.back
-      }}</Button>
+      <Button :icon="ArrowLeft" variant="ghost" @click="goTo({ screen: 'guests', rest: '', query: route.query })">
+        All guests
+      </Button>
       <template v-if="guest !== null">
         <template v-if="hasScreen">
-          <IconButton :label="texts.sendCtrlAltDel" :icon="Keyboard" @click="screen?.sendCtrlAltDel()" />
-          <IconButton :label="texts.fullScreen" :icon="Expand" @click="screen?.fillWindow()" />
+          <IconButton label="Send Ctrl+Alt+Del" :icon="Keyboard" @click="screen?.sendCtrlAltDel()" />
+          <IconButton label="Full screen" :icon="Expand" @click="screen?.fillWindow()" />
         </template>
-        <Button v-if="isOn" :icon="SquareTerminal" data-testid="guest-console" @click="openConsole()">{{
-          texts.openConsole
-        }}</Button>
+        <Button v-if="isOn" :icon="SquareTerminal" data-testid="guest-console" @click="openConsole()">
+          Open its console
+        </Button>
         <Button
           v-else-if="canStart(guest)"
           variant="primary"
           :icon="Play"
           @click="guest !== null && startGuests(place.id, [guest])"
-          >{{ texts.start }}</Button
         >
+          Start
+        </Button>
         <Menu :entries="() => (guest === null ? [] : guestEntries(place, [guest]))">
-          <IconButton :label="texts.actionsFor(name)" :icon="EllipsisVertical" data-testid="guest-menu" />
+          <IconButton :label="`Actions for ${name}`" :icon="EllipsisVertical" data-testid="guest-menu" />
         </Menu>
       </template>
     </template>
@@ -99,11 +99,13 @@ const openConsole = (): void => openGuestConsole({ clusterId: place.id, vmid, na
       />
       <GuestParts class="details" :place="place" :guest="shown.guest" :state="shown.state" />
     </div>
-    <EmptyState v-else-if="error !== null" :icon="ServerCrash" :title="texts.unreadable" tone="bad">{{
-      error
-    }}</EmptyState>
-    <Loading v-else-if="guests === null" :text="texts.reading" />
-    <EmptyState v-else :icon="MonitorOff" :title="texts.gone(vmid)">{{ texts.goneWhy }}</EmptyState>
+    <EmptyState v-else-if="error !== null" :icon="ServerCrash" title="The guests cannot be read" tone="bad">
+      {{ error }}
+    </EmptyState>
+    <Loading v-else-if="guests === null" text="Asking the nodes for their guests" />
+    <EmptyState v-else :icon="MonitorOff" :title="`There is no guest ${vmid}`">
+      It was destroyed, or it belongs to another cluster.
+    </EmptyState>
   </ScreenFrame>
 </template>
 

@@ -10,8 +10,6 @@ import Button from '../../ui/Button.vue';
 import IconButton from '../../ui/IconButton.vue';
 import Loading from '../../ui/Loading.vue';
 import { bytes, count } from '../../words/time.ts';
-import { texts } from '../../words/texts/guest-page.ts';
-import { texts as guestTexts } from '../../words/texts/guests.ts';
 import { doingNow, runs, type GuestState } from '../guest-facts.ts';
 import type { GuestPlace } from '../place.ts';
 import type { GuestQuestion } from '../questions.ts';
@@ -47,47 +45,69 @@ const canSnapshot = computed(() => canChange.value && guest.kind === 'vm' && !gu
 const canResize = computed(() => canChange.value && !guest.isTemplate && (guest.kind === 'vm' || !runs(guest)));
 const ask = (question: GuestQuestion): void => dialogs.open({ kind: 'guests', clusterId: place.id, ask: question });
 
-const load = computed(() => (guest.cpu === null ? '' : texts.busy(Math.round(guest.cpu * 100))));
+const load = computed(() => (guest.cpu === null ? '' : `${Math.round(guest.cpu * 100)} % busy`));
 const memory = computed(() => {
   // The list has the memory of the guest's file, which a running guest gets only at its next start.
   const inForce = Number(details.value?.pending.find(({ key }) => key === 'memory')?.now) * 1024 * 1024 || guest.memory;
   const used = guest.memoryUsed === null ? null : Math.min(guest.memoryUsed, inForce);
-  return used === null ? bytes(inForce) : guestTexts.usesOf(bytes(used), bytes(inForce));
+  return used === null ? bytes(inForce) : `${bytes(used)} of ${bytes(inForce)}`;
 });
-const noAddress = computed(() => (runs(guest) ? texts.noAddress[guest.kind] : texts.noAddressWhileOff));
+
+const WHY_NO_ADDRESS = {
+  vm: 'No guest agent answers. It needs qemu-guest-agent in the guest, and the option agent: 1.',
+  container: 'The container reports no address.',
+};
+
+const noAddress = computed(() => (runs(guest) ? WHY_NO_ADDRESS[guest.kind] : 'No address is known.'));
+
+const ADDRESS_SOURCES = {
+  'guest-agent': 'From the QEMU guest agent.',
+  container: 'From the container.',
+  arp: 'From the ARP table of its node. No guest agent answers.',
+};
+
+const ADDRESS_SETTINGS = {
+  vm: 'From the settings of cloud-init. No guest agent answers.',
+  container: 'From its settings. The container has not confirmed this.',
+};
+
 const source = computed(() => {
   const from = details.value?.addresses[0]?.source;
-  return from === undefined ? '' : from === 'settings' ? texts.fromSettings[guest.kind] : texts.from[from];
+  return from === undefined ? '' : from === 'settings' ? ADDRESS_SETTINGS[guest.kind] : ADDRESS_SOURCES[from];
 });
 </script>
 
 <template>
   <div class="parts" data-testid="guest-details">
-    <Banner v-if="error !== null" class="wide" tone="warn">{{ details === null ? error : texts.areOld(error) }}</Banner>
-    <Part :title="guestTexts.state">
+    <Banner v-if="error !== null" class="wide" tone="warn">
+      {{ details === null ? error : `These details are old. ${error}` }}
+    </Banner>
+    <Part title="State">
       <template v-if="canChange" #action>
-        <Button size="s" variant="ghost" @click="ask({ kind: 'options', guest })">{{ guestTexts.optionsMenu }}</Button>
+        <Button size="s" variant="ghost" @click="ask({ kind: 'options', guest })">Change options…</Button>
       </template>
       <p class="row-2">
         <Badge :tone="state.tone" dot>{{ state.label }}</Badge>
         <span class="fills muted breaks">{{ state.words }}</span>
       </p>
       <Item :name="count(guest.cores, 'processor')">{{ load }}</Item>
-      <Item :name="guestTexts.memory">{{ memory }}</Item>
-      <p v-if="guest.linkedTo?.length" class="muted">{{ texts.linkedTo(guest.linkedTo.join(', ')) }}</p>
+      <Item name="Memory">{{ memory }}</Item>
+      <p v-if="guest.linkedTo?.length" class="muted">
+        It is a linked clone of template {{ guest.linkedTo.join(', ') }}.
+      </p>
     </Part>
     <Loading v-if="details === null && error === null" />
     <template v-if="details !== null">
-      <Part v-if="details.pending.length > 0" :title="texts.pending">
+      <Part v-if="details.pending.length > 0" title="Changes that wait for a restart">
         <Item
           v-for="{ key, next, now } in details.pending"
           :key="key"
           :name="key"
-          :note="now === null ? texts.isNew : texts.untilThen(now)"
-          >{{ next ?? texts.isRemoved }}</Item
+          :note="now === null ? 'New' : `Until then: ${now}`"
+          >{{ next ?? 'is removed' }}</Item
         >
       </Part>
-      <Part v-if="!guest.isTemplate" :title="texts.addresses">
+      <Part v-if="!guest.isTemplate" title="Addresses">
         <Item v-for="{ address, card } in details.addresses" :key="`${address} ${card}`" :name="address">{{
           card
         }}</Item>
@@ -95,26 +115,24 @@ const source = computed(() => {
         <p v-else class="faint small-text">{{ source }}</p>
         <SshLine v-if="details.login !== null && runs(guest)" :login="details.login" />
       </Part>
-      <Part :title="texts.disks">
+      <Part title="Disks">
         <Item v-for="disk in details.disks" :key="disk.slot" :name="disk.slot" :note="disk.volume">
           {{ diskWords(disk) }}
           <template v-if="canResize && disk.use === 'disk' && disk.size !== null" #action>
-            <Button size="s" variant="ghost" @click="ask({ kind: 'resize', guest, slot: disk.slot })">{{
-              texts.enlargeMenu
-            }}</Button>
+            <Button size="s" variant="ghost" @click="ask({ kind: 'resize', guest, slot: disk.slot })">Enlarge…</Button>
           </template>
         </Item>
-        <p v-if="details.disks.length === 0" class="muted">{{ texts.noDisks }}</p>
+        <p v-if="details.disks.length === 0" class="muted">It has no disk.</p>
       </Part>
-      <Part :title="texts.cards">
+      <Part title="Network cards">
         <Item v-for="card in details.cards" :key="card.slot" :name="card.slot" :note="card.mac">{{
           cardWords(card)
         }}</Item>
-        <p v-if="details.cards.length === 0" class="muted">{{ texts.noCards }}</p>
+        <p v-if="details.cards.length === 0" class="muted">It has no network card.</p>
       </Part>
-      <Part v-if="details.snapshots.length > 0 || (guest.kind === 'vm' && !guest.isTemplate)" :title="texts.snapshots">
+      <Part v-if="details.snapshots.length > 0 || (guest.kind === 'vm' && !guest.isTemplate)" title="Snapshots">
         <template v-if="canSnapshot" #action>
-          <Button size="s" @click="ask({ kind: 'snapshot', guest })">{{ texts.takeMenu }}</Button>
+          <Button size="s" @click="ask({ kind: 'snapshot', guest })">Take a snapshot…</Button>
         </template>
         <Item v-for="one in details.snapshots.toReversed()" :key="one.name" :name="one.name" :note="one.description">
           {{ snapshotWords(one, details.parentSnapshot) }}
@@ -124,16 +142,17 @@ const source = computed(() => {
               size="s"
               variant="ghost"
               @click="ask({ kind: 'rollback', guest, snapshot: one })"
-              >{{ texts.rollBackMenu }}</Button
             >
+              Roll back…
+            </Button>
             <IconButton
-              :label="texts.deleteMenu(one.name)"
+              :label="`Delete ${one.name}…`"
               :icon="Trash2"
               @click="ask({ kind: 'delete-snapshot', guest, snapshot: one })"
             />
           </template>
         </Item>
-        <p v-if="details.snapshots.length === 0" class="muted">{{ texts.noSnapshots }}</p>
+        <p v-if="details.snapshots.length === 0" class="muted">It has no snapshot.</p>
       </Part>
     </template>
     <template v-if="details !== null || error !== null">

@@ -8,8 +8,6 @@ import { useDialogs } from '../../stores/dialogs.ts';
 import Badge from '../../ui/Badge.vue';
 import Button from '../../ui/Button.vue';
 import Loading from '../../ui/Loading.vue';
-import { texts } from '../../words/texts/guest-page.ts';
-import { texts as haTexts } from '../../words/texts/ha.ts';
 import Part from './Part.vue';
 
 const { clusterId, guest } = defineProps<{ clusterId: string; guest: GuestView; canChange: boolean }>();
@@ -22,25 +20,27 @@ const shown = computed(() => {
 </script>
 
 <template>
-  <Part :title="haTexts.title">
+  <Part title="High availability">
     <template #action>
       <Button
         v-if="shown !== null"
         size="s"
         variant="ghost"
         @click="goTo({ screen: 'guests', rest: 'ha', cluster: clusterId })"
-        >{{ texts.showHa }}</Button
       >
+        Show HA
+      </Button>
       <Button
         v-else-if="canChange && state?.canChange"
         size="s"
         @click="dialogs.open({ kind: 'ha', clusterId, ask: { kind: 'add', guest } })"
-        >{{ haTexts.addMenu }}</Button
       >
+        Add to HA…
+      </Button>
     </template>
     <p v-if="error !== null" class="muted breaks">{{ error }}</p>
     <Loading v-else-if="state === null" />
-    <p v-else-if="shown === null" class="muted">{{ texts.notInHa }}</p>
+    <p v-else-if="shown === null" class="muted">It is not in HA: no other node starts it when its node fails.</p>
     <p v-else class="row-2">
       <Badge :tone="shown.tone" dot>{{ shown.label }}</Badge>
       <span class="fills muted">{{ shown.words }}</span>

@@ -2,7 +2,6 @@
 import { quote } from '../../../agent/shell-word.ts';
 import type { GuestDetails } from '../../../electron/host/api.ts';
 import { bytes, count, shortDate } from '../../words/time.ts';
-import { texts } from '../../words/texts/guest-page.ts';
 
 const listed = (...parts: readonly (string | null | false)[]): string => parts.filter(Boolean).join(' · ');
 
@@ -12,31 +11,38 @@ export const sshLine = ({ address, user }: NonNullable<GuestDetails['login']>): 
     ? `ssh ${address}`
     : `ssh ${/^[\w.-]+$/.test(user) ? user : quote(user)}@${address}`;
 
+const DISK_USES = {
+  cdrom: 'CD-ROM',
+  'cloud-init': 'cloud-init drive',
+  state: 'state of the machine',
+  unused: 'unused',
+};
+
 export const diskWords = ({ isBackedUp, mountedAt, size, use }: GuestDetails['disks'][number]): string =>
   listed(
-    use !== 'disk' && texts.uses[use],
+    use !== 'disk' && DISK_USES[use],
     use !== 'cloud-init' && size !== null && bytes(size),
     mountedAt,
-    use === 'disk' && !isBackedUp && texts.notBackedUp,
+    use === 'disk' && !isBackedUp && 'left out of backups',
   );
 
 export const cardWords = ({ bridge, isDown, model, vlan }: GuestDetails['cards'][number]): string =>
-  listed(bridge ?? texts.behindNode, vlan !== null && texts.vlan(vlan), model, isDown && texts.disconnected);
+  listed(bridge ?? 'behind the address of its node', vlan !== null && `VLAN ${vlan}`, model, isDown && 'disconnected');
 
 export const snapshotWords = (snapshot: GuestDetails['snapshots'][number], parent: string | null): string =>
   listed(
     snapshot.takenMs !== null && shortDate(snapshot.takenMs),
-    snapshot.hasMemory && texts.withMemory,
-    !snapshot.isWhole && texts.incomplete,
-    snapshot.name === parent && texts.isParent,
+    snapshot.hasMemory && 'with memory',
+    !snapshot.isWhole && 'incomplete',
+    snapshot.name === parent && 'parent of the present state',
   );
 
 export const jobWords = ({ fault, isEnabled, nextMs, schedule, storage }: GuestDetails['jobs'][number]): string =>
   listed(
-    storage === null ? schedule : texts.scheduleTo(schedule, storage),
-    !isEnabled && texts.jobIsOff,
-    fault !== null && texts.jobCannotRun(fault),
-    nextMs !== null && texts.nextRun(shortDate(nextMs)),
+    storage === null ? schedule : `${schedule} to ${storage}`,
+    !isEnabled && 'disabled',
+    fault !== null && `cannot run: ${fault}`,
+    nextMs !== null && `next on ${shortDate(nextMs)}`,
   );
 
 /** Says what the files ask for. A guest's rules need three switches: the cluster's, its own, and that of a card. */
@@ -45,8 +51,9 @@ export function firewallWords({ cards, firewall }: Pick<GuestDetails, 'cards' | 
   readonly words: string;
 } {
   const slots = cards.filter(({ hasFirewall }) => hasFirewall).map(({ slot }) => slot);
-  if (!firewall.isEnabled) return { isOn: false, words: texts.firewallOff };
-  if (!firewall.isClusterEnabled) return { isOn: false, words: texts.clusterFirewallOff };
-  if (slots.length === 0) return { isOn: false, words: texts.noCardHasFirewall };
-  return { isOn: true, words: texts.rulesOn(count(firewall.rules, 'rule'), slots.join(', ')) };
+  if (!firewall.isEnabled) return { isOn: false, words: 'Its firewall is off.' };
+  if (!firewall.isClusterEnabled)
+    return { isOn: false, words: 'Its rules have no effect, because the firewall is off in cluster.fw.' };
+  if (slots.length === 0) return { isOn: false, words: 'Its rules have no effect, because no card has firewall=1.' };
+  return { isOn: true, words: `It is enabled for ${slots.join(', ')}, with ${count(firewall.rules, 'rule')}.` };
 }

@@ -7,7 +7,6 @@ import { asError } from '../../connection/call.ts';
 import Button from '../../ui/Button.vue';
 import EmptyState from '../../ui/EmptyState.vue';
 import Loading from '../../ui/Loading.vue';
-import { texts } from '../../words/texts/guests.ts';
 import { screenChannel } from './screen-channel.ts';
 
 /** The screen, keyboard and mouse of a virtual machine. */
@@ -38,7 +37,7 @@ async function open(): Promise<void> {
       if (screen.value !== fresh) return;
       // noVNC reports an error when a connection is ended twice.
       screen.value = null;
-      closed.value ??= texts.screenClosed;
+      closed.value ??= 'The screen is closed';
     });
     screen.value = fresh;
   } catch (error) {
@@ -77,7 +76,7 @@ defineExpose({
 </script>
 
 <template>
-  <div class="screen" role="application" :aria-label="texts.screenOf(name)" @keydown.capture="leave">
+  <div class="screen" role="application" :aria-label="`The screen of ${name}`" @keydown.capture="leave">
     <div
       v-show="closed === null"
       ref="place"
@@ -85,11 +84,11 @@ defineExpose({
       data-testid="guest-screen"
       :data-connected="connected"
     ></div>
-    <Loading v-if="closed === null && !connected" class="over" :text="texts.connecting" />
-    <EmptyState v-if="closed !== null" :icon="MonitorX" :title="texts.screenClosed">
-      {{ closed === texts.screenClosed ? '' : closed }}
+    <Loading v-if="closed === null && !connected" class="over" text="Opening the screen" />
+    <EmptyState v-if="closed !== null" :icon="MonitorX" title="The screen is closed">
+      {{ closed === 'The screen is closed' ? '' : closed }}
       <template #action>
-        <Button :icon="RotateCw" @click="again()">{{ texts.openAgain }}</Button>
+        <Button :icon="RotateCw" @click="again()">Open again</Button>
       </template>
     </EmptyState>
   </div>

@@ -1,10 +1,10 @@
 /** corosync.conf of an adopted cluster: opened, planned, put on trial, confirmed, rolled back. */
 import { hostname } from 'node:os';
 import { model, namesToResolve, parse } from '../../../../agent/conf/index.ts';
+import { listed } from '../../../../agent/conf/named-node.ts';
 import { versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import { Procedure } from '../../../../agent/procedure.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { ApplyConfRequest, ApplyPlan, ConfFile, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { machinesOf } from '../../fleet/machines.ts';
@@ -20,7 +20,14 @@ import { askSbd, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.t
 import { digestOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from './survey.ts';
 import type { TrialTexts } from './trial/file-state.ts';
 import { confirmTrial, rollBackTrial } from './trial/trial-end.ts';
-import { awaitConfirmation, runTrial, trialSteps } from './trial/trial.ts';
+import {
+  ANOTHER_TRIAL_IS_OPEN,
+  awaitConfirmation,
+  NOT_YET_ON_EVERY_NODE,
+  runTrial,
+  trialSteps,
+  wouldRollBackAlone,
+} from './trial/trial.ts';
 import { until } from './wait.ts';
 
 const fileOf = (text: string): ConfFile => ({ text, digest: digestOf(text), configVersion: versionOf(text) });
@@ -52,8 +59,9 @@ export async function planAdoptedConf(
 ): Promise<{ survey: Survey; plan: ApplyPlan; fencing: Fencing | null }> {
   const survey = await surveyCluster(fleet, clusterId);
   const open = survey.view.apply;
-  if (open !== null) throw new Error(words.trialIsOpen(open.version, open.author));
-  if (survey.view.firewallChange) throw new Error(words.anotherTrialIsOpen);
+  if (open !== null)
+    throw new Error(`Version ${open.version} by ${open.author} is on trial. Confirm it or roll it back first.`);
+  if (survey.view.firewallChange) throw new Error(ANOTHER_TRIAL_IS_OPEN);
   const why = whyNotChanged(survey);
   if (why !== null) throw new Error(why);
   const records = history.of(survey.view.name);
@@ -82,8 +90,9 @@ export async function applyAdopted(
   watch: { readonly onStep: (step: PlacedStep) => void; readonly signal: AbortSignal },
 ): Promise<void> {
   const { survey, plan, fencing } = await planAdoptedConf(fleet, history, clusterId, request);
-  if (plan.method !== request.method) throw new Error(words.planHasChanged);
-  if (digestOf(survey.present) !== plan.baseDigest) throw new Error(words.confHasChanged);
+  if (plan.method !== request.method)
+    throw new Error('The change now needs another method than planned. Review the plan again.');
+  if (digestOf(survey.present) !== plan.baseDigest) throw new Error('corosync.conf has changed since it was planned.');
   const where = survey.nodes[0]?.name ?? survey.view.name;
   const disarm = request.disarmHa === true ? (fencing?.disarm ?? null) : null;
   const staysArmed = survey.manager === 'proxmox' && fencing !== null && disarm === null;
@@ -159,7 +168,8 @@ interface OpenTrial {
 async function openTrial(fleet: Fleet, history: AdoptedHistory, clusterId: string): Promise<OpenTrial> {
   const survey = await surveyCluster(fleet, clusterId);
   const found = survey.nodes.find(({ facts }) => facts.trial?.decided === 'open')?.facts.trial ?? null;
-  if (found === null || found.meta.firewall !== undefined) throw new Error(words.nothingOnTrial);
+  if (found === null || found.meta.firewall !== undefined)
+    throw new Error('No file is on trial: it has been confirmed or rolled back already.');
   const { meta } = found;
   const nodes = survey.nodes.filter(({ facts }) => facts.trial?.meta.id === meta.id);
   const begun = history.open().find((one) => one.begun.id === meta.id)?.begun;
@@ -184,30 +194,32 @@ export async function confirmAdopted(
   by: string,
 ): Promise<string> {
   const { meta, nodes, survey, ended } = await openTrial(fleet, history, clusterId);
-  if (nodes[0]?.facts.trial?.phase === 'effect') throw new Error(words.notYetEverywhere);
+  if (nodes[0]?.facts.trial?.phase === 'effect') throw new Error(NOT_YET_ON_EVERY_NODE);
   // A node that takes part and is not told would roll back alone.
   const told = new Set(nodes.filter(({ facts }) => facts.trial?.decided === 'open').map(({ nodeId }) => nodeId));
   const silent = meta.nodes.filter((nodeId) => !told.has(nodeId));
   if (silent.length > 0) {
     const nameOf = (nodeId: number): string =>
-      survey.view.members.find((member) => member.nodeId === nodeId)?.name ?? words.node(nodeId);
-    throw new Error(words.wouldRollBackAlone(silent.map(nameOf)));
+      survey.view.members.find((member) => member.nodeId === nodeId)?.name ?? `node ${nodeId}`;
+    throw new Error(wouldRollBackAlone(silent.map(nameOf)));
   }
   await confirmTrial(meta.id, nodes);
   ended('confirmed', '', by);
   await Promise.all(survey.nodes.map(({ link }) => link.inspect().catch(() => null)));
-  const stays = words.confStays(nodes.map(({ name }) => name));
+  const stays = `The new corosync.conf stays on ${listed(nodes.map(({ name }) => name))}.`;
   return meta.disarmed ? `${stays} ${await untilArmed(survey)}` : stays;
 }
 
 /** HA of Proxmox VE needs some rounds of 10 s. Milliseconds. */
 const ARMED_MS = 60_000;
 
+const HA_NOT_ARMED_YET = 'HA is not armed again yet. The nodes go on trying: look at High availability.';
+
 /** The rollback timers arm HA when the trial is over. Resolves to a sentence that says whether that was seen. */
 const untilArmed = (survey: Survey): Promise<string> =>
-  until(ARMED_MS, async () => ((await askFencing(survey)) === null ? words.haNotArmedYet : null)).then(
-    () => words.haArmedAgain,
-    () => words.haNotArmedYet,
+  until(ARMED_MS, async () => ((await askFencing(survey)) === null ? HA_NOT_ARMED_YET : null)).then(
+    () => 'HA is armed again.',
+    () => HA_NOT_ARMED_YET,
   );
 
 /** Takes back what is not confirmed. Resolves to what the nodes have afterwards, and rejects with that unless all are back. */
@@ -218,8 +230,8 @@ export async function rollBackAdopted(
   by: string,
 ): Promise<string> {
   const { meta, texts, survey, nodes, ended } = await openTrial(fleet, history, clusterId);
-  const { now, isBack } = await rollBackTrial(meta.id, words.rolledBackBy(by), nodes, texts);
-  ended('reverted', `${words.rolledBackBy(by)} ${now}`, by);
-  if (!isBack) throw new Error(words.notRolledBack(now));
+  const { now, isBack } = await rollBackTrial(meta.id, `${by} rolled it back.`, nodes, texts);
+  ended('reverted', `${by} rolled it back. ${now}`, by);
+  if (!isBack) throw new Error(`The rollback is not complete. ${now}`);
   return meta.disarmed ? `${now} ${await untilArmed(survey)}` : now;
 }

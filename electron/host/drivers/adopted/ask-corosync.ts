@@ -1,5 +1,4 @@
 /** Asks the nodes what the first step of a trial would refuse. Writes nothing on them. */
-import { words } from '../../../words/index.ts';
 import type { Survey } from './survey.ts';
 import { corosyncCheck, OTHER_TRIAL_CHECK } from './trial/trial-host.ts';
 
@@ -17,5 +16,11 @@ export async function askCorosync({ nodes }: Pick<Survey, 'nodes'>, text: string
 export async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[]> {
   const running = nodes.filter(({ facts }) => facts.running.corosync);
   const answers = await Promise.all(running.map(({ host }) => host.shell(OTHER_TRIAL_CHECK, ASK_MS)));
-  return running.flatMap(({ name }, at) => (answers[at]?.endsWith('left') === true ? [words.trialIsLeft(name)] : []));
+  return running.flatMap(({ name }, at) =>
+    answers[at]?.endsWith('left') === true
+      ? [
+          `${name} has an earlier trial without a rollback timer. Apply starts that timer again, and refuses this change.`,
+        ]
+      : [],
+  );
 }

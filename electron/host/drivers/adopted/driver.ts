@@ -2,9 +2,8 @@
  * All clusters without our agent have Corosync, which this driver reads and changes over SSH. The drivers in proxmox/ and pacemaker/
  * add what their software can do.
  */
-import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';
-import { refused, type ClusterDriver } from '../driver.ts';
+import { NOT_STRANDED, nothingToCleanUp, refused, type ClusterDriver } from '../driver.ts';
 import { confirmAdopted, openAdopted, rollBackAdopted } from './apply.ts';
 import { applyConf, planConf } from './operations.ts';
 
@@ -19,6 +18,23 @@ type Own =
   | 'preflightJoin'
   | 'removeNodes'
   | 'standby';
+
+const bridgeNeedsAgent = (cluster: string): string => `The app does not change the network cards of ${cluster}.`;
+
+const firewallIsNotOurs = (cluster: string): string =>
+  `${cluster} does not have our agent, so this app does not change its firewall.`;
+
+const guestsSeenOnlyOnProxmox = (cluster: string): string =>
+  `${cluster} is managed without this app, and only the guests of Proxmox VE can be shown.`;
+
+const engineIsNotOurs = (cluster: string): string =>
+  `${cluster} runs without the agent, so its engine cannot be changed from here.`;
+
+const changeUnderConfiguration = (cluster: string): string =>
+  `${cluster} runs without the agent. Change its corosync.conf under Configuration, where every change is on trial.`;
+
+const storageSeenOnlyOnProxmox = (cluster: string): string =>
+  `${cluster} is managed without this app, and only the storages of Proxmox VE can be shown.`;
 
 export const adoptedDriver: Omit<ClusterDriver, Own> = {
   capabilities: {
@@ -52,50 +68,53 @@ export const adoptedDriver: Omit<ClusterDriver, Own> = {
   confirmConf: ({ fleet, history }, clusterId) => confirmAdopted(fleet, history, clusterId, author()),
   rollBackConf: ({ fleet, history }, clusterId) => rollBackAdopted(fleet, history, clusterId, author()),
   confHistory: async ({ fleet, history }, clusterId) => history.of(fleet.cluster(clusterId).name),
-  emergencyConf: refused(() => words.emergencyByHand),
-  planLiveChange: refused(words.changeUnderConfiguration),
-  changeLive: refused(words.changeUnderConfiguration),
+  emergencyConf: refused(
+    () =>
+      'Without the agent, do this by hand: copy the same corosync.conf into /etc/corosync on every node, compare the copies, and restart Corosync on all of them.',
+  ),
+  planLiveChange: refused(changeUnderConfiguration),
+  changeLive: refused(changeUnderConfiguration),
 
-  planMove: refused(words.engineIsNotOurs),
-  moveEngine: refused(words.engineIsNotOurs),
-  restartEngine: refused(words.engineIsNotOurs),
-  bringBack: refused(() => words.isNotStranded),
+  planMove: refused(engineIsNotOurs),
+  moveEngine: refused(engineIsNotOurs),
+  restartEngine: refused(engineIsNotOurs),
+  bringBack: refused(() => NOT_STRANDED),
   leftovers: () => Promise.resolve([]),
-  cleanUp: refused(words.nothingToCleanUp),
-  dissolve: refused(words.engineIsNotOurs),
-  dependents: refused(words.engineIsNotOurs),
-  upgradeAgents: refused(words.engineIsNotOurs),
-  planWitness: refused(words.engineIsNotOurs),
-  addWitness: refused(words.engineIsNotOurs),
-  removeWitness: refused(words.engineIsNotOurs),
+  cleanUp: refused(nothingToCleanUp),
+  dissolve: refused(engineIsNotOurs),
+  dependents: refused(engineIsNotOurs),
+  upgradeAgents: refused(engineIsNotOurs),
+  planWitness: refused(engineIsNotOurs),
+  addWitness: refused(engineIsNotOurs),
+  removeWitness: refused(engineIsNotOurs),
 
-  firewall: refused(words.firewallIsNotOurs),
-  applyFirewall: refused(words.firewallIsNotOurs),
-  confirmFirewall: refused(words.firewallIsNotOurs),
-  rollBackFirewall: refused(words.firewallIsNotOurs),
-  reaches: refused(words.firewallIsNotOurs),
+  firewall: refused(firewallIsNotOurs),
+  applyFirewall: refused(firewallIsNotOurs),
+  confirmFirewall: refused(firewallIsNotOurs),
+  rollBackFirewall: refused(firewallIsNotOurs),
+  reaches: refused(firewallIsNotOurs),
 
   guests: async ({ fleet }, clusterId) => ({
     guests: [],
-    missing: [words.guestsSeenOnlyOnProxmox(fleet.cluster(clusterId).name)],
+    missing: [guestsSeenOnlyOnProxmox(fleet.cluster(clusterId).name)],
   }),
-  guestDetails: refused(words.guestsSeenOnlyOnProxmox),
-  guestBackups: refused(words.guestsSeenOnlyOnProxmox),
-  guestMaterial: refused(words.guestsSeenOnlyOnProxmox),
-  changeGuests: refused(words.guestsSeenOnlyOnProxmox),
-  openGuestConsole: refused(words.guestsSeenOnlyOnProxmox),
-  openGuestScreen: refused(words.guestsSeenOnlyOnProxmox),
+  guestDetails: refused(guestsSeenOnlyOnProxmox),
+  guestBackups: refused(guestsSeenOnlyOnProxmox),
+  guestMaterial: refused(guestsSeenOnlyOnProxmox),
+  changeGuests: refused(guestsSeenOnlyOnProxmox),
+  openGuestConsole: refused(guestsSeenOnlyOnProxmox),
+  openGuestScreen: refused(guestsSeenOnlyOnProxmox),
 
-  planBridge: refused(words.bridgeNeedsAgent),
-  createBridge: refused(words.bridgeNeedsAgent),
-  storages: refused(words.storageSeenOnlyOnProxmox),
-  storageContent: refused(words.storageSeenOnlyOnProxmox),
-  proveShared: refused(words.storageSeenOnlyOnProxmox),
-  changeStorage: refused(words.storageSeenOnlyOnProxmox),
+  planBridge: refused(bridgeNeedsAgent),
+  createBridge: refused(bridgeNeedsAgent),
+  storages: refused(storageSeenOnlyOnProxmox),
+  storageContent: refused(storageSeenOnlyOnProxmox),
+  proveShared: refused(storageSeenOnlyOnProxmox),
+  changeStorage: refused(storageSeenOnlyOnProxmox),
 
-  planHa: refused(words.engineIsNotOurs),
-  fenceParameters: refused(words.engineIsNotOurs),
-  addToHa: refused(words.engineIsNotOurs),
-  removeFromHa: refused(words.engineIsNotOurs),
-  setHaRule: refused(words.engineIsNotOurs),
+  planHa: refused(engineIsNotOurs),
+  fenceParameters: refused(engineIsNotOurs),
+  addToHa: refused(engineIsNotOurs),
+  removeFromHa: refused(engineIsNotOurs),
+  setHaRule: refused(engineIsNotOurs),
 };

@@ -4,7 +4,6 @@
  */
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/pacemaker/fencing/self-fencing.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { Fencing } from './fencing-state.ts';
 import { askPacemakerFencing } from './pacemaker/fencing.ts';
 import { askProxmoxFencing } from './proxmox/fencing.ts';
@@ -39,5 +38,10 @@ export function withSbd(fencing: Fencing | null, nodes: readonly NodeSbd[]): Fen
   if (timeouts.length === 0) return fencing;
   const sbd = cannotBeDisarmed(Math.min(...timeouts));
   const sentence = fencing === null ? sbd : `${fencing.sentence} ${sbd}`;
-  return { sentence, advice: words.onlySafeChanges, canDisarm: false, disarm: null };
+  return {
+    sentence,
+    advice: 'This change keeps the quorum. Changes that may cost it are refused.',
+    canDisarm: false,
+    disarm: null,
+  };
 }

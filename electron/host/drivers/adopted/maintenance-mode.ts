@@ -1,6 +1,5 @@
 /** Pauses high availability (HA) in the same way as a trial of corosync.conf does (fencing-shell.ts), and resumes it. */
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { HaView } from '../../api.ts';
 import { runOn, type Member } from '../../inspect/ask-members.ts';
 import { FENCING_SHELL } from './fencing-shell.ts';
@@ -14,10 +13,12 @@ export interface HaAnswer {
 
 const PAUSE_MS = 150_000;
 
+export const NO_HA_RUNS = 'High availability runs on no node that can be reached.';
+
 /** `ask` resolves to null where no HA runs. */
 export async function pauseHa(by: HaView['by'], ask: () => Promise<HaAnswer | null>, isPaused: boolean): Promise<void> {
   const { member } = (await ask()) ?? {};
-  if (member === undefined) throw new Error(words.noHaRuns);
+  if (member === undefined) throw new Error(NO_HA_RUNS);
   const script = `ha=${by} ha_before=\n${FENCING_SHELL}\n${isPaused ? 'disarm_ha' : 'arm_ha'}`;
   await runOn(member, script, PAUSE_MS).catch((error: unknown) => {
     throw new Error(`${member.name}: ${messageOf(error)}`, { cause: error });
@@ -33,6 +34,9 @@ export function maintenanceModeProgress(
   isWanted: boolean,
 ): Progress {
   const isNodeDisarmed = by === 'proxmox' && nodes.some(({ state }) => state === 'maintenance');
-  if (isWanted) return isPaused ? SEEN : queued(words.haNotInMaintenanceModeYet);
-  return isPaused || isNodeDisarmed ? queued(words.haStillInMaintenanceMode) : SEEN;
+  if (isWanted) return isPaused ? SEEN : queued('HA is not in maintenance mode yet.');
+  return isPaused || isNodeDisarmed ? queued('HA is still in maintenance mode.') : SEEN;
 }
+
+export const HA_QUEUED = 'Queued: HA has not taken up the request yet.';
+export const HA_IN_MAINTENANCE_MODE = 'HA is in maintenance mode, and would not carry this out. End that mode first.';

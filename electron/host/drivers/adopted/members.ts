@@ -1,6 +1,6 @@
 /** The members of a cluster without our agent that can be asked, and those that cannot. */
-import { words } from '../../../words/index.ts';
 import type { ClusterView } from '../../api.ts';
+import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { lacksTree } from '../../inspect/as-report.ts';
 import type { Member } from '../../inspect/ask-members.ts';
@@ -14,7 +14,7 @@ export function membersOf(fleet: Fleet, clusterId: string): Member[] {
     .adoptedMembers(clusterId)
     .toSorted((a, b) => isInformed(b.adopted) - isInformed(a.adopted))
     .flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
-  if (members.length === 0) throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+  if (members.length === 0) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
   return members;
 }
 

@@ -1,11 +1,10 @@
 /** Describes a host as the node that it would be in an adopted cluster, with the checks that every kind of join needs. */
 import { chooseAddresses, offer, type LinkAddress } from '../../../../agent/changes/join/new-node.ts';
 import { model, parse } from '../../../../agent/conf/index.ts';
-import { words } from '../../../words/index.ts';
 import type { Check } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
-import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { askHost } from '../../inspect/ask.ts';
 import { isConfigured, type AdoptedFacts } from '../../inspect/facts.ts';
 import { expectedAt, reachCheck } from './reach-members.ts';
@@ -35,7 +34,7 @@ export async function describeNewNode(
   link: RemoteHost,
   whyNotNow: (survey: Survey) => string | null = () => null,
 ): Promise<NewNode> {
-  if (link.ssh === null) throw new Error(words.notConnected(link.entry.name));
+  if (link.ssh === null) throw new Error(notConnected(link.entry.name));
   const survey = await surveyCluster(fleet, clusterId);
   const [newcomer, facts] = await Promise.all([newcomerFacts(link), askHost(link.ssh, null)]);
   const conf = model(parse(survey.present));
@@ -48,7 +47,7 @@ export async function describeNewNode(
     freeCheck(facts, newcomer.name),
     ...(addresses.ok
       ? []
-      : [{ id: 'address', title: words.addressOnEveryLink, state: 'fail' as const, detail: addresses.error }]),
+      : [{ id: 'address', title: 'It has an address on every link', state: 'fail' as const, detail: addresses.error }]),
   ];
   const chosen = addresses.ok ? addresses.value : [{ link: 0, address: link.entry.address }];
   const host = new TrialHost(newcomer.name, nodeId, link.ssh);
@@ -59,38 +58,39 @@ export const reachesMembers = async ({ survey, host }: NewNode): Promise<Check> 
   reachCheck(survey.view.name, host, await expectedAt(survey, model(parse(survey.present)).nodelist));
 
 function membersCheck(survey: Survey, why: string | null): Check {
-  const check = { id: 'members', title: words.canBeChanged(survey.view.name) };
+  const check = { id: 'members', title: `${survey.view.name} can be changed` };
   return why === null
-    ? { ...check, state: 'pass', detail: words.nodesAnswer(survey.nodes.length) }
+    ? { ...check, state: 'pass', detail: `${survey.nodes.length} nodes answer; the cluster is quorate.` }
     : { ...check, state: 'fail', detail: why };
 }
 
 function corosyncCheck({ nodes, manager }: Survey, facts: AdoptedFacts | null, name: string): Check {
-  const check = { id: 'corosync', title: words.corosyncInstalled };
+  const check = { id: 'corosync', title: 'Corosync is installed there' };
   if (facts === null || (facts.versions.corosync === null && !facts.versions.packages.has('corosync'))) {
     const what = manager === 'pacemaker' ? 'corosync pacemaker' : 'corosync';
     return {
       ...check,
       state: 'fail',
-      detail: words.installFirst(name, what),
+      detail: `Install it on ${name} first: apt-get install ${what} (or dnf, zypper).`,
     };
   }
   const here = nodes[0]?.facts;
-  const versions = words.versionsThereAndHere(
-    facts.versions.corosync ?? 'unknown',
-    here?.versions.corosync ?? 'unknown',
-  );
+  const versions = `${facts.versions.corosync ?? 'unknown'} there, ${here?.versions.corosync ?? 'unknown'} in the cluster`;
   if (here !== undefined && here.major !== facts.major) {
-    return { ...check, state: 'fail', detail: words.releasesApart(versions) };
+    return { ...check, state: 'fail', detail: `These releases are incompatible: Corosync ${versions}.` };
   }
   return facts.versions.corosync !== null && facts.versions.corosync === here?.versions.corosync
-    ? { ...check, state: 'pass', detail: words.sameCorosync(facts.versions.corosync) }
-    : { ...check, state: 'warn', detail: words.releasesNear(versions) };
+    ? { ...check, state: 'pass', detail: `Corosync ${facts.versions.corosync}, as in the cluster.` }
+    : { ...check, state: 'warn', detail: `Corosync ${versions}: bring both to the same version soon.` };
 }
 
 function freeCheck(facts: AdoptedFacts | null, name: string): Check {
-  const check = { id: 'free', title: words.inNoCluster };
+  const check = { id: 'free', title: 'It belongs to no other cluster' };
   return facts !== null && isConfigured(facts)
-    ? { ...check, state: 'fail', detail: words.hasClusterConf(name) }
-    : { ...check, state: 'pass', detail: words.hasNoClusterConf };
+    ? {
+        ...check,
+        state: 'fail',
+        detail: `${name} has the corosync.conf of another cluster. Remove it from that cluster first.`,
+      }
+    : { ...check, state: 'pass', detail: 'It has no corosync.conf of a cluster.' };
 }

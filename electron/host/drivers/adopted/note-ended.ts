@@ -1,6 +1,5 @@
 /** Learns from the nodes how applies ended that this app did not end itself. */
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
-import { words } from '../../../words/index.ts';
 import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { SshConnection } from '../../ssh/connection.ts';
@@ -43,7 +42,9 @@ export function noteEnded(
       const present = clusterConf(facts) ?? '';
       const stayed = sameSettings(present, begun.after);
       const isKnown = stayed || sameSettings(present, begun.before);
-      const reason = isKnown ? words.endedWithoutApp : words.endedUnknown(nodeName);
+      const reason = isKnown
+        ? 'This app did not run when the trial ended.'
+        : `This app did not run when the trial ended, and ${nodeName} has neither the old nor the new file now.`;
       history.add(cluster, {
         ...what,
         endedMs: nowMs,

@@ -1,11 +1,10 @@
 /** The procedures on an adopted cluster, as operations with live steps where they take time. */
-import { words } from '../../../words/index.ts';
 import type { ApplyConfRequest, ClusterMember, ConfPlan } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
-import type { ClusterDriver, DriverContext } from '../driver.ts';
-import { followTrial } from '../follow-trial.ts';
+import { noSuchNode, type ClusterDriver, type DriverContext } from '../driver.ts';
+import { CONF_ON_TRIAL, followTrial } from '../follow-trial.ts';
 import { applyAdopted, planAdoptedConf } from './apply.ts';
 import type { PreparedJoin } from './new-node.ts';
 import { stepOf, whyNotWhileArmed } from './self-fencing.ts';
@@ -34,8 +33,8 @@ export function applyConf(
   return operations.start(
     {
       kind: 'apply-conf',
-      title: words.applyConf(name),
-      result: words.onTrial,
+      title: `Apply corosync.conf to ${name}`,
+      result: CONF_ON_TRIAL,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -51,7 +50,8 @@ export function applyConf(
 
 function theOnlyHost(fleet: Fleet, clusterId: string, hostIds: readonly string[]): RemoteHost {
   const [hostId] = hostIds;
-  if (hostId === undefined || hostIds.length > 1) throw new Error(words.joinOneByOne(fleet.cluster(clusterId).name));
+  if (hostId === undefined || hostIds.length > 1)
+    throw new Error(`${fleet.cluster(clusterId).name} does not have our agent. Join hosts to it one by one.`);
   return fleet.host(hostId);
 }
 
@@ -73,8 +73,8 @@ function join(context: DriverContext, clusterId: string, hostIds: readonly strin
   return operations.start(
     {
       kind: 'join',
-      title: words.join(link.entry.name, name),
-      result: words.joined(link.entry.name, name),
+      title: `Join ${link.entry.name} to ${name}`,
+      result: `${link.entry.name} has joined ${name}.`,
       cancellable: true,
       locks: [clusterId, link.id],
       clusterId,
@@ -97,15 +97,16 @@ export const removalThrough =
   ({ fleet, operations }, clusterId, nodeIds) => {
     const { name, members } = fleet.cluster(clusterId);
     const [nodeId] = nodeIds;
-    if (nodeId === undefined || nodeIds.length > 1) throw new Error(words.removeOneByOne(name));
+    if (nodeId === undefined || nodeIds.length > 1)
+      throw new Error(`${name} does not have our agent. Remove its nodes one by one.`);
     const member = members.find((one) => one.nodeId === nodeId);
-    const node = member?.name ?? words.node(nodeId);
+    const node = member?.name ?? `node ${nodeId}`;
     const hostId = member?.hostId ?? null;
     return operations.start(
       {
         kind: 'remove-node',
-        title: words.removeNode(node, name),
-        result: words.nodeRemoved(node, name),
+        title: `Remove ${node} from ${name}`,
+        result: `${node} was removed from ${name}.`,
         cancellable: true,
         locks: [clusterId],
         clusterId,
@@ -114,7 +115,7 @@ export const removalThrough =
       async ({ step, signal }) => {
         const survey = await surveyCluster(fleet, clusterId);
         const leaving = survey.view.members.find((one) => one.nodeId === nodeId);
-        if (leaving === undefined) throw new Error(words.noSuchNode(survey.view.name, nodeId));
+        if (leaving === undefined) throw new Error(noSuchNode(survey.view.name, nodeId));
         const why = whyNotChanged(survey);
         if (why !== null) throw new Error(why);
         await remove(fleet, survey, leaving, { onStep: step, signal, author: author() });

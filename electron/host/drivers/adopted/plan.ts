@@ -9,14 +9,13 @@ import { whyNoReload } from '../../../../agent/changes/edit-conf/waiting-edits.t
 import { clusterConf, versionOf } from '../../../../agent/health/cluster/inspected.ts';
 import type { NodeFacts } from '../../../../agent/rollout/record.ts';
 import { model, parse, type Machine } from '../../../../agent/conf/index.ts';
-import { proxmoxName } from '../../../../agent/conf/named-node.ts';
+import { listed, proxmoxName } from '../../../../agent/conf/named-node.ts';
 import { startupSettings } from '../../../../agent/engine/startup-settings.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { quote } from '../../../../agent/shell-word.ts';
 import { err, ok, type Result } from '../../../../agent/result.ts';
 import type { AdoptedManager, ApplyPlan } from '../../api.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
-import { words } from '../../../words/index.ts';
 
 export interface PlanSurvey {
   readonly manager: AdoptedManager;
@@ -53,26 +52,38 @@ export function planAdopted(
   const { transport } = model(parse(planned.value.text)).totem;
   if (older.length > 0 && (transport === 'knet' || transport === 'sctp')) {
     const names = older.map(({ name, facts: { versions } }) => `${name} (${versions.corosync ?? 'Corosync 2'})`);
-    return err(words.cannotSpeakKnet(names.join(', ')));
+    return err(
+      `${names.join(', ')} does not support knet, which came with Corosync 3. Keep this file until every node is upgraded, then install it and restart all nodes together.`,
+    );
   }
   const warnings = [...planned.value.warnings, ...ofManager(manager, planned.value, nodes)];
   const [oldName, newName] = [present, planned.value.text].map((text) => model(parse(text)).totem.clusterName);
-  if (proxmox && oldName !== newName) warnings.push(words.clusterKeepsName);
-  if (older.length > 0) warnings.push(words.reloadReadBack);
+  if (proxmox && oldName !== newName)
+    warnings.push('The manual of Proxmox VE says that the name of a cluster cannot be changed later.');
+  if (older.length > 0)
+    warnings.push(
+      'The effects of a reload were measured on Corosync 3 only. Ringmaster checks afterwards what every node runs.',
+    );
   // Corosync 2 reads its redundant rings only when it starts. The plan of the agent is for Corosync 3, which has no such rings.
   const { rrpMode } = model(parse(planned.value.text)).totem;
   const others = older.filter(({ facts: { cmap } }) => rrpMode !== null && cmap.get('totem.rrp_mode') !== rrpMode);
-  if (others.length > 0) warnings.push(words.rrpWaits(others.map(({ name }) => name)));
+  if (others.length > 0)
+    warnings.push(
+      `rrp_mode takes effect when Corosync has restarted on ${listed(others.map(({ name }) => name))}: Corosync 2 reads it only at its start.`,
+    );
   const nodesOf = planned.value.nodes.map((node) =>
     node.state === 'absent' && manager !== 'proxmox'
       ? {
           ...node,
-          effect: words.keepsOldFile,
+          effect: 'is not in the ring and keeps its old file. Install the new one there before Corosync starts on it.',
         }
       : node,
   );
   return ok({ ...planned.value, warnings, nodes: nodesOf });
 }
+
+export const couldNotReturn = (names: string, count: number): string =>
+  `${names} ${count === 1 ? 'is' : 'are'} not in the ring, and could not return after this change: Corosync ends where its corosync.conf is older than that of the others. Start ${count === 1 ? 'it' : 'them'} first, or remove what never comes back from the cluster.`;
 
 /**
  * Refuses a change after which a node of Proxmox VE would be without its cluster. Corosync ends on a node whose file is older than that of the others
@@ -80,16 +91,19 @@ export function planAdopted(
  */
 function whyNotOnProxmox({ present }: PlanSurvey, { nodes, text }: ApplyPlan): string | null {
   const away = nodes.filter(({ state }) => state === 'absent').map(({ name }) => name);
-  if (away.length > 0) return words.couldNotReturn(away.join(', '), away.length);
+  if (away.length > 0) return couldNotReturn(away.join(', '), away.length);
   const [old, next] = [model(parse(present)), model(parse(text))];
   // `qdevice setup` and `qdevice remove` of Proxmox VE do more than change the file (PVE/CLI/pvecm.pm).
   const hosts = [old, next].map(({ quorum }) => quorum.device?.host ?? null);
-  if (hosts[0] !== hosts[1]) return words.qdeviceByPvecm(quote(hosts[1] ?? hosts[0] ?? ''));
+  if (hosts[0] !== hosts[1])
+    return `Proxmox VE sets up and removes a QDevice with pvecm, which also takes care of its certificates and its service: run "pvecm qdevice setup ${quote(hosts[1] ?? hosts[0] ?? '')}" or "pvecm qdevice remove" on any node.`;
   const before = new Map(old.nodelist.map((node) => [node.nodeId, proxmoxName(node)]));
   const renamed = next.nodelist.find(
     (node) => before.has(node.nodeId) && before.get(node.nodeId) !== proxmoxName(node),
   );
-  return renamed === undefined ? null : words.keepsHostName(before.get(renamed.nodeId) ?? `${renamed.nodeId}`);
+  return renamed === undefined
+    ? null
+    : `${before.get(renamed.nodeId) ?? `${renamed.nodeId}`} cannot get another name here: Proxmox VE looks for each node by the name of its host.`;
 }
 
 /** Why a reload would fail to make this change now; null when it would work. */
@@ -115,8 +129,10 @@ function nodeFacts({ nodeId, name, facts }: PlanSurvey['nodes'][number], digest:
 
 function ofManager(manager: AdoptedManager, { method }: ApplyPlan, nodes: PlanSurvey['nodes']): string[] {
   if (manager === 'proxmox') {
-    return [words.rollsBackThroughTree];
+    return [
+      'A rollback goes through /etc/pve, which needs quorum. If the new file costs the quorum, each node restarts Corosync with the old settings, and /etc/pve gets them afterwards.',
+    ];
   }
   if (method === 'reload' || !nodes.some(({ facts }) => facts.running.pacemaker)) return [];
-  return [words.pacemakerStopsResources];
+  return ['Pacemaker restarts with Corosync and stops the resources of the node, unless it is in maintenance mode.'];
 }

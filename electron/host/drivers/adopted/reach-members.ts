@@ -4,7 +4,6 @@
  */
 import type { ConfNode } from '../../../../agent/conf/index.ts';
 import { quote } from '../../../../agent/shell-word.ts';
-import { words } from '../../../words/index.ts';
 import type { Check } from '../../api.ts';
 import type { Survey } from './survey.ts';
 import type { TrialHost } from './trial/trial-host.ts';
@@ -68,7 +67,7 @@ export async function expectedAt({ nodes }: Pick<Survey, 'nodes'>, listed: reado
   const keys = new Map(await Promise.all(nodes.map(async (node) => [node.nodeId, await keysOf(node.host)] as const)));
   return listed.flatMap(({ nodeId, name, addresses }) =>
     addresses.map(({ address }) => {
-      return { address, name: name ?? words.node(nodeId ?? 0), keys: keys.get(nodeId ?? 0) ?? [] };
+      return { address, name: name ?? `node ${nodeId ?? 0}`, keys: keys.get(nodeId ?? 0) ?? [] };
     }),
   );
 }
@@ -78,12 +77,21 @@ export async function reachCheck(cluster: string, host: TrialHost, expected: rea
   return reachResult(cluster, await host.shell(knockScript(addresses), 60_000), expected);
 }
 
+export const nobodyAt = (address: string, name = ''): string =>
+  `Nothing answers at ${address}${name === '' ? '' : `, the address of ${name}`}.`;
+
+const otherHostAt = (address: string, name: string): string =>
+  `Another host answers at ${address}: it does not have the SSH host key of ${name}. Correct the address, or the host that uses it too.`;
+
+export const refusesSsh = (address: string, name = ''): string =>
+  `A host answers at ${address}${name === '' ? '' : `, the address of ${name},`} and refuses SSH.`;
+
 export function reachResult(cluster: string, output: string, expected: readonly Expected[]): Check {
-  const check = { id: 'network', title: words.reachesMembers };
-  const sentences = { expected: null, refused: words.refusesSsh, other: words.otherHostAt, nobody: words.nobodyAt };
+  const check = { id: 'network', title: 'It reaches the members' };
+  const sentences = { expected: null, refused: refusesSsh, other: otherHostAt, nobody: nobodyAt };
   const found = expected.map((one) => ({ ...one, answering: whoAnswers(output, one) }));
   const faults = found.flatMap(({ address, answering, name }) => sentences[answering]?.(address, name) ?? []);
-  if (faults.length === 0) return { ...check, state: 'pass', detail: words.everyAddressAnswers(cluster) };
+  if (faults.length === 0) return { ...check, state: 'pass', detail: `Every address of ${cluster} answers.` };
   const isWrong = found.some(({ answering }) => answering === 'other');
   return { ...check, state: isWrong ? 'fail' : 'warn', detail: faults.join(' ') };
 }

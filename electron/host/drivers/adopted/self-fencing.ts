@@ -15,7 +15,6 @@ import { askFencing } from './fencing.ts';
 import type { Survey } from './survey.ts';
 import { patienceS } from './trial/patience.ts';
 import type { TrialHost } from './trial/trial-host.ts';
-import { words } from '../../../words/index.ts';
 
 const ASK_MS = 30_000;
 
@@ -54,7 +53,7 @@ export async function selfFencingChecks(
   newcomer: { readonly host: TrialHost; readonly startsPacemaker: boolean },
 ): Promise<Check[]> {
   const { refusal, warnings } = await judgeFencing(survey, step);
-  const check = { id: 'watchdog', title: words.noNodeFencesItself };
+  const check = { id: 'watchdog', title: 'No node fences itself' };
   const why = refusal ?? (survey.manager === 'proxmox' ? null : await whyUnfit(survey, step, newcomer));
   if (why !== null) return [{ ...check, state: 'fail', detail: why }];
   return warnings.length === 0 ? [] : [{ ...check, state: 'warn', detail: warnings.join(' ') }];

@@ -1,6 +1,5 @@
 /** Puts one node into standby: high availability (HA) migrates what it runs there to other nodes, and lets it return afterwards. */
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { ClusterDriver, StandbyNode } from '../driver.ts';
 import { surveyCluster, type Survey } from './survey.ts';
@@ -34,19 +33,27 @@ export const standbyThrough =
     const { hostId, name } = node;
     const plan = {
       kind: 'keep-running',
-      title: begins ? words.beginStandby(name) : words.endStandby(name),
-      result: begins ? words.standbyBegun(name) : words.standbyEnded(name),
+      title: begins ? `Put ${name} in standby` : `End the standby of ${name}`,
+      result: begins ? `HA runs nothing on ${name} any more.` : `HA no longer keeps resources away from ${name}.`,
       cancellable: false,
       locks: [],
       clusterId,
     } as const;
     await new Promise<void>((resolve, reject) => {
       operations.start(plan, ({ step }) => {
-        const shown = { id: 'seen', title: words.waitForHa, command: null, where: name, hostId } as const;
+        const shown = {
+          id: 'seen',
+          title: 'Wait until HA shows the result',
+          command: null,
+          where: name,
+          hostId,
+        } as const;
         const seen = untilSeen(look, ({ why }) => step({ ...shown, state: 'running', output: [why] })).then(
           () => step({ ...shown, state: 'done', output: [] }),
           (error: unknown) => {
-            throw begins ? new Error(words.standbyStands(messageOf(error), name), { cause: error }) : error;
+            throw begins
+              ? new Error(`${messageOf(error)} ${name} stays in standby until you end it.`, { cause: error })
+              : error;
           },
         );
         seen.then(resolve, reject);
@@ -67,10 +74,19 @@ export async function requestOnAnyNode({ nodes }: Survey, node: StandbyNode, scr
       (error: unknown) => void reasons.push(messageOf(error)),
     );
     const last = lines?.at(-1);
-    if (last === ALONE) throw new Error(words.nowhereToMigrate(node.name));
-    if (last === SILENT) reasons.push(words.pacemakerSilent(name));
+    if (last === ALONE)
+      throw new Error(
+        `Pacemaker has no other node for what ${node.name} runs, and would stop it. Bring another node back first, or put ${node.name} in standby with Pacemaker's own tools.`,
+      );
+    if (last === SILENT) reasons.push(`Pacemaker does not answer on ${name}.`);
     else if (lines !== undefined && last !== ABSENT) return lines;
   }
   if (reasons.length > 0) throw new Error(reasons.join(' '));
   return null;
 }
+
+export const haMigratesAway = (names: readonly string[], node: string): string =>
+  `HA migrates ${names.join(', ')} away from ${node}.`;
+
+export const haLeftOn = (names: readonly string[], node: string): string =>
+  `HA has not migrated ${names.join(', ')} away from ${node}.`;

@@ -1,15 +1,17 @@
 /** The cluster that a procedure works on: its nodes as they are now, and whether it can be changed from here. */
 import { createHash } from 'node:crypto';
+import { listed } from '../../../../agent/conf/named-node.ts';
+import { isOrAre } from '../../../../agent/counted.ts';
 import type { EngineStatus } from '../../../../agent/engine/engine.ts';
 import { clusterConf } from '../../../../agent/health/cluster/inspected.ts';
 import type { AdoptedManager, ClusterView } from '../../api.ts';
+import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import { managerOf, whyReadOnly } from '../../inspect/adopted-cluster.ts';
 import { asReport, lacksTree } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 import { TrialHost } from './trial/trial-host.ts';
-import { words } from '../../../words/index.ts';
 
 export interface SurveyedNode {
   readonly name: string;
@@ -50,8 +52,8 @@ export async function surveyCluster(fleet: Fleet, clusterId: string): Promise<Su
   const [first] = nodes;
   const status = first === undefined ? null : asReport(first.facts).engine;
   const present = first === undefined ? null : clusterConf(first.facts);
-  if (first === undefined || status === null) throw new Error(words.noMemberReachable(view.name));
-  if (present === null) throw new Error(words.hasNoConf(first.name));
+  if (first === undefined || status === null) throw new Error(noMemberReachable(view.name));
+  if (present === null) throw new Error(`${first.name} has no corosync.conf.`);
   return { view, manager: managerOf(asked(nodes)), nodes, status, present };
 }
 
@@ -64,8 +66,20 @@ const asked = (nodes: readonly SurveyedNode[]) => nodes.map(({ name, facts }) =>
 /** The nodes that would miss a new corosync.conf now. */
 export const absentOf = ({ status }: Pick<Survey, 'status'>): { nodeId: number; name: string }[] =>
   status.members.flatMap(({ nodeId, name, state }) =>
-    state === 'absent' ? [{ nodeId, name: name ?? words.node(nodeId) }] : [],
+    state === 'absent' ? [{ nodeId, name: name ?? `node ${nodeId}` }] : [],
   );
+
+export const NO_QUORUM_FOR_TREE =
+  'The cluster has no quorum, so /etc/pve is read-only. Bring nodes back, or read "Write Configuration When Not Quorate" in the manual of Proxmox VE.';
+
+const unreachableInRing = (names: readonly string[]): string =>
+  `${listed(names)} ${isOrAre(names)} in the ring but unreachable from here. Add every node as a host first: each needs the same file.`;
+
+export const treeNotMounted = (name: string): string =>
+  `/etc/pve is not mounted on ${name}: pve-cluster does not run. No guest can be started or changed there.`;
+
+export const START_PVE_CLUSTER =
+  'Look at "journalctl -b -u pve-cluster" there, then start it: systemctl start pve-cluster.';
 
 /** Why this cluster cannot be changed from here; null when it can. */
 export function whyNotChanged({ nodes, status, manager }: Survey): string | null {
@@ -73,22 +87,24 @@ export function whyNotChanged({ nodes, status, manager }: Survey): string | null
   if (readOnly !== null) return readOnly;
   const lacking = nodes.find(({ facts }) => facts.toolsMissing.length > 0);
   if (lacking !== undefined) {
-    return words.lacksTools(lacking.name, lacking.facts.toolsMissing.join(', '));
+    return `${lacking.name} lacks ${lacking.facts.toolsMissing.join(', ')}, which a trial needs there.`;
   }
   const slow = nodes.find(({ facts }) => facts.isRunningUnknown === true);
-  if (slow !== undefined) return words.doesNotAnswer(slow.name);
-  if (status.state.kind === 'down') return words.corosyncSilentBecause(status.state.reason);
+  if (slow !== undefined) return `${slow.name} does not answer.`;
+  if (status.state.kind === 'down') return `Corosync does not answer: ${status.state.reason}.`;
   const withoutTree = nodes.find(({ facts }) => lacksTree(facts));
-  if (withoutTree !== undefined) return `${words.treeNotMounted(withoutTree.name)} ${words.startPveCluster}`;
+  if (withoutTree !== undefined) return `${treeNotMounted(withoutTree.name)} ${START_PVE_CLUSTER}`;
   if (manager === 'proxmox' && !status.quorum.quorate) {
-    return words.noQuorumForTree;
+    return NO_QUORUM_FOR_TREE;
   }
-  if (!status.quorum.quorate) return words.noQuorumToChange;
+  if (!status.quorum.quorate) return 'The cluster has no quorum. Bring nodes back first: a change now could split it.';
   const known = new Set(nodes.map(({ nodeId }) => nodeId));
   const strangers = status.members.filter(({ nodeId, state }) => state === 'member' && !known.has(nodeId));
   // pmxcfs carries the file to nodes that we do not reach; elsewhere nobody would.
   if (manager !== 'proxmox' && strangers.length > 0) {
-    return words.inRingUnreachable(strangers.map(({ nodeId, name }) => name ?? words.node(nodeId)));
+    return unreachableInRing(strangers.map(({ nodeId, name }) => name ?? `node ${nodeId}`));
   }
   return null;
 }
+
+export const treeUnread = (name: string): string => `/etc/pve/corosync.conf cannot be read on ${name}`;

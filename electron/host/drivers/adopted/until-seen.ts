@@ -1,7 +1,6 @@
 /** Follows a request to another cluster manager until the cluster's state shows the result. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 
 /** `queued`: the manager has yet to take up the request. `withinMs`: how long the state that `why` names may last. */
 export interface Waiting {
@@ -33,6 +32,9 @@ export interface Clock {
 }
 const REAL_TIME: Clock = { now: () => performance.now(), sleep };
 
+const resultNotSeen = (state: string, seconds: number): string =>
+  `No result after ${seconds < 120 ? `${seconds} s` : `${seconds / 60} minutes`}. ${state} It may still come.`;
+
 /** Rejects with the reason why the result did not come. A `look` that rejects is tried again. */
 export async function untilSeen(
   look: () => Promise<Progress>,
@@ -44,7 +46,7 @@ export async function untilSeen(
     const progress = await look().catch(messageOf);
     const now = clock.now();
     if (typeof progress === 'string') {
-      if (now - readMs > UNREADABLE_MS) throw new Error(words.resultUnknown(progress));
+      if (now - readMs > UNREADABLE_MS) throw new Error(`The request was made, and its result is unknown. ${progress}`);
       continue;
     }
     readMs = now;
@@ -52,7 +54,7 @@ export async function untilSeen(
     if (progress.kind === 'failed') throw new Error(progress.why);
     const first = since.get(progress.why) ?? now;
     since.set(progress.why, first);
-    if (now - first > progress.withinMs) throw new Error(words.resultNotSeen(progress.why, progress.withinMs / 1000));
+    if (now - first > progress.withinMs) throw new Error(resultNotSeen(progress.why, progress.withinMs / 1000));
     onWaiting(progress);
   }
 }

@@ -5,7 +5,6 @@ import { messageOf } from '../../../../agent/result.ts';
 import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
 import type { SurveyedNode } from './survey.ts';
-import { words } from '../../../words/index.ts';
 
 const POLL_MS = 400;
 
@@ -18,7 +17,7 @@ export async function firstMissing(
     nodes.map(async (node) => {
       const facts = await node.link.inspect();
       const status = facts === null ? null : asReport(facts).engine;
-      return facts === null || status === null ? words.silentNode(node.name) : missing(node, facts, status);
+      return facts === null || status === null ? `${node.name} does not answer` : missing(node, facts, status);
     }),
   );
   return found.find((words) => words !== null) ?? null;
@@ -27,8 +26,8 @@ export async function firstMissing(
 /** Says what is still missing. Returns null when every given node has quorum and sees the named node in its ring. */
 export const notSeen = (nodes: readonly SurveyedNode[], nodeId: number, name: string): Promise<string | null> =>
   firstMissing(nodes, (node, { quorum }) => {
-    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return words.doesNotSee(node.name, name);
-    return quorum.quorate ? null : words.hasNoQuorum(node.name);
+    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return `${node.name} does not see ${name}`;
+    return quorum.quorate ? null : `${node.name} has no quorum`;
   });
 
 /** The awaited state cannot come any more. */
@@ -47,5 +46,5 @@ export async function until(withinMs: number, look: () => Promise<string | null>
     return missing === null;
   };
   await poll(isThere, withinMs, POLL_MS);
-  if (missing !== null) throw new Error(words.waited(missing, Math.round(withinMs / 1000)));
+  if (missing !== null) throw new Error(`${missing} (waited ${Math.round(withinMs / 1000)} s)`);
 }

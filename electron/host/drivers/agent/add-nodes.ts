@@ -2,11 +2,10 @@
 import { offer, type NewPlace } from '../../../../agent/changes/join/new-node.ts';
 import { listed } from '../../../../agent/conf/named-node.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import { availableRuntimes, detectAgent, whyUnsupported } from '../../agent/bootstrap.ts';
 import type { Check, JoinPreflight } from '../../api.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
-import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import { checkNetworkBeforeJoin } from '../../network/before-changes.ts';
 import type { DriverContext } from '../driver.ts';
 import { agentOf } from './install-agent.ts';
@@ -68,12 +67,12 @@ export function join(context: DriverContext, clusterId: string, hostIds: readonl
   const cluster = fleet.cluster(clusterId);
   const hosts = hostIds.map((id) => fleet.host(id));
   const member = memberOf(fleet, clusterId);
-  const names = hosts.length > MAX_NAMES ? words.hosts(hosts.length) : listed(hosts.map(({ entry }) => entry.name));
+  const names = hosts.length > MAX_NAMES ? `${hosts.length} hosts` : listed(hosts.map(({ entry }) => entry.name));
   return operations.start(
     {
       kind: 'join',
-      title: words.join(names, cluster.name),
-      result: (hosts.length === 1 ? words.joined : words.haveJoined)(names, cluster.name),
+      title: `Join ${names} to ${cluster.name}`,
+      result: hosts.length === 1 ? `${names} has joined ${cluster.name}.` : `${names} have joined ${cluster.name}.`,
       cancellable: true,
       locks: [clusterId, ...hostIds],
       clusterId,
@@ -111,8 +110,8 @@ async function agentCheck(
   host: RemoteHost,
   { bundleDirectory, fetchRuntime }: Omit<DriverContext, 'fleet'>,
 ): Promise<Check> {
-  const check = { id: 'agent', title: words.agentCanRun };
-  if (host.ssh === null) return { ...check, state: 'fail', detail: words.notConnected(host.entry.name) };
+  const check = { id: 'agent', title: 'The agent can run there' };
+  if (host.ssh === null) return { ...check, state: 'fail', detail: notConnected(host.entry.name) };
   try {
     const [found, runtimes] = await Promise.all([
       detectAgent(host.ssh),
@@ -120,7 +119,7 @@ async function agentCheck(
     ]);
     const problem = whyUnsupported(found, runtimes);
     if (problem !== null) return { ...check, state: 'fail', detail: problem };
-    const detail = words.joinInstallsAgent(found.system, found.machine);
+    const detail = `${found.system} on ${found.machine}. The agent is not running there: the join installs it first.`;
     return { ...check, state: 'pass', detail };
   } catch (error) {
     return { ...check, state: 'fail', detail: messageOf(error) };

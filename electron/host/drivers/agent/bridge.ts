@@ -1,6 +1,7 @@
 /** The bridge for guests, on a cluster with our agent. */
+import { listed } from '../../../../agent/conf/named-node.ts';
+import { hasOrHave } from '../../../../agent/counted.ts';
 import { until } from '../../../../agent/os/wait.ts';
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { BridgeRequest } from '../../api.ts';
@@ -11,7 +12,10 @@ import { agentsOf, cancellable, memberOf } from './members.ts';
 
 function leaderOf(fleet: Fleet, clusterId: string): AgentClient {
   const member = memberOf(fleet, clusterId);
-  if (!member.can('createBridge')) throw new Error(words.olderAgentMakesNoBridge(fleet.cluster(clusterId).name));
+  if (!member.can('createBridge'))
+    throw new Error(
+      `The agent of ${fleet.cluster(clusterId).name} is older and cannot make a bridge. Upgrade it first.`,
+    );
   return member;
 }
 
@@ -41,10 +45,13 @@ export async function createInTurn(
   await (second() ?? first).create({ [first.node]: own });
 }
 
+const bridgeCreated = (name: string, nodes: readonly string[]): string =>
+  `${listed(nodes)} ${hasOrHave(nodes)} the bridge ${name}.`;
+
 export const createBridge: ClusterDriver['createBridge'] = ({ fleet, operations }, clusterId, order) => {
   const leader = leaderOf(fleet, clusterId);
-  const title = words.createBridge(order.bridge);
-  const result = words.bridgeCreated(order.bridge, Object.keys(order.cards));
+  const title = `Create the bridge ${order.bridge}`;
+  const result = bridgeCreated(order.bridge, Object.keys(order.cards));
   const about = { kind: 'create-bridge', title, result, cancellable: true, locks: [clusterId], clusterId } as const;
   return operations.start(about, (running) => {
     const asLeader = (agent: AgentClient): Leader => ({

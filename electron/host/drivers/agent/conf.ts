@@ -1,19 +1,18 @@
 /** Opens and applies the corosync.conf of a cluster with our agent. */
 import { heldAgainstMachines } from '../../../../agent/changes/edit-conf/plan.ts';
 import { namesToResolve, parse } from '../../../../agent/conf/index.ts';
-import { words } from '../../../words/index.ts';
 import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
 import { author } from '../../author.ts';
 import { machinesOf } from '../../fleet/machines.ts';
 import type { DriverContext } from '../driver.ts';
-import { followTrial } from '../follow-trial.ts';
+import { CONF_ON_TRIAL, followTrial } from '../follow-trial.ts';
 import { emergencyConf } from './emergency-conf.ts';
 import { agentsOf, cancellable, memberOf } from './members.ts';
 
 export async function openConf({ fleet }: DriverContext, clusterId: string): Promise<OpenedConf> {
   const { members, name } = fleet.cluster(clusterId);
   const { tree } = await memberOf(fleet, clusterId).readConf();
-  if (tree === null) throw new Error(words.clusterHasNoConf(name));
+  if (tree === null) throw new Error(`${name} has no corosync.conf in /etc/pve.`);
   const nodes = await Promise.all(
     members.map(async ({ hostId, name: nodeName, runningVersion }): Promise<NodeConf> => {
       const client = hostId === null ? null : fleet.host(hostId).client;
@@ -56,8 +55,8 @@ export function applyConf({ fleet, operations }: DriverContext, clusterId: strin
   return operations.start(
     {
       kind: 'apply-conf',
-      title: words.applyConf(name),
-      result: words.onTrial,
+      title: `Apply corosync.conf to ${name}`,
+      result: CONF_ON_TRIAL,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -75,8 +74,8 @@ export function startEmergencyConf({ fleet, operations }: DriverContext, cluster
   return operations.start(
     {
       kind: 'emergency-conf',
-      title: words.installOneConf(cluster.name),
-      result: words.sameFileEverywhere,
+      title: `Install one corosync.conf on every node of ${cluster.name}`,
+      result: 'All reachable nodes have the same file.',
       cancellable: false,
       locks: [clusterId],
       clusterId,

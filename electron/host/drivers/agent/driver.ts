@@ -1,10 +1,10 @@
 /** The driver of clusters with our agent. */
 import { measuredByPmxcfs } from '../../../../agent/may-stop/measured.ts';
-import { words } from '../../../words/index.ts';
 import { sanitized } from '../../agent/received.ts';
 import { author } from '../../author.ts';
+import { noMemberReachable } from '../../fleet/clusters.ts';
 import { askForecast } from '../../inspect/ask-forecast.ts';
-import { refused, type ClusterDriver } from '../driver.ts';
+import { NOT_STRANDED, nothingToCleanUp, refused, type ClusterDriver } from '../driver.ts';
 import { hostOfNode } from '../guest-operation.ts';
 import { join, preflightJoin } from './add-nodes.ts';
 import { changeGuests } from './change-guests.ts';
@@ -64,9 +64,9 @@ export const agentDriver: ClusterDriver = {
   moveEngine,
   restartEngine,
   // Our nodes fetch a file that they have missed by themselves.
-  bringBack: refused(() => words.isNotStranded),
+  bringBack: refused(() => NOT_STRANDED),
   leftovers: () => Promise.resolve([]),
-  cleanUp: refused(words.nothingToCleanUp),
+  cleanUp: refused(nothingToCleanUp),
   expectVotes: ({ fleet }, _clusterId, hostId, votes) => expectVotesOn(fleet, hostId, votes),
 
   preflightJoin,
@@ -85,7 +85,7 @@ export const agentDriver: ClusterDriver = {
   askBeforeStop: async ({ fleet }, clusterId, node) => {
     const hosts = fleet.reachableMembers(clusterId);
     const members = hosts.flatMap(({ entry, ssh }) => (ssh === null ? [] : [{ name: entry.name, ssh }]));
-    if (members.length === 0) throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+    if (members.length === 0) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
     const [details, rrd] = await Promise.all([
       askForecast(members, node, false),
       hosts[0]?.client?.read('.rrd').catch(() => undefined),

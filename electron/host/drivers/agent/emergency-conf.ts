@@ -3,9 +3,9 @@
  */
 import { model, parse } from '../../../../agent/conf/index.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { PlacedStep } from '../../operations.ts';
+import { NO_NODE_REACHABLE } from '../driver.ts';
 
 export interface EmergencyNode {
   readonly name: string;
@@ -45,21 +45,23 @@ export async function emergencyConf({ nodes, text, author, operation, onStep }: 
   const where = reachable[0]?.name ?? '';
   const command = 'sha256sum /etc/corosync/corosync.conf';
   const compared = [...digests].map(([name, digest]) => `${name}: ${digest}`);
-  const away = missing.length === 0 ? [] : [words.unreachable(missing.join(', '))];
+  const away = missing.length === 0 ? [] : [`unreachable: ${missing.join(', ')}`];
   onStep({
     id: 'compare',
-    title: words.compareCopies,
+    title: 'Compare the copies',
     command,
     where,
     state: same ? 'done' : 'failed',
     output: [...compared, ...failed, ...away],
   });
-  if (failed.length > 0) throw new Error(words.notEveryNodeHasFile(failed.join('. ')));
-  if (distinct.size > 1) throw new Error(words.copiesDiffer);
+  if (failed.length > 0) throw new Error(`Not every node has the file. ${failed.join('. ')}`);
+  if (distinct.size > 1) throw new Error('The files differ between the nodes. Install the file again.');
   const [first] = reachable;
-  if (first === undefined) throw new Error(words.noNodeReachable);
+  if (first === undefined) throw new Error(NO_NODE_REACHABLE);
   await first.client.publishLocalConf(`${operation}.tree`);
   if (missing.length > 0) {
-    throw new Error(words.installThereToo(missing.join(', ')));
+    throw new Error(
+      `${missing.join(', ')} is unreachable. Install the same file there before its engine starts: with a different file it may form a separate cluster.`,
+    );
   }
 }

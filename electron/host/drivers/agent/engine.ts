@@ -1,12 +1,11 @@
 /** Changes the engine of a cluster, and restarts that of one node. */
 import type { EngineKind } from '../../../../agent/os/engine-preference.ts';
 import type { EngineMovePlan } from '../../../../agent/rpc/api.ts';
-import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';
-import type { DriverContext } from '../driver.ts';
+import { noSuchNode, type DriverContext } from '../driver.ts';
 import { agentOn, agentsOf, cancellable, memberOf, stopWhenCancelled } from './members.ts';
 
-const ENGINE_NAMES: Readonly<Record<EngineKind, string>> = { totem: words.bundledEngine, corosync: 'Corosync' };
+const ENGINE_NAMES: Readonly<Record<EngineKind, string>> = { totem: 'the bundled engine', corosync: 'Corosync' };
 
 /** Plans the change of the engine. Changes nothing; rejects with the reason when it is impossible. */
 export async function planMove({ fleet }: DriverContext, clusterId: string, to: EngineKind): Promise<EngineMovePlan> {
@@ -22,8 +21,8 @@ export function moveEngine(context: DriverContext, clusterId: string, to: Engine
   return operations.start(
     {
       kind: 'move-engine',
-      title: words.moveEngine(cluster.name, ENGINE_NAMES[to]),
-      result: words.engineMoved(cluster.name, ENGINE_NAMES[to]),
+      title: `Move ${cluster.name} to ${ENGINE_NAMES[to]}`,
+      result: `${cluster.name} runs on ${ENGINE_NAMES[to]}.`,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -46,15 +45,15 @@ export function moveEngine(context: DriverContext, clusterId: string, to: Engine
 export function restartEngine({ fleet, operations }: DriverContext, clusterId: string, nodeId: number): string {
   const cluster = fleet.cluster(clusterId);
   const member = cluster.members.find((one) => one.nodeId === nodeId);
-  if (member === undefined) throw new Error(words.noSuchNode(cluster.name, nodeId));
-  if (member.hostId === null) throw new Error(words.notInHostList(member.name));
+  if (member === undefined) throw new Error(noSuchNode(cluster.name, nodeId));
+  if (member.hostId === null) throw new Error(`${member.name} is not in the host list.`);
   const agent = agentOn(fleet, member.hostId);
-  const title = words.restartEngine(member.name);
+  const title = `Restart the engine on ${member.name}`;
   return operations.start(
     {
       kind: 'restart-engine',
       title,
-      result: words.inRingAgain(member.name),
+      result: `${member.name} is in the ring again.`,
       cancellable: false,
       locks: [clusterId],
     },

@@ -2,7 +2,6 @@
  * The history of a file in /etc/pve from all reachable nodes: each node keeps the versions that it has seen, and a node that
  * was away has gaps.
  */
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { FileHistory, HistoryEntry, StoredVersion } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
@@ -20,7 +19,7 @@ export async function fileVersion(fleet: Fleet, hostId: string, id: string): Pro
     const version = await agent.fileVersion(id).catch(() => null);
     if (version !== null) return version;
   }
-  throw new Error(words.versionGone);
+  throw new Error('No reachable node still has this version.');
 }
 
 /** The agent of the host, and those of the other reachable nodes of its cluster. */

@@ -1,10 +1,11 @@
 /** Shows the firewall of a cluster, changes it on trial, and answers who can reach what. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from '../../api.ts';
 import { author } from '../../author.ts';
+import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { DriverContext } from '../driver.ts';
+import { FIREWALL_ON_TRIAL } from '../follow-trial.ts';
 import { cancellable, memberOf } from './members.ts';
 
 /** Nodes to which the app connects at the same time. */
@@ -13,7 +14,8 @@ const TRIAL_POLL_MS = 1_000;
 
 /** The member that is asked. Throws when it cannot be reached, or has an older agent. */
 function firewallAgent({ fleet }: DriverContext, clusterId: string, member = memberOf(fleet, clusterId)): AgentClient {
-  if (!member.can('firewall')) throw new Error(words.olderAgentKnowsNoFirewall(fleet.cluster(clusterId).name));
+  if (!member.can('firewall'))
+    throw new Error(`The agents of ${fleet.cluster(clusterId).name} are older and have no firewall. Upgrade them.`);
   return member;
 }
 
@@ -36,8 +38,8 @@ export function applyFirewall(context: DriverContext, clusterId: string, change:
   return operations.start(
     {
       kind: 'apply-firewall',
-      title: words.applyFirewall(name),
-      result: words.firewallOnTrial,
+      title: `Change the firewall of ${name}`,
+      result: FIREWALL_ON_TRIAL,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -70,8 +72,8 @@ async function followTrial(
     context.operations.endTrial(
       operation,
       outcome === 'confirmed'
-        ? { state: 'done', result: words.firewallConfirmed(by) }
-        : { state: 'cancelled', error: words.firewallRolledBack(reason.replace(/\.$/, '')) },
+        ? { state: 'done', result: `The new rules are kept on every node. Confirmed by ${by}.` }
+        : { state: 'cancelled', error: `Every node has its old rules again: ${reason.replace(/\.$/, '')}.` },
     );
     return;
   }
@@ -97,5 +99,5 @@ export async function confirmFirewall(context: DriverContext, clusterId: string)
       if (change?.phase !== 'confirm' || host === hosts.at(-1)) throw error;
     }
   }
-  throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+  throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
 }

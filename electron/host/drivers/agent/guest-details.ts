@@ -1,12 +1,12 @@
 /** Asks the agents for the details and the backups of one guest. */
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { GuestBackup } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { ClusterDriver } from '../driver.ts';
 import { isHost } from '../guest-operation.ts';
 import { nodeOf } from './list-guests.ts';
+import { agentUnreachable } from './members.ts';
 
 const hostsOf = (fleet: Fleet, id: string): readonly RemoteHost[] =>
   isHost(fleet, id) ? [fleet.host(id)] : fleet.reachableMembers(id);
@@ -16,8 +16,9 @@ export const guestDetails: ClusterDriver['guestDetails'] = async ({ fleet }, id,
   const hosts = hostsOf(fleet, id);
   const own = hosts.find((host) => nodeOf(host) === node);
   const client = (own ?? hosts.find((host) => host.client?.can('guestDetails')))?.client ?? null;
-  if (client === null) throw new Error(words.agentUnreachable(node));
-  if (!client.can('guestDetails')) throw new Error(words.olderAgentKnowsNoDetails(node));
+  if (client === null) throw new Error(agentUnreachable(node));
+  if (!client.can('guestDetails'))
+    throw new Error(`The agent on ${node} is too old to report the details of a guest. Upgrade it.`);
   return client.guestDetails(vmid, triesSsh);
 };
 
@@ -29,7 +30,7 @@ export const guestBackups: ClusterDriver['guestBackups'] = async ({ fleet }, id,
     hostsOf(fleet, id).map(async (host): Promise<GuestBackup[]> => {
       const node = nodeOf(host);
       try {
-        if (host.client === null) throw new Error(words.agentUnreachable(node));
+        if (host.client === null) throw new Error(agentUnreachable(node));
         const { missing: unread, volumes } = await host.client.guestMaterial();
         missing.push(...unread.map((sentence) => `${node}: ${sentence}`));
         const own = volumes.filter(({ kind, volume }) => kind === 'backup' && name.test(volume));

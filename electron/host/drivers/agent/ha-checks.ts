@@ -1,5 +1,4 @@
 /** Agents of all releases word their checks for the command line. The window has fields in place of its flags. Pure. */
-import { words } from '../../../words/index.ts';
 import type { HaPlan } from '../../api.ts';
 
 export const forTheWindow = (checks: HaPlan['checks']): HaPlan['checks'] =>
@@ -7,7 +6,7 @@ export const forTheWindow = (checks: HaPlan['checks']): HaPlan['checks'] =>
 
 export const withoutFlags = (detail: string): string =>
   detail
-    .replace(/Add --fence watchdog, which sets it\./, words.chooseWatchdogAgain)
+    .replace(/Add --fence watchdog, which sets it\./, 'Choose the watchdog as the fencing, which sets it.')
     .replace(/ ?Add --fence .*$/s, '')
     .replace(/: pvecm qdevice setup ADDRESS$/, '.')
     // Earlier agents said this of the nodes that lack it.

@@ -1,7 +1,6 @@
 /** High availability (HA) of a cluster with our agent, which drives Pacemaker. */
 import { until } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
 import type { HaView } from '../../api.ts';
@@ -12,7 +11,10 @@ import { cancellable, memberOf } from './members.ts';
 
 export async function haState({ fleet }: DriverContext, clusterId: string): Promise<HaView> {
   const member = memberOf(fleet, clusterId);
-  if (!member.can('haState')) throw new Error(words.olderAgentKnowsNoHa(fleet.cluster(clusterId).name));
+  if (!member.can('haState'))
+    throw new Error(
+      `The agents of ${fleet.cluster(clusterId).name} are too old for high availability (HA). Upgrade them.`,
+    );
   const state = sanitized(await member.haState());
   return { ...state, checks: forTheWindow(state.checks), by: 'pacemaker', canChange: true };
 }
@@ -30,8 +32,8 @@ export const fenceParameters: ClusterDriver['fenceParameters'] = async ({ fleet 
 export const addToHa: ClusterDriver['addToHa'] = (context, clusterId, request) => {
   const about =
     request.names.length === 0
-      ? { title: words.setUpFencing, result: words.fencingIsSetUp }
-      : { title: words.addToHa(request.names.join(', ')), result: words.addedToHa };
+      ? { title: 'Set up fencing', result: 'The cluster can fence each of its nodes.' }
+      : { title: `Add ${request.names.join(', ')} to HA`, result: 'It is started again when it or its node fails.' };
   return start(context, clusterId, about, (agent, id) =>
     agent.addToHa(id, { order: request, author: author() }).catch((error: unknown) => {
       const said = withoutFlags(messageOf(error));
@@ -41,7 +43,10 @@ export const addToHa: ClusterDriver['addToHa'] = (context, clusterId, request) =
 };
 
 export const removeFromHa: ClusterDriver['removeFromHa'] = (context, clusterId, names) => {
-  const about = { title: words.removeFromHa(names.join(', ')), result: words.runsAlone };
+  const about = {
+    title: `Remove ${names.join(', ')} from HA`,
+    result: 'It goes on running, but is not started again when it or its node fails.',
+  };
   return start(context, clusterId, about, (agent, id) => agent.removeFromHa(id, { names, author: author() }));
 };
 

@@ -1,21 +1,20 @@
 /** Installs the agent on a host, as a step of an operation. */
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
-import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { agentSilentOn, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
 
 /** The agent of the host, installed first if it is missing. */
 export async function agentOf(running: Pick<Running, 'step'>, host: RemoteHost): Promise<AgentClient> {
   if (host.client === null) await installStep(running, host);
-  if (host.client === null) throw new Error(words.agentSilentOn(host.entry.name));
+  if (host.client === null) throw new Error(agentSilentOn(host.entry.name));
   return host.client;
 }
 
 /** Installs the agent of this app, and shows the upload. */
 export async function installStep({ step }: Pick<Running, 'step'>, host: RemoteHost): Promise<void> {
   const { id: hostId, entry } = host;
-  const shown = { id: 'install-agent', title: words.installAgent, command: null, where: entry.name, hostId };
+  const shown = { id: 'install-agent', title: 'Install the agent', command: null, where: entry.name, hostId };
   let percent = -1;
   step({ ...shown, state: 'running', output: [] });
   try {
@@ -27,7 +26,7 @@ export async function installStep({ step }: Pick<Running, 'step'>, host: RemoteH
     });
     const version = host.agent.kind === 'running' ? host.agent.version : 'unknown';
     const checks = notes.map((detail, at) => ({ id: `note-${at}`, title: entry.name, state: 'warn', detail }) as const);
-    step({ ...shown, state: 'done', output: [words.versionRuns(version)], checks });
+    step({ ...shown, state: 'done', output: [`version ${version} runs`], checks });
   } catch (error) {
     step({ ...shown, state: 'failed', output: [messageOf(error)] });
     throw error;

@@ -4,7 +4,6 @@ import { leadJoin, type Findings } from '../../../../agent/changes/join/lead-joi
 import type { NewPlace } from '../../../../agent/changes/join/new-node.ts';
 import { guestOfPath } from '../../../../agent/conf/guest-numbers.ts';
 import type { AddNodeRequest, Check, NodeReport } from '../../../../agent/rpc/api.ts';
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { author } from '../../author.ts';
 import type { PlacedStep } from '../../operations.ts';
@@ -158,7 +157,7 @@ export async function newcomersChecks(
   isNamed: boolean,
 ): Promise<Check[]> {
   const { engine, hostname } = await member.watch();
-  if (engine === null) throw new Error(words.notAMember(hostname));
+  if (engine === null) throw new Error(`${hostname} is not a member of a cluster.`);
   const memberAddresses = engine.members.flatMap((one) =>
     one.addresses.filter(({ link }) => link === 0).map(({ address }) => address),
   );
@@ -209,7 +208,7 @@ export async function membersChecks(
   return {
     checks: [...checks, ...ofRest],
     places: all.length === requests.length ? all : [],
-    apart: apart ?? words.membersAreOlder,
+    apart: apart ?? 'the members have an older agent',
   };
 }
 

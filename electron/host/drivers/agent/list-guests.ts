@@ -2,11 +2,11 @@
  * Lists the guests of a cluster. Each node reports its own guests; another node reports those of a node that cannot be asked.
  */
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { ClusterGuests, GuestView } from '../../api.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { DriverContext } from '../driver.ts';
 import { isHost, refuseMember } from '../guest-operation.ts';
+import { agentUnreachable } from './members.ts';
 
 export async function listGuests(context: DriverContext, clusterId: string): Promise<ClusterGuests> {
   const { fleet } = context;
@@ -53,11 +53,12 @@ export const nodeOf = ({ entry, report }: RemoteHost): string => report?.hostnam
 
 async function ask(host: RemoteHost, nodes: readonly string[]): Promise<Answer> {
   const node = nodeOf(host);
-  if (host.client === null) return { ok: false, why: words.agentUnreachable(node) };
-  if (!host.client.can('guests')) return { ok: false, why: words.olderAgentKnowsNoGuests(node) };
+  if (host.client === null) return { ok: false, why: agentUnreachable(node) };
+  if (!host.client.can('guests'))
+    return { ok: false, why: `The agent on ${node} is too old to report guests. Upgrade it.` };
   try {
     return { ok: true, guests: await host.client.guests(nodes) };
   } catch (error) {
-    return { ok: false, why: words.guestsUnreadable(node, messageOf(error)) };
+    return { ok: false, why: `The guests on ${node} cannot be read: ${messageOf(error)}` };
   }
 }

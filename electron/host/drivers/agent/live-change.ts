@@ -1,5 +1,4 @@
 /** Changes of addresses, links and names of a running cluster, as operations with live steps. */
-import { words } from '../../../words/index.ts';
 import type { LiveRequest, LivePlan } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { DriverContext } from '../driver.ts';
@@ -36,19 +35,25 @@ function wordsOf(request: LiveRequest, cluster: string): { readonly title: strin
   switch (request.kind) {
     case 'add-link':
       return {
-        title: words.addLink(request.link, cluster),
-        result: words.linkAdded(cluster, request.link),
+        title: `Add link ${request.link} to ${cluster}`,
+        result: `Every node of ${cluster} uses link ${request.link}.`,
       };
     case 'remove-link':
       return {
-        title: words.removeLink(request.link, cluster),
-        result: words.linkRemoved(cluster, request.link),
+        title: `Remove link ${request.link} from ${cluster}`,
+        result: `${cluster} has no link ${request.link} any more.`,
       };
     case 'readdress':
-      return { title: words.changeAddresses(cluster), result: words.addressesChanged(cluster) };
+      return { title: `Change addresses of ${cluster}`, result: `The nodes of ${cluster} use the new addresses.` };
     case 'rename-node':
-      return { title: words.rename(request.from, request.to), result: words.nodeRenamed(request.from, request.to) };
+      return {
+        title: `Rename ${request.from} to ${request.to}`,
+        result: `The node ${request.from} is now called ${request.to}.`,
+      };
     case 'rename-cluster':
-      return { title: words.rename(cluster, request.to), result: words.clusterRenamed(cluster, request.to) };
+      return {
+        title: `Rename ${cluster} to ${request.to}`,
+        result: `The cluster ${cluster} is now called ${request.to}.`,
+      };
   }
 }

@@ -1,13 +1,12 @@
 /** Creates, clones and restores guests through the agent of their node. */
 import { nextNumber, type GuestNumbers } from '../../../../agent/conf/guest-numbers.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { GuestRequest } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Running } from '../../operations.ts';
 import type { DriverContext } from '../driver.ts';
-import { hostOfNode, placeOfOperation, type Making } from '../guest-operation.ts';
+import { guestName, hostOfNode, placeOfOperation, type Making } from '../guest-operation.ts';
 import { agentOn } from './members.ts';
 import { refuseOlderAgent, throughAgent } from './through-agent.ts';
 
@@ -44,18 +43,20 @@ export async function makeGuest(context: DriverContext, id: string, request: Mak
     if (kind !== 'clone') return;
     try {
       for (const next of afterClone(request, vmid)) {
-        if (running.signal.aborted) throw new Error(words.cancelled);
+        if (running.signal.aborted) throw new Error('Cancelled.');
         await throughAgent(context, running, targetId, next.kind, next);
       }
     } catch (error) {
-      throw new Error(words.cloneNotSetUp(words.guest(name, vmid), messageOf(error)), { cause: error });
+      throw new Error(`${guestName(name, vmid)} was cloned, but it is not set up: ${messageOf(error)}`, {
+        cause: error,
+      });
     }
   };
   const operation = operations.start(
     {
       kind: 'change-guests',
-      title: kind === 'restore' ? words.restoreGuest(name, node) : words.createGuest(name, target),
-      result: kind === 'restore' ? words.guestRestored(node) : words.guestCreated(name, target),
+      title: kind === 'restore' ? `Restore ${name} on ${node}` : `Create ${name} on ${target}`,
+      result: kind === 'restore' ? `The restored guest is on ${node}.` : `${name} is on ${target}.`,
       cancellable: true,
       locks: [`${id}/guest/${vmid}`],
       ...placeOfOperation(fleet, id, { doing: kind, vmids: [vmid] }),

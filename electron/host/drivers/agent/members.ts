@@ -1,7 +1,7 @@
 /** The agents of a cluster's members, through which the app changes it. */
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import type { ClusterView } from '../../api.ts';
+import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { Running } from '../../operations.ts';
 import type { EmergencyNode } from './emergency-conf.ts';
@@ -9,14 +9,16 @@ import type { EmergencyNode } from './emergency-conf.ts';
 /** The member that executes changes of the cluster: the most credible reachable one. */
 export function memberOf(fleet: Fleet, clusterId: string): AgentClient {
   const client = fleet.reachableMembers(clusterId)[0]?.client ?? null;
-  if (client === null) throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+  if (client === null) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
   return client;
 }
+
+export const agentUnreachable = (name: string): string => `${name} is unreachable: its agent is not connected.`;
 
 /** The connected agent of a host. */
 export function agentOn(fleet: Fleet, hostId: string): AgentClient {
   const host = fleet.host(hostId);
-  if (host.client === null) throw new Error(words.agentUnreachable(host.entry.name));
+  if (host.client === null) throw new Error(agentUnreachable(host.entry.name));
   return host.client;
 }
 
@@ -42,5 +44,5 @@ export async function cancellable<T>(
 }
 
 export function stopWhenCancelled(signal: AbortSignal): void {
-  if (signal.aborted) throw new Error(words.cancelled);
+  if (signal.aborted) throw new Error('Cancelled.');
 }

@@ -1,11 +1,11 @@
 /** Removes nodes from clusters with our agent, and ends such clusters. */
+import { listed } from '../../../../agent/conf/named-node.ts';
 import type { RemovalPlan } from '../../../../agent/rpc/api.ts';
-import { listed } from '../../../words/findings.ts';
-import { words } from '../../../words/index.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { author } from '../../author.ts';
+import { noMemberReachable } from '../../fleet/clusters.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
-import type { DriverContext } from '../driver.ts';
+import { noSuchNode, type DriverContext } from '../driver.ts';
 import { cancellable } from './members.ts';
 
 /**
@@ -17,8 +17,7 @@ function memberBeside(fleet: Fleet, clusterId: string, nodeIds: readonly number[
   const isLeaving = (hostId: string): boolean =>
     fleet.cluster(clusterId).members.some((member) => nodeIds.includes(member.nodeId) && member.hostId === hostId);
   const chosen = members.find(({ id }) => !isLeaving(id)) ?? members[0];
-  if (chosen === undefined || chosen.client === null)
-    throw new Error(words.noMemberReachable(fleet.cluster(clusterId).name));
+  if (chosen === undefined || chosen.client === null) throw new Error(noMemberReachable(fleet.cluster(clusterId).name));
   return chosen.client;
 }
 
@@ -36,7 +35,8 @@ export async function planRemoval(
   const { node, more } = namedBy(nodeIds);
   const agent = memberBeside(fleet, clusterId, nodeIds);
   const plan = await (more === undefined ? agent.planRemoval(node) : agent.planRemoval(node, more));
-  if (more !== undefined && plan.nodes === undefined) throw new Error(words.olderAgentRemovesOne);
+  if (more !== undefined && plan.nodes === undefined)
+    throw new Error('The agent of this node is older and removes one node at a time. Upgrade it first.');
   return plan;
 }
 
@@ -50,7 +50,7 @@ export function removeNodes(
   const cluster = fleet.cluster(clusterId);
   const members = nodeIds.map((nodeId) => {
     const member = cluster.members.find((one) => one.nodeId === nodeId);
-    if (member === undefined) throw new Error(words.noSuchNode(cluster.name, nodeId));
+    if (member === undefined) throw new Error(noSuchNode(cluster.name, nodeId));
     return member;
   });
   const names = listed(members.map(({ name }) => name));
@@ -59,8 +59,11 @@ export function removeNodes(
   return operations.start(
     {
       kind: 'remove-node',
-      title: words.removeNode(names, cluster.name),
-      result: (members.length === 1 ? words.nodeRemoved : words.nodesRemoved)(names, cluster.name),
+      title: `Remove ${names} from ${cluster.name}`,
+      result:
+        members.length === 1
+          ? `${names} was removed from ${cluster.name}.`
+          : `${names} were removed from ${cluster.name}.`,
       cancellable: true,
       locks: [clusterId, ...hostIds],
       clusterId,
@@ -82,8 +85,8 @@ export function dissolve({ fleet, operations }: DriverContext, clusterId: string
   return operations.start(
     {
       kind: 'dissolve',
-      title: words.dissolve(name),
-      result: words.dissolved(name),
+      title: `Dissolve ${name}`,
+      result: `${name} is dissolved. Every node is a host of its own.`,
       cancellable: false,
       locks: [clusterId],
       clusterId,

@@ -1,9 +1,9 @@
 /** The driver of the demo's clusters: that of our agent, without what needs a kernel or other programs. */
-import { words } from '../../../words/index.ts';
+import { clusterIsSimulated } from '../../../demo/plan.ts';
 import { refused, type ClusterDriver } from '../driver.ts';
 import { agentDriver } from './driver.ts';
 
-const needsMachines = refused(words.clusterIsSimulated);
+const needsMachines = refused(clusterIsSimulated);
 
 export const simulatedDriver: ClusterDriver = {
   ...agentDriver,

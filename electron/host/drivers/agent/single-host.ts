@@ -1,8 +1,9 @@
 /** The app's operations on one host and its agent. The host may be in no cluster, so that no driver can be picked. */
 import type { CreateRequest } from '../../../../agent/rpc/api.ts';
-import { words } from '../../../words/index.ts';
+import { hostIsSimulated } from '../../../demo/plan.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
+import { notConnected } from '../../fleet/remote-host.ts';
 import type { DriverContext } from '../driver.ts';
 import { agentOf, installStep } from './install-agent.ts';
 import { agentOn, cancellable } from './members.ts';
@@ -12,12 +13,15 @@ export { listHostGuests } from './list-guests.ts';
 
 export function installAgent(context: DriverContext, hostId: string): string {
   const host = context.fleet.host(hostId);
-  if (host.simulated) throw new Error(words.hostIsSimulated(host.entry.name));
+  if (host.simulated) throw new Error(hostIsSimulated(host.entry.name));
   return context.operations.start(
     {
       kind: 'install-agent',
-      title: (host.agent.kind === 'running' ? words.upgradeAgentOn : words.installAgentOn)(host.entry.name),
-      result: words.agentRuns(host.entry.name),
+      title:
+        host.agent.kind === 'running'
+          ? `Upgrade the agent on ${host.entry.name}`
+          : `Install the agent on ${host.entry.name}`,
+      result: `The agent runs on ${host.entry.name}.`,
       cancellable: false,
       locks: [hostId],
       hostIds: [hostId],
@@ -30,17 +34,17 @@ export function installAgent(context: DriverContext, hostId: string): string {
 export function uninstallAgent(context: DriverContext, hostId: string): string {
   const { fleet, operations } = context;
   const host = fleet.host(hostId);
-  if (host.simulated) throw new Error(words.hostIsSimulated(host.entry.name));
+  if (host.simulated) throw new Error(hostIsSimulated(host.entry.name));
   const view = fleet.hosts().find(({ id }) => id === hostId);
   if (view !== undefined && view.clusterId !== null && !view.leftCluster) {
     const { name } = fleet.cluster(view.clusterId);
-    throw new Error(words.removeFromClusterFirst(host.entry.name, name));
+    throw new Error(`${host.entry.name} is a node of ${name}. Remove it from the cluster’s corosync.conf first.`);
   }
   return operations.start(
     {
       kind: 'uninstall-agent',
-      title: words.removeAgent(host.entry.name),
-      result: words.agentRemoved(host.entry.name),
+      title: `Remove the agent from ${host.entry.name}`,
+      result: `The agent was removed from ${host.entry.name}.`,
       cancellable: false,
       locks: [hostId],
       hostIds: [hostId],
@@ -49,7 +53,7 @@ export function uninstallAgent(context: DriverContext, hostId: string): string {
     async ({ step }) => {
       const shown = {
         id: 'uninstall',
-        title: words.stopAgent,
+        title: 'Stop the agent and remove its files',
         command: 'ringmaster-agent uninstall',
         output: [],
         where: host.entry.name,
@@ -65,12 +69,12 @@ export function uninstallAgent(context: DriverContext, hostId: string): string {
 export function createCluster(context: DriverContext, hostId: string, request: CreateRequest): string {
   const { fleet, operations } = context;
   const host = fleet.host(hostId);
-  if (host.ssh === null) throw new Error(words.notConnected(host.entry.name));
+  if (host.ssh === null) throw new Error(notConnected(host.entry.name));
   return operations.start(
     {
       kind: 'create',
-      title: words.createCluster(request.clusterName),
-      result: words.clusterCreated(request.clusterName, host.entry.name),
+      title: `Create the cluster ${request.clusterName}`,
+      result: `Cluster ${request.clusterName} created, with ${host.entry.name} as its first node.`,
       cancellable: true,
       locks: [hostId],
       hostIds: [hostId],
@@ -90,8 +94,8 @@ export function standAlone(context: DriverContext, hostId: string): string {
   return operations.start(
     {
       kind: 'stand-alone',
-      title: words.standAlone(entry.name),
-      result: words.standsAlone(entry.name),
+      title: `Make ${entry.name} a host of its own`,
+      result: `${entry.name} is a host of its own.`,
       cancellable: false,
       locks: [hostId],
       hostIds: [hostId],

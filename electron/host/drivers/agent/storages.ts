@@ -1,18 +1,17 @@
 /** Reads and changes the storages of a cluster through the agents of its nodes. */
 import { messageOf } from '../../../../agent/result.ts';
-import { words } from '../../../words/index.ts';
-import type { AgentClient } from '../../agent/client.ts';
+import { agentTooOldForStorage, type AgentClient } from '../../agent/client.ts';
 import type { ClusterStorages, StorageRequest } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { DriverContext } from '../driver.ts';
 import { hostOfNode } from '../guest-operation.ts';
-import { agentOn, cancellable } from './members.ts';
+import { agentOn, agentUnreachable, cancellable } from './members.ts';
 
 /** Throws with a sentence when the node does not answer, or its agent is older. */
 export function storageAgent(fleet: Fleet, clusterId: string, node: string): AgentClient {
   const agent = agentOn(fleet, hostOfNode(fleet, clusterId, node, node).id);
-  if (!agent.can('storages')) throw new Error(words.olderAgentKnowsNoStorage(node));
+  if (!agent.can('storages')) throw new Error(agentTooOldForStorage(node));
   return agent;
 }
 
@@ -22,11 +21,11 @@ export async function listStorages({ fleet }: DriverContext, clusterId: string):
     fleet.cluster(clusterId).members.map(async ({ hostId, name: node }) => {
       const agent = hostId !== null && reachable.has(hostId) ? fleet.host(hostId).client : null;
       const without = (why: string) => ({ node, storages: null, available: [], notes: [why] });
-      if (agent === null) return without(words.agentUnreachable(node));
-      if (!agent.can('storages')) return without(words.olderAgentKnowsNoStorage(node));
+      if (agent === null) return without(agentUnreachable(node));
+      if (!agent.can('storages')) return without(agentTooOldForStorage(node));
       return agent.storages().then(
         (answer) => ({ node, ...answer }),
-        (error: unknown) => without(words.storagesUnreadable(node, messageOf(error))),
+        (error: unknown) => without(`The storages of ${node} cannot be read: ${messageOf(error)}`),
       );
     }),
   );
@@ -36,6 +35,15 @@ export async function listStorages({ fleet }: DriverContext, clusterId: string):
     notes: [...new Set(answers.flatMap(({ notes }) => notes))],
   };
 }
+
+const STORAGE_TITLES = {
+  add: (id: string) => ({ title: `Add the storage ${id}`, result: `The storage ${id} is added` }),
+  set: (id: string) => ({ title: `Change the storage ${id}`, result: `The storage ${id} is changed` }),
+  remove: (id: string) => ({
+    title: `Remove the storage ${id}`,
+    result: `The storage ${id} is removed, and its files stay`,
+  }),
+};
 
 /** Returns the id of the operation. */
 export function changeStorage(
@@ -49,18 +57,18 @@ export function changeStorage(
   const downloading = (name: string) =>
     ({
       kind: 'download-image',
-      title: words.downloadImage(name, id, node),
-      result: words.imageDownloaded(name, id, node),
+      title: `Download ${name} to ${id} on ${node}`,
+      result: `${name} is on the storage ${id} of ${node}`,
       locks: [],
     }) as const;
   const plan =
     request.kind === 'download'
       ? downloading(request.name)
       : request.kind === 'download-url'
-        ? downloading(request.filename ?? words.anImage)
+        ? downloading(request.filename ?? 'an image')
         : ({
             kind: 'change-storage',
-            ...words.storageTitles[request.kind](id),
+            ...STORAGE_TITLES[request.kind](id),
             locks: [`${clusterId}/storage/${id}`],
           } as const);
   return operations.start({ ...plan, clusterId, cancellable: true }, (running) =>

@@ -1,5 +1,4 @@
 /** Hands one request about a guest to the agent of its node. */
-import { words } from '../../../words/index.ts';
 import type { GuestRequest } from '../../api.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
@@ -13,7 +12,10 @@ export const needsNewerAgent = ({ kind }: Pick<GuestRequest, 'kind'>): boolean =
 
 /** An agent that has the call `guestDetails` knows the later kinds, and refuses those that it does not know. */
 export function refuseOlderAgent({ client, entry }: Pick<RemoteHost, 'client' | 'entry'>): void {
-  if (client?.can('guestDetails') === false) throw new Error(words.olderAgentKnowsNoClones(entry.name));
+  if (client?.can('guestDetails') === false)
+    throw new Error(
+      `The agent on ${entry.name} is too old for snapshots, templates, clones, cloud-init and larger disks. Nothing was changed. Upgrade it.`,
+    );
 }
 
 /** `part`: keeps the steps of this guest apart from those of others. */
@@ -32,7 +34,7 @@ export async function throughAgent(
     const notes = await agent.changeGuest(operation, request);
     const shown = {
       id: `${part}-notes`,
-      title: words.guestNotes,
+      title: 'Notes',
       command: null,
       where: fleet.host(hostId).entry.name,
       hostId,

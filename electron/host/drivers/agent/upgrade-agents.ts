@@ -1,10 +1,10 @@
 /** "Upgrade all nodes": installs this app's version of the agent on all nodes of a cluster. */
-import { words } from '../../../words/index.ts';
 import { detectAgent, readManifest } from '../../agent/bootstrap.ts';
-import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
 import type { DriverContext } from '../driver.ts';
 import { installStep } from './install-agent.ts';
+import { agentUnreachable } from './members.ts';
 import { upgradeInTurn, type UpgradedNode } from './upgrade-in-turn.ts';
 
 export function upgradeAgents(context: DriverContext, clusterId: string): string {
@@ -15,14 +15,23 @@ export function upgradeAgents(context: DriverContext, clusterId: string): string
   const namesOf = (members: typeof away): string => members.map(({ name }) => name).join(', ');
   const absent = away.filter(({ state }) => state === 'absent');
   const unlisted = away.filter(({ hostId }) => hostId === null);
-  if (unlisted.length > 0) throw new Error(words.upgradeNeedsHosts(namesOf(unlisted)));
-  if (absent.length > 0) throw new Error(words.upgradeNeedsAll(namesOf(absent)));
-  if (away.length > 0) throw new Error(words.upgradeNeedsConnection(namesOf(away)));
+  if (unlisted.length > 0)
+    throw new Error(
+      `The upgrade needs a connection to every node, and the list of hosts lacks ${namesOf(unlisted)}. Add the other nodes at the top of the page, and try again.`,
+    );
+  if (absent.length > 0)
+    throw new Error(
+      `Every node has to be connected, and ${namesOf(absent)} is not. Start it, or remove it from the cluster, and try again.`,
+    );
+  if (away.length > 0)
+    throw new Error(
+      `The upgrade needs a connection to every node, and this app has none to ${namesOf(away)}. Hosts shows why.`,
+    );
   return operations.start(
     {
       kind: 'upgrade-agents',
-      title: words.upgradeAgents(cluster.name),
-      result: words.agentsUpgraded(cluster.name),
+      title: `Upgrade the agents of ${cluster.name}`,
+      result: `Every node of ${cluster.name} runs the agent of this app.`,
       cancellable: true,
       locks: [clusterId, ...hosts.map(({ id }) => id)],
       clusterId,
@@ -40,11 +49,11 @@ const nodeOn = (running: Running, host: RemoteHost): UpgradedNode => ({
   name: host.entry.name,
   hostId: host.id,
   version: async () => {
-    if (host.ssh === null) throw new Error(words.notConnected(host.entry.name));
+    if (host.ssh === null) throw new Error(notConnected(host.entry.name));
     return (await detectAgent(host.ssh)).version;
   },
   report: async () => {
-    if (host.client === null) throw new Error(words.agentUnreachable(host.entry.name));
+    if (host.client === null) throw new Error(agentUnreachable(host.entry.name));
     return host.client.watch();
   },
   dependents: async () => (host.client?.can('dependents') === true ? host.client.dependents('upgrade') : null),

@@ -4,7 +4,6 @@ import { answerLines } from '../../../../agent/changes/dependents/answer-words.t
 import { afterFailures, decidingOn } from '../../../../agent/quorum/failures.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { DependentAnswer, NodeReport } from '../../../../agent/rpc/api.ts';
-import { words } from '../../../words/index.ts';
 import type { PlacedStep } from '../../operations.ts';
 
 export interface UpgradedNode {
@@ -40,7 +39,7 @@ const POLL_MS = 500;
 export async function upgradeInTurn(options: UpgradeOptions): Promise<void> {
   await askDependents(options);
   for (const node of options.nodes) {
-    if (options.signal.aborted) throw new Error(words.cancelled);
+    if (options.signal.aborted) throw new Error('Cancelled.');
     const former = await node.version();
     if (former === options.version) continue;
     await awaitOthers(options, node);
@@ -49,7 +48,7 @@ export async function upgradeInTurn(options: UpgradeOptions): Promise<void> {
 }
 
 async function askDependents({ nodes, onStep }: UpgradeOptions): Promise<void> {
-  const shown = { id: 'dependents', title: words.askDependents, command: 'pvecm upgrade --dry-run' };
+  const shown = { id: 'dependents', title: 'Ask guests, HA and the rest', command: 'pvecm upgrade --dry-run' };
   for (const node of nodes) {
     const step = { ...shown, where: node.name, hostId: node.hostId };
     const answers = await node.dependents().catch((error: unknown) => {
@@ -57,7 +56,12 @@ async function askDependents({ nodes, onStep }: UpgradeOptions): Promise<void> {
       throw error;
     });
     if (answers !== null) return onStep({ ...step, state: 'done', output: answerLines(answers) });
-    if (node === nodes.at(-1)) onStep({ ...step, state: 'skipped', output: [words.agentsCannotAsk] });
+    if (node === nodes.at(-1))
+      onStep({
+        ...step,
+        state: 'skipped',
+        output: ['The present agents are too old for this question, so the upgrade goes on without the answers.'],
+      });
   }
 }
 
@@ -66,7 +70,7 @@ async function awaitOthers(options: UpgradeOptions, node: UpgradedNode): Promise
   const others = nodes.filter((one) => one !== node);
   const { nodeId } = (await node.report()).engine?.members.find(({ local }) => local) ?? { nodeId: 0 };
   const look = async (): Promise<string | null> => {
-    if (signal.aborted) throw new Error(words.cancelled);
+    if (signal.aborted) throw new Error('Cancelled.');
     const missing = await whyNotServing(others);
     if (missing !== null) return missing;
     // This reason does not go away by waiting.
@@ -74,23 +78,26 @@ async function awaitOthers(options: UpgradeOptions, node: UpgradedNode): Promise
     if (impossible !== null) throw new Error(impossible);
     return null;
   };
-  await watched(options, node, { id: 'others', title: words.checkOthers(node.name) }, look);
+  await watched(options, node, { id: 'others', title: `Check that the others go on without ${node.name}` }, look);
 }
 
 async function upgrade(options: UpgradeOptions, node: UpgradedNode, former: string | null): Promise<void> {
-  const isBack = { id: 'back', title: words.checkIsBack(node.name) };
+  const isBack = { id: 'back', title: `Check that ${node.name} is back and in sync` };
   try {
     await node.install();
     await watched(options, node, isBack, () => whyNotServing(options.nodes));
   } catch (error) {
     const reason = messageOf(error);
     if (former === null || (await node.version()) === former) throw error;
-    const rollback = { id: 'former', title: words.returnToFormer(node.name, former) };
+    const rollback = { id: 'former', title: `Give ${node.name} its former agent ${former} again` };
     await watched(options, node, rollback, async () => {
       await node.returnTo(former);
       return null;
     });
-    throw new Error(words.hasFormerAgain(node.name, former, reason), { cause: error });
+    throw new Error(
+      `${node.name} did not return with the new agent and has its former one again, ${former}. The nodes after it were not upgraded. ${reason}`,
+      { cause: error },
+    );
   }
 }
 
@@ -138,21 +145,25 @@ async function whyNotServing(nodes: readonly UpgradedNode[]): Promise<string | n
 
 /** Says why a node is not in the ring or accepts no writes; null when it is in service. Pure. */
 export function whyNotInService(name: string, { engine, fileSystem }: NodeReport): string | null {
-  if (engine?.state.kind !== 'operational') return words.notInRing(name);
-  if (!engine.quorum.quorate) return words.notQuorate(name);
+  if (engine?.state.kind !== 'operational') return `${name} is not in the ring.`;
+  if (!engine.quorum.quorate) return `${name} has no quorum.`;
   const absent = engine.members.find(({ state }) => state === 'absent');
-  if (absent !== undefined) return words.doesNotSeeInRing(name, absent.name ?? String(absent.nodeId));
-  if (fileSystem === null) return words.filesSilent(name);
-  if (fileSystem.writability.kind === 'read-only') return words.filesReadOnly(name, fileSystem.writability.reason);
+  if (absent !== undefined) return `${name} does not see ${absent.name ?? String(absent.nodeId)} in the ring.`;
+  if (fileSystem === null) return `The file system of ${name} does not answer.`;
+  if (fileSystem.writability.kind === 'read-only')
+    return `/etc/pve is read-only on ${name}. ${fileSystem.writability.reason}`;
   // Older agents do not report `accepting`.
-  return fileSystem.synced && fileSystem.accepting !== false ? null : words.notInSync(name);
+  return fileSystem.synced && fileSystem.accepting !== false ? null : `/etc/pve is not in sync on ${name} yet.`;
 }
+
+const quorumNeeds = (name: string): string =>
+  `Without ${name} the others have no quorum, so writes to /etc/pve pause while its agent restarts. To upgrade it all the same, choose "Reinstall the agent" in its menu under Hosts.`;
 
 /** Why the others cannot go on without this node, by the report of one of them; null when they can. Pure. */
 export function whyNotWithout(name: string, nodeId: number, other: NodeReport | undefined): string | null {
   const engine = other?.engine ?? null;
-  if (engine === null) return words.quorumNeeds(name);
+  if (engine === null) return quorumNeeds(name);
   const ring = engine.members.filter(({ state }) => state === 'member');
   const { quorate } = afterFailures([nodeId], ring, engine.quorum, decidingOn(engine.engine, true));
-  return quorate ? null : words.quorumNeeds(name);
+  return quorate ? null : quorumNeeds(name);
 }

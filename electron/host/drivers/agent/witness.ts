@@ -2,10 +2,9 @@
 import { BlockList, isIP } from 'node:net';
 import { forgetScript, witnessRecipe, type HostStep } from '../../../../agent/os/witness-host.ts';
 import type { NodeReport, WitnessPlan } from '../../../../agent/rpc/api.ts';
-import { words } from '../../../words/index.ts';
 import { author } from '../../author.ts';
 import { newcomerFacts } from '../../fleet/newcomer-facts.ts';
-import type { RemoteHost } from '../../fleet/remote-host.ts';
+import { notConnected, type RemoteHost } from '../../fleet/remote-host.ts';
 import type { Running } from '../../operations.ts';
 import type { DriverContext } from '../driver.ts';
 import { agentOf } from './install-agent.ts';
@@ -24,8 +23,8 @@ export function addWitness(context: DriverContext, clusterId: string, hostId: st
   return operations.start(
     {
       kind: 'add-witness',
-      title: words.addWitness(host.entry.name, cluster.name),
-      result: words.witnessAdded(host.entry.name, cluster.name),
+      title: `Make ${host.entry.name} the witness of ${cluster.name}`,
+      result: `${host.entry.name} is the witness of ${cluster.name}.`,
       cancellable: true,
       locks: [clusterId, hostId],
       clusterId,
@@ -52,8 +51,8 @@ export function removeWitness(context: DriverContext, clusterId: string): string
   return operations.start(
     {
       kind: 'remove-witness',
-      title: words.removeWitness(cluster.name),
-      result: words.witnessRemoved(cluster.name),
+      title: `Remove the witness of ${cluster.name}`,
+      result: `${cluster.name} has no witness any more.`,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -79,14 +78,14 @@ async function runOn(
   { id, title, command, script }: HostStep & { readonly id: string },
   input = '',
 ): Promise<string> {
-  if (signal.aborted) throw new Error(words.cancelled);
-  if (ssh === null) throw new Error(words.notConnected(entry.name));
+  if (signal.aborted) throw new Error('Cancelled.');
+  if (ssh === null) throw new Error(notConnected(entry.name));
   const shown = { id, title, command, where: entry.name, hostId };
   step({ ...shown, state: 'running', output: [] });
   const { code, stderr, stdout } = await ssh.exec(script, Buffer.from(input));
   const output = stderr.split('\n').filter((line) => line.trim() !== '');
   step({ ...shown, state: code === 0 ? 'done' : 'failed', output });
-  if (code !== 0) throw new Error(`${entry.name}: ${output.at(-1) ?? words.exitCode(code)}`);
+  if (code !== 0) throw new Error(`${entry.name}: ${output.at(-1) ?? `exit code ${code}`}`);
   return stdout.trim();
 }
 

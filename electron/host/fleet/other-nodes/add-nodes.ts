@@ -1,5 +1,4 @@
 /** Offers the other nodes of a cluster, and adds them as hosts with the login of the first. */
-import { words } from '../../../words/index.ts';
 import type { OtherNodes, SecretQuestion } from '../../api.ts';
 import { saveLine } from '../../saving.ts';
 import { accountOf, routeLabel, serverLabel } from '../../ssh/credentials.ts';
@@ -32,8 +31,11 @@ export async function addOtherNodes(fleet: Fleet, clusterId: string, nodeIds: re
   const found = offered ?? (await findNodes(fleet, clusterId));
   const chosen = [...new Set(nodeIds)].map((nodeId) => {
     const node = found.nodes.find((one) => one.nodeId === nodeId);
-    if (node === undefined) throw new Error(words.notOffered(nodeId));
-    if (node.key.kind === 'differs') throw new Error(words.keyDiffersFromCluster(node.name, node.key.source));
+    if (node === undefined) throw new Error(`Node ${nodeId} is a host already, or no node of this cluster.`);
+    if (node.key.kind === 'differs')
+      throw new Error(
+        `The host key of ${node.name} differs from the one that its cluster knows (${node.key.source}). It may have been reinstalled, or someone may be intercepting the connection. No node was added.`,
+      );
     return node;
   });
   const isNew = ({ entry }: FoundNode): boolean => !fleet.hosts().some(({ host }) => isSameHost(host, entry));

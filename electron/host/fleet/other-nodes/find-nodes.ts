@@ -2,13 +2,13 @@
 import { within } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { visibleText } from '../../../../agent/visible-text.ts';
-import { words } from '../../../words/index.ts';
 import type { ClusterMember, HostAddress, OfferedKey } from '../../api.ts';
 import type { KnownHostLine } from '../../ssh/known-hosts.ts';
 import { type ConnectOptions, settingsOf } from '../../ssh/log-in.ts';
 import { presentedKey } from '../../ssh/presented-key.ts';
 import type { ResolvedTarget } from '../../ssh/target.ts';
 import { readUserConfig } from '../../ssh/user-config.ts';
+import { noMemberReachable } from '../clusters.ts';
 import type { Fleet } from '../fleet.ts';
 import { machinesOf } from '../machines.ts';
 import type { RemoteHost } from '../remote-host.ts';
@@ -48,11 +48,11 @@ export async function findNodes(fleet: Fleet, clusterId: string): Promise<FoundN
   const connected = [...fleet.reachableMembers(clusterId), ...fleet.adoptedMembers(clusterId)];
   // A host that is itself behind a jump host is the worse way in.
   const first = connected.find(({ entered }) => entered.jump === undefined) ?? connected[0];
-  if (first === undefined || first.ssh === null) throw new Error(words.noMemberReachable(cluster));
+  if (first === undefined || first.ssh === null) throw new Error(noMemberReachable(cluster));
   const missing = members.filter(({ hostId }) => hostId === null);
   const options = { ...first.connectOptions(), timeoutMs: ANSWER_MS };
   const [{ stdout }, machines, login] = await Promise.all([
-    within(first.ssh.exec(KEYS_SCRIPT), KEYS_MS, words.doesNotAnswer(first.entry.name)),
+    within(first.ssh.exec(KEYS_SCRIPT), KEYS_MS, `${first.entry.name} does not answer.`),
     machinesOf(
       fleet,
       clusterId,

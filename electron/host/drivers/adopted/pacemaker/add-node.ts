@@ -7,7 +7,6 @@ import { addNode, model, parse, removeKey } from '../../../../../agent/conf/inde
 import { checkPlainName } from '../../../../../agent/conf/valid-names.ts';
 import { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf, type Result } from '../../../../../agent/result.ts';
-import { words } from '../../../../words/index.ts';
 import type { ApplyPlan, Check } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
@@ -41,7 +40,7 @@ export async function prepareCorosyncJoin(fleet: Fleet, clusterId: string, link:
     checks.push(...(await selfFencingChecks(survey, stepOf(survey, planned.value), { host, startsPacemaker })));
   }
   const run = async (watch: Watch): Promise<void> => {
-    if (planned?.ok !== true) throw new Error(words.cannotBePlanned);
+    if (planned?.ok !== true) throw new Error('The change of corosync.conf cannot be planned.');
     await joinOnTrial(fleet, link, node, planned.value, watch);
   };
   return { nodeId, addresses, checks, run };
@@ -71,34 +70,34 @@ const pausesQuorum = ({ status }: Pick<Survey, 'status'>, { text }: ApplyPlan): 
 };
 
 function changeCheck(survey: Survey, planned: Result<ApplyPlan, string>, name: string): Check {
-  const check = { id: 'change', title: words.canTakeNode };
+  const check = { id: 'change', title: 'The cluster can take another node' };
   if (!planned.ok) return { ...check, state: 'fail', detail: planned.error };
   const { method, version } = planned.value;
   if (method === 'reload' && pausesQuorum(survey, planned.value)) {
-    const detail = words.pausesQuorum(version, name);
+    const detail = `The members load version ${version}; nothing restarts. The cluster has no quorum for some seconds, until ${name} is in the ring. Afterwards quorum needs every node: two nodes stop when one of them does.`;
     return { ...check, state: 'warn', detail };
   }
   return method === 'reload'
-    ? { ...check, state: 'pass', detail: words.loadsVersion(version) }
+    ? { ...check, state: 'pass', detail: `The members load version ${version}; nothing restarts.` }
     : {
         ...check,
         state: 'warn',
-        detail: words.restartsForVersion(version),
+        detail: `The members have to restart Corosync for version ${version}: the cluster has no quorum for a moment.`,
       };
 }
 
 function managerChecks({ manager }: Survey, facts: AdoptedFacts | null, name: string): Check[] {
   if (facts?.manager === 'proxmox') {
-    const detail = words.joinsProxmoxOnly(name);
-    return [{ id: 'foreign', title: words.inNoSoftware, state: 'fail', detail }];
+    const detail = `${name} belongs to Proxmox VE, and joins clusters of Proxmox VE only.`;
+    return [{ id: 'foreign', title: 'It belongs to no other software', state: 'fail', detail }];
   }
   if (manager === 'pacemaker' && facts?.versions.packages.has('pacemaker') !== true) {
     return [
       {
         id: 'pacemaker',
-        title: words.pacemakerInstalled,
+        title: 'Pacemaker is installed there',
         state: 'warn',
-        detail: words.runsNoResources(name),
+        detail: `Without Pacemaker ${name} votes and runs no resources.`,
       },
     ];
   }
@@ -123,12 +122,14 @@ async function joinOnTrial(
       ...trialSteps(survey, plan),
       {
         id: 'start',
-        title: words.startNewcomer(name),
+        title: `Copy corosync.conf and the key to ${name}, and start Corosync there`,
         command: 'systemctl enable --now corosync',
       },
-      { id: 'verify', title: words.checkEveryMemberSees(name), command: 'corosync-quorumtool -l' },
-      { id: 'keep', title: words.confirmEverywhere, command: null },
-      ...(joinsPacemaker ? [{ id: 'pacemaker', title: words.checkPacemakerOn(name), command: 'crm_mon -1' }] : []),
+      { id: 'verify', title: `Check that every member sees ${name}`, command: 'corosync-quorumtool -l' },
+      { id: 'keep', title: 'Confirm the file on every node', command: null },
+      ...(joinsPacemaker
+        ? [{ id: 'pacemaker', title: `Check that Pacemaker uses ${name}`, command: 'crm_mon -1' }]
+        : []),
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: own.has(step.id) ? name : where }) },
   );
@@ -143,7 +144,7 @@ async function joinOnTrial(
       const key = await authkey(survey);
       started = true;
       await startNewcomer(host, { text: plan.text, key, pacemaker, mark });
-      say(key === null ? words.confWithoutKey : words.confAndKey);
+      say(key === null ? 'corosync.conf is there; the cluster has no key' : 'corosync.conf and the key are there');
     });
     await procedure.step('verify', () => until(SEEN_MS, () => notSeen(trial.nodes, newcomer.nodeId, name)));
     await procedure.step('keep', () => confirmTrial(trial.meta.id, trial.nodes));
@@ -195,7 +196,7 @@ pidof corosync >/dev/null || { echo 'Corosync did not start; its log says why'; 
 }
 
 async function rollBackNewcomer(host: TrialHost, mark: string, procedure: Procedure): Promise<string> {
-  const planned = { id: 'undo', title: words.rollBackNewcomer(host.name), command: null };
+  const planned = { id: 'undo', title: `Stop Corosync on ${host.name} and restore its files`, command: null };
   const script = `if [ -d /run/systemd/system ]; then systemctl disable --now pacemaker corosync 2>/dev/null || systemctl stop corosync
 else limited 60 service corosync stop >/dev/null 2>&1; fi
 cd /etc/corosync || exit 0
@@ -204,9 +205,9 @@ for _ in 1 2 3 4 5 6 7 8 9 10; do pidof corosync >/dev/null || exit 0; sleep 1; 
 echo 'Corosync does not stop'; exit 81`;
   try {
     await procedure.rollBack(planned, () => host.shell(script, (PACEMAKER_STOP_S + 120) * 1000));
-    return ` ${words.newcomerRestored(host.name)}`;
+    return ` ${host.name} has its own files again, and Corosync is stopped there.`;
   } catch (error) {
-    return ` ${words.newcomerNotRestored(host.name, messageOf(error))}`;
+    return ` The files of ${host.name} were not restored (${messageOf(error)}). Stop Corosync there by hand.`;
   }
 }
 
@@ -214,8 +215,12 @@ echo 'Corosync does not stop'; exit 81`;
 async function untilInPacemaker(fleet: Fleet, clusterId: string, name: string): Promise<void> {
   await until(PACEMAKER_MS, async () => {
     const state = (await pacemakerHa(fleet, clusterId)).nodes.find((one) => one.name === name)?.state;
-    return state === 'online' || state === 'standby' || state === 'maintenance' ? null : words.notInPacemaker(name);
+    return state === 'online' || state === 'standby' || state === 'maintenance'
+      ? null
+      : `Pacemaker does not list ${name} as online`;
   }).catch((error: unknown) => {
-    throw new Error(words.joinedWithoutPacemaker(name, messageOf(error)), { cause: error });
+    throw new Error(`${name} has joined the ring, but ${messageOf(error)}. Look at "journalctl -u pacemaker" there.`, {
+      cause: error,
+    });
   });
 }

@@ -1,12 +1,11 @@
 /** The drivers of clusters that run Corosync with Pacemaker, or alone. */
-import { words } from '../../../../words/index.ts';
 import { askForecast } from '../../../inspect/ask-forecast.ts';
 import { refused, type ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
 import { expectVotesThrough } from '../expect-votes.ts';
 import { membersOf } from '../members.ts';
 import { joinThrough, removalThrough } from '../operations.ts';
-import { pauseHa } from '../maintenance-mode.ts';
+import { NO_HA_RUNS, pauseHa } from '../maintenance-mode.ts';
 import { standbyThrough } from '../standby.ts';
 import { prepareCorosyncJoin } from './add-node.ts';
 import { askPacemakerHa, NO_HA, pacemakerHa } from './ha.ts';
@@ -32,5 +31,5 @@ export const corosyncAloneDriver: ClusterDriver = {
   capabilities: adoptedDriver.capabilities,
   askBeforeStop: ({ fleet }, clusterId, node) => askForecast(membersOf(fleet, clusterId), node, false),
   haState: async () => NO_HA,
-  pauseHa: refused(() => words.noHaRuns),
+  pauseHa: refused(() => NO_HA_RUNS),
 };

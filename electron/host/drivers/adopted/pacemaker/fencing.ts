@@ -1,5 +1,5 @@
 /** Asks whether Pacemaker would fence a node that loses its quorum, or stop its resources. */
-import { words } from '../../../../words/index.ts';
+import { counted } from '../../../../../agent/counted.ts';
 import { ASK_PACEMAKER_SHELL } from '../fencing-shell.ts';
 import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
 import type { SurveyedNode } from '../survey.ts';
@@ -20,6 +20,14 @@ property fencing-enabled`,
   return fencingOfPacemaker(said);
 }
 
+const pacemakerFencesNodes = (resources: number): string =>
+  `Pacemaker runs ${resources === 1 ? 'a resource' : `${resources} resources`}, and fences (resets) nodes that leave the ring.`;
+
+const pacemakerStops = (resources: number): string =>
+  resources === 1
+    ? 'Pacemaker runs a resource. Without quorum it stops it.'
+    : `Pacemaker runs ${counted(resources, 'resource')}. Without quorum it stops them.`;
+
 /** Lines `resources=3`, `maintenance-mode=`, `stonith-enabled=false`; a property that is not set is empty. */
 export function fencingOfPacemaker(answer: string): Fencing | null {
   const value = (name: string): string => new RegExp(`^${name}=(\\S*)$`, 'm').exec(answer)?.[1] ?? '';
@@ -31,7 +39,7 @@ export function fencingOfPacemaker(answer: string): Fencing | null {
   const said = value('fencing-enabled') || value('stonith-enabled');
   const fences = !isFalse(said);
   return {
-    sentence: fences ? words.pacemakerFencesNodes(count) : words.pacemakerStops(count),
+    sentence: fences ? pacemakerFencesNodes(count) : pacemakerStops(count),
     advice: null,
     canDisarm: true,
     disarm: { by: 'pacemaker', before: /^[A-Za-z0-9]*$/.test(before) ? before : '' },

@@ -8,7 +8,6 @@ import { removalWord } from '../../../../../agent/pacemaker/configuration.ts';
 import { Procedure, type Say } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
 import type { ApplyPlan, ClusterMember } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { onNodeWithHa } from '../fencing.ts';
@@ -31,12 +30,15 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
   const waits = whyNoReloadAdopted(survey, digestOf);
   if (waits !== null) throw new Error(waits);
   const staying = survey.nodes.filter((node) => node.nodeId !== nodeId);
-  if (staying.length === 0) throw new Error(words.onlyNodeLeft(name));
+  if (staying.length === 0)
+    throw new Error(`${name} is the only node that answers: the cluster cannot be changed without it.`);
   const { totalVotes, quorum } = survey.status.quorum;
   const pausesQuorum = member.state === 'member' && totalVotes - member.votes < quorum;
   // The file without it has quorum again, or planned() refuses. Pacemaker would stop all resources until then.
   if (pausesQuorum && survey.nodes.some(({ facts }) => facts.running.pacemaker)) {
-    throw new Error(words.wouldLoseQuorum(name, quorum));
+    throw new Error(
+      `Without ${name} the cluster would lose quorum: ${quorum} votes are needed. Bring other nodes back first.`,
+    );
   }
   const first = await planned(survey, nodeId);
   const { refusal } = await judgeFencing(survey, stepOf(survey, first));
@@ -48,14 +50,14 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
   const own = new Set(['stop', 'clear', 'undo']);
   const procedure = new Procedure(
     [
-      { id: 'stop', title: words.stopCorosync(name), command: 'systemctl disable --now pacemaker corosync' },
-      { id: 'gone', title: words.waitUntilGone(name), command: 'corosync-quorumtool -l' },
+      { id: 'stop', title: `Stop Corosync on ${name}`, command: 'systemctl disable --now pacemaker corosync' },
+      { id: 'gone', title: `Wait until the others no longer see ${name}`, command: 'corosync-quorumtool -l' },
       ...trialSteps(survey, { ...first, ...sketch }),
-      { id: 'keep', title: words.confirmEverywhere, command: null },
-      ...(hasPacemaker ? [{ id: 'forget', title: words.pacemakerForgets(name), command: forgetting }] : []),
+      { id: 'keep', title: 'Confirm the file on every node', command: null },
+      ...(hasPacemaker ? [{ id: 'forget', title: `Remove ${name} from Pacemaker`, command: forgetting }] : []),
       {
         id: 'clear',
-        title: words.putFilesAside(name),
+        title: `Rename the cluster’s files on ${name}`,
         command: 'cd /etc/corosync && mv corosync.conf corosync.conf.removed && mv authkey authkey.removed',
       },
     ],
@@ -65,13 +67,15 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
   try {
     await procedure.step('stop', async (say) => {
       if (leaving === null) {
-        if (member.state === 'member') throw new Error(words.stopByHandFirst(name));
-        return say(words.mustNotStartAgain);
+        if (member.state === 'member')
+          throw new Error(`${name} is in the ring but unreachable. Stop Corosync there by hand first.`);
+        return say('not in the ring; never start Corosync there again with its old file');
       }
       stopped = true;
-      if (leaving.facts.running.pacemaker) say(words.pacemakerMovesFirst);
+      if (leaving.facts.running.pacemaker)
+        say('Pacemaker moves the resources away first. That may take up to 30 minutes.');
       await leaving.host.shell(STOP_SHELL, (PACEMAKER_STOP_S + 120) * 1000);
-      return say(pausesQuorum ? words.stoppedWithoutQuorum : 'stopped');
+      return say(pausesQuorum ? 'stopped; there is no quorum until the others run the new file' : 'stopped');
     });
     await procedure.step('gone', () => until(GONE_MS, () => stillSeen(staying, nodeId, name)));
     const after = await surveyCluster(fleet, survey.view.id);
@@ -87,12 +91,12 @@ export async function removeOnTrial(fleet: Fleet, survey: Survey, member: Cluste
   }
   if (hasPacemaker) await procedure.step('forget', (say) => forget(staying, nodeId, forgetting, say));
   await procedure.step('clear', async (say) => {
-    if (leaving === null) return say(words.removeFilesByHand(name));
+    if (leaving === null) return say(`${name} is unreachable: remove /etc/corosync/corosync.conf and authkey there`);
     await leaving.host.shell(
       'cd /etc/corosync && for one in corosync.conf authkey; do if [ -e "$one" ]; then mv -f "$one" "$one.removed"; fi; done',
       15_000,
     );
-    return say(words.endInRemoved);
+    return say('their names end in .removed');
   });
   await Promise.all(survey.nodes.map(({ link }) => link.inspect().catch(() => null)));
 }
@@ -117,7 +121,9 @@ echo 'it is still in the configuration'; exit 1`;
     say('done');
   } catch (error) {
     // The node is out of the cluster all the same.
-    say(words.staysAsLost(command, messageOf(error)));
+    say(
+      `Pacemaker still lists it as lost (${messageOf(error)}). Make sure that Pacemaker no longer runs there, and run on another node: ${command}`,
+    );
   }
 }
 
@@ -136,7 +142,7 @@ async function planned(survey: Survey, nodeId: number): Promise<ApplyPlan> {
 }
 
 async function startAgain({ host, name }: SurveyedNode, procedure: Procedure): Promise<string> {
-  const planned = { id: 'undo', title: words.startCorosyncAgain(name), command: 'systemctl enable --now corosync' };
+  const planned = { id: 'undo', title: `Start Corosync on ${name} again`, command: 'systemctl enable --now corosync' };
   const script = `if [ -d /run/systemd/system ]; then
   systemctl enable corosync 2>/dev/null; limited 90 systemctl start corosync
   if systemctl cat pacemaker.service >/dev/null 2>&1; then systemctl enable pacemaker 2>/dev/null; limited 90 systemctl start pacemaker; fi
@@ -144,14 +150,14 @@ else restart_engine; fi
 pidof corosync >/dev/null`;
   try {
     await procedure.rollBack(planned, () => host.shell(script, 150_000));
-    return ` ${words.startedAgain(name)}`;
+    return ` Corosync runs on ${name} again.`;
   } catch {
-    return ` ${words.startByHand(name)}`;
+    return ` Corosync is stopped on ${name}: start it there by hand.`;
   }
 }
 
 /** The last node of two has no quorum now. It gets quorum with the new file, whose plan has counted the votes. */
 const stillSeen = (staying: readonly SurveyedNode[], nodeId: number, name: string): Promise<string | null> =>
   firstMissing(staying, (node, _facts, { members }) =>
-    members.some((one) => one.nodeId === nodeId && one.state === 'member') ? words.stillSees(node.name, name) : null,
+    members.some((one) => one.nodeId === nodeId && one.state === 'member') ? `${node.name} still sees ${name}` : null,
   );

@@ -1,9 +1,9 @@
 /** Puts a node of Pacemaker into standby. */
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { StandbyNode } from '../../driver.ts';
 import { ASK_PACEMAKER_SHELL } from '../fencing-shell.ts';
+import { HA_IN_MAINTENANCE_MODE, NO_HA_RUNS } from '../maintenance-mode.ts';
 import { ABSENT, ALONE, NOT_OURS, requestOnAnyNode, SILENT, type Look } from '../standby.ts';
 import type { Survey } from '../survey.ts';
 import { pacemakerHa } from './ha.ts';
@@ -18,7 +18,7 @@ export async function requestPacemakerStandby(
   if (survey.manager === 'plain') return null;
   const state = () => pacemakerHa(fleet, survey.view.id);
   const before = await state();
-  if (begins && before.isPaused && before.resources.length > 0) throw new Error(words.haInMaintenanceMode);
+  if (begins && before.isPaused && before.resources.length > 0) throw new Error(HA_IN_MAINTENANCE_MODE);
   const said = await requestOnAnyNode(
     survey,
     node,
@@ -28,7 +28,7 @@ export async function requestPacemakerStandby(
   if (name === undefined || said?.at(-1) === NOT_OURS) return null;
   return async () => {
     const now = await state();
-    if (now.pacemaker !== 'running') throw new Error(words.noHaRuns);
+    if (now.pacemaker !== 'running') throw new Error(NO_HA_RUNS);
     return begins ? pacemakerBegins(before, now, name) : pacemakerEnds(now, name);
   };
 }

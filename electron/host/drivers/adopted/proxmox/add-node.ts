@@ -1,10 +1,10 @@
 /** Takes a host into a cluster of Proxmox VE, whose own pvecm writes corosync.conf (join.ts). */
 import { addNode } from '../../../../../agent/conf/index.ts';
 import { checkPlainName } from '../../../../../agent/conf/valid-names.ts';
-import { words } from '../../../../words/index.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import { describeNewNode, reachesMembers, type PreparedJoin } from '../new-node.ts';
+import { couldNotReturn } from '../plan.ts';
 import { selfFencingChecks } from '../self-fencing.ts';
 import { absentOf, type Survey } from '../survey.ts';
 import type { Watch } from '../watch.ts';
@@ -35,5 +35,5 @@ export async function prepareProxmoxJoin(fleet: Fleet, clusterId: string, link: 
 /** pvecm raises config_version, and asks nobody who is off. */
 function whyNotWithAbsent(survey: Survey): string | null {
   const away = absentOf(survey).map(({ name }) => name);
-  return away.length > 0 ? words.couldNotReturn(away.join(', '), away.length) : null;
+  return away.length > 0 ? couldNotReturn(away.join(', '), away.length) : null;
 }

@@ -2,11 +2,10 @@
 import { strangeAddresses } from '../../../../../agent/health/cluster/own-addresses.ts';
 import { strandedOf } from '../../../../../agent/health/cluster/stranded.ts';
 import { Procedure } from '../../../../../agent/procedure.ts';
-import { words } from '../../../../words/index.ts';
 import { author } from '../../../author.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { LOCAL_CONF } from '../../../inspect/questions.ts';
-import type { DriverContext } from '../../driver.ts';
+import { NOT_STRANDED, type DriverContext } from '../../driver.ts';
 import { digestOf, surveyCluster, type SurveyedNode } from '../survey.ts';
 import { firstMissing, until } from '../wait.ts';
 import type { Watch } from '../watch.ts';
@@ -17,12 +16,12 @@ const SEEN_MS = 45_000;
 const TREE_VERSION = `sqlite3 -readonly /var/lib/pve-cluster/config.db 'SELECT version FROM tree WHERE inode = 0'`;
 
 export function bringBack({ fleet, operations }: DriverContext, clusterId: string, nodeId: number): string {
-  const name = fleet.cluster(clusterId).members.find((one) => one.nodeId === nodeId)?.name ?? words.node(nodeId);
+  const name = fleet.cluster(clusterId).members.find((one) => one.nodeId === nodeId)?.name ?? `node ${nodeId}`;
   return operations.start(
     {
       kind: 'restart-engine',
-      title: words.bringBack(name),
-      result: words.inRingAgain(name),
+      title: `Bring ${name} back into the cluster`,
+      result: `${name} is in the ring again.`,
       cancellable: false,
       locks: [clusterId],
       clusterId,
@@ -34,29 +33,39 @@ export function bringBack({ fleet, operations }: DriverContext, clusterId: strin
 async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: Watch): Promise<void> {
   const survey = await surveyCluster(fleet, clusterId);
   const found = strandedOf(survey.nodes).find((one) => one.nodeId === nodeId);
-  if (found === undefined) throw new Error(words.isNotStranded);
+  if (found === undefined) throw new Error(NOT_STRANDED);
   const { node, source, text, version } = found;
   const { host, name } = node;
   const kept = `${LOCAL_CONF}.version-${version}`;
   const procedure = new Procedure(
     [
-      { id: 'check', title: words.compareTrees(name), command: TREE_VERSION },
-      { id: 'install', title: words.giveConf(name, source.name), command: `cp -p ${LOCAL_CONF} ${kept}` },
-      { id: 'restart', title: words.startCorosyncAgain(name), command: 'systemctl restart corosync' },
-      { id: 'verify', title: words.checkEveryMemberSees(name), command: 'pvecm status' },
+      { id: 'check', title: `Check that ${name} would not overwrite /etc/pve`, command: TREE_VERSION },
+      {
+        id: 'install',
+        title: `Copy corosync.conf from ${source.name} to ${name}`,
+        command: `cp -p ${LOCAL_CONF} ${kept}`,
+      },
+      { id: 'restart', title: `Start Corosync on ${name} again`, command: 'systemctl restart corosync' },
+      { id: 'verify', title: `Check that every member sees ${name}`, command: 'pvecm status' },
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: name }) },
   );
   try {
     await procedure.step('check', async () => {
       const [strange] = strangeAddresses(text, [{ ...node, nodeId }]);
-      if (strange !== undefined) throw new Error(words.addressNotThere(name, strange.link, strange.address));
+      if (strange !== undefined)
+        throw new Error(
+          `corosync.conf gives ${name} the address ${strange.address} on link ${strange.link}, and ${name} does not have it.`,
+        );
       // The copy with the most changes replaces all others (dcdb_select_leader in src/pmxcfs/dcdb.c).
-      if ((await treeVersion(node)) >= (await treeVersion(source))) throw new Error(words.treeWouldWin(name));
+      if ((await treeVersion(node)) >= (await treeVersion(source)))
+        throw new Error(
+          `/etc/pve was changed on ${name} while it was alone, and its copy would replace that of the cluster. Nothing was changed. Save /var/lib/pve-cluster/config.db on both sides, and decide by hand which one stays.`,
+        );
     });
     await procedure.step('install', async (say) => {
       await host.shell(installScript(digestOf(node.facts.conf ?? ''), digestOf(text), kept), 30_000, text);
-      say(words.oldConfIsKept(kept));
+      say(`The old file is kept as ${kept}.`);
     });
     await procedure.step('restart', () => host.shell('restart_engine 2>&1', 120_000));
     const ring = [node, ...survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true)];
@@ -68,7 +77,8 @@ async function giveConf(fleet: Fleet, clusterId: string, nodeId: number, watch: 
 
 async function treeVersion({ host, name }: SurveyedNode): Promise<number> {
   const said = await host.shell(`limited 10 ${TREE_VERSION} 2>&1; exit 0`, 20_000);
-  if (!/^\d+$/.test(said)) throw new Error(words.treeVersionUnknown(name, said));
+  if (!/^\d+$/.test(said))
+    throw new Error(`The version of /etc/pve on ${name} cannot be read, so nothing was changed: ${said}`);
   return Number(said);
 }
 
@@ -81,7 +91,7 @@ cp -p ${LOCAL_CONF} ${kept} && durable $new ${kept} && mv -f $new ${LOCAL_CONF}`
 
 const notBack = (ring: readonly SurveyedNode[], nodeId: number, name: string, text: string): Promise<string | null> =>
   firstMissing(ring, (asked, { quorum, treeConf }) => {
-    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return words.doesNotSee(asked.name, name);
-    if (!quorum.quorate) return words.hasNoQuorum(asked.name);
-    return treeConf === text ? null : words.treeIsBehind(asked.name);
+    if (quorum?.members.some((one) => one.nodeId === nodeId) !== true) return `${asked.name} does not see ${name}`;
+    if (!quorum.quorate) return `${asked.name} has no quorum`;
+    return treeConf === text ? null : `/etc/pve on ${asked.name} does not have the corosync.conf of the cluster`;
   });

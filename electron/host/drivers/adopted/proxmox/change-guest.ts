@@ -1,8 +1,8 @@
 /** Changes a guest of Proxmox VE with its own tools, and follows the change until the cluster shows it. */
 import { messageOf } from '../../../../../agent/result.ts';
-import { words } from '../../../../words/index.ts';
 import type { GuestsRequest, GuestView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
+import { notConnected } from '../../../fleet/remote-host.ts';
 import { askMembers } from '../../../inspect/ask-members.ts';
 import type { Running } from '../../../operations.ts';
 import type { DriverContext } from '../../driver.ts';
@@ -27,9 +27,12 @@ const LIST_TASKS = 'limited 20 pvesh get /cluster/tasks --output-format json';
 const isProxmoxRequest = (request: GuestsRequest): request is Extract<GuestsRequest, ProxmoxRequest> =>
   ['start', 'shut-down', 'stop', 'move'].includes(request.kind);
 
+export const leftToProxmox = (cluster: string): string =>
+  `${cluster} belongs to Proxmox VE, where this app starts, stops and migrates guests only. Use the pages of Proxmox VE.`;
+
 export async function changeGuests(context: DriverContext, clusterId: string, request: GuestsRequest): Promise<string> {
   const { fleet } = context;
-  const refusal = words.proxmoxDoesThat(fleet.cluster(clusterId).name);
+  const refusal = leftToProxmox(fleet.cluster(clusterId).name);
   if ('node' in request) throw new Error(refusal);
   const state = await proxmoxState(fleet, clusterId, request.kind === 'move');
   return startGuestOperation(context, clusterId, request, {
@@ -59,7 +62,13 @@ async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxCha
     if (why !== null) throw new Error(why);
     await runCommand(fleet, running, { ...change, guest: now });
   }
-  const shown = { id: `${vmid}-seen`, title: words.waitForGuest(vmid), command: null, where: guest.node, hostId };
+  const shown = {
+    id: `${vmid}-seen`,
+    title: `Wait until the cluster shows the result for guest ${vmid}`,
+    command: null,
+    where: guest.node,
+    hostId,
+  };
   const output: string[] = [];
   const tell = ({ kind, why }: Waiting): void => {
     if (output.at(-1) === why) return;
@@ -81,7 +90,7 @@ async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxCha
 
 async function runCommand(fleet: Fleet, { step }: Running, { guest, hostId, request }: ProxmoxChange): Promise<void> {
   const { entry, ssh } = fleet.host(hostId);
-  if (ssh === null) throw new Error(words.notConnected(entry.name));
+  if (ssh === null) throw new Error(notConnected(entry.name));
   const command = proxmoxCommand(guest, request);
   const shown = { id: `${guest.vmid}`, title: command, command, where: guest.node, hostId };
   let output: readonly string[] = [];

@@ -2,14 +2,14 @@
 import { Procedure } from '../../../../../agent/procedure.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { Leftover, RemovedNode } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
+import { notConnected } from '../../../fleet/remote-host.ts';
 import { runOn } from '../../../inspect/ask-members.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import type { DriverContext } from '../../driver.ts';
-import { digestOf, surveyCluster, type SurveyedNode } from '../survey.ts';
+import { digestOf, NO_QUORUM_FOR_TREE, surveyCluster, treeUnread, type SurveyedNode } from '../survey.ts';
 import type { Watch } from '../watch.ts';
 import { BACKUPS, keepCopy } from './file-script.ts';
 import { hasConfOf, hostKeysOf, keysIn, nodesNamedIn, proxmoxMembers, withoutDomain } from './former-nodes.ts';
@@ -40,12 +40,12 @@ async function findLeftovers(fleet: Fleet, clusterId: string): Promise<Found[]> 
   const removed = new Set(fleet.hosts().flatMap(({ id, leftCluster }) => (leftCluster ? [id] : [])));
   const staying = nodes.filter(({ link }) => !removed.has(link.id));
   const member = staying.find(({ facts }) => facts.quorum?.quorate === true);
-  if (member === undefined) throw new Error(words.noQuorumForTree);
+  if (member === undefined) throw new Error(NO_QUORUM_FOR_TREE);
   const hostId = member.link.id;
   const conf = await readText(fleet, hostId, 'corosync.conf');
   const folders = await namesIn(fleet, hostId, 'nodes');
   const members = proxmoxMembers(conf, folders, new Map(staying.map(({ facts, nodeId }) => [nodeId, facts.hostname])));
-  if (!members.some(({ nodeId }) => nodeId === member.nodeId)) throw new Error(words.treeUnread(member.name));
+  if (!members.some(({ nodeId }) => nodeId === member.nodeId)) throw new Error(treeUnread(member.name));
   const files = new Map(
     await Promise.all(NAMING_FILES.map(async (path) => [path, await readText(fleet, hostId, path)] as const)),
   );
@@ -216,7 +216,7 @@ async function carryOut(fleet: Fleet, { member, name, own }: Found, how: FoundLe
   if (how === null) return '';
   if (how.kind !== 'remove-lines') {
     const node = how.kind === 'on-member' ? member : own;
-    if (node === undefined) throw new Error(words.notConnected(name));
+    if (node === undefined) throw new Error(notConnected(name));
     return node.host.shell(how.script, CLEAN_MS);
   }
   const { lines, path } = how;
@@ -232,8 +232,8 @@ async function carryOut(fleet: Fleet, { member, name, own }: Found, how: FoundLe
     Buffer.from(after).toString('base64'),
     digestOf(before),
   );
-  if (outcome.kind === 'changed') throw new Error(words.firewallFileHasChanged(path));
-  if (outcome.kind === 'refused') throw new Error(words.firewallFileRefused(path, outcome.errno));
+  if (outcome.kind === 'changed') throw new Error(`Somebody else has changed ${path} meanwhile.`);
+  if (outcome.kind === 'refused') throw new Error(`/etc/pve did not take ${path} (${outcome.errno}).`);
   return copied;
 }
 

@@ -1,5 +1,4 @@
 /** The driver of clusters of Proxmox VE, which are changed through /etc/pve and its own tools. */
-import { words } from '../../../../words/index.ts';
 import { sanitized } from '../../../agent/received.ts';
 import { author } from '../../../author.ts';
 import { refused, type ClusterDriver } from '../../driver.ts';
@@ -10,7 +9,7 @@ import { pauseHa } from '../maintenance-mode.ts';
 import { standbyThrough } from '../standby.ts';
 import { prepareProxmoxJoin } from './add-node.ts';
 import { bringBack } from './bring-back.ts';
-import { changeGuests } from './change-guest.ts';
+import { changeGuests, leftToProxmox } from './change-guest.ts';
 import { cleanUp, removedNodes } from './clean-up.ts';
 import { applyProxmoxFirewall } from './firewall-operation.ts';
 import { confirmFirewallTrial, undoFirewall } from './firewall-trial-end.ts';
@@ -23,6 +22,9 @@ import { openGuestConsole, openGuestScreen } from './open-guest.ts';
 import { planRemoval, removeProxmox } from './remove-node.ts';
 import { requestProxmoxStandby } from './standby.ts';
 import { contentOnProxmox, storagesOnProxmox } from './storages.ts';
+
+const proxmoxChangesStorage = (cluster: string): string =>
+  `${cluster} belongs to Proxmox VE, whose storages this app only shows. Change them in Proxmox VE.`;
 
 export const proxmoxDriver: ClusterDriver = {
   ...adoptedDriver,
@@ -58,15 +60,15 @@ export const proxmoxDriver: ClusterDriver = {
   guests: async ({ fleet }, clusterId) => ({ guests: await guestsOnProxmox(fleet, clusterId), missing: [] }),
   guestDetails,
   guestBackups,
-  guestMaterial: refused(words.proxmoxDoesThat),
+  guestMaterial: refused(leftToProxmox),
   changeGuests,
   openGuestConsole,
   openGuestScreen,
 
   storages: ({ fleet }, clusterId) => storagesOnProxmox(fleet, clusterId),
   storageContent: ({ fleet }, clusterId, node, id) => contentOnProxmox(fleet, clusterId, node, id),
-  proveShared: refused(words.proxmoxChangesStorage),
-  changeStorage: refused(words.proxmoxChangesStorage),
+  proveShared: refused(proxmoxChangesStorage),
+  changeStorage: refused(proxmoxChangesStorage),
 
   haState: async ({ fleet }, clusterId) => (await askProxmoxHa(fleet, clusterId)).view,
   pauseHa: ({ fleet }, clusterId, isPaused) => pauseHa('proxmox', () => askProxmoxHa(fleet, clusterId), isPaused),

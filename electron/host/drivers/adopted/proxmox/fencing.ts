@@ -1,5 +1,4 @@
 /** Asks whether HA of Proxmox VE would fence a node that loses its quorum. */
-import { words } from '../../../../words/index.ts';
 import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
 import type { SurveyedNode } from '../survey.ts';
 
@@ -26,12 +25,13 @@ export function fencingOfProxmox(version: string, status: string): Fencing | nul
       ? /^(service |lrm \S+ \((active|lost_agent_lock)\b)/m.test(status)
       : fencing.startsWith('armed') || /^lrm .*\bwatchdog active\b/m.test(status);
   if (!isActive) return null;
-  const sentence = words.haFencesNodes;
+  const sentence = 'HA is active: Proxmox VE fences (resets) a node 60 s after it lost quorum.';
   return isAtLeast(version, [5, 1, 3])
     ? { sentence, advice: null, canDisarm: true, disarm: { by: 'proxmox' } }
     : {
         sentence,
-        advice: words.haCannotBeDisarmed,
+        advice:
+          'This version cannot disarm it (pve-ha-manager 5.1.3 can). Before the change, stop pve-ha-lrm on every node, then pve-ha-crm on every node. Start both afterwards.',
         canDisarm: false,
         disarm: null,
       };

@@ -8,7 +8,7 @@ import { within } from '../../../../../agent/os/wait.ts';
 import type { FileOutcome, SeenFile, TreeEntry } from '../../../api.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { openSftp, SftpError, type Sftp } from '../../../ssh/sftp.ts';
-import { words } from '../../../../words/index.ts';
+import { START_PVE_CLUSTER, treeNotMounted } from '../survey.ts';
 import { fileScript, type FileChange } from './file-script.ts';
 
 export interface ProxmoxNode {
@@ -39,7 +39,8 @@ export async function listFiles({ name, ssh }: ProxmoxNode, path: string): Promi
   const sftp = await sftpOf(ssh);
   const at = placeOf(path);
   const found = await sftp.list(at, MAX_ENTRIES).catch((error: unknown) => fail(sftp, at, error));
-  if (found === null) throw new Error(words.folderTooLarge(path, MAX_ENTRIES));
+  if (found === null)
+    throw new Error(`/etc/pve/${path} has more than ${MAX_ENTRIES} entries, which is too much to show here.`);
   // An unmounted /etc/pve is an empty folder.
   if (path === '' && !found.some(({ filename }) => filename === '.members')) throw new Error(notMounted(name));
   return Promise.all(found.map((entry) => entryOf(sftp, at, entry)));
@@ -59,7 +60,7 @@ async function contentsOf({ ssh }: ProxmoxNode, path: string): Promise<Buffer> {
   const sftp = await sftpOf(ssh);
   const at = placeOf(path);
   const contents = await sftp.read(at, MAX_FILE_SIZE).catch((error: unknown) => fail(sftp, at, error));
-  if (contents === null) throw new Error(words.fileTooLarge);
+  if (contents === null) throw new Error('A file in /etc/pve has at most 1 MiB.');
   return contents;
 }
 
@@ -118,22 +119,23 @@ async function make(
 ): Promise<FileOutcome | 'changed'> {
   for (const path of [change.path, ...(change.kind === 'rename' ? [change.to] : [])]) placeOf(path);
   const running = ssh.exec(fileScript(change, randomBytes(6).toString('hex')), contents);
-  const { stdout } = await within(running, CHANGE_MS, words.doesNotAnswer(name));
+  const { stdout } = await within(running, CHANGE_MS, `${name} does not answer.`);
   const said = stdout.trimEnd().split('\n').at(-1) ?? '';
   if (said === 'done') return { kind: 'done' };
   if (said === 'changed') return said;
   if (said === 'unmounted') throw new Error(notMounted(name));
   if (said.startsWith('refused ')) return { kind: 'refused', errno: said.slice('refused '.length) };
-  throw new Error(words.changeUnclear(name));
+  throw new Error(`${name} did not say whether the file was changed. Look at the file before you repeat the change.`);
 }
 
-const notMounted = (name: string): string => `${words.treeNotMounted(name)} ${words.startPveCluster}`;
+const notMounted = (name: string): string => `${treeNotMounted(name)} ${START_PVE_CLUSTER}`;
 const digestOf = (contents: Buffer): string => createHash('sha256').update(contents).digest('hex');
 
 /** pmxcfs would take `./corosync.conf` for corosync.conf, which must not be changed here. */
 function placeOf(path: string): string {
   if (path === '') return ROOT;
-  if (path.split('/').some((name) => name === '' || name === '.' || name === '..')) throw new Error(words.notAPath);
+  if (path.split('/').some((name) => name === '' || name === '.' || name === '..'))
+    throw new Error('A part of the path has no name.');
   return `${ROOT}/${path}`;
 }
 

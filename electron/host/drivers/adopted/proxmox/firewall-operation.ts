@@ -1,10 +1,10 @@
 /** A trial of the firewall on Proxmox VE as an operation, which also shows how the trial has ended. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { words } from '../../../../words/index.ts';
 import type { FirewallChange } from '../../../api.ts';
 import { author } from '../../../author.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import type { DriverContext } from '../../driver.ts';
+import { FIREWALL_ON_TRIAL } from '../../follow-trial.ts';
 import { endOfTrial } from './firewall-trial-end.ts';
 import { tryFirewall } from './firewall-trial.ts';
 import { hasFilesOf } from './firewall.ts';
@@ -18,8 +18,8 @@ export function applyProxmoxFirewall(context: DriverContext, clusterId: string, 
   return operations.start(
     {
       kind: 'apply-firewall',
-      title: words.applyFirewall(fleet.cluster(clusterId).name),
-      result: words.firewallOnTrial,
+      title: `Change the firewall of ${fleet.cluster(clusterId).name}`,
+      result: FIREWALL_ON_TRIAL,
       cancellable: true,
       locks: [clusterId],
       clusterId,
@@ -48,8 +48,8 @@ async function follow(
       return operations.endTrial(
         operation,
         (await hasFilesOf(fleet, clusterId, meta))
-          ? { state: 'done', result: words.rulesWereConfirmed }
-          : { state: 'cancelled', error: words.rulesWereNotConfirmed },
+          ? { state: 'done', result: 'The new rules are kept.' }
+          : { state: 'cancelled', error: 'The trial is over, and the cluster does not have its rules any more.' },
       );
     } catch {
       // No node may be reachable at this moment.

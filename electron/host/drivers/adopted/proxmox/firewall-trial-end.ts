@@ -1,10 +1,11 @@
 /** The end of a trial of the firewall on Proxmox VE: the rules stay, or every node rolls back. */
+import { listed } from '../../../../../agent/conf/named-node.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { words } from '../../../../words/index.ts';
 import { type Survey, type SurveyedNode, surveyCluster } from '../survey.ts';
 import { confirmTrial, onAll } from '../trial/trial-end.ts';
 import type { TrialState } from '../../../inspect/trial-state.ts';
+import { NOT_YET_ON_EVERY_NODE, wouldRollBackAlone } from '../trial/trial.ts';
 
 /** Nodes to which the app logs in at the same time. */
 const AT_ONCE = 8;
@@ -22,10 +23,7 @@ export async function logInAnew(nodes: readonly SurveyedNode[]): Promise<void> {
     const [why] = shut[0]?.why?.split(/\.(?: |$)/) ?? [];
     if (why !== undefined)
       throw new Error(
-        words.locksOut(
-          shut.map(({ name }) => name),
-          why,
-        ),
+        `With the new rules this computer cannot log in to ${listed(shut.map(({ name }) => name))}. ${why}.`,
       );
   }
 }
@@ -58,7 +56,7 @@ async function openTrial(
   const survey = await surveyCluster(fleet, clusterId);
   const trials = survey.nodes.flatMap(({ facts }) => facts.trial ?? []);
   const trial = trials.find(({ decided, meta }) => decided === 'open' && meta.firewall !== undefined);
-  if (trial === undefined) throw new Error(words.noRulesOnTrial);
+  if (trial === undefined) throw new Error('No rules are on trial: they have been kept or rolled back already.');
   return { survey, trial, nodes: survey.nodes.filter(({ facts }) => facts.trial?.meta.id === trial.meta.id) };
 }
 
@@ -66,21 +64,20 @@ async function openTrial(
 export async function confirmFirewallTrial(fleet: Fleet, clusterId: string): Promise<string> {
   const { survey, trial, nodes } = await openTrial(fleet, clusterId);
   const { meta, phase } = trial;
-  if (phase === 'effect') throw new Error(words.notYetEverywhere);
+  if (phase === 'effect') throw new Error(NOT_YET_ON_EVERY_NODE);
   const silent = meta.nodes.filter((id) => !nodes.some(({ nodeId }) => nodeId === id));
-  const nameOf = (id: number): string =>
-    survey.view.members.find(({ nodeId }) => nodeId === id)?.name ?? words.node(id);
-  if (silent.length > 0) throw new Error(words.wouldRollBackAlone(silent.map(nameOf)));
+  const nameOf = (id: number): string => survey.view.members.find(({ nodeId }) => nodeId === id)?.name ?? `node ${id}`;
+  if (silent.length > 0) throw new Error(wouldRollBackAlone(silent.map(nameOf)));
   await logInAnew(nodes);
   await onAll(nodes, ({ host }) => host.seeFirewallFiles(meta.id));
   await confirmTrial(meta.id, nodes);
   await Promise.allSettled(nodes.map(({ link }) => link.inspect()));
-  return words.rulesStay(nodes.map(({ name }) => name));
+  return `The new rules stay. A new login worked on ${listed(nodes.map(({ name }) => name))}.`;
 }
 
 export async function undoFirewall(fleet: Fleet, clusterId: string, by: string): Promise<string> {
   const { trial, nodes } = await openTrial(fleet, clusterId);
-  return rollBackFirewall(trial.meta.id, words.rolledBackBy(by), nodes);
+  return rollBackFirewall(trial.meta.id, `${by} rolled it back.`, nodes);
 }
 
 /** How the trial has ended, from the app's last look at the nodes; null while it has not, or no node answers. */

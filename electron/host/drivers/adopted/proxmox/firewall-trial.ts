@@ -5,13 +5,14 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { model, parse } from '../../../../../agent/conf/index.ts';
+import { listed } from '../../../../../agent/conf/named-node.ts';
 import { guestOfFile } from '../../../../../agent/firewall/conf/index.ts';
 import { blockedWords } from '../../../../../agent/firewall/rules/judge-files.ts';
 import { fullSentence, Procedure, type Say } from '../../../../../agent/procedure.ts';
 import type { FirewallChange } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { words } from '../../../../words/index.ts';
 import { whyRollbackTooLate } from '../../../../../agent/pacemaker/fencing/self-fencing.ts';
+import { notConnected } from '../../../fleet/remote-host.ts';
 import { askFencing } from '../fencing.ts';
 import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
@@ -19,11 +20,19 @@ import { beginProof, flowsOf, type ClusterFlows } from './firewall-flows.ts';
 import { hostOption, readLoading, type Loading } from './firewall-rules.ts';
 import { logInAnew, rollBackFirewall } from './firewall-trial-end.ts';
 import { readText } from './host-files.ts';
-import { absentOf, type Survey, type SurveyedNode, surveyCluster, whyNotChanged } from '../survey.ts';
+import {
+  absentOf,
+  NO_QUORUM_FOR_TREE,
+  surveyCluster,
+  whyNotChanged,
+  type Survey,
+  type SurveyedNode,
+} from '../survey.ts';
 import { patienceS } from '../trial/patience.ts';
 import { onAll } from '../trial/trial-end.ts';
 import { TrialOver } from '../trial/trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
+import { ANOTHER_TRIAL_IS_OPEN, NOT_EVERY_NODE_TOOK_PART } from '../trial/trial.ts';
 import { until, RolledBack } from '../wait.ts';
 import type { Watch } from '../watch.ts';
 
@@ -61,12 +70,12 @@ export async function tryFirewall(
   const nodes = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true).sort((a, b) => a.nodeId - b.nodeId);
   const [first] = nodes;
   const why = whyNotChanged(survey);
-  if (why !== null || first === undefined) throw new Error(why ?? words.noQuorumForTree);
-  if (nodes.some(({ facts }) => facts.trial?.decided === 'open')) throw new Error(words.anotherTrialIsOpen);
+  if (why !== null || first === undefined) throw new Error(why ?? NO_QUORUM_FOR_TREE);
+  if (nodes.some(({ facts }) => facts.trial?.decided === 'open')) throw new Error(ANOTHER_TRIAL_IS_OPEN);
   const ofNodes = change.files.some(({ path }) => guestOfFile(path) === null);
   const procedure = new Procedure(
     [
-      { id: 'check', title: words.checkFirewallService, command: 'pve-firewall status' },
+      { id: 'check', title: 'Check that pve-firewall runs on every node', command: 'pve-firewall status' },
       ...(ofNodes
         ? [
             {
@@ -76,10 +85,10 @@ export async function tryFirewall(
             },
           ]
         : []),
-      { id: 'arm', title: words.armForFirewall, command: null },
-      { id: 'install', title: words.writeFirewallFiles, command: null },
-      { id: 'effect', title: words.waitForPveFirewall, command: 'pve-firewall status' },
-      { id: 'login', title: words.logInAnew, command: null },
+      { id: 'arm', title: 'Start the rollback timer on every node', command: null },
+      { id: 'install', title: 'Write the files to /etc/pve', command: null },
+      { id: 'effect', title: 'Wait until pve-firewall has loaded them', command: 'pve-firewall status' },
+      { id: 'login', title: 'Log in to every node over a new connection', command: null },
       ...(ofNodes ? [{ id: 'flows', title: 'Begin new flows between all nodes', command: null }] : []),
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: first.name }) },
@@ -111,7 +120,7 @@ export async function tryFirewall(
     await procedure.step('effect', (say) =>
       onAll(nodes, async (node) => {
         await until(LOAD_MS, () => notLoaded(node, meta.id, files, skipped));
-        say(words.rulesAreLoaded(node.name));
+        say(`${node.name} has loaded the rules.`);
       }),
     );
     await procedure.step('login', () => logInAnew(nodes));
@@ -122,7 +131,7 @@ export async function tryFirewall(
     procedure.end();
     if (armed === null) throw error;
     const { meta, edits } = armed;
-    const back = await procedure.rollBack({ id: 'back', title: words.returnToOldRules, command: null }, async () => {
+    const back = await procedure.rollBack({ id: 'back', title: 'Return to the old rules', command: null }, async () => {
       const said = await rollBackFirewall(meta.id, fullSentence(error), nodes);
       // A node may have rolled back just before the files were written. Where they are old already, this changes nothing.
       await Promise.allSettled(edits.map(({ path, before, after }) => replace(first, path, after, before)));
@@ -135,7 +144,7 @@ export async function tryFirewall(
 }
 
 function filesOf({ name, link: { ssh } }: SurveyedNode): ProxmoxNode {
-  if (ssh === null) throw new Error(words.notConnected(name));
+  if (ssh === null) throw new Error(notConnected(name));
   return { name, ssh };
 }
 
@@ -152,8 +161,8 @@ async function replace(node: SurveyedNode, path: string, old: Buffer | null, nex
   const outcome = await (next === null
     ? removeFile(filesOf(node), path, digestOf(old))
     : writeFile(filesOf(node), path, next.toString('base64'), digestOf(old)));
-  if (outcome.kind === 'changed') throw new Error(words.firewallFileHasChanged(path));
-  if (outcome.kind === 'refused') throw new Error(words.firewallFileRefused(path, outcome.errno));
+  if (outcome.kind === 'changed') throw new Error(`Somebody else has changed ${path} meanwhile.`);
+  if (outcome.kind === 'refused') throw new Error(`/etc/pve did not take ${path} (${outcome.errno}).`);
 }
 
 /** Refuses what cannot be tried. `skipped` has the lines that pve-firewall skips already. */
@@ -167,28 +176,37 @@ async function check(
   // Rules that cut the ring would stay for good on a node without a rollback timer.
   const unguarded = status.members
     .filter(({ nodeId, state }) => state === 'member' && !nodes.some((node) => node.nodeId === nodeId))
-    .map(({ name, nodeId }) => name ?? words.node(nodeId));
-  if (unguarded.length > 0) throw new Error(words.needsEveryNode(unguarded));
+    .map(({ name, nodeId }) => name ?? `node ${nodeId}`);
+  if (unguarded.length > 0)
+    throw new Error(
+      `Every node in the ring needs a rollback timer, and this app is not connected to ${listed(unguarded)}. Add every node as a host first.`,
+    );
   const untried = absentOf({ status }).map(({ name }) => name);
   const edits: Edit[] = [];
   for (const { path, seen, text } of files) {
     const owner = /^nodes\/([^/]+)\//.exec(path)?.[1];
-    if (owner !== undefined && !nodes.some(({ name }) => name === owner)) throw new Error(words.cannotTryOn(owner));
+    if (owner !== undefined && !nodes.some(({ name }) => name === owner))
+      throw new Error(`The rules of ${owner} cannot be tried while it is not in the ring.`);
     const before = await contentsOf(first, path);
-    if (digestOf(before) !== seen) throw new Error(words.firewallFileHasChanged(path));
+    if (digestOf(before) !== seen) throw new Error(`Somebody else has changed ${path} meanwhile.`);
     const after = text === null ? null : Buffer.from(text);
     if (digestOf(after) !== seen) edits.push({ path, before, after });
   }
-  if (edits.length === 0) throw new Error(words.firewallIsUnchanged);
+  if (edits.length === 0) throw new Error('The cluster has these files already.');
   const skipped = new Set<string>();
   await onAll(nodes, async ({ host, name }) => {
     const path = `nodes/${name}/host.fw`;
     const texts = [await contentsOf(first, path), edits.find((edit) => edit.path === path)?.after];
     if (texts.some((text) => hostOption(text?.toString() ?? '', 'nftables') === true))
-      throw new Error(words.usesNftables(name));
+      throw new Error(
+        `The option "nftables" of ${name} hands its rules to proxmox-firewall. This app cannot see when that has loaded them, so it offers no trial. Change the files under Files, or in Proxmox VE.`,
+      );
     const loading = await askLoading({ host, name });
     // Rules that nobody loads now would come into force later, without a trial.
-    if (loading.state === 'stopped') throw new Error(words.pveFirewallIsStopped(name));
+    if (loading.state === 'stopped')
+      throw new Error(
+        `pve-firewall does not run on ${name}, so the rules cannot be tried. Start it there: pve-firewall start.`,
+      );
     for (const { what } of loading.skipped) skipped.add(what);
   });
   // Proxmox VE lets the ring in only after the rules of the files, so any of them may cut it. A guest's file cannot.
@@ -196,9 +214,10 @@ async function check(
   if (ofNodes && (await askFencing({ manager: 'proxmox', nodes })) !== null) {
     const reset = whyRollbackTooLate([present], patienceS(present, present));
     if (reset !== null) throw new Error(reset);
-    say(words.haStaysArmed);
+    say('HA stays armed. If the rules cut the ring, the nodes roll back before it resets them.');
   }
-  if (untried.length > 0) say(words.getRulesUntried(untried));
+  if (untried.length > 0)
+    say(`The rules are not tried on ${listed(untried)}. A node that is not in the ring gets them when it returns.`);
   return { edits, skipped };
 }
 
@@ -281,7 +300,7 @@ async function arm(
       return host.armForFirewall(meta, files, { patienceS: patienceS(present, present), withinS: EFFECT_S });
     });
   } catch (error) {
-    await Promise.allSettled(nodes.map(({ host }) => host.rollBack(meta.id, words.notEveryNodeTookPart, 5_000)));
+    await Promise.allSettled(nodes.map(({ host }) => host.rollBack(meta.id, NOT_EVERY_NODE_TOOK_PART, 5_000)));
     throw error;
   }
 }
@@ -306,6 +325,8 @@ async function notLoaded(
   });
   const { state, skipped } = await askLoading({ host, name });
   const line = skipped.find(({ path, what }) => !skippedBefore.has(what) && files.some((one) => one.path === path));
-  if (line !== undefined) throw new RolledBack(words.pveFirewallSkips(line.path, line.line, line.reason));
-  return state === 'loaded' ? null : words.rulesAreNotLoaded(name);
+  if (line !== undefined) throw new RolledBack(`pve-firewall skips line ${line.line} of ${line.path}: ${line.reason}`);
+  return state === 'loaded'
+    ? null
+    : `pve-firewall on ${name} has not loaded the rules; "journalctl -u pve-firewall" there says why`;
 }

@@ -2,8 +2,8 @@
 import { networkOf } from '../../../../../agent/conf/index.ts';
 import { flowsForEditor } from '../../../../../agent/firewall/rules/flows.ts';
 import { reached } from '../../../../../agent/firewall/rules/reaches.ts';
-import { words } from '../../../../words/index.ts';
 import type { FirewallState, NodeFirewall, ReachAnswer, ReachQuestion } from '../../../api.ts';
+import { noMemberReachable } from '../../../fleet/clusters.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { digestOf } from '../survey.ts';
@@ -63,8 +63,8 @@ export async function reaches(
 ): Promise<ReachAnswer> {
   const { members, name, reportedBy } = fleet.cluster(clusterId);
   const member = members.find((one) => one.name === node);
-  if (member === undefined) throw new Error(words.hasNoNodeNamed(node, name));
-  if (reportedBy === null) throw new Error(words.noMemberReachable(name));
+  if (member === undefined) throw new Error(`${name} has no node ${node}.`);
+  if (reportedBy === null) throw new Error(noMemberReachable(name));
   const host = `nodes/${node}/host.fw`;
   const textOf = async (path: string): Promise<string> => {
     const edited = files.find((file) => file.path === path);
@@ -88,7 +88,7 @@ export async function reaches(
       localNetwork,
     },
   );
-  if (!plan.ok) throw new Error(words.firewallLineHasError(plan.error.file, plan.error.line, plan.error.message));
+  if (!plan.ok) throw new Error(`Line ${plan.error.line} of ${plan.error.file} has an error: ${plan.error.message}`);
   const found = reached(plan.value, {
     source,
     node,
@@ -111,7 +111,7 @@ export async function reaches(
 /** Whether /etc/pve has the files of this trial. */
 export async function hasFilesOf(fleet: Fleet, clusterId: string, { firewall = [] }: TrialMeta): Promise<boolean> {
   const { name, reportedBy } = fleet.cluster(clusterId);
-  if (reportedBy === null) throw new Error(words.noMemberReachable(name));
+  if (reportedBy === null) throw new Error(noMemberReachable(name));
   for (const { path, after } of firewall)
     if (digestOf(await readText(fleet, reportedBy, path)) !== (after ?? digestOf(''))) return false;
   return true;

@@ -8,12 +8,11 @@ import {
 } from '../../../../../agent/guests/details/addresses.ts';
 import { describeGuest, filesAbout } from '../../../../../agent/guests/details/describe-guest.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
 import { parseDetails, sanitized } from '../../../agent/received.ts';
 import type { GuestBackups, GuestDetails, NamedGuest } from '../../../api.ts';
 import { askMembers, runOn } from '../../../inspect/ask-members.ts';
 import type { ClusterDriver } from '../../driver.ts';
-import { sshOfNode } from '../../guest-operation.ts';
+import { guestGone, guestName, sshOfNode } from '../../guest-operation.ts';
 import { membersOf } from '../members.ts';
 import { filesIn } from './may-stop.ts';
 
@@ -45,7 +44,7 @@ printf '\\faddresses\\n'; { ${addresses}; } 2>/dev/null </dev/null; exit 0`;
 export function readDetails(guest: NamedGuest, printed: string): GuestDetails {
   const files = filesIn(printed);
   const text = files.get(confOf(guest));
-  if (text === undefined) throw new Error(words.guestGone(guest.vmid));
+  if (text === undefined) throw new Error(guestGone(guest.vmid));
   const reported = reportedIn(guest, files.get('addresses') ?? '');
   const neighbours = readArpTable(files.get('arp') ?? '');
   return parseDetails(describeGuest({ ...guest, text, files, reported, neighbours, started: null, nowMs: null }));
@@ -85,7 +84,7 @@ export function readBackups(node: string, printed: string): GuestBackups {
       const found = content.parse(JSON.parse(text));
       return found.map(({ ctime, size, volid }) => ({ volume: volid, size, madeMs: ctime * 1000, node }));
     } catch {
-      missing.push(words.storageUnread(id, node));
+      missing.push(`The storage ${id} cannot be read on ${node}.`);
       return [];
     }
   });
@@ -94,6 +93,6 @@ export function readBackups(node: string, printed: string): GuestBackups {
 
 export const guestBackups: ClusterDriver['guestBackups'] = async ({ fleet }, clusterId, guest) => {
   const { node, vmid } = guest;
-  const ssh = sshOfNode(fleet, clusterId, node, words.guest(null, vmid));
+  const ssh = sshOfNode(fleet, clusterId, node, guestName(null, vmid));
   return readBackups(node, await runOn({ name: node, ssh }, backupsScript(guest), BACKUPS_WITHIN_MS));
 };

@@ -7,10 +7,12 @@ import type { ProxmoxRequest } from './guests.ts';
 import { failed, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progress } from '../until-seen.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { GuestView } from '../../../api.ts';
+import { guestGone } from '../../guest-operation.ts';
+import { HA_IN_MAINTENANCE_MODE, HA_QUEUED } from '../maintenance-mode.ts';
 import { whyNotMigrated } from './ha-rules.ts';
 import type { ProxmoxState } from './state.ts';
 import { isMigrating, serviceOfGuest, type Service } from './ha-status.ts';
-import { words } from '../../../../words/index.ts';
+import { HA_RECOVERS, haFences, haGaveUp } from './ha-view.ts';
 
 /** pvestatd reports the guests of its node every 10 s. */
 const REPORTED_MS = 60_000;
@@ -19,9 +21,9 @@ const REPORTED_MS = 60_000;
 export function whyRefused({ ha }: ProxmoxState, vmid: number, request: ProxmoxRequest): string | null {
   const service = serviceOfGuest(ha, vmid);
   if (service === undefined) return null;
-  if (service.state === 'error') return words.haGaveUp(service.sid);
+  if (service.state === 'error') return haGaveUp(service.sid);
   // A start would wait, and surprise whoever resumes HA. The manager forgets the other requests.
-  if (ha.isDisarmed) return words.haInMaintenanceMode;
+  if (ha.isDisarmed) return HA_IN_MAINTENANCE_MODE;
   return request.kind === 'move' ? whyNotMigrated(ha, service, request.target) : null;
 }
 
@@ -32,18 +34,18 @@ export function progressOf(before: GuestView, request: ProxmoxRequest): (state: 
   let hasMigrated = false;
   return ({ guests, ha }) => {
     const guest = guests.find(({ vmid }) => vmid === before.vmid);
-    if (guest === undefined) return failed(words.guestGone(before.vmid));
+    if (guest === undefined) return failed(guestGone(before.vmid));
     const service = serviceOfGuest(ha, guest.vmid);
     hasMigrated ||= service !== undefined && isMigrating(service);
     const ofHa = service === undefined ? null : haProgress(service, request, hasMigrated);
-    if (ofHa !== null) return ofHa.kind === 'queued' && ha.isDisarmed ? failed(words.haInMaintenanceMode) : ofHa;
+    if (ofHa !== null) return ofHa.kind === 'queued' && ha.isDisarmed ? failed(HA_IN_MAINTENANCE_MODE) : ofHa;
     const mustRun = service === undefined ? isAtWork(before) : service.wanted === 'started';
     const isShown =
       request.kind === 'move'
         ? guest.node === request.target && isAtWork(guest) === mustRun
         : guest.state === (request.kind === 'start' ? 'running' : 'off');
     if (isShown && guest.state !== 'unknown') return SEEN;
-    return working(guest.detail ?? words.proxmoxShows(guest.state, guest.node), REPORTED_MS);
+    return working(guest.detail ?? `Proxmox VE shows it as ${guest.state} on ${guest.node}.`, REPORTED_MS);
   };
 }
 
@@ -51,17 +53,18 @@ export function progressOf(before: GuestView, request: ProxmoxRequest): (state: 
 function haProgress(service: Service, request: ProxmoxRequest, hasMigrated: boolean): Progress | null {
   const { sid, state, verbose } = service;
   const node = service.node ?? '';
-  if (state === 'error') return failed(words.haGaveUp(sid));
-  if (state === 'fence') return working(words.haFences(node), START_STOP_MS);
-  if (state === 'recovery') return working(words.haRecovers, START_STOP_MS);
-  if (isMigrating(service)) return working(words.haMigratesFrom(node), MIGRATION_MS);
+  if (state === 'error') return failed(haGaveUp(sid));
+  if (state === 'fence') return working(haFences(node), START_STOP_MS);
+  if (state === 'recovery') return working(HA_RECOVERS, START_STOP_MS);
+  if (isMigrating(service)) return working(`HA migrates it from ${node}.`, MIGRATION_MS);
   const isStarting = state === 'request_start' || (state === 'started' && verbose === 'starting');
-  const starts = working(words.haStartsOn(node), START_STOP_MS);
-  const stops = working(words.haStopsOn(node), START_STOP_MS);
-  const waits = queued(words.haQueued);
+  const starts = working(`HA starts it on ${node}.`, START_STOP_MS);
+  const stops = working(`HA stops it on ${node}.`, START_STOP_MS);
+  const waits = queued(HA_QUEUED);
   if (request.kind === 'start') return isStarting ? starts : verbose === 'started' ? null : waits;
   if (request.kind !== 'move') return state === 'request_stop' ? stops : state === 'stopped' ? null : waits;
-  if (node !== request.target) return hasMigrated ? failed(words.haLeftItOn(node)) : waits;
+  if (node !== request.target)
+    return hasMigrated ? failed(`It is on ${node}: the migration failed, or HA has undone it.`) : waits;
   return isStarting ? starts : null;
 }
 
@@ -82,5 +85,5 @@ export function taskError(printed: string, vmid: number, time: number): string |
       ({ id, starttime, status = 'OK' }) => id === `${vmid}` && starttime >= time && !/^(?:OK$|WARNINGS)/.test(status),
     )
     .sort((a, b) => b.starttime - a.starttime);
-  return newest === undefined ? null : words.taskFailed(newest.node, newest.status ?? '');
+  return newest === undefined ? null : `Its task on ${newest.node} failed: ${newest.status ?? ''}`;
 }

@@ -1,7 +1,7 @@
 /** Reads and changes the guests of a cluster of Proxmox VE, through its own tools. */
 import { z } from 'zod';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
+import { AGENT_FAILED_SILENTLY } from '../../../agent/client.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { GuestView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -37,10 +37,10 @@ const STATES = new Map<string, GuestView['state']>([
 
 /** QEMU still runs in these states, and holds the guest's memory. */
 const FAULTS = new Map([
-  ['io-error', words.guestIoError],
-  ['internal-error', words.guestHalted('internal-error')],
-  ['guest-panicked', words.guestHalted('guest-panicked')],
-  ['watchdog', words.guestHalted('watchdog')],
+  ['io-error', 'I/O error: its storage is full or does not answer.'],
+  ['internal-error', 'QEMU has halted it: internal-error.'],
+  ['guest-panicked', 'QEMU has halted it: guest-panicked.'],
+  ['watchdog', 'QEMU has halted it: watchdog.'],
 ]);
 
 function stateOf(
@@ -48,12 +48,20 @@ function stateOf(
   silent: ReadonlySet<string>,
 ): Pick<GuestView, 'detail' | 'state'> {
   // The list repeats the last report of a node for some minutes.
-  if (silent.has(node)) return { state: 'unknown', detail: words.guestLastKnown(node, status) };
+  if (silent.has(node))
+    return {
+      state: 'unknown',
+      detail: `${node} does not answer.${status === 'unknown' ? '' : ` Last known: ${status}.`}`,
+    };
   const fault = FAULTS.get(status);
   if (fault !== undefined) return { state: 'paused', detail: fault };
   const state = STATES.get(status);
   return state === undefined
-    ? { state: 'unknown', detail: words.guestUnreported(node, status) }
+    ? {
+        state: 'unknown',
+        detail:
+          status === 'unknown' ? `${node} does not report it: see pvestatd there.` : `${node} reports "${status}".`,
+      }
     : { state, detail: null };
 }
 
@@ -136,7 +144,7 @@ const linesOf = (text: string): string[] =>
 
 /** A failed migration ends with "migration aborted" or "migration problems". Its reasons are lines above (PVE/AbstractMigrate.pm). */
 export function reasonIn(printed: string): string {
-  const last = linesOf(printed).at(-1) ?? words.failedSilently;
+  const last = linesOf(printed).at(-1) ?? AGENT_FAILED_SILENTLY;
   if (!/\bmigration (aborted|problems)$/.test(last.trim())) return last;
   const logged = [...printed.matchAll(/^[\d-]+ [\d:]+ (?:ERROR: (.+)|(can't migrate .+))$/gm)].map(
     ([, error, obstacle]) =>

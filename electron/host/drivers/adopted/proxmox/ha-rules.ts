@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { readSections } from '../../../../../agent/guests/conf/sections.ts';
 import { sanitized } from '../../../agent/received.ts';
-import { words } from '../../../../words/index.ts';
 import { flag, type HaStatus, type Service } from './ha-status.ts';
 
 export interface AffinityRule {
@@ -61,7 +60,7 @@ export function readHaRules(listed: string, groupsCfg: string, services: readonl
         sids: split(resources),
         nodes: isKnown ? nodesIn(nodes) : [],
         failback: null,
-        unused: disable ? words.haRuleDisabled : Object.values(errors).flat().join('; ') || null,
+        unused: disable ? 'it is disabled' : Object.values(errors).flat().join('; ') || null,
       };
     });
   return [...rules, ...groups];
@@ -106,20 +105,25 @@ export function onlyNodes(ha: RuledHa, sid: string): string[] | null {
   return strict === undefined ? null : namesOf(strict);
 }
 
+const haRuleName = (id: string, isGroup: boolean): string => `The HA ${isGroup ? 'group' : 'rule'} "${id}"`;
+
 /** Why HA never runs the service on that node as things are; null when it may. */
 export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string | null {
   const partners = withPartners(ha, sid);
   for (const rule of rulesOf(ha, sid)) {
-    const name = words.haRuleName(rule.id, rule.isGroup);
-    if (rule.kind === 'only' && !namesOf(rule).includes(target)) return words.haAllowsOnly(name, namesOf(rule));
+    const name = haRuleName(rule.id, rule.isGroup);
+    if (rule.kind === 'only' && !namesOf(rule).includes(target))
+      return `${name} allows it on ${namesOf(rule).join(', ')} only.`;
     const isRival = (one: Service): boolean =>
       one.node === target && !one.isIgnored && !partners.has(one.sid) && rule.sids.includes(one.sid);
     const rival = rule.kind === 'apart' ? ha.services.find(isRival) : undefined;
-    if (rival !== undefined) return words.haKeepsApart(name, rival.sid, target);
+    if (rival !== undefined) return `${name} keeps it apart from ${rival.sid}, which is on ${target}.`;
   }
   const state = ha.nodes.find(({ name }) => name === target)?.state ?? 'online';
-  if (state === 'standby') return words.haTargetInStandby(target);
-  return state === 'offline' || state === 'unclean' ? words.haTargetOffline(target) : null;
+  if (state === 'standby') return `${target} is in standby, and HA migrates nothing there.`;
+  return state === 'offline' || state === 'unclean'
+    ? `HA does not answer on ${target}, and migrates nothing there.`
+    : null;
 }
 
 /**
@@ -136,7 +140,7 @@ export function whyNotMigrated(ha: RuledHa, service: Service, target: string): s
     const best = online.filter(({ priority }) => priority === online[0]?.priority).map(({ name }) => name);
     const free = best.filter((node) => whyBarred(ha, service, node) === null);
     if (free.length > 0 && !best.includes(target))
-      return words.haMigratesBack(words.haRuleName(rule.id, rule.isGroup), free);
+      return `${haRuleName(rule.id, rule.isGroup)} prefers ${free.join(', ')}, and HA would migrate it back there. Change that, or turn off its failback.`;
   }
   return null;
 }

@@ -1,6 +1,5 @@
 /** Describes HA of Proxmox VE with the same fields as Pacemaker. Pure. */
 import type { HaResource, HaView, ShownResource, ShownRule } from '../../../api.ts';
-import { words } from '../../../../words/index.ts';
 import { onlyNodes, type AffinityRule } from './ha-rules.ts';
 import type { ProxmoxState } from './state.ts';
 import { isMigrating, type Service } from './ha-status.ts';
@@ -26,8 +25,8 @@ const ruleOf = ({ id, isGroup, kind, nodes, sids, unused }: AffinityRule): Shown
   id: isGroup ? `ha-group-${id}` : id,
   kind,
   resources: sids,
-  nodes: nodes.map(({ name, priority }) => (priority === 0 ? name : words.withPriority(name, priority))),
-  origin: words.haRuleOrigin(id, isGroup),
+  nodes: nodes.map(({ name, priority }) => (priority === 0 ? name : `${name} (priority ${priority})`)),
+  origin: `${isGroup ? 'Group' : 'Rule'} "${id}"`,
   ...(unused !== null && { unused }),
 });
 
@@ -61,20 +60,29 @@ const STATES = new Map<string, HaResource['state']>([
   ['disabled', 'stopped'],
 ]);
 
+export const haFences = (node: string): string => `${node} has failed. HA waits until it is fenced.`;
+
+export const HA_RECOVERS = 'Its node has failed. HA looks for another one.';
+
+export const haGaveUp = (sid: string): string =>
+  `HA has given up on it. Fix the cause, then clear the error with "ha-manager set ${sid} --state disabled".`;
+
+export const haSilentOn = (node: string): string => `HA does not answer on ${node}.`;
+
 function stateOf(service: Service, { guests, ha }: ProxmoxState): Now {
   const { isIgnored, node, sid, state, verbose, vmid, wanted } = service;
-  if (state === 'error') return { state: 'blocked', note: words.haGaveUp(sid) };
-  if (state === 'fence') return { state: 'failed', note: words.haFences(node ?? '') };
-  if (state === 'recovery') return { state: 'failed', note: words.haRecovers };
+  if (state === 'error') return { state: 'blocked', note: haGaveUp(sid) };
+  if (state === 'fence') return { state: 'failed', note: haFences(node ?? '') };
+  if (state === 'recovery') return { state: 'failed', note: HA_RECOVERS };
   const guest = guests.find((one) => one.vmid === vmid);
-  if (guest === undefined) return { state: 'stopped', doubt: 'unknown', note: words.haHasNoGuest };
+  if (guest === undefined) return { state: 'stopped', doubt: 'unknown', note: 'No guest has this number.' };
   if (guest.state === 'unknown') return { state: 'stopped', doubt: 'unknown', note: guest.detail ?? '' };
   if (guest.state === 'paused' && guest.detail !== null) return { state: 'failed', note: guest.detail };
   // The manager says "freeze" and "ignored" of running and of stopped guests alike.
   const own = guest.state === 'running' || guest.state === 'paused' ? 'running' : 'stopped';
   if (isIgnored || state === 'freeze') return { state: own };
   if (ha.nodes.some((one) => one.name === node && one.state === 'offline'))
-    return { state: own, note: words.haSilentOn(node ?? '') };
+    return { state: own, note: haSilentOn(node ?? '') };
   if (isMigrating(service)) return { state: 'moving' };
   const isQueued = state === null || (state === 'stopped' && wanted === 'started') || verbose === 'stopping';
   return isQueued ? { state: own, doubt: 'queued' } : { state: STATES.get(verbose) ?? own };

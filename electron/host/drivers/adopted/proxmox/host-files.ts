@@ -1,9 +1,8 @@
 /** The files of /etc/pve on a host of Proxmox VE, over SSH. */
 import { refuseLocked } from '../../../../../agent/changes/edit-files/locked-guests.ts';
 import { inOrder, pageOf } from '../../../../../agent/tree/folder-order.ts';
-import { words } from '../../../../words/index.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import type { RemoteHost } from '../../../fleet/remote-host.ts';
+import { notConnected, type RemoteHost } from '../../../fleet/remote-host.ts';
 import type { HostFiles } from '../../driver.ts';
 import { lockOf } from './file-locks.ts';
 import * as proxmox from './files.ts';
@@ -12,7 +11,7 @@ import * as proxmox from './files.ts';
 export function proxmoxFiles(fleet: Fleet, hostId: string): HostFiles {
   const host = fleet.host(hostId);
   const node = proxmoxNode(host);
-  if (node === null) throw new Error(words.notConnected(host.entry.name));
+  if (node === null) throw new Error(notConnected(host.entry.name));
   const locking = (path: string): proxmox.ProxmoxNode => nodeOfGuest(fleet, hostId, path) ?? node;
   const tree = {
     list: (path: string) => proxmox.listFiles(node, path),
@@ -60,6 +59,6 @@ export const readText = async (fleet: Fleet, hostId: string, path: string): Prom
 export async function namesIn(fleet: Fleet, hostId: string, path: string): Promise<string[]> {
   const host = fleet.host(hostId);
   const node = proxmoxNode(host);
-  if (node === null) throw new Error(words.notConnected(host.entry.name));
+  if (node === null) throw new Error(notConnected(host.entry.name));
   return (await unlessMissing(proxmox.listFiles(node, path), [])).map(({ name }) => name);
 }

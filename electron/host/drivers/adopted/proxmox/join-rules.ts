@@ -5,7 +5,6 @@
 import { model, parse } from '../../../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
 import type { Check } from '../../../api.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 
@@ -29,26 +28,61 @@ export async function lookAtNewcomer(host: TrialHost): Promise<Pick<Newcomer, 'g
   return { guests: lines.filter((line) => line === 'guest').length, hasKey: lines.includes('key') };
 }
 
+const mustNotHaveGuests = (name: string, guests: number): string =>
+  `${name} has ${guests === 1 ? 'a guest' : `${guests} guests`}. Joining replaces its /etc/pve, and their configuration would be lost. Back them up, remove them, and restore them under free ids after the join.`;
+
+/** `word`: the same host, quoted for a shell. */
+const removeQdeviceFirst = (host: string, word: string, nodes: number): string =>
+  `The cluster has a QDevice on ${host}. Proxmox VE wants it removed before a node joins: run "pvecm qdevice remove" on any node while all are on. ${
+    nodes % 2 === 0
+      ? `Afterwards "pvecm qdevice setup ${word}" sets it up again.`
+      : `With ${nodes} nodes pvecm sets up none again: it takes an even number of nodes.`
+  }`;
+
 export function checkNewcomer(conf: string, { name, version, runsCorosync, guests, hasKey }: Newcomer): Check[] {
   const made = (id: string, title: string, fault: string | null, good: string): Check =>
     fault === null ? { id, title, state: 'pass', detail: good } : { id, title, state: 'fail', detail: fault };
   const failed = (id: string, title: string, fault: string | null): Check[] =>
     fault === null ? [] : [{ id, title, state: 'fail', detail: fault }];
-  if (version === null) return failed('proxmox', words.isProxmox, words.needsProxmox(name));
+  if (version === null)
+    return failed('proxmox', 'It is a node of Proxmox VE', `${name} has no Proxmox VE: install it there first.`);
   const { nodelist, quorum } = model(parse(conf));
   const { device } = quorum;
   return [
-    made('proxmox', words.isProxmox, null, `Proxmox VE ${version}.`),
-    made('guests', words.holdsNoGuests, guests === 0 ? null : words.hasGuests(name, guests), words.noGuestThere),
+    made('proxmox', 'It is a node of Proxmox VE', null, `Proxmox VE ${version}.`),
+    made(
+      'guests',
+      'It has no guests',
+      guests === 0 ? null : mustNotHaveGuests(name, guests),
+      'It has neither virtual machines nor containers.',
+    ),
     // Over SSH, pvecm runs with --force: the new host would then take the place of a node with the same name.
-    ...failed('name', words.nameIsFree, nodelist.map(proxmoxName).includes(name) ? words.nameTaken(name) : null),
-    ...failed('key', words.hasNoOldKey, hasKey ? words.hasOldKey(name) : null),
-    ...failed('running', words.runsNoCorosync, runsCorosync ? words.stopCorosyncFirst(name) : null),
-    ...failed('links', words.linksAreWhole, whyLinksRefused(conf)),
+    ...failed(
+      'name',
+      'The cluster has no node of its name',
+      nodelist.map(proxmoxName).includes(name)
+        ? `The cluster has a node ${name} already, whose place this host would take. Remove that node first, or install this host under another name.`
+        : null,
+    ),
+    ...failed(
+      'key',
+      'It has no key of another cluster',
+      hasKey
+        ? `${name} has /etc/corosync/authkey, and pvecm refuses such a host. If it has left its old cluster for good, remove that file.`
+        : null,
+    ),
+    ...failed(
+      'running',
+      'Corosync does not run there yet',
+      runsCorosync
+        ? `Corosync runs on ${name}, and pvecm refuses such a host. Stop it there: systemctl stop corosync.`
+        : null,
+    ),
+    ...failed('links', 'Every member has an address on every link', whyLinksRefused(conf)),
     ...failed(
       'qdevice',
-      words.hasNoQdevice,
-      device === null ? null : words.qdeviceFirst(device.host, quote(device.host), nodelist.length + 1),
+      'The cluster has no QDevice',
+      device === null ? null : removeQdeviceFirst(device.host, quote(device.host), nodelist.length + 1),
     ),
   ];
 }
@@ -63,8 +97,10 @@ export function whyLinksRefused(conf: string): string | null {
   ]);
   for (const link of [...links].sort((a, b) => a - b)) {
     const lacking = nodelist.find(({ addresses }) => !addresses.some((one) => one.link === link));
-    if (lacking !== undefined) return words.lacksAddressOn(lacking.name ?? words.node(lacking.nodeId ?? 0), link);
-    if (sections.length > 0 && !sections.includes(link)) return words.linkWithoutSection(link);
+    if (lacking !== undefined)
+      return `${lacking.name ?? `node ${lacking.nodeId ?? 0}`} has no address on link ${link} in corosync.conf, and pvecm adds no node to such a file. Correct it under Configuration.`;
+    if (sections.length > 0 && !sections.includes(link))
+      return `corosync.conf has interface sections, and none for link ${link}: pvecm adds no node to such a file. Correct it under Configuration.`;
   }
   return null;
 }

@@ -3,14 +3,15 @@ import { Procedure } from '../../../../../agent/procedure.ts';
 import { model, parse } from '../../../../../agent/conf/index.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { LinkAddress } from '../../../../../agent/changes/join/new-node.ts';
-import { words } from '../../../../words/index.ts';
 import type { Check } from '../../../api.ts';
 import type { Watch } from '../watch.ts';
-import type { Survey, SurveyedNode } from '../survey.ts';
+import { treeUnread, type Survey, type SurveyedNode } from '../survey.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { until, firstMissing, notSeen } from '../wait.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import { TREE_CONF } from '../../../inspect/questions.ts';
+import { nameUnknown } from '../../../ssh/login-failures.ts';
+import { nobodyAt, refusesSsh } from '../reach-members.ts';
 
 const PVECM_MS = 180_000;
 /** /etc/pve lists the new node, and the ring has it, at most this long after pvecm has ended. Milliseconds. */
@@ -41,18 +42,18 @@ esac
 echo "$said" | tail -n 1`;
 
 export function loginResult(said: string, name: string, member: string): Check {
-  const check = { id: 'ssh', title: words.pvecmLogsIn };
-  if (said === 'ok') return { ...check, state: 'pass', detail: words.mayLogIn(name, member) };
+  const check = { id: 'ssh', title: 'pvecm can log in at a member' };
+  if (said === 'ok') return { ...check, state: 'pass', detail: `root of ${name} can log in at ${member}.` };
   const detail =
     said === 'changed'
-      ? words.otherKeyKnown(name, member)
+      ? `${name} knows another SSH host key for ${member}: another host answers at this address, or it was installed anew. Compare the keys, then run on ${name}: ssh-keygen -R ${member}.`
       : /refused/i.test(said)
-        ? words.refusesSsh(member)
+        ? refusesSsh(member)
         : /timed out|no route|unreachable/i.test(said)
-          ? words.nobodyAt(member)
+          ? nobodyAt(member)
           : /not resolve|not known/i.test(said)
-            ? words.nameUnknown(member)
-            : words.mayNotLogIn(name, member, quote(member));
+            ? nameUnknown(member)
+            : `root of ${name} cannot log in at ${member} with a key. Add its public key to authorized_keys there, or run "pvecm add ${quote(member)}" on its console, which asks for the password.`;
   return { ...check, state: 'fail', detail };
 }
 
@@ -79,9 +80,13 @@ export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, wa
   const where = survey.nodes[0]?.name ?? '';
   const procedure = new Procedure(
     [
-      { id: 'trust', title: words.trustHostKey(name, member), command: `ssh ${quote(`root@${member}`)} true` },
-      { id: 'pvecm', title: words.proxmoxAdds(name), command },
-      { id: 'verify', title: words.checkEveryMemberSees(name), command: 'pvecm nodes' },
+      {
+        id: 'trust',
+        title: `Add the host key of ${member} to known_hosts on ${name}`,
+        command: `ssh ${quote(`root@${member}`)} true`,
+      },
+      { id: 'pvecm', title: `Add ${name} with pvecm`, command },
+      { id: 'verify', title: `Check that every member sees ${name}`, command: 'pvecm nodes' },
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: step.id === 'verify' ? where : name }) },
   );
@@ -91,7 +96,7 @@ export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, wa
       const said = await host.shell(`${command} </dev/null 2>&1`, PVECM_MS);
       for (const line of said.split('\n')) say(line);
       const refusal = refusalOf(said);
-      if (refusal !== null) throw new Error(words.pvecmRefuses(refusal));
+      if (refusal !== null) throw new Error(`pvecm refuses: ${refusal}`);
     });
     await procedure.step('verify', async () => {
       const ring = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
@@ -99,7 +104,7 @@ export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, wa
       // pvecm writes the file before the new node starts Corosync, so the file alone shows no join.
       await until(LISTED_MS, async () => (await notSeen(ring, nodeId, name)) ?? notInTree(host)).catch(
         (error: unknown) => {
-          const why = words.listedButAbsent(name, messageOf(error), `pvecm delnode ${quote(name)}`);
+          const why = `pvecm has added ${name}, but it does not take part: ${messageOf(error)}. Look at "journalctl -u corosync -u pve-cluster" there. To take it out again, make sure that it is switched off, and run on a member: pvecm delnode ${quote(name)}`;
           throw new Error(why, { cause: error });
         },
       );
@@ -123,11 +128,13 @@ export function refusalOf(said: string): string | null {
 
 const notListed = (ring: readonly SurveyedNode[], name: string): Promise<string | null> =>
   firstMissing(ring, (_node, { treeConf }) =>
-    model(parse(treeConf ?? '')).nodelist.some((node) => node.name === name) ? null : words.notListedInTree(name),
+    model(parse(treeConf ?? '')).nodelist.some((node) => node.name === name)
+      ? null
+      : `/etc/pve/corosync.conf does not list ${name}`,
   );
 
 /** A host has no corosync.conf in /etc/pve until it has got the tree of the cluster. */
 async function notInTree(host: TrialHost): Promise<string | null> {
   const said = await host.shell(`limited 5 test -s ${TREE_CONF} && echo there; exit 0`, 15_000);
-  return said === 'there' ? null : words.treeUnread(host.name);
+  return said === 'there' ? null : treeUnread(host.name);
 }

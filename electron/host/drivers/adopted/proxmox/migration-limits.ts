@@ -4,7 +4,6 @@ import { whyRefused } from './guest-progress.ts';
 import { whyBarred } from './ha-rules.ts';
 import type { ProxmoxState } from './state.ts';
 import { serviceOfGuest } from './ha-status.ts';
-import { words } from '../../../../words/index.ts';
 
 interface Device {
   readonly key: string;
@@ -29,9 +28,9 @@ export function limitsOf(state: ProxmoxState, guest: GuestView, conf: string, ot
   const service = serviceOfGuest(state.ha, guest.vmid);
   const hasNode = service === undefined || others.some((node) => whyBarred(state.ha, service, node) === null);
   const ofHa = refusals.includes(null) ? null : [...new Set(refusals)].join(' ') || null;
-  const ofGuest = guest.lock === null ? null : words.isLocked(guest.lock);
+  const ofGuest = guest.lock === null ? null : `It is locked: ${guest.lock}.`;
   return {
-    unmovable: blocking.length > 0 ? words.usesDevices(blocking) : (ofGuest ?? ofHa),
+    unmovable: blocking.length > 0 ? `It uses ${blocking.join(', ')} of its node.` : (ofGuest ?? ofHa),
     barred: others.filter((_, index) => refusals[index] !== null),
     canRestart: hasNode && !state.ha.isDisarmed && devices.every(({ isMapped }) => isMapped),
   };

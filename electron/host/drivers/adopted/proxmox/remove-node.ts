@@ -4,14 +4,14 @@
  * with them.
  */
 import { model, parse } from '../../../../../agent/conf/index.ts';
-import { proxmoxName } from '../../../../../agent/conf/named-node.ts';
+import { listed, proxmoxName } from '../../../../../agent/conf/named-node.ts';
+import { isOrAre } from '../../../../../agent/counted.ts';
 import { Procedure } from '../../../../../agent/procedure.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
 import type { RemovalPlan } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import type { DriverContext } from '../../driver.ts';
-import { absentOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
+import { NO_NODE_REACHABLE, noSuchNode, type DriverContext } from '../../driver.ts';
+import { absentOf, surveyCluster, treeUnread, whyNotChanged, type Survey, type SurveyedNode } from '../survey.ts';
 import { until, firstMissing } from '../wait.ts';
 import type { Watch } from '../watch.ts';
 import { leftoverWords } from './clean-up.ts';
@@ -27,6 +27,14 @@ interface Guest {
   readonly id: number;
 }
 
+/** `commands`: null where one of these nodes answers. */
+const wouldStrand = (names: readonly string[], commands: string | null): string =>
+  `${listed(names)} ${isOrAre(names)} not in the ring either, and could not return after this removal: Corosync ends where its corosync.conf is older than that of the others. ${
+    commands === null
+      ? 'Not all of them are off: bring those that answer back into the ring first.'
+      : `Start what is to stay first. If all of them are switched off for good, run this on a node: ${commands}`
+  }`;
+
 /** Why this node cannot be removed now; null when it can. */
 export function whyNotRemoved(
   {
@@ -38,8 +46,10 @@ export function whyNotRemoved(
   name: string,
 ): string | null {
   const seen = status.members.find((one) => one.nodeId === nodeId);
-  if (seen?.state === 'member') return words.powerOffFirst(name);
-  if (nodes.some((node) => node.nodeId === nodeId)) return words.runsOutsideRing(name);
+  if (seen?.state === 'member')
+    return `First migrate the guests of ${name} away, power it off, and make sure that it never starts again as it is: Proxmox VE removes only nodes that are off.`;
+  if (nodes.some((node) => node.nodeId === nodeId))
+    return `${name} is not in the ring, but it answers over SSH: it is not off. Power it off, and make sure that it never starts again as it is.`;
   const { nodelist, quorum } = model(parse(present));
   const away = absentOf({ status }).filter((one) => one.nodeId !== nodeId);
   const others = away.map(
@@ -48,11 +58,13 @@ export function whyNotRemoved(
   if (others.length > 0) {
     const isAnyOn = away.some((one) => nodes.some((node) => node.nodeId === one.nodeId));
     const commands = [name, ...others].map((one) => `pvecm delnode ${quote(one)}`);
-    return words.wouldStrand(others, isAnyOn ? null : commands.join('; '));
+    return wouldStrand(others, isAnyOn ? null : commands.join('; '));
   }
   const { device } = quorum;
   // `pvecm qdevice remove` refuses while a node is off (PVE/CLI/pvecm.pm).
-  return device === null ? null : words.qdeviceBeforeRemoval(device.host, name, quote(name));
+  return device === null
+    ? null
+    : `The cluster has a QDevice on ${device.host}, which Proxmox VE wants removed first, while all nodes are on. Start ${name}, run "pvecm qdevice remove", power ${name} off, and remove it then. If ${name} is off and can never start again, run "pvecm delnode ${quote(name)}" on another node, and "pvecm qdevice remove" after it.`;
 }
 
 async function guestsOf({ host }: SurveyedNode, name: string): Promise<Guest[]> {
@@ -68,6 +80,9 @@ export const readGuests = (output: string): Guest[] =>
     return kind === 'qemu-server' || kind === 'lxc' ? [{ kind, id: Number(id) }] : [];
   });
 
+const guestsStayBehind = (name: string, guests: readonly string[]): string =>
+  `The configuration of ${guests.length === 1 ? 'guest' : 'guests'} ${listed(guests)} stays in /etc/pve/nodes/${name}. After the removal, Topology says which guest another node can take, and how.`;
+
 /** Names the guests that stay behind. Null when there are none. */
 export function guestsLeft(guests: readonly Guest[], name: string): string | null {
   if (guests.length === 0) return null;
@@ -75,7 +90,7 @@ export function guestsLeft(guests: readonly Guest[], name: string): string | nul
     .map(({ id }) => id)
     .sort((a, b) => a - b)
     .map(String);
-  return words.guestsStayBehind(name, ids);
+  return guestsStayBehind(name, ids);
 }
 
 /** Says what the removal would do. Rejects with why it cannot be done. Changes nothing. */
@@ -83,7 +98,7 @@ export async function planProxmoxRemoval(survey: Survey, nodeId: number, name: s
   const why = whyNotRemoved(survey, nodeId, name);
   if (why !== null) throw new Error(why);
   const [first] = survey.nodes;
-  if (first === undefined) throw new Error(words.noNodeReachable);
+  if (first === undefined) throw new Error(NO_NODE_REACHABLE);
   const guests = await guestsOf(first, name);
   const { totalVotes, expectedVotes, quorum } = survey.status.quorum;
   const votes = survey.status.members.find((one) => one.nodeId === nodeId)?.votes ?? 0;
@@ -109,9 +124,11 @@ export function whyStillThere(
   { cmap, treeConf }: Pick<AdoptedFacts, 'cmap' | 'treeConf'>,
   name: string,
 ): string | null {
-  if (treeConf === null || treeConf === '') return words.treeUnread(asked);
-  if (model(parse(treeConf)).nodelist.map(proxmoxName).includes(name)) return words.stillLists(name);
-  return Number(cmap.get('totem.config_version')) === versionOf(treeConf) ? null : words.notLoadedOn(asked);
+  if (treeConf === null || treeConf === '') return treeUnread(asked);
+  if (model(parse(treeConf)).nodelist.map(proxmoxName).includes(name)) return `the cluster still lists ${name}`;
+  return Number(cmap.get('totem.config_version')) === versionOf(treeConf)
+    ? null
+    : `Corosync on ${asked} does not run the new corosync.conf`;
 }
 
 export async function removeProxmox(
@@ -124,12 +141,12 @@ export async function removeProxmox(
   const why = whyNotRemoved(survey, nodeId, name);
   if (why !== null) throw new Error(why);
   const [first] = survey.nodes;
-  if (first === undefined) throw new Error(words.noNodeReachable);
+  if (first === undefined) throw new Error(NO_NODE_REACHABLE);
   const command = `pvecm delnode ${quote(name)}`;
   const procedure = new Procedure(
     [
-      { id: 'pvecm', title: words.proxmoxRemoves(name), command },
-      { id: 'verify', title: words.checkNotListed(name), command: 'pvecm nodes' },
+      { id: 'pvecm', title: `Remove ${name} with pvecm`, command },
+      { id: 'verify', title: `Check that the cluster no longer lists ${name}`, command: 'pvecm nodes' },
       { id: 'left', title: `Look for what is left of ${name}`, command: null },
     ],
     { signal: watch.signal, onStep: (step) => watch.onStep({ ...step, where: first.name }) },
@@ -138,7 +155,7 @@ export async function removeProxmox(
     await procedure.step('pvecm', async (say) => {
       const said = await first.host.shell(`${command} </dev/null 2>&1`, PVECM_MS);
       // pvecm tries to stop Corosync on the node, which fails when the node is off.
-      if (said !== '') say(/CS_ERR_NOT_EXIST/.test(said) ? words.wasOffAlready(name) : said);
+      if (said !== '') say(/CS_ERR_NOT_EXIST/.test(said) ? `${name} was off already` : said);
     });
     const ring = survey.nodes.filter(({ facts }) => facts.quorum?.quorate === true);
     await procedure.step('verify', () =>
@@ -164,6 +181,6 @@ export async function planRemoval(
   const why = whyNotChanged(survey);
   if (why !== null) throw new Error(why);
   const member = survey.view.members.find((one) => one.nodeId === nodeId);
-  if (member === undefined) throw new Error(words.noSuchNode(survey.view.name, nodeId));
+  if (member === undefined) throw new Error(noSuchNode(survey.view.name, nodeId));
   return planProxmoxRemoval(survey, nodeId, member.name);
 }

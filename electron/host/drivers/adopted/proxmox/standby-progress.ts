@@ -1,8 +1,10 @@
 /** Tells from the state of Proxmox VE's HA how far the standby of a node has come. Pure. */
-import { words } from '../../../../words/index.ts';
+import { HA_IN_MAINTENANCE_MODE, HA_QUEUED } from '../maintenance-mode.ts';
+import { haLeftOn, haMigratesAway } from '../standby.ts';
 import { failed, IDLE_MS, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progress } from '../until-seen.ts';
 import { whyBarred } from './ha-rules.ts';
 import { isMigrating, type Service } from './ha-status.ts';
+import { haGaveUp } from './ha-view.ts';
 import type { ProxmoxState } from './state.ts';
 
 /** The manager tries a migration that fails again and again. */
@@ -15,9 +17,9 @@ export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
   let count = Infinity;
   const ran = new Set<string>();
   return ({ ha }) => {
-    if (ha.isDisarmed) return failed(words.haInMaintenanceMode);
+    if (ha.isDisarmed) return failed(HA_IN_MAINTENANCE_MODE);
     for (const one of ha.services) if (one.node === node && one.state !== 'error') ran.add(one.sid);
-    if (!ha.nodes.some(({ name, state }) => name === node && state === 'standby')) return queued(words.haQueued);
+    if (!ha.nodes.some(({ name, state }) => name === node && state === 'standby')) return queued(HA_QUEUED);
     // Services that are stopped, or in error, stay on the node: next_state_stopped in src/PVE/HA/Manager.pm.
     const left = ha.services.filter(
       (one) => one.node === node && !one.isIgnored && (isMigrating(one) || one.state === 'started'),
@@ -27,25 +29,25 @@ export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
     const migrates = left.some(isMigrating);
     stalls = left.length < count ? 0 : stalls + Number(wasMigrating && !migrates);
     [wasMigrating, count] = [migrates, left.length];
-    if (stalls >= MAX_TRIES) return failed(words.stillRunOn(names, node));
-    if (migrates) return working(words.haMigratesAway(names, node), MIGRATION_MS);
+    if (stalls >= MAX_TRIES) return failed(haLeftOn(names, node));
+    if (migrates) return working(haMigratesAway(names, node), MIGRATION_MS);
     const others = ha.nodes.filter(({ name }) => name !== node);
     const isTied = (one: Service): boolean => others.every(({ name }) => whyBarred(ha, one, name) !== null);
     return left.every(isTied)
-      ? failed(words.noOtherNodeFor(names, node))
-      : working(words.stillRunOn(names, node), IDLE_MS);
+      ? failed(`${node} still runs ${names.join(', ')}: HA has no other node that its rules allow.`)
+      : working(haLeftOn(names, node), IDLE_MS);
   };
 }
 
 function arrival(moved: readonly Service[]): Progress {
   const lost = moved.find(({ state }) => state === 'error');
-  if (lost !== undefined) return failed(`${lost.sid}: ${words.haGaveUp(lost.sid)}`);
+  if (lost !== undefined) return failed(`${lost.sid}: ${haGaveUp(lost.sid)}`);
   const starting = moved.filter((one) => one.verbose === 'starting' || isMigrating(one)).map(({ sid }) => sid);
-  return starting.length === 0 ? SEEN : working(words.haStarts(starting), START_STOP_MS);
+  return starting.length === 0 ? SEEN : working(`HA starts ${starting.join(', ')}.`, START_STOP_MS);
 }
 
 /** A node that is off keeps the mode "maintenance" until it is back; the manager has dropped the request by then. */
 export const proxmoxEnds = ({ ha, maintained }: ProxmoxState, node: string): Progress =>
   maintained.includes(node) || ha.nodes.some(({ name, state }) => name === node && state === 'standby')
-    ? queued(words.haQueued)
+    ? queued(HA_QUEUED)
     : SEEN;

@@ -1,7 +1,6 @@
 /** Reads the storages of a cluster of Proxmox VE through its own API. Nothing here changes them. */
 import { z } from 'zod';
 import { quote } from '../../../../../agent/shell-word.ts';
-import { words } from '../../../../words/index.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { ClusterStorages, StorageReport, StoredVolume } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
@@ -41,7 +40,7 @@ export function readStorageResources(text: string, silent: ReadonlySet<string>):
         id: storage,
         type: plugintype,
         state: isActive ? 'active' : 'inactive',
-        why: isActive ? null : words.storageUnreported(node),
+        why: isActive ? null : `Proxmox VE has no report on it from ${node}`,
         isShared: shared !== 0,
         content: content.split(',').filter((one) => one !== ''),
         options: {},

@@ -1,8 +1,9 @@
 /** Says which file each node has after a trial, by the node's own report. Pure. */
 import { setConfigVersion } from '../../../../../agent/conf/index.ts';
+import { listed } from '../../../../../agent/conf/named-node.ts';
+import { hasOrHave, isOrAre } from '../../../../../agent/counted.ts';
 import { clusterConf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
-import { words } from '../../../../words/index.ts';
 
 export interface SeenNode {
   readonly name: string;
@@ -39,12 +40,12 @@ export function fileState(nodes: readonly SeenNode[], { before, after }: TrialTe
   const down = of((facts) => facts !== null && !facts.running.corosync);
   const apart = of((facts) => facts !== null && facts.running.corosync && facts.quorum?.quorate !== true);
   return [
-    back.length > 0 ? words.haveOldFile(back) : null,
-    ahead.length > 0 ? words.haveNewFile(ahead) : null,
-    other.length > 0 ? words.haveAnotherFile(other) : null,
-    silent.length > 0 ? words.areUnreachable(silent) : null,
-    down.length > 0 ? words.corosyncDownOn(down) : null,
-    apart.length > 0 ? words.areWithoutQuorum(apart) : null,
+    back.length > 0 ? `${listed(back)} ${hasOrHave(back)} the old file again.` : null,
+    ahead.length > 0 ? `${listed(ahead)} still ${hasOrHave(ahead)} the new file.` : null,
+    other.length > 0 ? `${listed(other)} ${hasOrHave(other)} another file.` : null,
+    silent.length > 0 ? `${listed(silent)} ${isOrAre(silent)} unreachable.` : null,
+    down.length > 0 ? `Corosync does not run on ${listed(down)}.` : null,
+    apart.length > 0 ? `${listed(apart)} ${isOrAre(apart)} without quorum.` : null,
   ]
     .filter((sentence) => sentence !== null)
     .join(' ');

@@ -6,7 +6,6 @@ import { type TrialTexts, fileState, isRolledBack } from './file-state.ts';
 import type { RollbackTimerSettings } from './rollback-timer.ts';
 import { TrialOver } from './trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
-import { words } from '../../../../words/index.ts';
 
 export interface RunningTrial {
   readonly meta: TrialMeta;
@@ -32,7 +31,9 @@ export async function confirmTrial(id: string, nodes: readonly Pick<SurveyedNode
   const results = await Promise.allSettled(nodes.map(({ host }) => retried(3, () => host.confirm(id))));
   const failed = results.flatMap((result) => (result.status === 'rejected' ? [messageOf(result.reason)] : []));
   if (failed.length > 0) {
-    throw new Error(words.notEveryNodeConfirmed(failed.join('; ')));
+    throw new Error(
+      `Not every node received the confirmation: ${failed.join('; ')}. Such a node rolls back by itself. Apply the file again once every node is reachable.`,
+    );
   }
 }
 
@@ -65,7 +66,7 @@ export async function takeBack(
   procedure: Procedure,
 ): Promise<string> {
   procedure.end();
-  const planned = { id: 'back', title: words.returnToOldFile, command: null };
+  const planned = { id: 'back', title: 'Roll back every node', command: null };
   return procedure.rollBack(planned, async (say) => {
     const { did, now } = await rollBackTrial(meta.id, reason, nodes, { before: survey.present, after });
     for (const line of did) say(line);

@@ -11,7 +11,6 @@ import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { INIT, SERVICE_SHELL, UNIT } from './rollback-timer-service.ts';
 import { firewallSettingsFile, settingsFile, ROLLBACK_TIMER } from './rollback-timer.ts';
 import type { RollbackTimerSettings } from './rollback-timer.ts';
-import { words } from '../../../../words/index.ts';
 
 export interface ArmRequest {
   readonly meta: TrialMeta;
@@ -288,13 +287,13 @@ rollback_timer_runs || leave_no_trace`;
   async #must(script: string, withinMs: number, stdin = ''): Promise<string> {
     const { code, text } = await this.#run(script, withinMs, stdin);
     if (code === 0) return text;
-    const reason = `${this.name}: ${text === '' ? words.stepFailed(code) : text}`;
+    const reason = `${this.name}: ${text === '' ? `a step failed (exit code ${code})` : text}`;
     throw code === EXIT.otherTrial || code === EXIT.rolledBack ? new TrialOver(reason) : new Error(reason);
   }
 
   async #run(script: string, withinMs: number, stdin = ''): Promise<{ code: number; text: string }> {
     const running = this.#ssh.exec(script, Buffer.from(stdin, 'utf8'));
-    const done = await within(running, withinMs, words.doesNotAnswer(this.name));
+    const done = await within(running, withinMs, `${this.name} does not answer.`);
     return { code: done.code, text: `${done.stdout}${done.code === 0 ? '' : done.stderr}`.trim() };
   }
 }

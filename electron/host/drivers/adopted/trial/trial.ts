@@ -7,6 +7,8 @@ import { readBackCorosync } from '../../../../../agent/engine/read-back.ts';
 import { versionOf } from '../../../../../agent/health/cluster/inspected.ts';
 import type { Procedure, Say } from '../../../../../agent/procedure.ts';
 import { setConfigVersion } from '../../../../../agent/conf/index.ts';
+import { listed } from '../../../../../agent/conf/named-node.ts';
+import { isOrAre } from '../../../../../agent/counted.ts';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { ApplyPlan } from '../../../api.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
@@ -17,7 +19,6 @@ import { onAll, type RunningTrial, takeBack } from './trial-end.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { firstMissing, until, RolledBack } from '../wait.ts';
 import type { Disarmed, Method, RollbackTimerSettings } from './rollback-timer.ts';
-import { words } from '../../../../words/index.ts';
 
 /** How long a node may take until it runs the file and the ring is whole (measured on nine nodes), in seconds. */
 const EFFECT_S: Readonly<Record<Method, number>> = { reload: 15, 'rolling-restart': 60, 'whole-restart': 60 };
@@ -52,34 +53,36 @@ export function trialSteps(
 ) {
   const conf = manager === 'proxmox' ? '/etc/pve/corosync.conf' : '/etc/corosync/corosync.conf';
   const effect = {
-    reload: { title: words.loadEverywhere, command: 'corosync-cfgtool -R' },
-    'rolling-restart': { title: words.restartInTurn, command: 'systemctl restart corosync' },
-    'whole-restart': { title: words.restartTogether, command: 'systemctl restart corosync' },
+    reload: { title: 'Load the file on every node', command: 'corosync-cfgtool -R' },
+    'rolling-restart': { title: 'Restart Corosync on one node after the other', command: 'systemctl restart corosync' },
+    'whole-restart': { title: 'Restart Corosync on all nodes together', command: 'systemctl restart corosync' },
   }[method];
   return [
     {
       id: 'arm',
-      title: words.armEveryNode,
+      title: 'Check the file on every node, and start the countdown to the rollback',
       command: 'corosync -t -c corosync.conf.new',
     },
     ...(disarm === null ? [] : [{ id: 'disarm', ...DISARM_STEP[disarm.by] }]),
     {
       id: 'install',
-      title: words.writeConf,
+      title: 'Install the new corosync.conf, and keep the old one as corosync.conf.bak',
       command: `cp ${conf} ${conf}.bak && mv ${conf}.new ${conf}`,
     },
     { id: 'effect', ...effect },
-    { id: 'read-back', title: words.readBack, command: 'corosync-cmapctl' },
+    { id: 'read-back', title: 'Check what every node runs', command: 'corosync-cmapctl' },
   ];
 }
 
 const DISARM_STEP = {
-  proxmox: { title: words.disarmHa, command: 'ha-manager crm-command disarm-ha freeze' },
+  proxmox: { title: 'Disarm HA until the trial is over', command: 'ha-manager crm-command disarm-ha freeze' },
   pacemaker: {
-    title: words.disarmPacemaker,
+    title: 'Put Pacemaker into maintenance mode until the trial is over',
     command: 'pcs property set maintenance-mode=true',
   },
 } as const;
+
+export const NOT_EVERY_NODE_TOOK_PART = 'Not every node took part.';
 
 /** Arms every node. When one cannot, those that are armed are let go and nothing is changed. */
 export async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promise<RunningTrial> {
@@ -142,7 +145,7 @@ export async function armTrial(survey: Survey, request: TrialRequest, say: Say):
   } catch (error) {
     failed.push(messageOf(error));
   }
-  await Promise.allSettled(nodes.map(({ host }) => host.rollBack(meta.id, words.notEveryNodeTookPart, 5_000)));
+  await Promise.allSettled(nodes.map(({ host }) => host.rollBack(meta.id, NOT_EVERY_NODE_TOOK_PART, 5_000)));
   throw new Error(failed.join('; '));
 }
 
@@ -158,7 +161,7 @@ export async function installTrial(trial: RunningTrial, say: Say): Promise<void>
   if (survey.manager !== 'proxmox') {
     await onAll(nodes, async ({ host, nodeId, name }) => {
       await host.install(settingsOf(trial, nodeId), before.get(nodeId) ?? '', true);
-      say(words.isOnDisk(name));
+      say(`${name}: installed`);
     });
     return;
   }
@@ -167,11 +170,13 @@ export async function installTrial(trial: RunningTrial, say: Say): Promise<void>
   // Marked on the others first: from here on each of them is able to take it back.
   await onAll(others, ({ host, nodeId }) => host.install(settingsOf(trial, nodeId), before.get(nodeId) ?? '', false));
   await first.host.install(settingsOf(trial, first.nodeId), before.get(first.nodeId) ?? '', true);
-  say(words.isInTree(first.name));
+  say(`${first.name}: written to /etc/pve`);
   const digest = digestOf(after);
   await onAll(nodes, async ({ host, name }) => {
-    await until(PMXCFS_MS, async () => ((await host.hasLocal(digest)) ? null : words.notInstalledByPmxcfs(name)));
-    say(words.installedByPmxcfs(name));
+    await until(PMXCFS_MS, async () =>
+      (await host.hasLocal(digest)) ? null : `pmxcfs has not installed the file on ${name}`,
+    );
+    say(`${name}: installed by pmxcfs`);
   });
 }
 
@@ -183,22 +188,22 @@ export async function effectTrial(trial: RunningTrial, say: Say, signal: AbortSi
     await onAll(nodes, ({ host }) => host.markLoaded(id));
     const [first] = nodes;
     if (survey.manager !== 'proxmox') await first?.host.reload(id);
-    say(survey.manager === 'proxmox' ? words.loadedByPmxcfs : `${first?.name ?? ''}: corosync-cfgtool -R`);
+    say(survey.manager === 'proxmox' ? 'pmxcfs has every node load it' : `${first?.name ?? ''}: corosync-cfgtool -R`);
     return;
   }
   if (method === 'whole-restart') {
     await onAll(nodes, async ({ host, name }) => {
       await host.restart(id);
-      say(words.restarted(name));
+      say(`${name}: restarted`);
     });
     return;
   }
   for (const node of nodes) {
-    if (signal.aborted) throw new Error(words.cancelled);
+    if (signal.aborted) throw new Error('Cancelled.');
     await node.host.restart(id);
     await until(EFFECT_S[method] * 1000, () => notRunning(trial, [node]));
     await until(EFFECT_S[method] * 1000, () => ringNotWhole(trial));
-    say(words.backInRing(node.name));
+    say(`${node.name}: restarted, and back in the ring`);
   }
 }
 
@@ -207,7 +212,7 @@ export async function readBackTrial(trial: RunningTrial, say: Say): Promise<void
   const withinMs = EFFECT_S[trial.meta.method] * 1000;
   await until(withinMs, () => notRunning(trial, trial.nodes));
   await until(withinMs, () => ringNotWhole(trial));
-  say(words.runsVersion(trial.nodes.map(({ name }) => name).join(', '), trial.meta.version));
+  say(`${trial.nodes.map(({ name }) => name).join(', ')}: version ${trial.meta.version} runs`);
 }
 
 /** From now on a person is waited for. */
@@ -223,7 +228,7 @@ export async function holdTrial(trial: RunningTrial, seconds: number): Promise<v
 
 function stillOnTrial({ meta }: RunningTrial, name: string, { trial }: AdoptedFacts): void {
   if (trial?.meta.id === meta.id && trial.decided === 'reverted')
-    throw new RolledBack(words.nodeRolledBack(name, trial.why));
+    throw new RolledBack(`${name} rolled back: ${trial.why}`);
 }
 
 /** Null, or what a node does not run yet. */
@@ -245,9 +250,9 @@ const ringNotWhole = (trial: RunningTrial): Promise<string | null> =>
     );
     const away = [...trial.nodes, ...unreached]
       .filter(({ nodeId }) => !inRing.has(nodeId))
-      .map((node) => node.name ?? words.node(node.nodeId));
-    if (away.length > 0) return words.doesNotSee(name, away.join(', '));
-    return quorum.quorate || trial.quorumComesLater ? null : words.hasNoQuorum(name);
+      .map((node) => node.name ?? `node ${node.nodeId}`);
+    if (away.length > 0) return `${name} does not see ${away.join(', ')}`;
+    return quorum.quorate || trial.quorumComesLater ? null : `${name} has no quorum`;
   });
 
 /** Runs a planned trial up to the moment in which it waits for its confirmation; rolls back when something fails. */
@@ -271,3 +276,10 @@ export async function runTrial(
     throw new Error(`${reason} ${await takeBack(trial, reason, procedure)}`, { cause: error });
   }
 }
+
+export const NOT_YET_ON_EVERY_NODE = 'Not every node runs the file yet. Wait until the countdown begins.';
+
+export const wouldRollBackAlone = (names: readonly string[]): string =>
+  `${listed(names)} ${isOrAre(names)} unreachable and would roll back alone. Bring every node back, or roll back.`;
+
+export const ANOTHER_TRIAL_IS_OPEN = 'Another change is on trial. Keep it or roll it back first.';

@@ -1,2 +1,0 @@
-/** A value that a text shows. */
-export type Shown = string | number;
