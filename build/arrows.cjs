@@ -30,9 +30,9 @@ module.exports = {
     forbid('resolvable', 'Every import must resolve.', {}, { couldNotResolve: true }),
     forbid(
       'pure-rooms-have-no-edges',
-      'Pure folders import each other only: no node: module, and no package but the line merge of conf/ and tar.',
+      'Pure folders import each other only: no node: module, and no package but those that are pure too.',
       { path: pure },
-      { pathNot: [pureAndShared, '^node_modules/(node-diff3|modern-tar)/'] },
+      { pathNot: [pureAndShared, '^node_modules/(ipaddr\\.js|node-diff3|modern-tar)/'] },
     ),
     ...floors
       .slice(1)

@@ -1,131 +1,94 @@
-/** IP addresses. Corosync reads them with getaddrinfo(3), which accepts the notations of inet_aton(3). */
+/** IP addresses. Corosync reads them with getaddrinfo(3), which accepts the notations of inet_aton(3), as ipaddr.js does. */
+import ipaddr from 'ipaddr.js';
+
+type Address = ipaddr.IPv4 | ipaddr.IPv6;
+
+/** The first test spares each host name the exception that ipaddr.js throws and catches. */
+const parseIpv4 = (text: string): ipaddr.IPv4 | null =>
+  /^[0-9][0-9a-fx.]*$/i.test(text) && ipaddr.IPv4.isValid(text) ? ipaddr.IPv4.parse(text) : null;
 
 /**
- * An IPv4 address as 32 bits, or null. It has one to four parts, decimal, octal (`010`) or hexadecimal (`0x10`); the last
- * part fills the remaining bytes: `10.9` is 10.0.0.9.
+ * ipaddr.js differs from inet_pton(3) in three ways. It refuses a zone such as `%eth0.7`, accepts any notation for an embedded IPv4
+ * address, and takes `::10.0.0.1` for `::ffff:10.0.0.1`. So it gets neither the zone nor the dots.
  */
-export function readIpv4(text: string): number | null {
-  const parts = text.split('.');
-  if (parts.length > 4) return null;
-  const numbers = parts.map(readPart);
-  const last = numbers.pop();
-  if (last === undefined || last === null || last >= 256 ** (4 - numbers.length)) return null;
-  let bits = last;
-  for (const [index, part] of numbers.entries()) {
-    if (part === null || part > 255) return null;
-    bits += part * 256 ** (3 - index);
-  }
-  return bits;
+function parseIpv6(text: string): ipaddr.IPv6 | null {
+  const [, groups, dotted] = /^([0-9a-f:]{2,39}?)(?:(?<=:)([0-9]+\.[0-9.]+))?(?:%[\w.-]+)?$/i.exec(text) ?? [];
+  if (groups === undefined || (dotted !== undefined && !ipaddr.IPv4.isValidFourPartDecimal(dotted))) return null;
+  const tail = dotted === undefined ? [] : ipaddr.IPv4.parse(dotted).toIPv4MappedAddress().parts.slice(6);
+  const plain = groups + tail.map((group) => group.toString(16)).join(':');
+  return !/[^:]:$/.test(plain) && ipaddr.IPv6.isValid(plain) ? ipaddr.IPv6.parse(plain) : null;
 }
 
-function readPart(part: string): number | null {
-  if (/^0[xX][0-9a-fA-F]+$/.test(part)) return Number(part);
-  if (/^0[0-7]+$/.test(part)) return Number.parseInt(part, 8);
-  return /^(0|[1-9][0-9]*)$/.test(part) ? Number(part) : null;
-}
+const parse = (text: string): Address | null => (text.includes(':') ? parseIpv6(text) : parseIpv4(text));
+
+/** Returns an IPv4 address as 32 bits, or null. `10.9` is 10.0.0.9, and `010` is octal. */
+export const readIpv4 = (text: string): number | null =>
+  parseIpv4(text)?.octets.reduce((sum, byte) => sum * 256 + byte, 0) ?? null;
 
 /** Accepts an IPv6 address with or without a zone (RFC 4291, RFC 4007). */
-export function isIpv6(text: string): boolean {
-  const address = text.replace(/%[A-Za-z0-9._-]+$/, '');
-  const halves = address.split('::');
-  if (halves.length > 2) return false;
-  const groups = halves.flatMap((half) => (half === '' ? [] : half.split(':')));
-  const embedded = groups.at(-1)?.includes('.') === true && !address.endsWith('::') ? groups.pop() : undefined;
-  if (embedded !== undefined && !isDotted(embedded)) return false;
-  if (!groups.every((group) => /^[0-9a-fA-F]{1,4}$/.test(group))) return false;
-  const count = groups.length + (embedded === undefined ? 0 : 2);
-  return halves.length === 2 ? count < 8 : count === 8;
-}
-
-const isDotted = (text: string): boolean =>
-  text.split('.').length === 4 &&
-  text.split('.').every((part) => /^(0|[1-9][0-9]{0,2})$/.test(part) && Number(part) < 256);
+export const isIpv6 = (text: string): boolean => parseIpv6(text) !== null;
 
 /** The family of a literal address; null for any other text. */
 export function familyOf(text: string): 4 | 6 | null {
   if (text.includes(':')) return 6;
-  return readIpv4(text) === null ? null : 4;
+  return parseIpv4(text) === null ? null : 4;
 }
 
-/** The eight groups of an IPv6 address as numbers, or null. */
-function groupsOf(text: string): number[] | null {
-  if (!isIpv6(text)) return null;
-  const [head = '', tail] = text.replace(/%.*$/, '').split('::');
-  const read = (half: string): number[] =>
-    half === ''
-      ? []
-      : half.split(':').flatMap((group) => {
-          const bits = group.includes('.') ? (readIpv4(group) ?? 0) : null;
-          return bits === null ? [Number.parseInt(group, 16)] : [Math.floor(bits / 65_536), bits % 65_536];
-        });
-  const [first, last] = [read(head), tail === undefined ? [] : read(tail)];
-  return [...first, ...Array.from({ length: 8 - first.length - last.length }, () => 0), ...last];
-}
+/** Returns 4 or 16 bytes in network order, and none for a text that is no address. */
+export const addressBytes = (text: string): Uint8Array => Uint8Array.from(parse(text)?.toByteArray() ?? []);
 
 /** An address as a number with its family, or null: for comparisons of order. */
 export function addressBits(text: string): { readonly family: 4 | 6; readonly bits: bigint } | null {
-  const groups = text.includes(':') ? groupsOf(text) : null;
-  if (groups !== null) return { family: 6, bits: groups.reduce((sum, group) => sum * 65_536n + BigInt(group), 0n) };
-  const bits = text.includes(':') ? null : readIpv4(text);
-  return bits === null ? null : { family: 4, bits: BigInt(bits) };
+  const bytes = parse(text)?.toByteArray();
+  if (bytes === undefined) return null;
+  return { family: bytes.length === 4 ? 4 : 6, bits: bytes.reduce((sum, byte) => sum * 256n + BigInt(byte), 0n) };
 }
 
 /** The canonical spelling of an address, for comparisons. Any other text is returned unchanged. */
 export function plainAddress(text: string): string {
-  if (text.includes(':')) {
-    const zone = /%.*$/.exec(text)?.[0] ?? '';
-    return `${
-      groupsOf(text)
-        ?.map((group) => group.toString(16))
-        .join(':') ?? text
-    }${zone}`;
-  }
-  const bits = readIpv4(text);
-  return bits === null ? text : [24, 16, 8, 0].map((shift) => Math.floor(bits / 2 ** shift) % 256).join('.');
+  const address = parse(text);
+  return address === null ? text : `${address.toNormalizedString()}${/%.*$/.exec(text)?.[0] ?? ''}`;
 }
 
 /** The broadcast address of an IPv4 network, or null. */
 export function broadcastOf(address: string, prefix: number): string | null {
-  const bits = address.includes(':') ? null : readIpv4(address);
   // Networks of one or two machines have none (RFC 3021).
-  if (bits === null || prefix > 30) return null;
-  const size = 2 ** (32 - prefix);
-  return plainAddress(String(Math.floor(bits / size) * size + size - 1));
+  if (parseIpv4(address) === null || !(prefix >= 0 && prefix <= 30)) return null;
+  return ipaddr.IPv4.broadcastAddressFromCIDR(`${address}/${prefix}`).toString();
 }
 
 /** Kinds of addresses that no single machine on a network has. */
 export type Special = 'multicast' | 'unspecified' | 'loopback' | 'broadcast' | 'reserved';
 
+/** ipaddr.js's own list calls the networks for examples reserved too, and clusters use those. */
+const SPECIAL: Readonly<Record<Special, readonly string[]>> = {
+  unspecified: ['0.0.0.0/32', '::/128'],
+  broadcast: ['255.255.255.255/32'],
+  loopback: ['127.0.0.0/8', '::1/128'],
+  multicast: ['224.0.0.0/4', 'ff00::/8'],
+  reserved: ['0.0.0.0/8', '240.0.0.0/4'],
+};
+const SPECIAL_RANGES = Object.fromEntries(
+  Object.entries(SPECIAL).map(([kind, networks]) => [kind, networks.map((network) => ipaddr.parseCIDR(network))]),
+);
+
 /** Null for an ordinary address and for a name (RFC 6890, RFC 4291). */
 export function specialOf(text: string): Special | null {
-  if (text === 'localhost') return 'loopback';
-  const groups = text.includes(':') ? groupsOf(text) : null;
-  if (groups !== null) {
-    if (((groups[0] ?? 0) & 0xff00) === 0xff00) return 'multicast';
-    if (groups.slice(0, 7).some((group) => group !== 0)) return null;
-    return groups[7] === 0 ? 'unspecified' : groups[7] === 1 ? 'loopback' : null;
-  }
-  const bits = text.includes(':') ? null : readIpv4(text);
-  if (bits === null) return null;
-  const first = Math.floor(bits / 2 ** 24);
-  if (bits === 0) return 'unspecified';
-  if (bits === 0xff_ff_ff_ff) return 'broadcast';
-  if (first === 127) return 'loopback';
-  if (first >= 224 && first < 240) return 'multicast';
-  return first === 0 || first >= 240 ? 'reserved' : null;
+  const address = parse(text === 'localhost' ? '127.0.0.1' : text);
+  const kind = address === null ? 'ordinary' : ipaddr.subnetMatch(address, SPECIAL_RANGES, 'ordinary');
+  return kind === 'ordinary' ? null : (kind as Special);
 }
 
 /** The network of an address: `10.0.0.7` with a prefix of 24 is on `10.0.0.0/24`. */
 export function networkOf(address: string, prefix: number): string {
-  const groups = address.includes(':') ? groupsOf(address) : null;
-  if (groups === null) {
-    const size = 2 ** (32 - prefix);
-    return `${plainAddress(String(Math.floor((readIpv4(address) ?? 0) / size) * size))}/${prefix}`;
-  }
-  const kept = groups.map((group, index) => {
-    const bits = Math.min(16, Math.max(0, prefix - index * 16));
-    return Math.floor(group / 2 ** (16 - bits)) * 2 ** (16 - bits);
-  });
-  const words = kept.map((group) => group.toString(16)).join(':');
-  return `${words.replace(/(?:(?:^|:)0)+$/, '::')}/${prefix}`;
+  const bytes = parse(address)?.toByteArray() ?? [0, 0, 0, 0];
+  const kept = bytes.map((byte, index) => byte & (0xff00 >> Math.min(8, Math.max(0, prefix - index * 8))));
+  const first = ipaddr.fromByteArray(kept).toNormalizedString();
+  return `${bytes.length === 4 ? first : first.replace(/(?:(?:^|:)0)+$/, '::')}/${prefix}`;
+}
+
+/** False for a name, and for an address of the other family. `network` may be any address in it. */
+export function isInSubnet(address: string, network: string, prefix: number): boolean {
+  const [one, other] = [parse(address), parse(network)];
+  return one !== null && one.kind() === other?.kind() && one.match(other, prefix);
 }

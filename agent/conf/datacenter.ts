@@ -1,6 +1,6 @@
 /** Reads datacenter.cfg(5) of Proxmox VE: one `key: value` in each line. */
 import { err, ok, type Result } from '../result.ts';
-import { isIpv6, networkOf, plainAddress } from './address.ts';
+import { isInSubnet, isIpv6, plainAddress } from './address.ts';
 import { linesOf, withoutComment } from './saved-lines.ts';
 
 export const DATACENTER_FILE = 'datacenter.cfg';
@@ -59,5 +59,5 @@ export function isCidr(text: string): boolean {
 
 export function isInNetwork(address: string, cidr: string): boolean {
   const [first = '', prefix] = cidr.split('/');
-  return networkOf(address, Number(prefix)) === networkOf(first, Number(prefix));
+  return isInSubnet(address, first, Number(prefix));
 }

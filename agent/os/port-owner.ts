@@ -1,6 +1,6 @@
 /** Finds the program that listens on a UDP port of this machine, as ss(8) does. */
-import { isIPv6 } from 'node:net';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { addressBytes } from '../conf/address.ts';
 
 export interface PortOwner {
   readonly pid: number;
@@ -42,20 +42,7 @@ export function socketsOn(table: string, ip: string, port: number): string[] {
 }
 
 /** The kernel prints words of 32 bits in the machine's order, which is little-endian on all machines that we support. */
-function kernelHex(ip: string): string {
-  const bytes = isIPv6(ip) ? ipv6Bytes(ip) : ip.split('.').map(Number);
-  const words = Array.from({ length: bytes.length / 4 }, (_, word) => bytes.slice(word * 4, word * 4 + 4).reverse());
-  return Buffer.from(words.flat()).toString('hex').toUpperCase();
-}
-
-function ipv6Bytes(ip: string): number[] {
-  const [head = [], tail = []] = ip.split('::').map((part) => part.split(':').filter((group) => group !== ''));
-  const zeros = Array<string>(8 - head.length - tail.length).fill('0');
-  return [...head, ...zeros, ...tail].flatMap((group) => {
-    const value = Number.parseInt(group, 16);
-    return [value >> 8, value & 0xff];
-  });
-}
+const kernelHex = (ip: string): string => Buffer.from(addressBytes(ip)).swap32().toString('hex').toUpperCase();
 
 /** Returns `otherwise` when `read` fails: a process can end while it is looked at. */
 function quietly<T>(read: () => T, otherwise: T): T {

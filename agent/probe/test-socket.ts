@@ -3,10 +3,10 @@
  * many milliseconds later, which is no fault of the network.
  */
 import { isIP } from 'node:net';
+import { addressBytes } from '../conf/address.ts';
 import { loadKoffi, loadLibc } from '../os/native-calls.ts';
 import {
   ERRNO,
-  ipBytes,
   PMTUDISC,
   sockaddr,
   SOCKET_BUFFER,
@@ -165,8 +165,8 @@ export async function openTestSocket(plan: TestSocketPlan): Promise<TestSocket> 
     throw cannotListen(plan, failed);
   }
   // The number of the interface for IPv6, an address of it for IPv4 (ip(7), ipv6(7)).
-  const on = (address: string): Uint8Array => (isV6 ? int32(interfaceIndex(address)) : ipBytes(address));
-  if (memberOn !== undefined) set(options.level, options.ADD_MEMBERSHIP, Buffer.concat([ipBytes(ip), on(memberOn)]));
+  const on = (address: string): Uint8Array => (isV6 ? int32(interfaceIndex(address)) : addressBytes(address));
+  if (memberOn !== undefined) set(options.level, options.ADD_MEMBERSHIP, Buffer.concat([addressBytes(ip), on(memberOn)]));
   if (sendsMulticast) {
     set(options.level, options.MULTICAST_IF, on(ip));
     set(options.level, options.MULTICAST_LOOP, int32(0));

@@ -1,11 +1,7 @@
 /** Finds a network for a lab that nothing on this machine uses. */
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
-
-interface Block {
-  readonly from: number;
-  readonly bits: number;
-}
+import { familyOf, isInSubnet } from '../../agent/conf/address.ts';
 
 /** Networks wider than this, such as a VPN route to all of 10/8, are used only when nothing else is free. */
 const WIDE_BITS = 16;
@@ -16,30 +12,20 @@ const WIDE_BITS = 16;
  * network again, and two labs that start together rarely collide. Pure.
  */
 export function chooseSubnet(id: string, used: readonly string[]): string | null {
-  const blocks = used.flatMap((text) => parseBlock(text) ?? []);
+  const blocks = used
+    .map((text) => text.split('/'))
+    .map(([from = '', bits = '32']) => ({ from, bits: Number(bits) }))
+    // The default route says nothing about networks in use.
+    .filter(({ from, bits }) => familyOf(from) === 4 && bits > 0);
   const first = Number.parseInt(id, 16) % 65536;
   for (const relevant of [blocks, blocks.filter(({ bits }) => bits >= WIDE_BITS)]) {
     for (let step = 0; step < 65536; step++) {
       const number = (first + step) % 65536;
-      const candidate = { from: 10 * 2 ** 24 + number * 256, bits: 24 };
-      if (!relevant.some((block) => overlap(block, candidate))) return `10.${number >> 8}.${number & 255}`;
+      const candidate = `10.${number >> 8}.${number & 255}`;
+      if (!relevant.some(({ from, bits }) => isInSubnet(`${candidate}.0`, from, Math.min(bits, 24)))) return candidate;
     }
   }
   return null;
-}
-
-function parseBlock(text: string): Block | null {
-  const match = /^(\d+)\.(\d+)\.(\d+)\.(\d+)(?:\/(\d+))?$/.exec(text);
-  if (match === null) return null;
-  const [a = 0, b = 0, c = 0, d = 0] = match.slice(1, 5).map(Number);
-  const bits = match[5] === undefined ? 32 : Number(match[5]);
-  // The default route says nothing about networks in use.
-  return bits === 0 ? null : { from: ((a * 256 + b) * 256 + c) * 256 + d, bits };
-}
-
-function overlap(one: Block, other: Block): boolean {
-  const size = 2 ** (32 - Math.min(one.bits, other.bits));
-  return Math.floor(one.from / size) === Math.floor(other.from / size);
 }
 
 /** The engine's port (corosync.conf(5), mcastport). */

@@ -1,5 +1,5 @@
 /** Decides how a node enters the nodelist: with which id, and with which address on each link that the members use. Pure. */
-import { BlockList, isIP } from 'node:net';
+import { isInSubnet } from '../../conf/address.ts';
 import { specialOf } from '../../conf/address.ts';
 import type { CorosyncConf } from '../../conf/index.ts';
 import type { OwnAddress } from '../../os/network-addresses.ts';
@@ -87,7 +87,7 @@ export function chooseAddresses(
   for (const link of used) {
     const names = members.filter((one) => one.link === link).map(({ address }) => address);
     const numbers = names.flatMap((address) => resolved.get(address) ?? [address]);
-    const near = free.find((own) => numbers.some((address) => isWithin(address, own)));
+    const near = free.find((own) => numbers.some((address) => isInSubnet(address, own.address, own.prefix)));
     // The members may be behind a router. The preferred address is then the best guess, but only for the first link.
     const address =
       given.find((one) => one.link === link)?.address ?? (near ?? (link === used[0] ? free[0] : undefined))?.address;
@@ -100,20 +100,6 @@ export function chooseAddresses(
   }
   return ok(chosen);
 }
-
-/** Is `address` in the network of an interface? */
-export function isWithin(address: string, own: OwnAddress): boolean {
-  const family = familyOf(address);
-  if (family === null || family !== familyOf(own.address)) return false;
-  const network = new BlockList();
-  network.addSubnet(own.address, own.prefix, family);
-  return network.check(address, family);
-}
-
-const familyOf = (address: string): 'ipv4' | 'ipv6' | null => {
-  const version = isIP(address);
-  return version === 0 ? null : version === 6 ? 'ipv6' : 'ipv4';
-};
 
 /** The whole network 127.0.0.0/8 belongs to every machine; a lab without root has its nodes there. */
 const LOOPBACK_PREFIX = 8;

@@ -2,8 +2,8 @@
  * `pvecm link`, `pvecm readdress`, `pvecm rename-node` and `pvecm rename-cluster`: change links, addresses and names while the
  * cluster runs.
  */
-import { BlockList, isIP } from 'node:net';
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
+import { isCidr, isInNetwork } from '../../conf/datacenter.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { proposedIn, type AddressPlan } from '../../changes/addresses-and-names/addresses.ts';
 import {
@@ -123,17 +123,8 @@ interface Network {
 }
 
 function networkFrom(text: string): Network {
-  const [address = '', prefix = ''] = text.split('/');
-  const family = isIP(address) === 6 ? 'ipv6' : 'ipv4';
-  const list = new BlockList();
-  try {
-    if (!/^[0-9]+$/.test(prefix)) throw new Error('no prefix');
-    list.addSubnet(address, Number(prefix), family);
-  } catch {
-    throw new InvalidArgumentError('It must be a network such as 10.10.10.0/24.');
-  }
-  const familyOf = (one: string) => (isIP(one) === 6 ? 'ipv6' : 'ipv4');
-  return { text, has: (one) => familyOf(one) === family && list.check(one, family) };
+  if (!isCidr(text)) throw new InvalidArgumentError('It must be a network such as 10.10.10.0/24.');
+  return { text, has: (one) => isInNetwork(one, text) };
 }
 
 async function proposed({ node }: PvecmContext, { network }: ReaddressOptions): Promise<Addresses> {

@@ -4,7 +4,7 @@
  */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import type { NewLink } from '../../changes/create/create.ts';
-import { isWithin } from '../../changes/join/new-node.ts';
+import { isInSubnet } from '../../conf/address.ts';
 import type { Node } from '../../node/node.ts';
 
 const LINKS = [0, 1, 2, 3, 4, 5, 6, 7] as const;
@@ -77,7 +77,7 @@ export async function linksInNetworks(
   for (const link of RINGS) {
     const wanted = options[`bindnet${link}_addr`];
     if (wanted === undefined) continue;
-    const inside = network.addresses().filter((own) => isWithin(wanted, own));
+    const inside = network.addresses().filter((own) => isInSubnet(wanted, own.address, own.prefix));
     const given = found.get(link);
     const [first] = inside;
     if (first === undefined)

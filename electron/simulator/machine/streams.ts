@@ -1,6 +1,6 @@
 /** node:net and node:tls of a simulated process: Unix sockets, TCP, and the check of a pre-shared key. Nothing is encrypted. */
 import { EventEmitter } from 'node:events';
-import { BlockList, isIP, isIPv4, isIPv6, SocketAddress } from 'node:net';
+import { isIP, isIPv4, isIPv6, SocketAddress } from 'node:net';
 import { keyOf, type Accept, type Proof } from '../cabling.ts';
 import { Connection } from './connection.ts';
 import type { Place } from './place.ts';
@@ -17,7 +17,6 @@ type KeyOf = (socket: Connection, identity: string) => Uint8Array | null;
 type Serve = (socket: Connection) => void;
 
 export const netModule = (place: Place): object => ({
-  BlockList,
   SocketAddress,
   isIP,
   isIPv4,

@@ -1,9 +1,9 @@
 /** UDP sockets by system calls. A burst of packets costs one call. */
 import { isIP } from 'node:net';
+import { addressBytes } from '../../../conf/address.ts';
 import {
   addressText,
   ERRNO,
-  ipBytes,
   MAX_ADDRESS_LENGTH,
   PMTUDISC,
   sockaddr,
@@ -62,8 +62,8 @@ export function openNative(calls: SystemCalls, plan: SocketPlan, interfaceIndex:
     const { local } = plan.member;
     const joined =
       family === 6
-        ? set(SOL_IPV6.level, SOL_IPV6.ADD_MEMBERSHIP, Buffer.concat([ipBytes(plan.ip), int32(interfaceIndex(local))]))
-        : set(SOL_IP.level, SOL_IP.ADD_MEMBERSHIP, Buffer.concat([ipBytes(plan.ip), ipBytes(local)]));
+        ? set(SOL_IPV6.level, SOL_IPV6.ADD_MEMBERSHIP, Buffer.concat([addressBytes(plan.ip), int32(interfaceIndex(local))]))
+        : set(SOL_IP.level, SOL_IP.ADD_MEMBERSHIP, Buffer.concat([addressBytes(plan.ip), addressBytes(local)]));
     if (joined !== 0) {
       calls.close(fd);
       throw new Error(`cannot join the multicast group ${plan.ip} on the interface of ${local}: error ${joined}`);
@@ -76,7 +76,7 @@ export function openNative(calls: SystemCalls, plan: SocketPlan, interfaceIndex:
       set(SOL_IPV6.level, SOL_IPV6.MULTICAST_HOPS, int32(hops));
       set(SOL_IPV6.level, SOL_IPV6.MULTICAST_LOOP, int32(0));
     } else {
-      set(SOL_IP.level, SOL_IP.MULTICAST_IF, ipBytes(local));
+      set(SOL_IP.level, SOL_IP.MULTICAST_IF, addressBytes(local));
       set(SOL_IP.level, SOL_IP.MULTICAST_TTL, int32(hops));
       set(SOL_IP.level, SOL_IP.MULTICAST_LOOP, int32(0));
     }

@@ -1,5 +1,6 @@
 /** Reads what the file of a container asks for each network card, in the form that all network files need. Pure. */
-import { BlockList, isIP } from 'node:net';
+import { isIP } from 'node:net';
+import { isInSubnet } from '../../../conf/address.ts';
 import type { ContainerNetwork } from '../../conf/container-settings.ts';
 
 export type Family = 4 | 6;
@@ -47,11 +48,8 @@ function addressingOf(family: Family, text: string, router: string | null): Addr
   const prefix = Number(digits);
   if (isIP(address) !== family || prefix > widthOf(family)) return null;
   const gateway = router !== null && isIP(router) === family ? router : null;
-  const near = new BlockList();
-  near.addSubnet(address, prefix, `ipv${family}`);
   // A link-local address is always on the link (RFC 4861, 5.1).
-  near.addSubnet('fe80::', 10, 'ipv6');
-  const isGatewayOutside = gateway !== null && !near.check(gateway, `ipv${family}`);
+  const isGatewayOutside = gateway !== null && !isInSubnet(gateway, address, prefix) && !isInSubnet(gateway, 'fe80::', 10);
   return { family, method: 'static', address, prefix, gateway, isGatewayOutside };
 }
 

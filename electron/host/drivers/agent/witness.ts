@@ -1,5 +1,5 @@
 /** A host outside of a cluster becomes its witness, over the app's own connections. */
-import { BlockList, isIP } from 'node:net';
+import { isInSubnet } from '../../../../agent/conf/address.ts';
 import { forgetScript, witnessRecipe, type HostStep } from '../../../../agent/os/witness-host.ts';
 import type { NodeReport, WitnessPlan } from '../../../../agent/rpc/api.ts';
 import { author } from '../../author.ts';
@@ -92,11 +92,7 @@ async function runOn(
 /** Its address on a network of the nodes; otherwise the one that the app connects to. */
 async function addressFor({ addresses, engine }: NodeReport, host: RemoteHost): Promise<string> {
   const used = new Set(engine?.members.flatMap((member) => member.addresses.map(({ address }) => address)));
-  const networks = new BlockList();
-  for (const { address, prefix } of addresses)
-    if (used.has(address)) networks.addSubnet(address, prefix, family(address));
+  const networks = addresses.filter(({ address }) => used.has(address));
   const offered = [host.entry.address, ...(await newcomerFacts(host)).addresses.map(({ address }) => address)];
-  return offered.find((one) => isIP(one) !== 0 && networks.check(one, family(one))) ?? host.entry.address;
+  return offered.find((one) => networks.some(({ address, prefix }) => isInSubnet(one, address, prefix))) ?? host.entry.address;
 }
-
-const family = (address: string): 'ipv4' | 'ipv6' => (isIP(address) === 6 ? 'ipv6' : 'ipv4');
