@@ -34,5 +34,4 @@ export const allIn = (parent: Element, name: string): Element[] => [...parent.ge
 export const valueOf = (element: Element, name: string): string => element.getAttribute(name) ?? '';
 
 /** Escapes text for an attribute in quotation marks. */
-export const escaped = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('"', '&quot;').replaceAll("'", '&apos;');
+export { escapeUTF8 as escaped } from 'entities/escape';

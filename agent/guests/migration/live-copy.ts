@@ -4,6 +4,7 @@
  */
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { escapeUTF8 } from 'entities/escape';
 import { boundProgram } from '../../os/bound-program.ts';
 import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
 import type { Clock } from '../../node/node.ts';
@@ -125,20 +126,17 @@ async function definitions({ copied, folder, vmid }: LiveCopy): Promise<{ option
   const moved = copied.filter(({ base, from, to }) => from !== to || base !== null);
   if (moved.length === 0) return [];
   const isFlattened = (disk: string): boolean =>
-    copied.some(({ base, from }) => base !== null && disk.includes(`'${inXml(from)}'`));
+    copied.some(({ base, from }) => base !== null && disk.includes(`'${escapeUTF8(from)}'`));
   const text = (await virsh('dumpxml', domainName(vmid), '--migratable')).replace(/<disk .*?<\/disk>/gs, (disk) =>
     isFlattened(disk) ? disk.replace(/<backingStore .*<\/backingStore>/s, '') : disk,
   );
-  const changed = moved.reduce((xml, { from, to }) => xml.replaceAll(`'${inXml(from)}'`, `'${inXml(to)}'`), text);
+  const changed = moved.reduce((xml, { from, to }) => xml.replaceAll(`'${escapeUTF8(from)}'`, `'${escapeUTF8(to)}'`), text);
   return ['--xml', '--persistent-xml'].map((option) => {
     const file = join(folder, `${vmid}${option}`);
     writeFileSync(file, changed, { mode: 0o600 });
     return { option, file };
   });
 }
-
-/** Escapes a path as libvirt writes it in attributes. */
-const inXml = (path: string): string => path.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll("'", '&apos;');
 
 const JOB_ENDS_MS = 10_000;
 

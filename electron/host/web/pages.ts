@@ -1,8 +1,6 @@
 /** Pages that the browser mode serves beside the app: for errors, and for the login. */
+import { escapeUTF8 as escaped } from 'entities/escape';
 import { freshToken } from './security.ts';
-
-const escaped = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;').replaceAll('"', '&quot;');
 
 /** A heading and a sentence. Needs no other file and no script. */
 export const messagePage = (heading: string, message: string): string => `<!doctype html>
