@@ -8,11 +8,10 @@ import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { build, type BuildOptions, type Plugin } from 'esbuild';
 import type { Arch } from './agent-runtime.ts';
-import { writeArchive, type Archive } from './archive.ts';
+import { writeArchive, type Archive, type TarEntry } from './archive.ts';
 import { filesOf, type Bundled } from './notices/libraries.ts';
 import { agentNotices, NOTICES_FILE } from './notices/text.ts';
 import { project } from './project.ts';
-import type { TarEntry } from './tar.ts';
 
 /** Writes program.tar.gz into the folder. `version`: the package's version and 8 hexadecimal digits of the program's hash. */
 export async function buildProgram(

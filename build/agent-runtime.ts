@@ -4,10 +4,9 @@
  */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { writeArchive, type Archive } from './archive.ts';
+import { writeArchive, type Archive, type TarEntry } from './archive.ts';
 import { fetchPackage } from './fetch-package.ts';
 import { installedPackage, project, versionOf } from './project.ts';
-import type { TarEntry } from './tar.ts';
 
 export const ARCHES = ['x64', 'arm64'] as const;
 export type Arch = (typeof ARCHES)[number];

@@ -6,8 +6,22 @@ import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
-import { tarOf } from './tar.ts';
-import type { TarEntry } from './tar.ts';
+import { packTar } from 'modern-tar';
+
+export interface TarEntry {
+  /** The path, with forward slashes. */
+  readonly name: string;
+  readonly mode: number;
+  readonly data: Buffer;
+}
+
+/** The bytes of an archive depend on its entries only. The date is not 1970, because GNU tar warns about that. */
+const SAME_FOR_ALL = { mtime: new Date('2020-01-01T00:00:00Z'), uid: 0, gid: 0, uname: 'root', gname: 'root' };
+
+export const tarOf = (entries: readonly TarEntry[]): Promise<Uint8Array> =>
+  packTar(
+    entries.map(({ name, mode, data }) => ({ header: { ...SAME_FOR_ALL, name, mode, size: data.length }, body: data })),
+  );
 
 export interface Archive {
   readonly file: string;
@@ -19,7 +33,7 @@ export async function writeArchive(folder: string, name: string, entries: readon
   const file = join(folder, name);
   const partial = `${file}.${process.pid}`;
   // The first start waits for it. Level 6 takes three times as long for a tenth less.
-  await pipeline(Readable.from(tarOf(entries)), createGzip({ level: 1 }), createWriteStream(partial));
+  await pipeline(Readable.from([await tarOf(entries)]), createGzip({ level: 1 }), createWriteStream(partial));
   await rename(partial, file);
   return { file: name, sha256: await hashOf(file, 'sha256', 'hex'), bytes: (await stat(file)).size };
 }

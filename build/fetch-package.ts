@@ -1,7 +1,10 @@
 /** Fetches a package that npm has not installed, such as one for another processor. npm knows the user's registry and proxy. */
-import { existsSync } from 'node:fs';
+import { createReadStream, existsSync } from 'node:fs';
 import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { createGunzip } from 'node:zlib';
+import { unpackTar } from 'modern-tar/fs';
 import { tryProgram } from '../agent/os/run-program.ts';
 import { messageOf } from '../agent/result.ts';
 import { hashOf } from './archive.ts';
@@ -32,14 +35,8 @@ export async function fetchPackage(cache: string, { name, version, integrity }: 
     const archive = await download(`${name}@${version}`, incoming);
     const found = `sha512-${await hashOf(archive, 'sha512', 'base64')}`;
     if (found !== integrity) throw new Error(`it has the checksum ${found}, not ${integrity}, and is not used`);
-    const { extract } = await import('tar');
-    await extract({
-      file: archive,
-      cwd: incoming,
-      strict: true,
-      preserveOwner: false,
-      filter: (path) => !HEADERS.test(path),
-    });
+    const unpack = unpackTar(incoming, { strict: true, filter: (header) => !HEADERS.test(header.name) });
+    await pipeline(createReadStream(archive), createGunzip(), unpack);
     await rm(archive);
     // Another process may have fetched it meanwhile, and may be reading it.
     if (isThere()) return folder;

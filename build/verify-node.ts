@@ -3,9 +3,11 @@
  * The steps are those of "Verifying binaries" in Node's README. .github/workflows/release.yml downloads the files.
  */
 import { createHash } from 'node:crypto';
+import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { list } from 'tar';
+import { Readable } from 'node:stream';
+import { createTarDecoder } from 'modern-tar';
 import { tryProgram } from '../agent/os/run-program.ts';
 import { messageOf } from '../agent/result.ts';
 import type { AgentManifest } from './agent-bundle.ts';
@@ -32,15 +34,14 @@ async function signedChecksums(file: string, keyring: string): Promise<string> {
 /** The SHA-256 of one file in an archive. */
 async function hashInside(archive: string, path: string): Promise<string> {
   const hashes: string[] = [];
-  await list({
-    file: archive,
-    strict: true,
-    onReadEntry: (entry) => {
-      if (entry.path !== path) return;
-      const hash = createHash('sha256');
-      entry.on('data', (chunk) => hash.update(chunk)).on('end', () => hashes.push(hash.digest('hex')));
-    },
-  });
+  const tar = (Readable.toWeb(createReadStream(archive)) as ReadableStream).pipeThrough(
+    new DecompressionStream('gzip'),
+  );
+  for await (const { header, body } of tar.pipeThrough(createTarDecoder({ strict: true }))) {
+    const hash = createHash('sha256');
+    for await (const chunk of body) hash.update(chunk);
+    if (header.name === path) hashes.push(hash.digest('hex'));
+  }
   const [only] = hashes;
   if (only === undefined || hashes.length > 1)
     throw new Error(`${archive} has ${path} ${hashes.length} times, not once`);

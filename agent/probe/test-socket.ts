@@ -166,7 +166,8 @@ export async function openTestSocket(plan: TestSocketPlan): Promise<TestSocket> 
   }
   // The number of the interface for IPv6, an address of it for IPv4 (ip(7), ipv6(7)).
   const on = (address: string): Uint8Array => (isV6 ? int32(interfaceIndex(address)) : addressBytes(address));
-  if (memberOn !== undefined) set(options.level, options.ADD_MEMBERSHIP, Buffer.concat([addressBytes(ip), on(memberOn)]));
+  if (memberOn !== undefined)
+    set(options.level, options.ADD_MEMBERSHIP, Buffer.concat([addressBytes(ip), on(memberOn)]));
   if (sendsMulticast) {
     set(options.level, options.MULTICAST_IF, on(ip));
     set(options.level, options.MULTICAST_LOOP, int32(0));

@@ -130,7 +130,10 @@ async function definitions({ copied, folder, vmid }: LiveCopy): Promise<{ option
   const text = (await virsh('dumpxml', domainName(vmid), '--migratable')).replace(/<disk .*?<\/disk>/gs, (disk) =>
     isFlattened(disk) ? disk.replace(/<backingStore .*<\/backingStore>/s, '') : disk,
   );
-  const changed = moved.reduce((xml, { from, to }) => xml.replaceAll(`'${escapeUTF8(from)}'`, `'${escapeUTF8(to)}'`), text);
+  const changed = moved.reduce(
+    (xml, { from, to }) => xml.replaceAll(`'${escapeUTF8(from)}'`, `'${escapeUTF8(to)}'`),
+    text,
+  );
   return ['--xml', '--persistent-xml'].map((option) => {
     const file = join(folder, `${vmid}${option}`);
     writeFileSync(file, changed, { mode: 0o600 });

@@ -6,21 +6,22 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { buildAgentBundle } from '../../../build/agent-bundle.ts';
 import type { AgentManifest } from '../../../build/agent-bundle.ts';
-import { tarOf } from '../../../build/tar.ts';
+import { tarOf } from '../../../build/archive.ts';
 
 const arch = process.arch === 'arm64' ? 'arm64' : 'x64';
 
 describe('archives of the agent bundle', () => {
-  test('tar unpacks what was packed, with modes and long paths', () => {
+  test('tar unpacks what was packed, with modes and long paths', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'ringmaster-tar-'));
     try {
       const deep = `${'folder/'.repeat(20)}file.txt`;
       const entries = [
         { name: 'run', mode: 0o755, data: Buffer.from('#!/bin/sh\n') },
         { name: deep, mode: 0o644, data: Buffer.alloc(513, 'x') },
+        { name: 'x'.repeat(101), mode: 0o644, data: Buffer.from('too long for ustar') },
         { name: 'empty', mode: 0o600, data: Buffer.alloc(0) },
       ];
-      writeFileSync(join(folder, 'a.tar'), Buffer.concat([...tarOf(entries)]));
+      writeFileSync(join(folder, 'a.tar'), await tarOf(entries));
       const words = execFileSync('tar', ['-xf', 'a.tar'], { cwd: folder, encoding: 'utf8', stdio: 'pipe' });
       assert.equal(words, '');
       for (const { name, mode, data } of entries) {
@@ -32,8 +33,11 @@ describe('archives of the agent bundle', () => {
     }
   });
 
-  test('a path that is too long for a tar header is refused', () => {
-    assert.throws(() => [...tarOf([{ name: 'x'.repeat(101), mode: 0o644, data: Buffer.alloc(0) }])], RangeError);
+  test('the same entries give the same bytes at another time', async ({ mock }) => {
+    const entries = [{ name: 'x'.repeat(101), mode: 0o644, data: Buffer.from('text') }];
+    const first = await tarOf(entries);
+    mock.timers.enable({ apis: ['Date'], now: Date.now() + 86_400_000 });
+    assert.deepEqual(await tarOf(entries), first);
   });
 });
 

@@ -19,7 +19,6 @@ import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { gzipSync } from 'node:zlib';
 import type * as BuilderConfig from 'app-builder-lib/out/util/config/config.js';
 import { DebugLogger } from 'builder-util';
 import { buildProgram } from '../../../build/agent-program.ts';
@@ -28,7 +27,6 @@ import { fetchPackage } from '../../../build/fetch-package.ts';
 import { ensurePackages } from '../../../build/fresh-machine.ts';
 import { builderRun, INSTALLERS } from '../../../build/installers.ts';
 import { project } from '../../../build/project.ts';
-import { tarOf } from '../../../build/tar.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'ringmaster-release-'));
 after(() => rmSync(home, { recursive: true, force: true }));
@@ -113,8 +111,10 @@ describe(
     const keys = join(home, 'keys');
     const gpg = (args: readonly string[], input = ''): Buffer =>
       execFileSync('gpg', ['--homedir', keys, '--batch', '--quiet', '--passphrase', '', ...args], { input });
-    const archiveOf = (name: string, text: string): Buffer =>
-      gzipSync(Buffer.concat([...tarOf([{ name, mode: 0o755, data: Buffer.from(text) }])]));
+    function archiveOf(name: string, text: string): Buffer {
+      writeFileSync(join(home, 'packed'), text);
+      return execFileSync('tar', ['-cz', '-C', home, '--transform', `s|packed|${name}|`, 'packed']);
+    }
 
     before(() => {
       mkdirSync(keys, { mode: 0o700 });

@@ -62,7 +62,11 @@ export function openNative(calls: SystemCalls, plan: SocketPlan, interfaceIndex:
     const { local } = plan.member;
     const joined =
       family === 6
-        ? set(SOL_IPV6.level, SOL_IPV6.ADD_MEMBERSHIP, Buffer.concat([addressBytes(plan.ip), int32(interfaceIndex(local))]))
+        ? set(
+            SOL_IPV6.level,
+            SOL_IPV6.ADD_MEMBERSHIP,
+            Buffer.concat([addressBytes(plan.ip), int32(interfaceIndex(local))]),
+          )
         : set(SOL_IP.level, SOL_IP.ADD_MEMBERSHIP, Buffer.concat([addressBytes(plan.ip), addressBytes(local)]));
     if (joined !== 0) {
       calls.close(fd);

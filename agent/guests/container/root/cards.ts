@@ -49,7 +49,8 @@ function addressingOf(family: Family, text: string, router: string | null): Addr
   if (isIP(address) !== family || prefix > widthOf(family)) return null;
   const gateway = router !== null && isIP(router) === family ? router : null;
   // A link-local address is always on the link (RFC 4861, 5.1).
-  const isGatewayOutside = gateway !== null && !isInSubnet(gateway, address, prefix) && !isInSubnet(gateway, 'fe80::', 10);
+  const isGatewayOutside =
+    gateway !== null && !isInSubnet(gateway, address, prefix) && !isInSubnet(gateway, 'fe80::', 10);
   return { family, method: 'static', address, prefix, gateway, isGatewayOutside };
 }
 

@@ -94,5 +94,8 @@ async function addressFor({ addresses, engine }: NodeReport, host: RemoteHost): 
   const used = new Set(engine?.members.flatMap((member) => member.addresses.map(({ address }) => address)));
   const networks = addresses.filter(({ address }) => used.has(address));
   const offered = [host.entry.address, ...(await newcomerFacts(host)).addresses.map(({ address }) => address)];
-  return offered.find((one) => networks.some(({ address, prefix }) => isInSubnet(one, address, prefix))) ?? host.entry.address;
+  return (
+    offered.find((one) => networks.some(({ address, prefix }) => isInSubnet(one, address, prefix))) ??
+    host.entry.address
+  );
 }
