@@ -1,5 +1,5 @@
 /**
- * The interface of the two engines: the bundled Totem ring (engine/totem) and the distribution's Corosync
+ * The interface of the two engines: the bundled Totem ring (engine/bundled) and the distribution's Corosync
  * (engine/corosync).
  */
 import type { LinkReading } from '../health/link-history/reading.ts';

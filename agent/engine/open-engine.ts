@@ -2,10 +2,10 @@
 import type { NodeLayout } from '../os/layout.ts';
 import type { Engine } from './engine.ts';
 import { openCorosync } from './corosync/corosync-engine.ts';
-import { TotemClient } from './totem/client.ts';
+import { BundledEngineClient } from './bundled/client.ts';
 import type { EngineKind } from '../os/engine-preference.ts';
 
 /** Does not fail: an engine that cannot be reached has the status `down`, and is tried again until `close`. */
 export function openEngine(kind: EngineKind, layout: NodeLayout): Engine {
-  return kind === 'corosync' ? openCorosync(layout) : new TotemClient(layout);
+  return kind === 'corosync' ? openCorosync(layout) : new BundledEngineClient(layout);
 }

@@ -5,7 +5,7 @@ import type { EngineStatus } from './engine.ts';
 import { engineSettings, listedNodes } from './settings.ts';
 
 /** The status of the bundled engine has the settings that it runs with. */
-export function readBackTotem(text: string, status: EngineStatus): string[] {
+export function readBackBundled(text: string, status: EngineStatus): string[] {
   const wanted = engineSettings(text);
   if (!wanted.ok) return [wanted.error];
   const { clusterName, transport, nodes } = wanted.value;

@@ -1,7 +1,7 @@
 /** Looks at this machine, and asks the other nodes, why this one does not take part in its cluster. */
 import type { EngineStatus } from '../engine/engine.ts';
 import { STANDS_STILL } from '../engine/corosync/corosync-engine.ts';
-import { readKeys } from '../engine/totem/cipher.ts';
+import { readKeys } from '../engine/bundled/cipher.ts';
 import type { MachineFacts, ProcessFacts } from '../health/node/facts.ts';
 import { fault, type NodeFinding } from '../health/node/fault.ts';
 import { nodeFindings } from '../health/node/machine.ts';
@@ -46,7 +46,7 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
     if (status === null) return null;
     const unlisted = status.state.kind === 'down' ? notListed(node) : null;
     if (unlisted !== null) return unlisted;
-    const isOwn = status.engine === 'totem';
+    const isBundled = status.engine === 'totem';
     const engine = services.find(({ name }) => name === 'engine') ?? null;
     const pmxcfs = services.find(({ name }) => name === 'pmxcfs') ?? null;
     return outageOf(
@@ -55,8 +55,8 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
         fileSystem,
         needsMount: !node.rootless,
         pmxcfs: { service: pmxcfs, process: stateOf(pmxcfs), silence: await silenceOfPmxcfs(layout, node.clock.now()) },
-        corosync: isOwn ? null : { service: engine, process: stateOf(engine), silence: silenceOfCorosync(status) },
-        ownEngine: isOwn && engine !== WITHOUT_PMXCFS && engine !== SILENT_PMXCFS ? engine : null,
+        corosync: isBundled ? null : { service: engine, process: stateOf(engine), silence: silenceOfCorosync(status) },
+        bundledEngine: isBundled && engine !== WITHOUT_PMXCFS && engine !== SILENT_PMXCFS ? engine : null,
         command: (verb, name) => node.services.command(verb, name),
       },
       {

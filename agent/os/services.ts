@@ -173,10 +173,10 @@ function systemdServices(layout: NodeLayout, choice: () => EngineKind): Services
   return {
     supervision: 'systemd',
     list: async () => {
-      const isOwn = choice() === 'totem';
-      const usual = [isOwn ? await engineState(layout) : await unitState('engine'), await unitState('pmxcfs')];
+      const isBundled = choice() === 'totem';
+      const usual = [isBundled ? await engineState(layout) : await unitState('engine'), await unitState('pmxcfs')];
       const others = [
-        ...(isOwn ? [] : [await unitState('qdevice')]),
+        ...(isBundled ? [] : [await unitState('qdevice')]),
         await unitState('witness'),
         await unitState('guests'),
         ...(existsSync(metricsPortFile(layout)) ? [await unitState('metrics')] : []),

@@ -7,7 +7,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import type { KeyObject } from 'node:crypto';
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { isIP, isIPv6 } from 'node:net';
-import { endpointsOf } from '../engine/totem/udp/link-sockets.ts';
+import { endpointsOf } from '../engine/bundled/udp/link-sockets.ts';
 import { listedNodes } from '../engine/settings.ts';
 import { ownCommand } from '../os/program.ts';
 import type { regularly } from '../os/regularly.ts';

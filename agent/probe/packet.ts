@@ -8,7 +8,7 @@ import {
   TEST_HEAD_BYTES as HEAD_BYTES,
   TEST_MAC_BYTES as MAC_BYTES,
   TEST_VERSION as VERSION,
-} from '../engine/totem/test-packet.ts';
+} from '../engine/bundled/test-packet.ts';
 import { readPlan, type ProbePlan } from './plan.ts';
 
 const NONE = 0xffff_ffff;

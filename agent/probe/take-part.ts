@@ -5,7 +5,7 @@ import { getPriority, networkInterfaces, setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { multicastGroup } from '../conf/index.ts';
 import type { LinkStatus } from '../engine/engine.ts';
-import { sockaddr } from '../engine/totem/udp/socket-calls.ts';
+import { sockaddr } from '../engine/bundled/udp/socket-calls.ts';
 import { messageOf } from '../result.ts';
 import { localNetwork } from '../node/network.ts';
 import { Measurement, type MeasurementOptions, type Moment, type Outgoing } from './measurement.ts';

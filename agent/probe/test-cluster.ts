@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { bundledTransport, parse } from '../conf/index.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
-import { endpointsOf } from '../engine/totem/udp/link-sockets.ts';
+import { endpointsOf } from '../engine/bundled/udp/link-sockets.ts';
 import type { ProbeResult } from '../health/network/facts.ts';
 import { nodeId } from '../totem/ids.ts';
 import type { EngineStatus, LinkStatus } from '../engine/engine.ts';

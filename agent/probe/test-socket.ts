@@ -15,9 +15,9 @@ import {
   SOL_SOCKET,
   systemCalls,
   type SystemCalls,
-} from '../engine/totem/udp/socket-calls.ts';
-import { interfaceIndex } from '../engine/totem/udp/link-sockets.ts';
-import { cannotListen } from '../engine/totem/udp/udp-socket.ts';
+} from '../engine/bundled/udp/socket-calls.ts';
+import { interfaceIndex } from '../engine/bundled/udp/link-sockets.ts';
+import { cannotListen } from '../engine/bundled/udp/udp-socket.ts';
 
 /** Numbers of Linux's system calls, the same on x64 and arm64. */
 const [AF_INET, AF_INET6, SOCK_RAW, IPPROTO_UDP, MSG_DONTWAIT, CLOCK_REALTIME] = [2, 10, 3, 17, 0x40, 0];

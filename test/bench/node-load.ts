@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
-import { FrameReader, frameOf, type EngineEvent } from '../../agent/engine/totem/client-protocol.ts';
-import type { PacketCounts } from '../../agent/engine/totem/traffic.ts';
+import { FrameReader, frameOf, type EngineEvent } from '../../agent/engine/bundled/client-protocol.ts';
+import type { PacketCounts } from '../../agent/engine/bundled/traffic.ts';
 import { nodeLayout } from '../../agent/os/layout.ts';
 import { labPaths } from '../../electron/lab/state.ts';
 import { rootOf } from '../node/membership.ts';

@@ -1,7 +1,7 @@
 /** A node of a ring whose program records what its group delivers. */
 import type { Engine, EngineStatus, ReloadReport, View } from '../../agent/engine/engine.ts';
 import { openEngine } from '../../agent/engine/open-engine.ts';
-import { downStatus } from '../../agent/engine/totem/down-status.ts';
+import { downStatus } from '../../agent/engine/bundled/down-status.ts';
 import type { Answer } from './engine-requests.ts';
 import { EngineProcess, type EngineOptions, type Place } from './engine-process.ts';
 import type { Host } from './namespaces.ts';

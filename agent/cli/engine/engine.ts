@@ -5,9 +5,9 @@
  */
 import { messageOf } from '../../result.ts';
 import { startRing } from '../../rollout/last-good/start-ring.ts';
-import { AddressNotLocal } from '../../engine/totem/udp/udp-socket.ts';
-import { ConfRefused } from '../../engine/totem/engine-files.ts';
-import type { TotemEngine } from '../../engine/totem/totem-engine.ts';
+import { AddressNotLocal } from '../../engine/bundled/udp/udp-socket.ts';
+import { ConfRefused } from '../../engine/bundled/engine-files.ts';
+import type { BundledEngine } from '../../engine/bundled/bundled-engine.ts';
 import { eventLog } from '../../os/event-log.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 
@@ -20,7 +20,7 @@ export async function run(args: string[], layout: NodeLayout): Promise<number> {
   const signal = new Promise<string>((resolve) => {
     for (const name of ['SIGTERM', 'SIGINT'] as const) process.once(name, () => resolve(name));
   });
-  let engine: TotemEngine | null;
+  let engine: BundledEngine | null;
   try {
     engine = await startRing(layout, log);
   } catch (error) {

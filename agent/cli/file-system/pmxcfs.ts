@@ -63,7 +63,7 @@ import { messageOf } from '../../result.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 import { machineFacts } from '../../inspect/machine.ts';
 import { openCorosync } from '../../engine/corosync/corosync-engine.ts';
-import { OwnEngine } from '../../engine/totem/own-engine.ts';
+import { RestartingEngine } from '../../engine/bundled/restarting-engine.ts';
 import { startRing } from '../../rollout/last-good/start-ring.ts';
 import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-program.ts';
 import { checkFile, restore } from './pmxcfs-store.ts';
@@ -394,9 +394,9 @@ export interface PmxcfsEngine extends EngineInPmxcfs {
  */
 export function engineOfPmxcfs(layout: NodeLayout): PmxcfsEngine {
   const log = eventLog(layout, 'engine');
-  let own: OwnEngine | null = null;
+  let own: RestartingEngine | null = null;
   const engine = new SwitchableEngine((kind) => {
-    own = kind === 'corosync' ? null : new OwnEngine({ layout, log, open: () => startRing(layout, log) });
+    own = kind === 'corosync' ? null : new RestartingEngine({ layout, log, open: () => startRing(layout, log) });
     return own ?? openCorosync(layout);
   }, preferredEngine(layout));
   return {

@@ -33,7 +33,7 @@ export interface ProgramFacts {
   /** Null where the engine runs in pmxcfs. */
   readonly corosync: ProcessFacts | null;
   /** The engine in pmxcfs; null where the node uses Corosync, and until pmxcfs tells it. */
-  readonly ownEngine: ServiceFacts | null;
+  readonly bundledEngine: ServiceFacts | null;
   readonly fileSystem: FileSystemFacts | null;
   /** False on a node of a lab without root. */
   readonly needsMount: boolean;

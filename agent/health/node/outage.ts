@@ -29,7 +29,7 @@ export async function outageOf(facts: ProgramFacts, questions: Questions): Promi
   const isMissing = corosync === null ? status.state.kind === 'down' : fileSystem === null;
   if (isMissing && pmxcfs.service !== null && pmxcfs.service.state !== 'running')
     return pmxcfsDown(part, pmxcfs.service, facts, questions);
-  if (status.state.kind === 'down') return ownEngineDown(facts, questions);
+  if (status.state.kind === 'down') return bundledEngineDown(facts, questions);
   return (status.quorum.quorate ? null : await questions.whyAlone()) ?? whyNoFiles(facts, questions);
 }
 
@@ -106,12 +106,12 @@ function pmxcfsDown(part: Part, { state, reason }: ServiceFacts, facts: ProgramF
   return fault(part, 'failed', `${PMXCFS} ${reason.replace(/: pmxcfs: (error: )?/, ': ')}`);
 }
 
-async function ownEngineDown({ command, ownEngine }: ProgramFacts, ask: Questions): Promise<NodeFinding> {
-  if (ownEngine === null) return pmxcfsStarts('engine', ask);
-  if (ownEngine.state === 'running') return fault('engine', 'starting', 'the engine is just being started');
-  if (ownEngine.state === 'stopped')
+async function bundledEngineDown({ command, bundledEngine }: ProgramFacts, ask: Questions): Promise<NodeFinding> {
+  if (bundledEngine === null) return pmxcfsStarts('engine', ask);
+  if (bundledEngine.state === 'running') return fault('engine', 'starting', 'the engine is just being started');
+  if (bundledEngine.state === 'stopped')
     return fault('engine', 'stopped', 'the engine is stopped', `start it with "${command('start', 'engine')}"`);
   const why = await ask.whyNotStart();
   if (why !== null) return { ...why, part: 'engine' };
-  return fault('engine', 'failed', ownEngine.reason ?? 'the engine does not start');
+  return fault('engine', 'failed', bundledEngine.reason ?? 'the engine does not start');
 }

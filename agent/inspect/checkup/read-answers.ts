@@ -2,7 +2,7 @@
 import { readMigration } from '../../conf/datacenter.ts';
 import { bundledTimers, cmapOf, effectiveTimers, model, parse } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import { differingSettings, readBackTotem } from '../../engine/read-back.ts';
+import { differingSettings, readBackBundled } from '../../engine/read-back.ts';
 import { faultsOfFile, fileBehind } from '../../guests/conf/unreadable-files.ts';
 import type { Examination, Unchecked } from '../../health/checkup/facts.ts';
 import { readKeyDigest } from '../../health/readers/machine-questions.ts';
@@ -144,7 +144,7 @@ const ONLY_FROM_FILE =
   /^(totem\.(token|token_coefficient|consensus)|quorum\.two_node|nodelist\.node\.\d+\.ring\d_addr)$/;
 
 function notRunning(conf: string, cmap: ReadonlyMap<string, string>, status: EngineStatus | null): string[] {
-  if (status?.engine === 'totem') return status.state.kind === 'operational' ? readBackTotem(conf, status) : [];
+  if (status?.engine === 'totem') return status.state.kind === 'operational' ? readBackBundled(conf, status) : [];
   if (cmap.size === 0) return [];
   const written = cmapOf(conf);
   const deleted = [...cmap].filter(([key]) => ONLY_FROM_FILE.test(key) && !written.has(key));

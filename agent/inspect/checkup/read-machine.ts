@@ -81,7 +81,7 @@ export function readDiskWait(
 /** pmxcfs and the engine in it both log the same pause, within this time. Milliseconds. */
 const SAME_PAUSE_MS = 3_000;
 
-/** Reads lines of events.jsonl: engine/totem/ring-history.ts and pmxcfs/missed-turns.ts write them. The newest comes first. */
+/** Reads lines of events.jsonl: engine/bundled/ring-history.ts and pmxcfs/missed-turns.ts write them. The newest comes first. */
 export function readLoggedPauses(text: string): Pause[] {
   const pauses = text.split('\n').flatMap((line) => {
     const [, amount, unit] = /(?:stood still|did nothing) for (\d+) (ms|s)\b/.exec(line) ?? [];

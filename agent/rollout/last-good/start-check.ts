@@ -7,7 +7,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { diagnose } from '../../conf/index.ts';
 import { engineSettings } from '../../engine/settings.ts';
-import { clusterKeysOf } from '../../engine/totem/engine-files.ts';
+import { clusterKeysOf } from '../../engine/bundled/engine-files.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { runProgram, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';

@@ -1,5 +1,5 @@
 /** Starts the bundled engine with a corosync.conf that works on this node. */
-import { TotemEngine } from '../../engine/totem/totem-engine.ts';
+import { BundledEngine } from '../../engine/bundled/bundled-engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { prioritizeSession } from '../../os/session-priority.ts';
@@ -14,13 +14,13 @@ import { instantOn } from '../../os/boot-id.ts';
 export async function startRing(
   layout: NodeLayout,
   log: (severity: EventSeverity, message: string) => void,
-): Promise<TotemEngine | null> {
+): Promise<BundledEngine | null> {
   if (!(await prepareEngine(layout, log))) {
     log('notice', 'this node has left its cluster, so its engine does not start');
     return null;
   }
   prioritizeSession();
-  return TotemEngine.start(layout, log, {
+  return BundledEngine.start(layout, log, {
     announcedOnTrial: () => announcedOnTrial(layout),
     whyNotTake: async (conf) => {
       const fault =

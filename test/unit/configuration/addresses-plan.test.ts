@@ -21,7 +21,7 @@ import {
 import type { Known } from '../../../agent/changes/addresses-and-names/change-plan.ts';
 import { keepsAddresses, nodesLeftBehind, silentLinks } from '../../../agent/rollout/links.ts';
 import { engineSettings } from '../../../agent/engine/settings.ts';
-import { compareSettings } from '../../../agent/engine/totem/compare-settings.ts';
+import { compareSettings } from '../../../agent/engine/bundled/compare-settings.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 
 const IDS = [1, 2, 3];

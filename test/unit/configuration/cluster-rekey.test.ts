@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, describe, test } from 'node:test';
 import { digestOfKey, keyDisk } from '../../../agent/node/key-files.ts';
 import { keyStep } from '../../../agent/changes/replace-key/key-part.ts';
-import { readKeys } from '../../../agent/engine/totem/cipher.ts';
+import { readKeys } from '../../../agent/engine/bundled/cipher.ts';
 
 describe('a node outside of any rollout', () => {
   const accepts = { sealing: 'old', accepted: 'new', previous: null };

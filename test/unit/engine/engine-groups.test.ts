@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { DATA, groupMessage } from '../../../agent/engine/totem/group-messages.ts';
-import { Groups, type GroupEvent } from '../../../agent/engine/totem/groups.ts';
+import { DATA, groupMessage } from '../../../agent/engine/bundled/group-messages.ts';
+import { Groups, type GroupEvent } from '../../../agent/engine/bundled/groups.ts';
 import { nodeId, type NodeId, type RingId } from '../../../agent/totem/ids.ts';
 
 const [A, B, C] = [nodeId(1), nodeId(2), nodeId(3)];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { RingHistory } from '../../../agent/engine/totem/ring-history.ts';
+import { RingHistory } from '../../../agent/engine/bundled/ring-history.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import type { PathStatus } from '../../../agent/totem/links/link-types.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { multicastGroup } from '../../../agent/conf/index.ts';
 import { engineSettings, type EngineSettings } from '../../../agent/engine/settings.ts';
-import { compareSettings } from '../../../agent/engine/totem/compare-settings.ts';
+import { compareSettings } from '../../../agent/engine/bundled/compare-settings.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 
 interface Shape {

@@ -12,9 +12,9 @@ import {
   frameOf,
   type EngineEvent,
   type EngineRequest,
-} from '../../../agent/engine/totem/client-protocol.ts';
-import { downStatus } from '../../../agent/engine/totem/down-status.ts';
-import { EngineServer, type ServedEngine } from '../../../agent/engine/totem/server.ts';
+} from '../../../agent/engine/bundled/client-protocol.ts';
+import { downStatus } from '../../../agent/engine/bundled/down-status.ts';
+import { EngineServer, type ServedEngine } from '../../../agent/engine/bundled/server.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 
 describe('the socket of the engine', () => {

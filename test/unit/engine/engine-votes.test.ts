@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { Votes } from '../../../agent/engine/totem/votes.ts';
+import { Votes } from '../../../agent/engine/bundled/votes.ts';
 import { quorumSettingsOf, type QuorumKeys } from '../../../agent/quorum/quorum.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { evenVotes } from './quorum-cluster.ts';

@@ -5,8 +5,8 @@ import { createSocket } from 'node:dgram';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { engineSettings } from '../../../agent/engine/settings.ts';
-import { endpointsOf } from '../../../agent/engine/totem/udp/link-sockets.ts';
-import { Wire, wireConfig } from '../../../agent/engine/totem/wire.ts';
+import { endpointsOf } from '../../../agent/engine/bundled/udp/link-sockets.ts';
+import { Wire, wireConfig } from '../../../agent/engine/bundled/wire.ts';
 import { encodePacket, testKeyOf } from '../../../agent/probe/packet.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 

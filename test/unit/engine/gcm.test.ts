@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { createSecretKey } from 'node:crypto';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { cryptoKey } from '../../../agent/engine/totem/cipher.ts';
-import { gcmKey } from '../../../agent/engine/totem/gcm.ts';
+import { cryptoKey } from '../../../agent/engine/bundled/cipher.ts';
+import { gcmKey } from '../../../agent/engine/bundled/gcm.ts';
 import { TAG_BYTES } from '../../../agent/totem/security/cluster-key.ts';
 
 const bytes = (length: number): fc.Arbitrary<Uint8Array> => fc.uint8Array({ minLength: length, maxLength: length });

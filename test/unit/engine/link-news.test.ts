@@ -1,7 +1,7 @@
 /** What the engine logs about its links, and that the rules of incidents understand it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { LinkNews } from '../../../agent/engine/totem/link-news.ts';
+import { LinkNews } from '../../../agent/engine/bundled/link-news.ts';
 import { RINGMASTER } from '../../../agent/incidents/signs/ringmaster.ts';
 import { firstSign } from '../../../agent/incidents/signs/sign.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';

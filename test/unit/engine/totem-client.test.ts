@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { TotemClient } from '../../../agent/engine/totem/client.ts';
-import { EngineServer, type ServedEngine } from '../../../agent/engine/totem/server.ts';
+import { BundledEngineClient } from '../../../agent/engine/bundled/client.ts';
+import { EngineServer, type ServedEngine } from '../../../agent/engine/bundled/server.ts';
 import { nodeLayout } from '../../../agent/os/layout.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-client-'));
@@ -14,7 +14,7 @@ after(() => rmSync(root, { recursive: true, force: true }));
 const layout = nodeLayout({ RINGMASTER_ROOT: root });
 
 test('reads the status and calls the engine again after each restart, and says meanwhile that it is down', async () => {
-  const client = new TotemClient(layout);
+  const client = new BundledEngineClient(layout);
   const [complaints, expected]: [string[], number[]] = [[], []];
   const engine: ServedEngine = {
     status: () => ({ ...client.status(), state: { kind: 'operational' } }),

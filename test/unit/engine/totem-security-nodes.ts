@@ -1,6 +1,6 @@
 /** Nodes that have only Security, for its tests. */
 import { createHash } from 'node:crypto';
-import { clusterKey } from '../../../agent/engine/totem/cipher.ts';
+import { clusterKey } from '../../../agent/engine/bundled/cipher.ts';
 import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
 import { clusterTag } from '../../../agent/totem/packet.ts';
 import type { ClusterKey } from '../../../agent/totem/security/cluster-key.ts';

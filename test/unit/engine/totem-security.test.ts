@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHmac, hkdfSync } from 'node:crypto';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { clusterKey } from '../../../agent/engine/totem/cipher.ts';
+import { clusterKey } from '../../../agent/engine/bundled/cipher.ts';
 import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
 import { clusterTag } from '../../../agent/totem/packet.ts';
 import { TAG_BYTES } from '../../../agent/totem/security/cluster-key.ts';

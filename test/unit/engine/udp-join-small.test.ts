@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
-import { joinSmall } from '../../../agent/engine/totem/udp/link-sockets.ts';
+import { joinSmall } from '../../../agent/engine/bundled/udp/link-sockets.ts';
 
 const packet = fc
   .integer({ min: 1, max: 1500 })

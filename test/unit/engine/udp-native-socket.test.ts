@@ -1,9 +1,9 @@
 /** A UDP socket whose send buffer is full for a moment. The system calls are played by the test. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { openNative } from '../../../agent/engine/totem/udp/native-socket.ts';
-import { ERRNO, type SystemCalls } from '../../../agent/engine/totem/udp/socket-calls.ts';
-import { destination } from '../../../agent/engine/totem/udp/udp-socket.ts';
+import { openNative } from '../../../agent/engine/bundled/udp/native-socket.ts';
+import { ERRNO, type SystemCalls } from '../../../agent/engine/bundled/udp/socket-calls.ts';
+import { destination } from '../../../agent/engine/bundled/udp/udp-socket.ts';
 
 test('packets that find no room wait, and leave in their order as soon as there is some', () => {
   const sent: (number | undefined)[] = [];

@@ -53,7 +53,7 @@ async function said(change: Partial<ProgramFacts>, questions: Partial<Questions>
     status: { ...status, state: { kind: 'down', reason: 'the connection ended' } },
     pmxcfs: { service: service('pmxcfs', 'running'), ...works },
     corosync: null,
-    ownEngine: service('engine', 'running'),
+    bundledEngine: service('engine', 'running'),
     fileSystem: null,
     needsMount: true,
     command: (verb, name) => `${verb} ${name}`,
@@ -66,23 +66,23 @@ async function said(change: Partial<ProgramFacts>, questions: Partial<Questions>
 
 describe('the health of a node', () => {
   test('is the reason why the bundled engine does not start', async () => {
-    const ownEngine = service('engine', 'failed', '/etc/corosync/authkey is missing');
-    assert.equal(await said({ ownEngine }), 'engine: /etc/corosync/authkey is missing');
+    const bundledEngine = service('engine', 'failed', '/etc/corosync/authkey is missing');
+    assert.equal(await said({ bundledEngine }), 'engine: /etc/corosync/authkey is missing');
     const whyNotStart = () => Promise.resolve(fault('ring', 'port-taken', 'the program nc has UDP port 5405'));
-    assert.equal(await said({ ownEngine }, { whyNotStart }), 'engine: the program nc has UDP port 5405');
+    assert.equal(await said({ bundledEngine }, { whyNotStart }), 'engine: the program nc has UDP port 5405');
   });
   test('names the command that starts what somebody has stopped', async () => {
     assert.match(
-      (await said({ ownEngine: service('engine', 'stopped') })) ?? '',
+      (await said({ bundledEngine: service('engine', 'stopped') })) ?? '',
       /the engine is stopped: .*"start engine"/,
     );
     const pmxcfs = { service: service('pmxcfs', 'stopped'), process: null, silence: null };
-    assert.match((await said({ pmxcfs, ownEngine: null })) ?? '', /^engine: .*pmxcfs is stopped: .*"start pmxcfs"/);
+    assert.match((await said({ pmxcfs, bundledEngine: null })) ?? '', /^engine: .*pmxcfs is stopped: .*"start pmxcfs"/);
   });
   test('is no guess while pmxcfs starts; the error with which it ended before is one fact', async () => {
-    assert.match((await said({ ownEngine: null })) ?? '', /is starting$/);
+    assert.match((await said({ bundledEngine: null })) ?? '', /is starting$/);
     assert.match(
-      (await said({ ownEngine: null }, { lastError: () => 'config.db is damaged' })) ?? '',
+      (await said({ bundledEngine: null }, { lastError: () => 'config.db is damaged' })) ?? '',
       /ended: config.db is damaged$/,
     );
   });
@@ -100,7 +100,7 @@ describe('the health of a node', () => {
     const { status } = aloneNode();
     const corosync = { service: service('engine', 'running'), ...works };
     assert.match(
-      (await said({ status, corosync: { ...corosync, process: 'paused' }, ownEngine: null })) ?? '',
+      (await said({ status, corosync: { ...corosync, process: 'paused' }, bundledEngine: null })) ?? '',
       /^engine: Corosync does not answer/,
     );
     const pmxcfs = {
@@ -109,12 +109,12 @@ describe('the health of a node', () => {
       silence: null,
     };
     assert.equal(
-      await said({ status, corosync, pmxcfs, ownEngine: null }),
+      await said({ status, corosync, pmxcfs, bundledEngine: null }),
       'files: the program pmxcfs ended with exit code 5: no disk',
     );
     const unasked = { ...pmxcfs, service: service('pmxcfs', 'failed', 'the supervisor does not answer') };
     assert.equal(
-      await said({ status, corosync, pmxcfs: unasked, ownEngine: null }),
+      await said({ status, corosync, pmxcfs: unasked, bundledEngine: null }),
       'files: the program pmxcfs does not run: the supervisor does not answer',
     );
   });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { networkChecks } from '../../../agent/probe/checks.ts';
-import { isTestPacket } from '../../../agent/engine/totem/test-packet.ts';
+import { isTestPacket } from '../../../agent/engine/bundled/test-packet.ts';
 import { decodePacket, encodePacket, testKeyOf, type Packet } from '../../../agent/probe/packet.ts';
 import type { Cell } from '../../../agent/health/network/facts.ts';
 import type { Outgoing } from '../../../agent/probe/measurement.ts';

@@ -21,10 +21,10 @@ import {
   type View,
 } from '../engine.ts';
 import { Listeners } from '../listeners.ts';
-import { readBackTotem } from '../read-back.ts';
+import { readBackBundled } from '../read-back.ts';
 import { downStatus } from './down-status.ts';
 import { DATA, groupMessage } from './group-messages.ts';
-import type { EngineCore, TotemEngine } from './totem-engine.ts';
+import type { EngineCore, BundledEngine } from './bundled-engine.ts';
 import type { GroupUser } from './group-users.ts';
 
 const [FIRST_DELAY_MS, MAX_DELAY_MS] = [250, 15_000];
@@ -32,25 +32,25 @@ const [FIRST_DELAY_MS, MAX_DELAY_MS] = [250, 15_000];
 const MAX_WAITING = 4 * 1024 * 1024;
 const POLL_MS = 5;
 
-export interface OwnEngineState {
+export interface RestartingEngineState {
   readonly state: 'running' | 'stopped' | 'failed';
   readonly restarts: number;
   /** Why the engine does not run; null while it runs. */
   readonly reason: string | null;
 }
 
-export interface OwnEnginePorts {
+export interface RestartingEnginePorts {
   readonly layout: NodeLayout;
   /** Resolves to null when this node must not be in a ring any more. */
-  open(): Promise<TotemEngine | null>;
+  open(): Promise<BundledEngine | null>;
   log(severity: EventSeverity, message: string): void;
 }
 
-export class OwnEngine implements GroupEngine {
-  readonly #ports: OwnEnginePorts;
+export class RestartingEngine implements GroupEngine {
+  readonly #ports: RestartingEnginePorts;
   readonly #listeners = new Listeners<EngineStatus>();
   readonly #groups = new Map<string, JoinedGroup>();
-  #running: TotemEngine | null = null;
+  #running: BundledEngine | null = null;
   /** Starts and stops follow each other. */
   #changes: Promise<void> = Promise.resolve();
   #wanted = false;
@@ -59,7 +59,7 @@ export class OwnEngine implements GroupEngine {
   #delayMs = FIRST_DELAY_MS;
   #retry: NodeJS.Timeout | null = null;
 
-  constructor(ports: OwnEnginePorts) {
+  constructor(ports: RestartingEnginePorts) {
     this.#ports = ports;
   }
 
@@ -84,7 +84,7 @@ export class OwnEngine implements GroupEngine {
     });
   }
 
-  state(): OwnEngineState {
+  state(): RestartingEngineState {
     // While the engine waits for the next attempt to start it, its state is `failed`. During an attempt the state is `running`.
     const state = !this.#wanted ? 'stopped' : this.#retry === null ? 'running' : 'failed';
     return { state, restarts: this.#restarts, reason: state === 'running' ? null : this.#reason };
@@ -202,7 +202,7 @@ export class OwnEngine implements GroupEngine {
     return this.#core().reload();
   }
   readBack(text: string): Promise<readonly string[]> {
-    return Promise.resolve(readBackTotem(text, this.status()));
+    return Promise.resolve(readBackBundled(text, this.status()));
   }
   readLinks(): LinkReading | null {
     return this.#running?.readLinks() ?? null;

@@ -24,7 +24,7 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-export class TotemClient implements Engine {
+export class BundledEngineClient implements Engine {
   readonly #layout: NodeLayout;
   readonly #statusListeners = new Listeners<EngineStatus>();
   readonly #waiting = new Map<number, Waiting>();

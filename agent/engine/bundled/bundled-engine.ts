@@ -71,7 +71,7 @@ export interface EngineCore extends ServedEngine {
   treeInSync(ring: RingId): void;
 }
 
-export class TotemEngine {
+export class BundledEngine {
   readonly #layout: NodeLayout;
   readonly #log: Log;
   readonly #self: EngineNode;
@@ -107,7 +107,7 @@ export class TotemEngine {
   #linksShown: readonly PathStatus[] = [];
 
   /** Reads the configuration and joins the ring. Rejects with ConfRefused or AddressNotLocal. */
-  static async start(layout: NodeLayout, log: Log, options: EngineOptions): Promise<TotemEngine> {
+  static async start(layout: NodeLayout, log: Log, options: EngineOptions): Promise<BundledEngine> {
     const settings = readSettings(layout);
     const keys = readClusterKeys(layout, settings);
     const endpoints = await endpointsOf(settings.nodes, settings.ipVersion);
@@ -115,7 +115,7 @@ export class TotemEngine {
     if (self === null)
       throw new ConfRefused(`no node of ${layout.corosyncConf} is this one: neither a name nor an address fits`);
     const wiring = wireConfig(settings, endpoints, keys, self.nodeId);
-    const engine = new TotemEngine(layout, log, options, settings, wiring, self);
+    const engine = new BundledEngine(layout, log, options, settings, wiring, self);
     try {
       await engine.#open(wiring);
     } catch (error) {
