@@ -7,7 +7,7 @@ import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import * as z from 'zod/mini';
 import { listedNodes } from '../../engine/settings.ts';
-import { endpointsOf } from '../../engine/totem/udp/link-sockets.ts';
+import { endpointsOf } from '../../engine/bundled/udp/link-sockets.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 
 /** The UDP port on which a member hears these calls, and of network tests (probe/door.ts). */
