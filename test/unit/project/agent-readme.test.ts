@@ -1,22 +1,26 @@
-/** agent/README.md and electron/README.md name files and functions: each of them must exist. */
+/** The maps and the rooms' READMEs name files and functions, and link to each other. Each of those must exist. */
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, globSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 
 const project = join(import.meta.dirname, '../../..');
+const readmes = globSync('{agent,build,electron,renderer}/**/README.md', { cwd: project }).map((path) =>
+  path.replaceAll('\\', '/'),
+);
+let functions = 0;
 
-for (const folder of ['agent', 'electron'])
-  test(`every file and function in ${folder}/README.md exists`, () => {
-    const readme = readFileSync(join(project, folder, 'README.md'), 'utf8');
+for (const readme of readmes)
+  test(`every file, function and link in ${readme} exists`, () => {
+    const markdown = readFileSync(join(project, readme), 'utf8');
+    const folders = [dirname(readme), readme.replace(/\/.*/, ''), ''];
     const missing: string[] = [];
     let file = '';
-    let functions = 0;
     // A function belongs to the file that is named before it.
-    for (const [, span = ''] of readme.matchAll(/`([^`]+)`/g)) {
+    for (const [, span = ''] of markdown.matchAll(/`([^`]+)`/g)) {
       if (/^[a-z][\w/-]*(\/|\.ts)$/.test(span)) {
-        const path = join(project, /^(agent|build|electron|renderer|test)\//.test(span) ? '' : folder, span);
-        if (!existsSync(path)) missing.push(span);
+        const path = folders.map((folder) => join(project, folder, span)).find((one) => existsSync(one));
+        if (path === undefined) missing.push(span);
         else if (statSync(path).isFile()) file = path;
       } else if (/^#?\w+\(\)$/.test(span)) {
         functions += 1;
@@ -26,6 +30,10 @@ for (const folder of ['agent', 'electron'])
         if (!isDeclared.test(text)) missing.push(`${file} ${span}`);
       }
     }
+    for (const [, link = ''] of markdown.matchAll(/\]\(([\w./-]+\.md)[#)]/g))
+      if (!existsSync(join(project, dirname(readme), link))) missing.push(link);
     assert.deepEqual(missing, []);
-    assert.ok(functions > 20, `${functions} functions are named`);
   });
+
+test('the check has found the READMEs and their functions', () =>
+  assert.ok(readmes.length > 8 && functions > 100, `${readmes.length} READMEs name ${functions} functions`));
