@@ -32,7 +32,12 @@ module.exports = {
       'pure-rooms-have-no-edges',
       'Pure folders import each other only: no node: module, and no package but those that are pure too.',
       { path: pure },
-      { pathNot: [pureAndShared, '^node_modules/(ipaddr\\.js|node-diff3|modern-tar)/'] },
+      {
+        pathNot: [
+          pureAndShared,
+          '^node_modules/(ipaddr\\.js|node-diff3|modern-tar|fflate|fzstd|xz-decompress|@openpgp/unbzip2-stream)/',
+        ],
+      },
     ),
     ...floors
       .slice(1)

@@ -10,7 +10,7 @@ import { runProgram } from '../agent/os/run-program.ts';
 import type { FetchRuntime } from './host/agent/bootstrap.ts';
 import type { Snapshot } from './host/api.ts';
 import { HostApp } from './host/app.ts';
-import { SECURITY_HEADERS } from './host/web/security.ts';
+import { headersOfFile, SECURITY_HEADERS } from './host/web/security.ts';
 import { staticFile } from './host/web/static-files.ts';
 import { systemKeychain } from './keychain.ts';
 import { openLab } from './lab/open.ts';
@@ -93,10 +93,11 @@ async function start(): Promise<void> {
   session.defaultSession.setPermissionCheckHandler((_contents, name) => isAllowed(name));
   session.defaultSession.setDevicePermissionHandler(() => false);
   protocol.handle(SCHEME, async ({ url }) => {
-    const file = isOwnPage(url) ? await staticFile(join(dist, 'renderer'), new URL(url).pathname) : null;
+    const { pathname } = new URL(url);
+    const file = isOwnPage(url) ? await staticFile(join(dist, 'renderer'), pathname) : null;
     return file === null
       ? new Response('Not found', { status: 404, headers: SECURITY_HEADERS })
-      : new Response(new Uint8Array(file.body), { headers: { ...SECURITY_HEADERS, 'Content-Type': file.type } });
+      : new Response(new Uint8Array(file.body), { headers: { ...headersOfFile(pathname), 'Content-Type': file.type } });
   });
 
   // `npm start` passes the directories of its lab and of the agent.

@@ -1,69 +1,217 @@
-/** Explains files that a person has saved: a folder for `pvecm explain --logs`, or files dropped on the app. */
-import { model, parse } from '../conf/index.ts';
-import { err, messageOf, ok, type Result } from '../result.ts';
+/** Explains what a person hands over: files, folders, archives and pasted text. Their content decides what they are, not their names. */
+import { model, parse, type ConfNode } from '../conf/index.ts';
+import { err, ok, type Result } from '../result.ts';
 import { explain, REFUSALS } from './explain.ts';
 import type { Explanation } from './incident.ts';
-import { gunzipped, type Chunks } from './lines/gunzip.ts';
-import { decodeText } from './lines/split-lines.ts';
+import { EVENT_LOG } from './lines/parse-lines.ts';
+import { unquoted } from './lines/pasted-text.ts';
+import { damaged, TooLarge, Unpacker, type SavedFile, type TextHandlers } from './lines/unpack.ts';
 import { LogFile } from './log-file.ts';
+import { KNOWN_PROGRAMS } from './signs/read-sign.ts';
 
-export interface SavedFile {
-  /** Without its folder. */
-  readonly name: string;
-  /** When it was last written. It gives the year to lines without one. */
-  readonly writtenMs: number;
-  /** In a page, `file.stream()`. */
-  read(): Chunks;
-}
+export type { SavedFile } from './lines/unpack.ts';
 
 export interface Unexplained {
   readonly code: 'no-logs' | 'unreadable';
   readonly message: string;
 }
 
-const MAX_CONF_BYTES = 1024 * 1024;
+const MAX_CONF_LINES = 5_000;
+/** Reading ends in a text that has so many other lines, and fifty for each line of a log. */
+const MAX_OTHER_LINES = 200_000;
+const MOST_NAMED = 4;
+const NO_LOG = "has no line of a cluster's programs, the kernel or systemd.";
+const HOW_TO_SAVE = 'Save a log on each node with: journalctl --since yesterday -o short-iso-precise > $(hostname).log';
+/** Files and folders that are called after a program or a purpose, and not after a node. */
+const NO_NODE =
+  /^(?:var|logs?|cluster|sos_commands|corosync|pacemaker|syslog|messages|daemon|kern|dmesg|ha-log|cluster-log|journal(?:ctl.*)?|\.*)$/i;
 
-/** NODE.log or NODE.txt, also as logrotate leaves them. */
-export const isLogName = (name: string): boolean => /^[^.].*\.(?:log|txt)(?:\.\d+)?(?:\.gz)?$/i.test(name);
+const baseOf = (path: string): string => path.slice(path.lastIndexOf('/') + 1);
+const stemOf = (path: string): string => baseOf(path).replace(/(?:\.[a-z]\w{1,3}|[.-]\d{8}|\.\d+)+$/i, '');
+const byName = new Intl.Collator('en', { numeric: true }).compare;
+const some = (names: readonly string[]): string =>
+  names.slice(0, MOST_NAMED).join(', ') + (names.length > MOST_NAMED ? ` and ${names.length - MOST_NAMED} more` : '');
 
-async function confOf(file: SavedFile): Promise<string> {
-  let bytes: number[] = [];
-  for await (const chunk of file.read()) {
-    if (bytes.length + chunk.length > MAX_CONF_BYTES) break;
-    bytes = bytes.concat(Array.from(chunk));
+/** Picks the sections `totem` and `nodelist` from any text: a corosync.conf, a pvereport, or a mail that quotes one. */
+class ConfLines {
+  text = '';
+  isPveReport = false;
+  #depth = 0;
+  #lines = 0;
+  readonly #seen = new Set<string>();
+
+  add(whole: string): void {
+    if (this.#depth === 0) {
+      // The first title of PVE/Report.pm.
+      this.isPveReport ||= whole === '==== general system info ====';
+      const section = /^[\s>]*(totem|nodelist)\s*\{\s*$/.exec(whole)?.[1];
+      if (section === undefined || this.#seen.has(section)) return;
+      this.#seen.add(section);
+    }
+    if ((this.#lines += 1) > MAX_CONF_LINES) return;
+    const line = unquoted(whole).slice(0, 500);
+    this.text += `${line}\n`;
+    if (!line.startsWith('#')) this.#depth += line.includes('{') ? 1 : line.includes('}') ? -1 : 0;
   }
-  return decodeText(Uint8Array.from(bytes));
+}
+
+interface FoundConf {
+  readonly path: string;
+  readonly cluster: string | null;
+  readonly version: number;
+  readonly nodelist: readonly ConfNode[];
+}
+
+/** Sorts the texts into logs, configurations, and what is passed over. */
+class Findings implements TextHandlers {
+  readonly logs = new Map<LogFile, string>();
+  readonly confs: FoundConf[] = [];
+  /** The names of the files, by the reason. */
+  readonly passed = new Map<string, string[]>();
+  readonly #given: number;
+
+  constructor(given: number) {
+    this.#given = given;
+  }
+
+  passOver(name: string, why: string): void {
+    const names = this.passed.get(why) ?? [];
+    this.passed.set(why, names);
+    names.push(name);
+  }
+
+  async text(path: string, writtenMs: number, chunks: AsyncIterable<Uint8Array>): Promise<void> {
+    const file = new LogFile(baseOf(path), writtenMs, Math.max(this.#given, this.logs.size + 1));
+    const { parser } = file;
+    const conf = new ConfLines();
+    parser.onOther = (line) => conf.add(line);
+    let isWhole = false;
+    try {
+      for await (const chunk of chunks) {
+        file.write(chunk);
+        const others = parser.otherLines + parser.emptyLines + parser.monotonicLines;
+        if (others > MAX_OTHER_LINES + 50 * parser.logLines)
+          return this.passOver(path, `was read only to its first ${MAX_OTHER_LINES} lines that are of no log.`);
+      }
+      isWhole = true;
+    } finally {
+      file.end();
+      const isLog = isClusterLog(file, path, isWhole);
+      if (conf.text !== '') {
+        const { nodelist, totem } = model(parse(conf.text));
+        this.confs.push({ path, cluster: totem.clusterName, version: Number(totem.configVersion ?? 0), nodelist });
+      }
+      if (isLog) this.logs.set(file, path);
+      else if (isWhole && conf.isPveReport)
+        this.passOver(path, 'is a pvereport, which names the nodes but has no log.');
+      else if (isWhole && conf.text === '')
+        this.passOver(path, file.refusal === 'monotonic' ? REFUSALS.monotonic : NO_LOG);
+    }
+  }
+
+  notes(): string[] {
+    return [...this.passed].map(([why, all]) => {
+      const names = all
+        .map((name) => name.split('/'))
+        .sort((a, b) => a.length - b.length)
+        .map((parts) => (parts.length > 2 ? `…/${parts.slice(-2).join('/')}` : parts.join('/')));
+      return names.length === 1 ? `${names[0]} ${why}` : `Each of ${some(names)} ${why}`;
+    });
+  }
+}
+
+function isClusterLog(file: LogFile, path: string, isWhole: boolean): boolean {
+  const { programs, otherLines, monotonicLines } = file.parser;
+  const tracks = file.tracks();
+  const stem = stemOf(path);
+  // An empty NODE.log says that the node has logged nothing.
+  if (tracks.length === 0)
+    return isWhole && otherLines + monotonicLines === 0 && /(?<!var\/log\/.*)\.log$/i.test(path) && !NO_NODE.test(stem);
+  return (
+    [...KNOWN_PROGRAMS, EVENT_LOG].some((program) => programs.has(program)) ||
+    tracks.some(({ entries, host }) => entries.length > 0 || host === stem)
+  );
+}
+
+/** Corosync's own file may name no host. Then the files around it do, or a folder: `pve1/corosync.log`. */
+function nameAfterNodes(logs: ReadonlyMap<LogFile, string>): void {
+  const hostsOf = (file: LogFile): string[] =>
+    file.tracks().flatMap(({ host }) => (/^(?:localhost|$)/.test(host) ? [] : host.replace(/\..*/, '')));
+  const named = [...logs].map(([file, path]) => ({ file, path, hosts: hostsOf(file) }));
+  for (const { file, path, hosts } of named) {
+    if (hosts.length > 0 || !NO_NODE.test(stemOf(path))) continue;
+    const folders = path.split('/').slice(0, -1);
+    const depth = folders.findLastIndex((folder) => !NO_NODE.test(folder));
+    const home = folders.slice(0, depth + 1).join('/') + (depth < 0 ? '' : '/');
+    const around = new Set(named.flatMap((other) => (other.path.startsWith(home) ? other.hosts : [])));
+    const folder = folders[depth]?.replace(/^sosreport-(.+?)-\d{4}-\d\d-\d\d.*|\.(?:tar|tgz|zip)\b.*/, '$1');
+    const node = around.size === 1 ? [...around][0] : folder;
+    if (node !== undefined && node !== '') file.name = `${node}.log`;
+  }
+}
+
+/** Copies and examples lie beside the real file, so a corosync.conf by name goes first, and among those the newest. */
+function nodelistOf(confs: readonly FoundConf[]): Result<readonly ConfNode[], Unexplained> {
+  const real = confs.filter(({ path }) => /(?:^|\/)corosync\.conf$/i.test(path));
+  const best = (real.length > 0 ? real : confs).toSorted((a, b) => b.version - a.version);
+  // Debian's package installs a file with this name of a cluster.
+  const own = best.filter(({ cluster }) => cluster !== 'debian');
+  const clusters = new Map(own.flatMap(({ cluster, path }) => (cluster === null ? [] : [[cluster, path] as const])));
+  if (clusters.size < 2) return ok([...own, ...best][0]?.nodelist ?? []);
+  const list = some([...clusters].map(([cluster, path]) => `${cluster} (${path})`));
+  return err({ code: 'no-logs', message: `The files are of several clusters. Choose one: ${list}.` });
+}
+
+/** Lines without dates cannot be placed among others. Returns the notes on those that are used. */
+function settleUndated(found: Findings): string[] {
+  const logs = [...found.logs].filter(([file]) => file.parser.logLines > 0);
+  const best = ([null, 'date', 'time'] as const).find((lack) => logs.some(([file]) => file.parser.lacks === lack));
+  return logs.flatMap(([file, path]) => {
+    const { lacks } = file.parser;
+    if (lacks === null) return [];
+    if (lacks === best)
+      return lacks === 'date'
+        ? `${path} has times without a date. They are shown on the day of the file.`
+        : `${path} has no times. Its lines are shown at the time of the file, and only their order is known.`;
+    found.logs.delete(file);
+    found.passOver(path, `has lines without a ${lacks}, which cannot be placed among the others.`);
+    return [];
+  });
 }
 
 export async function explainFiles(
   saved: readonly SavedFile[],
   sinceMs?: number,
 ): Promise<Result<Explanation, Unexplained>> {
-  const named = saved
-    .filter(({ name }) => isLogName(name))
-    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  if (named.length === 0) return err({ code: 'no-logs', message: 'There is no file NODE.log or NODE.txt.' });
-  const files: LogFile[] = [];
-  for (const one of named) {
-    const file = new LogFile(one.name, one.writtenMs, named.length);
+  const found = new Findings(saved.length);
+  const unpacker = new Unpacker(found);
+  let hasDamaged = false;
+  let hasWholeLog = false;
+  for (const file of saved.toSorted((a, b) => byName(a.name, b.name))) {
+    const before = found.logs.size;
     try {
-      for await (const chunk of /\.gz$/i.test(one.name) ? gunzipped(one.read()) : one.read()) file.write(chunk);
+      await unpacker.read(file);
+      hasWholeLog ||= found.logs.size > before;
     } catch (error) {
-      return err({
-        code: 'unreadable',
-        message: `${one.name} cannot be read: ${messageOf(error) || 'it is no whole gzip file'}.`,
-      });
+      if (error instanceof TooLarge)
+        return err({ code: 'unreadable', message: `${file.name} ${error.message}. Unpack the logs that matter.` });
+      hasDamaged = true;
+      found.passOver(file.name, damaged(error));
     }
-    files.push(file.end());
   }
-  // Notes and the output of tools lie in the same folder, and are passed over in silence.
-  const logs = files.filter(({ name, refusal }) => refusal !== 'no-log' || !/\.txt$/i.test(name));
-  const refused = (logs.length > 0 ? logs : files).flatMap(({ name, refusal }) =>
-    refusal === null ? [] : `${name} ${REFUSALS[refusal]}`,
-  );
-  if (refused.length > 0 && logs.every((file) => file.tracks().length === 0))
-    return err({ code: 'unreadable', message: refused.join(' ') });
-  const confFile = saved.find(({ name }) => name.toLowerCase() === 'corosync.conf');
-  const nodelist = confFile === undefined ? [] : model(parse(await confOf(confFile))).nodelist;
-  return ok(explain(logs, { nodelist, sinceMs }));
+  const undated = settleUndated(found);
+  const isEmpty = [...found.logs.keys()].every(({ parser }) => parser.logLines === 0);
+  if (!hasWholeLog || (isEmpty && found.passed.has(REFUSALS.monotonic))) {
+    const said = [...found.notes(), ...(hasDamaged ? [] : [`There is no log to explain. ${HOW_TO_SAVE}`])];
+    return err({ code: found.passed.size > 0 ? 'unreadable' : 'no-logs', message: said.join(' ') });
+  }
+  const nodelist = nodelistOf(found.confs);
+  if (!nodelist.ok) return nodelist;
+  nameAfterNodes(found.logs);
+  const explanation = explain([...found.logs.keys()], { nodelist: nodelist.value, sinceMs });
+  return ok({
+    incidents: explanation.incidents,
+    nodes: explanation.nodes,
+    notes: [...undated, ...explanation.notes, ...found.notes()],
+  });
 }

@@ -82,13 +82,14 @@ function withLessNoise(entries: readonly Entry[]): Entry[] | null {
 }
 
 export class LogFile {
-  readonly name: string;
+  /** Its stem names the node where the lines name no host. */
+  name: string;
+  readonly parser: LineParser;
   /** It had more entries than it may keep, so some of the first ones were dropped. */
   isCut = false;
   /** The node has logged more than this file has. */
   isStale = false;
   readonly #most: number;
-  readonly #parser: LineParser;
   readonly #splitter: LineSplitter;
   readonly #meaningOf = signReader();
   readonly #tracks = new Map<string, OpenTrack>();
@@ -100,12 +101,12 @@ export class LogFile {
   constructor(name: string, writtenMs: number, among = 1) {
     this.name = name;
     this.#most = MAX_ENTRIES / Math.min(Math.max(among, 3), 8);
-    this.#parser = new LineParser(writtenMs, {
+    this.parser = new LineParser(writtenMs, {
       line: (line) => this.add(line),
       boot: () => this.boot(),
       part: (part) => (this.#part = part),
     });
-    this.#splitter = new LineSplitter((line) => this.#parser.read(line));
+    this.#splitter = new LineSplitter((line) => this.parser.read(line));
   }
 
   write(chunk: Uint8Array | string): void {
@@ -115,14 +116,14 @@ export class LogFile {
   /** Call this after the last chunk. */
   end(): this {
     this.#splitter.end();
-    this.#parser.end();
+    this.parser.end();
     return this;
   }
 
   /** Why the file has text and no line that can be used. */
   get refusal(): 'monotonic' | 'no-log' | null {
     if (this.#tracks.size > 0) return null;
-    return this.#parser.monotonicLines > 0 ? 'monotonic' : this.#parser.otherLines > 0 ? 'no-log' : null;
+    return this.parser.monotonicLines > 0 ? 'monotonic' : this.parser.otherLines > 0 ? 'no-log' : null;
   }
 
   /** The rules change the entries, so a file is explained once. */
@@ -244,7 +245,7 @@ export class LogFile {
     let track = this.#tracks.get(key);
     if (track !== undefined) return track;
     if (this.#tracks.size >= MAX_HOSTS) return null;
-    const { isExact, isPrecise } = this.#parser.stamps;
+    const { isExact, isPrecise } = this.parser.stamps;
     track = {
       file: this.name,
       host: copyOf(host),

@@ -145,7 +145,7 @@ function readme(contents: ReportContents, { incidents }: Explanation, findings: 
   return [
     `# Report on the cluster ${visibleLine(contents.cluster)}\n`,
     `Collected at ${contents.created}, with the logs since ${contents.since}. Passwords, tokens and keys read "${REMOVED}".`,
-    '`npx pvecm explain --logs FOLDER` shows the evidence of the incidents.\n',
+    "For the evidence of the incidents, drop this report on Ringmaster's window, or run `pvecm explain --logs REPORT` on a node.\n",
     section(
       'Incidents',
       incidents.map(({ begin, summary }) => `${begin} ${summary}`),

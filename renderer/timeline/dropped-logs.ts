@@ -1,7 +1,7 @@
 /** The saved logs that the user has dropped or chosen. They stay open while other pages are shown. */
 import { shallowRef } from 'vue';
+import { MAX_FILES } from '../../agent/incidents/lines/unpack.ts';
 import { messageOf } from '../../agent/result.ts';
-import { isReadable, MAX_BYTES, MAX_FILES } from '../../agent/support-report/saved-names.ts';
 import { goTo } from '../routing/route.ts';
 import { bytes } from '../words/time.ts';
 import type { DroppedFile, Progress } from './explain-worker.ts';
@@ -12,6 +12,9 @@ interface DroppedLogs {
   readonly names: readonly string[];
   readonly progress: Progress;
 }
+
+/** A million lines have about 120 MB. */
+const MAX_BYTES = 4 * 1024 ** 3;
 
 export const dropped = shallowRef<DroppedLogs | null>(null);
 let stop = (): void => undefined;
@@ -45,9 +48,8 @@ async function open(names: readonly string[], listing: Promise<readonly DroppedF
   show({ kind: 'reading', percent: 0 });
   goTo({ screen: 'timeline', rest: 'files' });
   try {
-    const found = await listing;
-    if (found.length > MAX_FILES) throw new Error(tooManyFiles(MAX_FILES));
-    const files = found.filter(({ file: { name } }) => isReadable(name) || name.toLowerCase() === 'corosync.conf');
+    const files = await listing;
+    if (files.length > MAX_FILES) throw new Error(tooManyFiles(MAX_FILES));
     const size = files.reduce((sum, { file }) => sum + file.size, 0);
     if (size > MAX_BYTES)
       throw new Error(`The files have ${bytes(size)}, and at most ${bytes(MAX_BYTES)} are read. Save a shorter time.`);
@@ -66,7 +68,7 @@ async function filesBelow(entries: readonly FileSystemEntry[]): Promise<DroppedF
     if (isFile(entry)) {
       // A link that leads nowhere is passed over, unless it has the name of a log.
       const file = await new Promise<File | null>((resolve, reject) =>
-        entry.file(resolve, isReadable(entry.name) ? reject : () => resolve(null)),
+        entry.file(resolve, /\.log$/i.test(entry.name) ? reject : () => resolve(null)),
       );
       if (file !== null) files.push({ path: entry.fullPath.slice(1), file });
     }

@@ -224,7 +224,7 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
   await choose(/^A folder/, folder);
   await page.locator('[data-causes="stall"]').first().waitFor();
   await choose(/^Log files/, join(folder, 'corosync.conf'));
-  await page.getByText('There is no file NODE.log or NODE.txt.').waitFor();
+  await page.getByText('There is no log to explain.').waitFor();
   await page.getByRole('button', { name: 'Close the files' }).click();
   await page.getByText('No cluster is connected').waitFor();
   assert.deepEqual(view.complaints, []);

@@ -1,12 +1,12 @@
 /** `pvecm explain`: says what has happened to the cluster and why, from the logs of all nodes or from saved ones. */
-import { createReadStream, readdirSync, statSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { createReadStream, fstatSync, readdirSync, realpathSync, statSync } from 'node:fs';
+import { basename, join, resolve, sep } from 'node:path';
 import { setFlagsFromString } from 'node:v8';
 import type { Command } from 'commander';
+import { explainFiles, type SavedFile } from '../../incidents/explain-files.ts';
 import type { EvidenceLine, Explanation, Incident } from '../../incidents/incident.ts';
+import { MAX_FILES } from '../../incidents/lines/unpack.ts';
 import { explainNodes } from '../../incidents/nodes/read-nodes.ts';
-import { explainSaved, type FoundFile } from '../../support-report/explain-saved.ts';
-import { isReadable } from '../../support-report/saved-names.ts';
 import { visibleLine } from '../../visible-text.ts';
 import { readClusterLogs } from './cluster-logs.ts';
 import { jsonOption, type JsonOption, type PvecmContext } from '../pvecm-context.ts';
@@ -16,7 +16,7 @@ import { complain, print } from '../terminal.ts';
 
 interface ExplainOptions extends JsonOption {
   readonly since?: number;
-  readonly logs?: string;
+  readonly logs?: readonly string[];
   readonly brief?: boolean;
 }
 
@@ -26,18 +26,26 @@ export function addExplainCommand(program: Command, context: PvecmContext): void
   program
     .command('explain')
     .description('say why nodes dropped out, from the logs of all nodes')
+    .argument('[paths...]', 'saved logs, as with --logs')
     .option(
       '--since <time>',
       'only incidents since this time: 2h, yesterday, or 2026-12-24T18:30; on a node the last 7 days unless given',
       readTime,
     )
-    .option('--logs <folder>', 'read the files NODE.log or NODE.txt in this folder, or a report; works on any machine')
+    .option(
+      '--logs <path>',
+      'read this file, folder, archive or report, or - for standard input; may be repeated; works on any machine',
+      (path: string, before: readonly string[] = []) => [...before, path],
+    )
     .option('--brief', 'leave out the remedies and the evidence')
     .addOption(jsonOption)
-    .action(async ({ brief = false, json = false, logs, since }: ExplainOptions) => {
+    .action(async (more: readonly string[], { brief = false, json = false, logs = [], since }: ExplainOptions) => {
       keepHeapSmall();
-      const sinceMs = logs === undefined ? (since ?? readTime(USUAL_SPAN)) : since;
-      const explanation = logs === undefined ? await ofCluster(context, sinceMs ?? 0) : await ofFolder(logs, sinceMs);
+      const paths = [...logs, ...more];
+      // On a node, a script's own input must not replace the logs of the cluster.
+      if (paths.length === 0 && isPiped() && context.node.files.readConf() === null) paths.push('-');
+      const sinceMs = paths.length === 0 ? (since ?? readTime(USUAL_SPAN)) : since;
+      const explanation = paths.length === 0 ? await ofCluster(context, sinceMs ?? 0) : await ofPaths(paths, sinceMs);
       const { incidents, notes } = explanation;
       if (json)
         await printAll(
@@ -81,30 +89,54 @@ async function ofCluster(context: PvecmContext, sinceMs: number): Promise<Explan
   return explainNodes(logs, Date.now(), { nodelist, sinceMs });
 }
 
-async function ofFolder(folder: string, sinceMs: number | undefined): Promise<Explanation> {
-  const found = statSync(folder, { throwIfNoEntry: false });
-  if (found === undefined) throw new Error(`${folder} does not exist`);
-  const paths = found.isDirectory() ? pathsIn(folder, '') : [];
-  // An archive that was unpacked here has made one folder.
-  const inner = paths.some(isReadable) ? [] : paths.filter((name) => /^ringmaster-report-/.test(name));
-  const files = found.isDirectory()
-    ? [...paths, ...inner.flatMap((name) => pathsIn(folder, `${name}/`))].flatMap((path) =>
-        fileAt(join(folder, path), path),
-      )
-    : fileAt(folder, basename(folder));
-  const explained = await explainSaved(files, sinceMs);
-  if (!explained.ok) throw new Error(`${folder}: ${explained.error.message}`);
-  return explained.value;
+function isPiped(): boolean {
+  const input = fstatSync(0);
+  return input.isFIFO() || input.isFile();
 }
 
-const pathsIn = (folder: string, prefix: string): string[] =>
-  statSync(join(folder, prefix.slice(0, -1))).isDirectory()
-    ? readdirSync(join(folder, prefix)).map((name) => prefix + name)
-    : [];
-
-function fileAt(place: string, path: string): FoundFile[] {
-  const file = statSync(place, { throwIfNoEntry: false });
-  return file?.isFile() === true ? [{ path, writtenMs: file.mtimeMs, read: () => createReadStream(place) }] : [];
+async function ofPaths(paths: readonly string[], sinceMs: number | undefined): Promise<Explanation> {
+  const files = new Map<string, SavedFile>();
+  const passed: string[] = [];
+  const addFile = (place: string, name: string, writtenMs: number): void => {
+    if (files.size >= MAX_FILES) throw new Error(`there are more than ${MAX_FILES} files: name the logs that matter`);
+    files.set(resolve(place), { name, writtenMs, read: () => createReadStream(place) });
+  };
+  const addFolder = (top: string, below: string, shown: string): void => {
+    for (const entry of readdirSync(join(top, below), { withFileTypes: true })) {
+      const [path, name] = [below + entry.name, shown + below + entry.name];
+      try {
+        const place = entry.isSymbolicLink() ? realpathSync(join(top, path)) : join(top, path);
+        const found = statSync(place);
+        if (entry.isDirectory()) addFolder(top, `${path}/`, shown);
+        // The links of an unpacked sosreport lead to this machine's own files.
+        else if (found.isFile() && (below === '' || !entry.isSymbolicLink())) addFile(place, name, found.mtimeMs);
+        else if (!entry.isSymbolicLink() || !place.startsWith(top + sep)) passed.push(name);
+      } catch (error) {
+        if (files.size >= MAX_FILES) throw error;
+        passed.push(name);
+      }
+    }
+  };
+  for (const path of paths) {
+    if (path === '-') {
+      files.set(path, { name: 'standard input', writtenMs: Date.now(), read: () => process.stdin });
+      continue;
+    }
+    const found = statSync(path, { throwIfNoEntry: false });
+    if (found === undefined) throw new Error(`${path} does not exist`);
+    const shown = paths.length > 1 ? path.replaceAll(sep, '/').replace(/\/$/, '') : null;
+    if (found.isDirectory()) addFolder(realpathSync(path), '', shown === null ? '' : `${shown}/`);
+    else addFile(path, shown ?? basename(path), found.isFile() ? found.mtimeMs : Date.now());
+  }
+  const more = passed.length > 3 ? ` and ${passed.length - 3} more` : '';
+  const notes =
+    passed.length === 0
+      ? []
+      : [`Links, special files and closed folders are not read: ${passed.slice(0, 3).join(', ')}${more}.`];
+  const explained = await explainFiles([...files.values()], sinceMs);
+  if (!explained.ok) throw new Error(visibleLine([...notes, explained.error.message].join(' ')));
+  const { incidents, nodes } = explained.value;
+  return { incidents, nodes, notes: [...explained.value.notes, ...notes] };
 }
 
 function noIncident({ nodes }: Explanation, sinceMs: number | undefined): string {

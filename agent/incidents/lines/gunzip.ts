@@ -1,6 +1,17 @@
+/** Streams of bytes, with what browsers and Node both have. */
 export type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
-/** Unpacks gzip with what browsers and Node both have. It throws when the data is cut, after it has passed on what came before. */
+/** Safari cannot iterate over a stream. */
+export async function* chunksOf<T>(stream: ReadableStream<T>): AsyncGenerator<T> {
+  const reader = stream.getReader();
+  try {
+    for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
+  } finally {
+    reader.cancel().catch(() => undefined);
+  }
+}
+
+/** It throws when the data is cut, after it has passed on what came before. */
 export async function* gunzipped(chunks: Chunks): AsyncGenerator<Uint8Array> {
   const { readable, writable } = new DecompressionStream('gzip');
   const writer = writable.getWriter();

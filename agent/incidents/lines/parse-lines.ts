@@ -1,4 +1,5 @@
 /** Reads lines as journalctl, syslog, Corosync, Pacemaker and the agent's event log write them. A file may mix the formats. */
+import { isOmission, LineJoiner, unquoted, withoutMarks } from './pasted-text.ts';
 import { Stamps } from './stamps.ts';
 
 export interface LogLine {
@@ -15,6 +16,8 @@ export interface LineHandlers {
   line(line: LogLine): void;
   /** The next line is of another boot. */
   boot?(): void;
+  /** The text says that lines were left out here. */
+  gap?(): void;
   /** The next lines are of another file: see nodes/log-scripts.ts. */
   part?(name: string): void;
 }
@@ -27,8 +30,22 @@ const SYSLOG =
 const RFC_5424 = /^(\S+) (\S+) (\S+) \S+ (?:-|(?:\[(?:[^\]\\]|\\.)*\])+) */;
 /** `[154] pve1 corosync notice  [TOTEM ] ...`, and Pacemaker 1.1 in the same file: `[154] pve1   crmd:   notice: ...`. */
 const COROSYNC_FILE = /^\[(\d+)\] (\S+) +(?:corosync *(?:[a-z]+ *)?(?=\[)|([\w-]+): *)/;
-const COROSYNC_BARE = /^(?:corosync +)?(?:[a-z]+ *)?(?=\[[A-Z]{2,6} *\])/;
 const PACEMAKER_FILE = /^(\S+) (\S+) *\[(\d+)\] \([^)]*\)\s*/;
+/** People replace host names by words with blanks, and leave out the colon. */
+const EDITED = /^(?:\[[^\]]*\] +|<[^>]*> +|([^\s:[]+(?: +[^\s:[]+)??) +)??([a-z][\w.-]*) *(?:\[(\d+)\]:?|:) +/;
+/** The messages of these programs are recognised when the name in front of them was cut off. */
+const UNNAMED = [
+  ['corosync', /^(?:corosync +)?(?:[a-z]+ *)?(?=\[(?:TOTEM|KNET|QUORUM|VOTEQ|MAIN|CFG|CMAP|CPG|SERV|QB|SYNC|WD) *\])/],
+  ['pmxcfs', /^(?=\[(?:dcdb|status|quorum|confdb|database|main)\] (?:notice|crit): )/],
+  ['pve-ha-crm', /^(?=(?:node|service) '[^']+': state changed from |recover service '|fencing: acknowledged )/],
+] as const;
+/** Corosync's options `fileline` and `function_name` put the place in its source between the tag and the message. */
+const SOURCE_PLACE = /^(\[[A-Z]+ *\] )(?:\w+\.c:(?:\w+:)?\d+ |[a-z]+(?:_[a-z0-9]+){2,} (?=[A-Z]))+/;
+const DMESG = /^\[\w{3} (\w{3} +\d\d?) (\d\d:\d\d:\d\d) (\d{4})\] /;
+const TIME_OF_DAY = /^\[?(\d\d):(\d\d):(\d\d(?:\.\d+)?)\]? +/;
+const MOST_UNDATED = 5_000;
+const MOST_PROGRAMS = 500;
+const DAY_MS = 86_400_000;
 const REPEATED = /^message repeated \d+ times: \[ *(.*)\]$/;
 const FIELD = /^ *(__REALTIME_TIMESTAMP|_BOOT_ID|_HOSTNAME|SYSLOG_IDENTIFIER|_COMM|_PID|MESSAGE)=/;
 const PRETTY_FIELD = /^\s+("\w+" ?: ".*"),?$/;
@@ -48,7 +65,21 @@ export class LineParser {
   monotonicLines = 0;
   /** Lines with text that no format fits. */
   otherLines = 0;
+  /** Lines that were passed on. */
+  logLines = 0;
+  emptyLines = 0;
+  readonly programs = new Set<string>();
+  /** Set when no line has a date. Without a time of day too, the lines keep only their order. */
+  lacks: 'date' | 'time' | null = null;
+  /** Gets each line that is no line of a log. */
+  onOther: (line: string) => void = () => undefined;
   readonly #to: LineHandlers;
+  readonly #joiner = new LineJoiner((line) => this.#read(line));
+  /** They count only in a text that has no line with a date. */
+  #undated: string[] = [];
+  #isEdited = false;
+  #hasJournalMarks = false;
+  #lastProgram = '';
   /** A record of several lines: the formats export, verbose and json-pretty. */
   #record: Fields | null = null;
   #bootId: unknown;
@@ -59,22 +90,39 @@ export class LineParser {
     this.#to = handlers;
   }
 
-  read(whole: string): void {
+  /** `excerpt`: the text shows that somebody has picked or edited its lines. `journal`: it is journalctl's own output. */
+  get form(): 'journal' | 'excerpt' | 'unknown' {
+    // A whole log has a few lines of other text too: messages of several lines, and a line that a reset has cut.
+    const hasProse = this.otherLines > 0 && this.logLines < 200 && !this.#hasJournalMarks;
+    if (this.#isEdited || hasProse || this.#joiner.wrapping !== null) return 'excerpt';
+    return this.#hasJournalMarks ? 'journal' : 'unknown';
+  }
+
+  /** Some lines are passed on only by `end()`. */
+  read(line: string): void {
+    this.#joiner.add(line);
+  }
+
+  end(): void {
+    this.#joiner.end();
+    this.#endRecord();
+    if (this.logLines === 0) this.#readUndated();
+    this.#undated = [];
+  }
+
+  #read(whole: string): void {
+    if (whole === '' && this.#record === null) return void (this.emptyLines += 1);
     if (this.#record !== null && this.#addField(this.#record, whole)) return;
     const priority = whole[0] === '<' ? /^<\d{1,3}>(1 )?/.exec(whole) : null;
     const line = priority === null ? whole : whole.slice(priority[0].length);
     if (line[0] === '{' || line.startsWith('data: {')) return this.#json(line.slice(line.indexOf('{')));
-    if (line.startsWith('-- ')) return this.#remark(line);
+    if (line.startsWith('-- ') && !isOmission(line)) return this.#remark(line);
     if (line.startsWith('__CURSOR=') || line.startsWith('__REALTIME_TIMESTAMP=')) {
-      this.end();
+      this.#endRecord();
       return void this.#addField((this.#record = {}), line);
     }
     const length = this.stamps.read(line);
-    if (length === 0) {
-      if (/^\[ *\d+\.\d+[ \]]/.test(line)) this.monotonicLines += 1;
-      else if (line.trim() !== '') this.otherLines += 1;
-      return;
-    }
+    if (length === 0) return this.#withoutStamp(line);
     const rest = line.slice(length);
     if (rest.startsWith('[s=')) this.#record = { __REALTIME_TIMESTAMP: this.stamps.timeMs * 1000 };
     else if (priority?.[1] === undefined) this.#text(rest);
@@ -84,8 +132,57 @@ export class LineParser {
     }
   }
 
-  /** Passes on a record that is still open. */
-  end(): void {
+  #withoutStamp(line: string): void {
+    const unmarked = withoutMarks(line, (rest) => this.stamps.read(rest) > 0);
+    if (unmarked !== null) {
+      this.#isEdited = true;
+      return this.#read(unmarked.replace(/(?:`+|\[\/code\])$/i, ''));
+    }
+    const plain = unquoted(line);
+    const dmesg = DMESG.exec(plain);
+    if (plain === '') this.emptyLines += 1;
+    else if (isOmission(line)) {
+      this.#isEdited = true;
+      this.#to.gap?.();
+    } else if (/^-- (?:Boot|Reboot) /.test(plain)) this.#remark(plain);
+    else if (dmesg !== null && this.stamps.read(`${dmesg[1]} ${dmesg[3]} ${dmesg[2]} `) > 0)
+      this.#emit('', 'kernel', '', plain.slice(dmesg[0].length));
+    else if (/^\[ *\d+\.\d+[ \]]/.test(plain)) this.monotonicLines += 1;
+    else {
+      this.otherLines += 1;
+      this.onOther(line);
+      const mayBeLog = this.logLines === 0 && this.#undated.length < MOST_UNDATED && /\]|: /.test(plain);
+      if (mayBeLog) this.#undated.push(plain.slice(0, 600));
+    }
+  }
+
+  /** The lines are put on the day of the file, or a millisecond apart at its time. */
+  #readUndated(): void {
+    const { latestMs } = this.stamps;
+    const hasClock = this.#undated.some((line) => TIME_OF_DAY.test(line));
+    let dayMs = new Date(latestMs).setHours(0, 0, 0, 0);
+    let timeMs = hasClock ? dayMs : Math.floor(latestMs / 1000) * 1000;
+    const others = this.otherLines;
+    for (const line of this.#undated) {
+      const [all = '', hours, minutes, seconds] = TIME_OF_DAY.exec(line) ?? [];
+      if (hasClock && all === '') continue;
+      const ofDayMs = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000;
+      if (hasClock && dayMs + ofDayMs < timeMs - DAY_MS / 2) dayMs += DAY_MS;
+      timeMs = hasClock ? dayMs + ofDayMs : timeMs + 1;
+      const rest = line.slice(all.length);
+      // Any sentence with a colon looks like a program and its message.
+      const isLog = /^(?:\S+ )?(?:[\w-]+ *\[\d+\]:? |(?:corosync|kernel|sbd): )/.test(rest) || unnamed(rest) !== null;
+      this.stamps.set(timeMs);
+      this.stamps.isExact = this.stamps.isPrecise = false;
+      this.lacks = hasClock ? 'date' : 'time';
+      if (isLog) this.#text(rest);
+    }
+    this.otherLines = others;
+    if (this.logLines === 0) this.lacks = null;
+    else this.#isEdited = true;
+  }
+
+  #endRecord(): void {
     const record = this.#record;
     this.#record = null;
     if (record !== null) this.#fields(record);
@@ -95,10 +192,10 @@ export class LineParser {
   #addField(record: Fields, line: string): boolean {
     const field = FIELD.exec(line);
     if (field !== null) record[field[1] ?? ''] = line.slice(field[0].length);
-    else if (line === '' || line === '}') this.end();
+    else if (line === '' || line === '}') this.#endRecord();
     else if (PRETTY_FIELD.test(line)) Object.assign(record, parsed(`{${PRETTY_FIELD.exec(line)?.[1] ?? ''}}`));
     else if (line.startsWith('-- ') || line.includes(' [s=')) {
-      this.end();
+      this.#endRecord();
       return false;
     }
     return true;
@@ -107,14 +204,19 @@ export class LineParser {
   #text(rest: string): void {
     const own = rest[0] === '[' ? COROSYNC_FILE.exec(rest) : null;
     if (own !== null) return this.#emit(own[2] ?? '', own[3] ?? 'corosync', own[1] ?? '', rest.slice(own[0].length));
-    const match = SYSLOG.exec(rest) ?? PACEMAKER_FILE.exec(rest);
-    if (match !== null) return this.#emit(match[1] ?? '', match[2] ?? '', match[3] ?? '', rest.slice(match[0].length));
-    const bare = COROSYNC_BARE.exec(rest);
-    if (bare !== null) this.#emit('', 'corosync', '', rest.slice(bare[0].length));
-    else this.otherLines += 1;
+    const usual = SYSLOG.exec(rest) ?? PACEMAKER_FILE.exec(rest);
+    const bare = usual?.[3] === undefined ? unnamed(rest) : null;
+    if (bare !== null) return this.#emit('', bare.program, '', bare.message);
+    // Markdown escapes brackets.
+    if (usual === null && rest.includes('\\[')) return this.#text(rest.replace(/\\+([^\w\s\\])/g, '$1'));
+    const match = usual ?? EDITED.exec(rest);
+    if (match === null) return void (this.otherLines += 1);
+    const host = usual === null ? match[1]?.replaceAll(' ', '') : match[1];
+    this.#emit(host ?? '', match[2] ?? '', match[3] ?? '', rest.slice(match[0].length));
   }
 
   #remark(line: string): void {
+    this.#hasJournalMarks ||= /^-- (?:Reboot|Boot|Logs|Journal|End|cursor:) /.test(line);
     if (/^-- (?:Reboot|Boot [0-9a-f-]+) --/.test(line)) return this.#to.boot?.();
     const [, what, value = ''] = /^-- (File|Zone) (\S+) --/.exec(line) ?? [];
     if (what === 'Zone') this.stamps.zone = value;
@@ -154,6 +256,7 @@ export class LineParser {
     };
     const timeMs = Number(record['__REALTIME_TIMESTAMP']) / 1000;
     if (!isTime(timeMs)) return void (this.otherLines += 1);
+    this.#hasJournalMarks = true;
     const bootId = record['_BOOT_ID'] ?? this.#bootId;
     if (this.#bootId !== undefined && bootId !== this.#bootId) this.#to.boot?.();
     this.#bootId = bootId;
@@ -168,9 +271,21 @@ export class LineParser {
 
   #emit(host: string, name: string, pid: string, text: string): void {
     const program = name.includes('.') ? (UNITS.get(name) ?? name.replace(/\.service$/, '')) : name;
-    const message = text.startsWith('message repeated') ? (REPEATED.exec(text)?.[1] ?? text) : text;
+    let message = text.startsWith('message repeated') ? (REPEATED.exec(text)?.[1] ?? text) : text;
+    if (program === 'corosync') message = message.replace(SOURCE_PLACE, '$1');
+    if (program !== this.#lastProgram && this.programs.size < MOST_PROGRAMS) this.programs.add(program);
+    this.#lastProgram = program;
+    this.logLines += 1;
     this.#to.line({ timeMs: this.stamps.timeMs, host, program, pid, message });
   }
+}
+
+function unnamed(text: string): { program: string; message: string } | null {
+  for (const [program, pattern] of UNNAMED) {
+    const front = pattern.exec(text)?.[0];
+    if (front !== undefined) return { program, message: text.slice(front.length) };
+  }
+  return null;
 }
 
 const isTime = (ms: number): boolean => ms >= 0 && ms < 1e14;

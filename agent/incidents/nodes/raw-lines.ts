@@ -67,6 +67,7 @@ export async function findLines(
     const splitter = new LineSplitter((line) => parser.read(line));
     for await (const chunk of logText(log)) splitter.write(chunk);
     splitter.end();
+    parser.end();
   }
   trim();
   return {

@@ -110,8 +110,35 @@ function shift(track: Track, anchors: readonly Anchor[]): void {
   }
 }
 
+/** Zones differ by quarters of an hour. */
+const ZONE_STEP_MS = 900_000;
+
+/** A file without zone or year, such as pacemaker.log, gets them from the lines that it shares with the node's journal. */
+function completeTimes(tracks: readonly Track[]): void {
+  const open = tracks.filter(({ isExact }) => !isExact);
+  if (open.length === 0 || open.length === tracks.length) return;
+  const exact = Map.groupBy(
+    tracks.flatMap(({ entries, isExact }) => (isExact ? entries : [])),
+    ({ text }) => text,
+  );
+  const votes = new Map<number, number>();
+  for (const { text, timeMs } of open.flatMap(({ entries }) => entries))
+    for (const twin of exact.get(text)?.slice(0, 20) ?? []) {
+      const aheadMs = Math.round((timeMs - twin.timeMs) / ZONE_STEP_MS) * ZONE_STEP_MS;
+      if (Math.abs(timeMs - twin.timeMs - aheadMs) <= 1_100) votes.set(aheadMs, (votes.get(aheadMs) ?? 0) + 1);
+    }
+  const [aheadMs, count = 0] = [...votes].sort((a, b) => b[1] - a[1])[0] ?? [];
+  // A single like line may be the work of a timer.
+  if (aheadMs === undefined || count < 2) return;
+  for (const track of open) {
+    shift(track, [{ at: 0, aheadMs }]);
+    track.isExact = true;
+  }
+}
+
 /** Corrects the times in place. Returns how far each node's clock was ahead at the end of its log. */
 export function correctClocks(logs: readonly NodeTracks[]): Map<string, number> {
+  for (const { tracks } of logs) completeTimes(tracks);
   const all = logs.flatMap(({ tracks }) => tracks);
   const reference = referenceOf(all);
   const ahead = new Map<Track, number>();

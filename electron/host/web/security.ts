@@ -26,6 +26,12 @@ export const SECURITY_HEADERS: Readonly<Record<string, string>> = {
   'X-Frame-Options': 'DENY',
 };
 
+/** A worker has the policy of its own file. The one that reads saved logs unpacks xz with WebAssembly, and may connect nowhere. */
+export const headersOfFile = (path: string): Readonly<Record<string, string>> =>
+  /^\/assets\/explain-worker-[\w-]+\.js$/.test(path)
+    ? { ...SECURITY_HEADERS, 'Content-Security-Policy': "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'" }
+    : SECURITY_HEADERS;
+
 export const freshToken = (): string => randomBytes(32).toString('base64url');
 
 /** Compares in constant time. */

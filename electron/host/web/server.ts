@@ -18,6 +18,7 @@ import { SIGN_IN_POLICY, loginPage, messagePage, signInPage } from './pages.ts';
 import {
   CONTENT_SECURITY_POLICY,
   OneTimeTokens,
+  headersOfFile,
   SECURITY_HEADERS,
   cookieOf,
   freshToken,
@@ -165,7 +166,7 @@ export async function serveBrowser(
       return page(response, 404, messagePage('Not found', 'There is nothing at this address.'));
     }
     response.writeHead(200, {
-      ...SECURITY_HEADERS,
+      ...headersOfFile(path),
       'Content-Type': file.type,
       'Content-Length': file.body.length,
       'Cache-Control': file.immutable ? 'public, max-age=31536000, immutable' : 'no-cache',

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { gzipSync } from 'node:zlib';
 import { timeAt } from '../../../agent/cli/health/since-time.ts';
 import { explainFiles } from '../../../agent/incidents/explain-files.ts';
+import { LineParser } from '../../../agent/incidents/lines/parse-lines.ts';
 import { asFiles } from '../../node/incidents/judge.ts';
 import { BEGIN_MS, explained, Logs, verdicts, without } from './incident-logs.ts';
 
@@ -112,6 +113,82 @@ test('so does a file as editors and terminals save it', async () => {
     assert.deepEqual(await found(texts), RIGHT, name);
 });
 
+/** Breaks lines between words, as a mail program does. */
+const wrapped = (text: string, width: number): string =>
+  text.replace(new RegExp(`(?=.{${width + 1}})(.{1,${width}}) +`, 'g'), '$1\n');
+const eachLine = (change: (line: string, number: number) => string, texts = clean): Record<string, string> =>
+  eachLog((text) => `${text.trimEnd().split('\n').map(change).join('\n')}\n`, texts);
+
+test('so do lines as people paste them, word for word', async () => {
+  const short = written(FORMATS['short'] ?? rest);
+  const evidence = async (texts: Readonly<Record<string, string>>): Promise<string[]> =>
+    (await explained(texts)).incidents.flatMap((one) =>
+      one.evidence.map(({ node, text, time }) => `${time} ${node} ${text.replace(/ +/g, ' ')}`),
+    );
+  for (const base of [clean, short]) {
+    const expected = await evidence(base);
+    assert.ok(expected.length > 3);
+    for (const [name, texts] of Object.entries({
+      indented: eachLine((line) => `    ${line}`, base),
+      quoted: eachLine((line) => `> > ${line}`, base),
+      'a list': eachLine((line) => `- \`${line}\``, base),
+      'grep -n': eachLine((line, at) => `${at + 9}:${line}`, base),
+      'grep -nC in files': eachLine((line, at) => `/var/log/syslog.1${at % 2 ? `:${at}:` : `-${at}-`}${line}`, base),
+      'cat -n': eachLine((line, at) => `${String(at + 1).padStart(6)}\t${line}`, base),
+      pdsh: eachLine((line) => `pve-7: ${line}`, base),
+      Markdown: eachLine((line) => `${line.replace(/[[\]_]/g, '\\$&')}\n`, base),
+      'a mail': eachLog((text) => `Hello,\n\nwhy this?\n\n${wrapped(text, 72)}\nThanks\n`, base),
+      'a quoted mail': eachLog((text) => wrapped(text, 72).replace(/^/gm, '> '), base),
+      'a terminal': eachLog((text) => text.replace(/.{80}(?=.)/g, (row) => `${row.trimEnd()}\n`), base),
+      'prose between': eachLine((line, at) => (at % 3 === 0 ? `${line}\nand then 2 came` : line), base),
+    }))
+      assert.deepEqual(await evidence(texts), expected, name);
+  }
+});
+
+test('the parser says when a text shows that it is an excerpt', () => {
+  const log = clean['pve1.log'] ?? '';
+  const formOf = (text: string): string => {
+    let gaps = 0;
+    const parser = new LineParser(BEGIN_MS, { line: () => undefined, gap: () => (gaps += 1) });
+    for (const line of text.split('\n')) parser.read(line);
+    parser.end();
+    return `${parser.form} ${gaps}`;
+  };
+  assert.deepEqual(
+    [log, `-- Boot 0123 --\n${log}`, `# journalctl | grep TOTEM\n${log}`, `${log}[...]\n${log}--\n${log}`].map(formOf),
+    ['unknown 0', 'journal 0', 'excerpt 0', 'excerpt 2'],
+  );
+});
+
+test('lines without a date count only when there are no others, and a note says so', async () => {
+  const bare = written(({ program, message }) => `${program}[77]: ${message}`)['pve1.log'] ?? '';
+  const alone = await explained({ paste: bare });
+  assert.equal(alone.incidents.length, 1);
+  assert.match(alone.notes.join(), /paste has no times/);
+  const beside = await explained({ ...clean, paste: bare });
+  assert.deepEqual(verdicts(beside), ['pve3: power-loss']);
+  assert.match(beside.notes.join(), /paste has lines without a time/);
+});
+
+test("a file without zone and year takes them from the node's journal", async () => {
+  const fenced = new Logs().lose(100, [3], false);
+  for (const at of [110, 400])
+    fenced.say(
+      1,
+      at,
+      'pacemaker-controld',
+      `notice: Peer pve3 was terminated (reboot) by pve1 on behalf of x.${at}: OK`,
+    );
+  const texts = fenced.texts();
+  const copy = (texts['pve1.log'] ?? '')
+    .replace(/^.*corosync.*\n/gm, '')
+    .replace(/^2026-06-10T13(.{6})\S+/gm, 'Jun 10 21$1');
+  const told = async (files: typeof texts): Promise<string[]> =>
+    (await explained(files, Date.UTC(2030, 0))).incidents.map(({ begin, end }) => begin + end);
+  assert.deepEqual(await told({ ...texts, 'pacemaker.log': copy }), await told(texts));
+});
+
 test('a log without years goes on over the new year', async () => {
   const late = logs.texts(() => (Date.UTC(2026, 11, 31, 23, 58) - BEGIN_MS) / 1000);
   const texts = eachLog(
@@ -132,11 +209,13 @@ test('what cannot be read is refused with the reason', async () => {
   };
   assert.match(
     await refusal(written((line) => `[  100.000001] ${rest(line)}`)),
-    /^pve1.log counts its times from the boot.*short-iso-precise/,
+    /pve3.log counts its times from the boot.*short-iso-precise/,
   );
-  assert.match(await refusal(written(({ message }) => message)), /^pve1.log has no line with a time/);
-  assert.match(await refusal({ 'corosync.conf': '' }), /no file NODE.log/);
-  assert.match(await refusal({ 'pve1.log.gz': 'text' }), /^pve1.log.gz cannot be read/);
+  assert.match(
+    await refusal({ 'notes.log': 'Node: pve3 is down' }),
+    /^notes.log has no line of a cluster's.* journalctl /,
+  );
+  assert.match(await refusal({}), /^There is no log to explain/);
 });
 
 test('--since takes the times of journalctl', () => {

@@ -7,8 +7,8 @@ import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { after, test } from 'node:test';
 import { gunzipSync, gzipSync } from 'node:zlib';
+import { explainFiles, type SavedFile } from '../../../agent/incidents/explain-files.ts';
 import { collectReport } from '../../../agent/support-report/collect.ts';
-import { explainSaved, type FoundFile } from '../../../agent/support-report/explain-saved.ts';
 import { withoutNotes } from '../../../agent/support-report/node-files.ts';
 import { SecretFilter } from '../../../agent/support-report/secrets.ts';
 import { PLANTED_FILES, PLANTED_MESSAGES, SECRET_MARK } from './planted-secrets.ts';
@@ -17,14 +17,14 @@ const FIXTURES = join(import.meta.dirname, '../../fixtures/incidents');
 const root = mkdtempSync(join(tmpdir(), 'ringmaster-report-'));
 after(() => rmSync(root, { recursive: true, force: true }));
 
-const saved = (path: string, contents: Uint8Array | string): FoundFile => ({
-  path,
+const saved = (name: string, contents: Uint8Array | string): SavedFile => ({
+  name,
   writtenMs: Date.now(),
   read: () => [Buffer.from(contents)],
 });
 const leaks = (text: string): string[] => text.split(/[\n\0]/).filter((line) => SECRET_MARK.test(line));
-async function summaries(files: readonly FoundFile[]): Promise<string[] | string> {
-  const found = await explainSaved(files);
+async function summaries(files: readonly SavedFile[]): Promise<string[] | string> {
+  const found = await explainFiles(files);
   return found.ok ? found.value.incidents.map(({ summary }) => summary) : found.error.message;
 }
 
@@ -135,13 +135,6 @@ test('a report has the allowed files without their secrets, names a silent node,
   assert.ok(Array.isArray(expected) && expected.length > 0);
   assert.deepEqual(await summaries([saved(fileName, bytes)]), expected);
   assert.match(String(await summaries([saved(fileName, bytes.subarray(0, -900))])), /\.tar\.gz cannot be read: /);
-});
-
-test('what is no log, or leaves the choice open, is refused with a sentence', async () => {
-  assert.match(String(await summaries([saved('a.png', 'x')])), /no file NODE\.log/);
-  assert.match(String(await summaries([saved('a.tar', 'x'.repeat(2000))])), /^a\.tar cannot be read: /);
-  assert.match(String(await summaries([saved('a.tgz', ''), saved('b.tgz', '')])), /several archives/);
-  assert.match(String(await summaries([saved('x/a/n.log', ''), saved('x/b/n.log', '')])), /Choose one: x\/a\/, x\/b\//);
 });
 
 test('the notes of the datacenter, of HA, of jobs and of the firewall are left out', () => {

@@ -52,7 +52,7 @@ function commandOf(words: readonly string[], among: readonly Command[]): { comma
 function faultsOf(words: readonly string[], programs: readonly Command[], owners: readonly Command[]): string[] {
   const [first = ''] = words;
   if (first === 'npm') return faultsOfNpm(words.slice(1));
-  if (first === 'npx') return faultsOf(words.slice(1), programs, owners);
+  if (first === 'npx') return faultsOf(words.slice(words[1] === '--no-install' ? 2 : 1), programs, owners);
   if (first.startsWith('--'))
     return owners.some((owner) => faultsOfOptions(owner, [first]).length === 0) ? [] : ['no such option'];
   const found = commandOf(words, programs);

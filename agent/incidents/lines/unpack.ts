@@ -1,0 +1,317 @@
+/**
+ * Finds the texts in files and archives by their first bytes. It reads each file once, as a stream, and writes nothing to a disk.
+ * Each library loads when a file needs it.
+ */
+import { createTarDecoder } from 'modern-tar';
+import { messageOf } from '../../result.ts';
+import { chunksOf, type Chunks } from './gunzip.ts';
+
+export interface SavedFile {
+  /** With forward slashes, from the folder that was given. A file in an archive has the archive's name in front. */
+  readonly name: string;
+  /** When it was last written. It gives the year to lines without one. */
+  readonly writtenMs: number;
+  /** It is called once. */
+  read(): Chunks;
+}
+
+export interface TextHandlers {
+  /** It may stop reading before the end. */
+  text(name: string, writtenMs: number, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  /** `why` goes on after the name of the file. */
+  passOver(name: string, why: string): void;
+}
+
+const MIB = 1024 ** 2;
+/** A million lines have about 120 MB. A sosreport has tens of thousands of files. */
+export const MAX_FILES = 200_000;
+const MAX_UNPACKED = 4096 * MIB;
+/** Logs pack ten- to fiftyfold, and only a flood of one line packs better. gzip reaches a thousandfold. */
+const BOMB = { freeBytes: 160 * MIB, ratio: 200 };
+/** sos collect puts an archive of each node into its own, and those have rotated logs. Each .tar.xz is two layers. */
+const MAX_LAYERS = 8;
+const MAX_HELD = 256 * MIB;
+/** zstd(1) refuses a larger window too, unless it is told otherwise. */
+const MAX_ZSTD_WINDOW = 128 * MIB;
+/** Nine of ten files of a sosreport are these. */
+const KERNEL_TABLES =
+  /(?:^|\/)(?:proc\/(?:\d+|sys|irq|bus|fs|net)|sys\/(?:block|bus|class|devices|firmware|fs|kernel|module|power))\//;
+const HEAD_BYTES = 1024;
+
+/** It ends the reading of all files. */
+export class TooLarge extends Error {}
+
+type Stream = AsyncIterable<Uint8Array>;
+type Packing = 'gzip' | 'xz' | 'bzip2' | 'zstd';
+
+const MAGIC = [
+  ['gzip', '\x1f\x8b'],
+  ['xz', '\xfd7zXZ\0'],
+  ['zstd', '\x28\xb5\x2f\xfd'],
+  // pzstd begins with a frame that is skipped.
+  ['zstd', '\x50\x2a\x4d\x18'],
+  ['zip', 'PK\x03\x04'],
+  ['journal', 'LPKSHHRH'],
+  ['7z', '7z\xbc\xaf'],
+  ['RAR', 'Rar!\x1a'],
+  ['LZ4', '\x04\x22\x4d\x18'],
+] as const;
+
+function kindOf(head: Uint8Array): (typeof MAGIC)[number][0] | 'bzip2' | 'tar' | 'binary' | 'text' {
+  const text = String.fromCharCode(...head);
+  const known = MAGIC.find(([, magic]) => text.startsWith(magic))?.[0];
+  if (known !== undefined) return known;
+  if (/^BZh[1-9](?:1AY&SY|.rE8P)/s.test(text)) return 'bzip2';
+  if (text.startsWith('ustar', 257)) return 'tar';
+  // NUL is no sign: UTF-16 has it, and so has a log after a reset. Cyrillic in UTF-16 has the byte 4.
+  const odd = head.filter((byte) => byte > 0 && byte < 27 && byte !== 4 && (byte < 7 || byte > 13)).length;
+  return odd * 40 > head.length ? 'binary' : 'text';
+}
+
+function streamOf(chunks: Stream): ReadableStream<Uint8Array> {
+  const source = chunks[Symbol.asyncIterator]();
+  const pull = async (controller: ReadableStreamDefaultController<Uint8Array>): Promise<void> => {
+    const next = await source.next();
+    if (next.done === true) controller.close();
+    else controller.enqueue(next.value);
+  };
+  return new ReadableStream({ pull }, { highWaterMark: 0 });
+}
+
+/** Small pieces keep the output of one step small. */
+async function* inPieces(chunks: Stream, bytes: number): AsyncGenerator<Uint8Array> {
+  for await (const chunk of chunks)
+    for (let at = 0; at < chunk.length; at += bytes) yield chunk.subarray(at, at + bytes);
+}
+
+/** Bit 0 of the flags in a local header (APPNOTE.TXT, 4.4.4). Folders, which come first, never have it. */
+const hasPassword = (head: Uint8Array): boolean =>
+  String.fromCharCode(...head)
+    .split('PK\x03\x04')
+    .slice(1)
+    .some((header) => (header.charCodeAt(2) & 1) === 1);
+
+/** RFC 8878, 3.1.1.1. A frame of a single segment has the size of its content as its window. */
+function zstdWindow(head: Uint8Array): number {
+  const [magic, , , , flags = 0, window = 0] = head;
+  if (magic !== 0x28) return 0;
+  if ((flags & 0x20) === 0) return 2 ** (10 + (window >> 3));
+  return head.subarray(5, 5 + (1 << (flags >> 6))).reduceRight((size, byte) => size * 256 + byte, 0);
+}
+
+async function* unpacked(packing: Packing, chunks: Stream): AsyncGenerator<Uint8Array> {
+  if (packing === 'xz') {
+    // Node sees no named export in this CommonJS bundle.
+    const { default: xz } = await import('xz-decompress');
+    yield* chunksOf(new xz.XzReadableStream(streamOf(chunks)));
+  } else if (packing === 'bzip2') {
+    const { default: bunzip } = await import('@openpgp/unbzip2-stream');
+    yield* inPieces(chunksOf(bunzip(streamOf(chunks))), 128 * 1024);
+  } else {
+    const out: Uint8Array[] = [];
+    const take = (chunk: Uint8Array): void => void out.push(chunk);
+    // DecompressionStream refuses what `cat syslog.*.gz` prints: several members.
+    const decoder =
+      packing === 'gzip'
+        ? new (await import('fflate/browser')).Gunzip(take)
+        : new (await import('fzstd')).Decompress(take);
+    for await (const piece of inPieces(chunks, packing === 'gzip' ? 8192 : 1024)) {
+      decoder.push(piece);
+      yield* out.splice(0);
+    }
+    decoder.push(new Uint8Array(), true);
+    yield* out;
+  }
+}
+
+async function* filesOfTar(chunks: Stream, writtenMs: number): AsyncGenerator<SavedFile> {
+  for await (const { body, header } of chunksOf(streamOf(chunks).pipeThrough(createTarDecoder({ strict: true })))) {
+    if (header.size > MAX_UNPACKED) throw new TooLarge(`has a file of more than ${MAX_UNPACKED / 1024 / MIB} GiB`);
+    const reader = body.getReader();
+    const read = async function* (): AsyncGenerator<Uint8Array> {
+      for (let next = await reader.read(); !next.done; next = await reader.read()) yield next.value;
+    };
+    if (header.type === 'file') yield { name: header.name, writtenMs: header.mtime?.getTime() ?? writtenMs, read };
+    // In modern-tar 0.8, cancelling a body that has arrived whole also cuts off the next one.
+    while (!(await reader.read()).done);
+  }
+}
+
+async function* filesOfZip(
+  chunks: Stream,
+  writtenMs: number,
+  count: (bytes: number) => void,
+): AsyncGenerator<SavedFile> {
+  const { Unzip, UnzipInflate } = await import('fflate/browser');
+  const waiting: { name: string; writtenMs: number; parts: Uint8Array[]; isWhole: boolean }[] = [];
+  const zip = new Unzip((file) => {
+    const found = { name: file.name, writtenMs: file.mtime?.getTime() ?? writtenMs, parts: [], isWhole: false };
+    const entry: (typeof waiting)[number] = found;
+    waiting.push(entry);
+    file.ondata = (error, part, isLast) => {
+      if (error) throw error;
+      entry.parts.push(part);
+      entry.isWhole = isLast;
+      count(part.length);
+    };
+    file.start();
+  });
+  zip.register(UnzipInflate);
+  const pieces = inPieces(chunks, 8192);
+  let hasEnded = false;
+  let tail: Uint8Array[] = [];
+  const feed = async (): Promise<void> => {
+    if (hasEnded) throw new Error('it ends inside a file');
+    const next = await pieces.next();
+    hasEnded = next.done === true;
+    zip.push(next.done === true ? new Uint8Array() : next.value, hasEnded);
+    if (next.done !== true) tail = [...tail.slice(-2), next.value];
+    // fflate does not notice a cut between two files. A whole archive ends with this record.
+    else if (
+      !tail
+        .map((piece) => String.fromCharCode(...piece))
+        .join('')
+        .includes('PK\x05\x06')
+    )
+      throw new Error('its end is missing');
+  };
+  while (waiting.length > 0 || !hasEnded) {
+    const entry = waiting.shift();
+    if (entry === undefined) {
+      await feed();
+      continue;
+    }
+    const read = async function* (): AsyncGenerator<Uint8Array> {
+      for (yield* entry.parts.splice(0); !entry.isWhole; yield* entry.parts.splice(0)) await feed();
+    };
+    if (!entry.name.endsWith('/')) yield { name: entry.name, writtenMs: entry.writtenMs, read };
+    for (; !entry.isWhole; entry.parts = []) await feed();
+  }
+}
+
+interface Place {
+  readonly layers: number;
+  /** xz-decompress unpacks one stream at a time, so an xz file inside another waits here until that has ended. */
+  readonly held: SavedFile[] | null;
+}
+
+/** Its limits hold for all files that it reads. */
+export class Unpacker {
+  readonly #to: TextHandlers;
+  readonly #bytes = { given: 0, unpacked: 0, held: 0 };
+  #files = 0;
+  /** The libraries pass errors on in their own ways, so the first is kept here. */
+  #tooLarge: TooLarge | null = null;
+
+  constructor(handlers: TextHandlers) {
+    this.#to = handlers;
+  }
+
+  /** Rejects when the file is damaged, after it has passed on what came before. Damaged files inside it are passed over. */
+  async read(file: SavedFile): Promise<void> {
+    const read = (): Chunks => this.#counted(file.read(), (bytes) => (this.#bytes.given += bytes));
+    try {
+      await this.#open({ name: file.name, writtenMs: file.writtenMs, read }, { layers: 0, held: null });
+    } catch (error) {
+      throw this.#tooLarge ?? error;
+    }
+  }
+
+  async *#counted(chunks: Chunks, count: (bytes: number) => unknown): AsyncGenerator<Uint8Array> {
+    for await (const chunk of chunks) {
+      count(chunk.length);
+      if (chunk.length > 0) yield chunk;
+    }
+  }
+
+  #refuse(why: string): never {
+    throw (this.#tooLarge ??= new TooLarge(why));
+  }
+
+  readonly #countUnpacked = (bytes: number): void => {
+    const all = (this.#bytes.unpacked += bytes);
+    if (all > MAX_UNPACKED) this.#refuse(`unpacks to more than ${MAX_UNPACKED / 1024 / MIB} GiB`);
+    if (all > BOMB.freeBytes + BOMB.ratio * this.#bytes.given)
+      this.#refuse(`unpacks to more than ${BOMB.ratio} times its size`);
+  };
+
+  async #open(file: SavedFile, place: Place): Promise<void> {
+    if (KERNEL_TABLES.test(file.name)) return this.#to.passOver(file.name, 'is a copy from /proc or /sys.');
+    const source = this.#counted(file.read(), () => undefined);
+    try {
+      const first: Uint8Array[] = [];
+      for (let bytes = 0; bytes < HEAD_BYTES; bytes += first.at(-1)?.length ?? 0) {
+        const next = await source.next();
+        if (next.done === true) break;
+        first.push(next.value);
+      }
+      // The first chunk must show the encoding.
+      const start = first.length === 1 ? first[0] : new Uint8Array(await new Blob(first as never[]).arrayBuffer());
+      const all = async function* (): AsyncGenerator<Uint8Array> {
+        if (start !== undefined) yield start;
+        for (let next = await source.next(); next.done !== true; next = await source.next()) yield next.value;
+      };
+      await this.#take(file, start?.subarray(0, HEAD_BYTES) ?? new Uint8Array(), all(), place);
+    } finally {
+      await source.return(undefined);
+    }
+  }
+
+  async #take({ name, writtenMs }: SavedFile, head: Uint8Array, chunks: Stream, place: Place): Promise<void> {
+    const kind = kindOf(head);
+    if (kind === 'text') return this.#to.text(name, writtenMs, chunks);
+    if (kind === 'binary') return this.#to.passOver(name, 'is no text.');
+    if (kind === 'journal')
+      return this.#to.passOver(name, 'is a binary journal. Print it with journalctl --file FILE -o short-iso-precise.');
+    if (kind === '7z' || kind === 'RAR' || kind === 'LZ4')
+      return this.#to.passOver(name, `is packed with ${kind}. Unpack it first.`);
+    if (kind === 'zip' && hasPassword(head)) return this.#to.passOver(name, 'has a password. Unpack it first.');
+    if (kind === 'zstd' && zstdWindow(head) > MAX_ZSTD_WINDOW)
+      return this.#to.passOver(name, `needs more than ${MAX_ZSTD_WINDOW / MIB} MiB of memory. Unpack it first.`);
+    if (place.layers >= MAX_LAYERS) this.#refuse(`has more than ${MAX_LAYERS} layers of archives`);
+    const layers = place.layers + 1;
+    if (kind === 'tar' || kind === 'zip') {
+      const files = kind === 'tar' ? filesOfTar(chunks, writtenMs) : filesOfZip(chunks, writtenMs, this.#countUnpacked);
+      for await (const file of files) {
+        if ((this.#files += 1) > MAX_FILES) this.#refuse(`has more than ${MAX_FILES} files`);
+        const inner = {
+          name: `${name}/${file.name.replace(/^\.?\//, '')}`,
+          writtenMs: file.writtenMs,
+          read: file.read,
+        };
+        await this.#openInner(inner, { layers, held: place.held });
+      }
+      return;
+    }
+    if (kind === 'xz' && place.held !== null) return void place.held.push(await this.#hold(name, writtenMs, chunks));
+    const held = kind === 'xz' ? [] : place.held;
+    const read = (): Chunks => this.#counted(unpacked(kind, chunks), this.#countUnpacked);
+    await this.#open({ name, writtenMs, read }, { layers, held });
+    if (kind === 'xz') for (const file of held ?? []) await this.#openInner(file, { layers, held: null });
+  }
+
+  async #openInner(file: SavedFile, place: Place): Promise<void> {
+    try {
+      await this.#open(file, place);
+    } catch (error) {
+      if (this.#tooLarge !== null || error instanceof TooLarge) throw error;
+      this.#to.passOver(file.name, damaged(error));
+    }
+  }
+
+  async #hold(name: string, writtenMs: number, chunks: Stream): Promise<SavedFile> {
+    const parts: Uint8Array[] = [];
+    for await (const chunk of chunks) {
+      if ((this.#bytes.held += chunk.length) > MAX_HELD)
+        this.#refuse(`has more than ${MAX_HELD / MIB} MiB of xz in xz`);
+      parts.push(chunk.slice());
+    }
+    return { name, writtenMs, read: () => parts.splice(0) };
+  }
+}
+
+/** The errors of the system and the browser say what is wrong. Those of the libraries name their own functions. */
+export function damaged(error: unknown): string {
+  const isOfSystem = error instanceof DOMException || (error instanceof Error && 'syscall' in error);
+  return `cannot be read: ${isOfSystem ? messageOf(error).replace(/\.$/, '') : 'it is cut off or damaged'}.`;
+}
