@@ -1,21 +1,39 @@
-/** Puts an episode into words, with what ran at the time, what followed, and the ring as it was. */
+/** Puts an episode into words, with what ran at the time, what followed, and what to do. Each clause brings its own evidence. */
 import type { Severity } from '../health/finding.ts';
-import type { DownLink, EvidenceLine, Incident, RingState } from './incident.ts';
+import type { EvidenceLine, EvidenceSilence, Incident, IncidentCause, RingState } from './incident.ts';
 import type { Entry } from './log-file.ts';
-import { causesOf, duration, listed, type Episode } from './rules/episode.ts';
-import { SAME_MOMENT_MS, type Rings, type View } from './timeline/splits.ts';
-import { byTime, lastBefore, within, type Timeline } from './timeline/timeline.ts';
+import { RingStates } from './ring-states.ts';
+import {
+  causesOf,
+  chainOf,
+  duration,
+  hasLines,
+  listed,
+  type Clause,
+  type Episode,
+  type Reason,
+} from './rules/episode.ts';
+import type { Silence } from './timeline/coverage.ts';
+import type { Rings } from './timeline/splits.ts';
+import { byTime, within, type Timeline } from './timeline/timeline.ts';
 
-/** Lines of evidence for each reason, and for the effect. */
+/** Lines of evidence for each clause. */
 const LINES = { full: 8, brief: 1 };
 /** A backup or migration whose end is not in the log does not count for longer than this. */
 const LONGEST_JOB_MS = 12 * 3_600_000;
 /** The consequences of a long absence are those of its beginning. */
 const AFTERMATH_MS = 600_000;
-
-const MEMORY = ['out-of-memory', 'no-memory'] as const;
+/** A command for more lines asks for this much before and after an episode. */
+const AROUND_MS = 600_000;
+/** More causes than this say nothing. */
+const MOST_CAUSES = 3;
+/** With these causes a node is certainly without quorum, although it does not log that. */
+const DOWN: readonly IncidentCause[] = ['power-loss', 'restart', 'crash', 'out-of-memory'];
 
 const iso = (ms: number): string => new Date(Math.round(ms)).toISOString();
+const capital = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+const sentences = (texts: readonly (string | null | undefined)[]): string | null =>
+  [...new Set(texts.filter((text) => typeof text === 'string'))].join(' ') || null;
 
 /** The first line of each kind and node, then the last ones. */
 function chosen(lines: readonly Entry[], most: number): Entry[] {
@@ -34,231 +52,328 @@ const evidenceLine = ({ node, timeMs, program, text, flood }: Entry): EvidenceLi
   ...(flood !== null && flood.count > 1 && { count: flood.count }),
 });
 
-/** Call `describe` in the order of the beginnings: the state of the links is carried from one episode to the next. */
+const evidenceSilence = ({ node, source, span }: Silence): EvidenceSilence => ({
+  node,
+  source,
+  from: iso(span.fromMs),
+  to: iso(span.toMs),
+});
+
+/** Where there are too many, the alternatives of an open reason give way: all but the first, and `unknown` where it is one. */
+function fewCauses(reasons: readonly Reason[]): IncidentCause[] {
+  const steps = reasons.filter(({ isAside }) => isAside !== true);
+  const narrowed = steps.map((reason) =>
+    reason.decide === undefined || reason.causes.length < 2
+      ? reason
+      : {
+          ...reason,
+          causes: [reason.causes[0] ?? 'unknown', reason.causes.includes('unknown') ? 'unknown' : null].filter(
+            (one) => one !== null,
+          ) as IncidentCause[],
+        },
+  );
+  const firsts = steps.map((reason) => ({ ...reason, causes: reason.causes.slice(0, 1) }));
+  const choices = [reasons, steps, narrowed, firsts].map((own) => causesOf({ reasons: own }));
+  return choices.find(({ length }) => length <= MOST_CAUSES) ?? causesOf({ reasons: firsts });
+}
+
+/** Call `describe` in the order of the beginnings. */
 export class Describer {
   readonly #timeline: Timeline;
   readonly #rings: Rings;
-  readonly #linksDown = new Map<string, DownLink>();
-  #linksRead = 0;
+  readonly #states: RingStates;
 
   constructor(timeline: Timeline, rings: Rings) {
     this.#timeline = timeline;
     this.#rings = rings;
+    this.#states = new RingStates(timeline, rings);
   }
 
   describe(episode: Episode, isBrief: boolean): Incident {
     const timeline = this.#timeline;
-    const { beginMs, endMs, reasons } = episode;
-    const nodes = episode.nodes.toSorted((a, b) => timeline.roster.names.indexOf(a) - timeline.roster.names.indexOf(b));
-    const causes = causesOf(episode);
-    const untilMs = Math.min(endMs, beginMs + AFTERMATH_MS);
-    const before = this.#before(episode);
-    const during = this.#during(episode, before, untilMs);
-    const jobs = causes.join() === 'restart' ? [] : this.#jobs(episode);
-    const hung = timeline
-      .find('writes', null, beginMs, untilMs)
-      .filter(({ sign, flood }) => !sign.work && (flood?.count ?? 0) > 2);
-    const moved =
-      episode.effect === null
-        ? timeline
-            .find('guest', null, beginMs, untilMs)
-            .filter(({ sign }) => nodes.includes(timeline.nameOf(sign.from)))
-        : [];
-    const headline = episode.effect ?? dropOut(nodes, episode);
-    const why = reasons.map(({ plural, text }) => (nodes.length > 1 ? (plural ?? text) : text)).join('; then ');
-    const context =
-      jobs.length === 0 ? '' : `, during ${listed([...new Set(jobs.map(({ sign }) => sign.name))].slice(0, 3))}`;
+    const chain = chainOf(episode);
+    const reasons = chain.flatMap((one) => one.reasons);
+    const causes = fewCauses(reasons);
+    const beginMs = Math.min(...chain.map((one) => one.beginMs));
+    const { endMs } = episode;
+    const untilMs = Math.min(endMs, episode.beginMs + AFTERMATH_MS, timeline.endMs);
+    const before = this.#states.before(episode);
+    const during = this.#states.during(episode, before, untilMs);
+    const isHarmless = causes.every((cause) => cause === 'restart' || cause === 'planned');
+    const jobs = isHarmless ? null : this.#jobs(episode);
+    const headlines = chain.map((one) => this.#headline(one));
+    const told = chain.map((one, at) => {
+      const why = one.reasons.map(
+        ({ plural, text, isAside }, index) =>
+          `${index === 0 ? '' : isAside === true ? ', ' : '; then '}${one.nodes.length > 1 ? (plural ?? text) : text}`,
+      );
+      const headline = headlines[at]?.text ?? '';
+      const start =
+        at === 0 ? headline : `Then ${headline.replace(/^(?:The|Link|All) /, (word) => word.toLowerCase())}`;
+      return `${start}: ${why.join('')}${one === episode && jobs !== null ? `, ${jobs.text}` : ''}.`;
+    });
+    const quorum = causes.includes('planned') ? null : this.#quorum(episode, during, untilMs);
+    const hung = chain.some(({ isHang }) => isHang) ? null : this.#hung(episode, untilMs);
+    const effects = [quorum, hung, this.#guests(episode, untilMs)].filter((clause) => clause !== null);
     const isReset = reasons.some((reason) => reason.isReset === true);
-    const effects = [
-      ...quorumWords(before, during),
-      ...(hung.length > 0 ? ['writes to /etc/pve hung'] : []),
-      ...this.#guestWords({ ...episode, nodes }, moved, isReset),
-    ].join('; ');
-    const isPlanned = causes.join() === 'restart';
     const hasLostQuorum = during.quorate === false && before.quorate !== false;
-    const severity: Severity =
-      hasLostQuorum || hung.length > 0 || (isReset && !isPlanned) || causes.includes('disk')
+    const isGrave =
+      hasLostQuorum ||
+      hung !== null ||
+      episode.isHang === true ||
+      (isReset && !isHarmless) ||
+      causes.includes('disk') ||
+      causes.includes('fence-failed');
+    const severity: Severity = causes.includes('planned')
+      ? 'info'
+      : isGrave
         ? 'error'
-        : isPlanned
+        : isHarmless
           ? 'info'
           : 'warning';
-    const most = isBrief ? LINES.brief : LINES.full;
-    const quorum = timeline
-      .find('quorum', null, beginMs, untilMs)
-      .filter(({ node, sign }) => !sign.has && (nodes.includes(node) || hasLostQuorum));
-    const lines = [
-      ...reasons.map(({ evidence }) => evidence),
-      episode.evidence,
-      ...(isBrief ? [] : [jobs, hung.slice(0, 1), moved, quorum.slice(0, 1)]),
-    ];
-    const sentences = (texts: readonly (string | null | undefined)[]): string | null =>
-      [...new Set(texts.filter((text) => typeof text === 'string'))].join(' ') || null;
-    const limit =
-      jobs.length > 0 && causes.some((cause) => cause === 'stall' || cause === 'packet-loss')
-        ? 'Give backups and migrations a bandwidth limit (bwlimit).'
-        : null;
+    const clauses = [...reasons, ...headlines, ...(isBrief ? [] : [...effects, ...(jobs === null ? [] : [jobs])])];
+    const lines = [...clauses.map(({ evidence }) => evidence), ...chain.map(({ evidence }) => evidence)];
+    const silences = [...clauses, ...chain].flatMap((one) => one.silences ?? []);
+    const nodes = this.#inOrder([...new Set(chain.flatMap((one) => one.nodes))]);
+    const decide = sentences(reasons.map((reason) => reason.decide));
     return {
       id: `${Math.round(beginMs)}-${nodes.join('+')}-${causes[0] ?? ''}`,
       begin: iso(beginMs),
       end: iso(Math.max(beginMs, endMs === Infinity ? timeline.endMs : endMs)),
       ongoing: endMs === Infinity,
       severity,
-      nodes: episode.peer === undefined ? nodes : [...nodes, episode.peer],
-      headline,
-      summary: `${headline}: ${why}${context}.${effects === '' ? '' : ` ${effects.charAt(0).toUpperCase()}${effects.slice(1)}.`}`,
+      nodes: episode.peer === undefined || nodes.includes(episode.peer) ? nodes : [...nodes, episode.peer],
+      headline: headlines.at(-1)?.text ?? '',
+      summary: [
+        ...told,
+        ...(effects.length === 0 ? [] : [`${capital(effects.map(({ text }) => text).join('; '))}.`]),
+      ].join(' '),
       causes,
-      remedy: sentences([limit, ...reasons.map(({ remedy }) => remedy)]),
-      decide: sentences(reasons.map(({ decide }) => decide)),
-      evidence: [...new Set(lines.flatMap((own) => chosen(own, most)))].sort(byTime).map(evidenceLine),
+      remedy: this.#remedy(
+        chain,
+        jobs !== null && causes.some((cause) => ['stall', 'packet-loss', 'one-way'].includes(cause)),
+        hasLostQuorum && !isHarmless,
+      ),
+      decide: decide && sentences([decide, this.#command(chain, beginMs, untilMs)]),
+      evidence: [...new Set(lines.flatMap((own) => chosen(own, isBrief ? LINES.brief : LINES.full)))]
+        .sort(byTime)
+        .map(evidenceLine),
+      ...(silences.length > 0 && !isBrief && { silences: silences.slice(0, LINES.full).map(evidenceSilence) }),
       before,
       during,
     };
   }
 
+  #inOrder(nodes: readonly string[]): string[] {
+    const { names } = this.#timeline.roster;
+    return nodes.toSorted((a, b) => names.indexOf(a) - names.indexOf(b));
+  }
+
+  #headline(episode: Episode): Omit<Clause, 'evidence'> & { readonly evidence: readonly Entry[] } {
+    const { beginMs, endMs, dropOuts, effect, isRemoved, isUnseen, evidence } = episode;
+    if (effect !== null) return { text: effect, evidence };
+    const nodes = this.#inOrder(episode.nodes);
+    const sides = this.#sides(episode);
+    const who = sides === null ? `${listed(nodes)} dropped out` : sides.who;
+    const where = sides?.where ?? '';
+    const be = nodes.length > 1 ? 'are' : 'is';
+    if (isRemoved === true) return { text: `${who} and ${be} no longer in the cluster`, evidence };
+    if (endMs < Infinity) {
+      const times =
+        dropOuts === undefined
+          ? `for ${isUnseen === true ? 'at most ' : ''}`
+          : `${dropOuts === 1 ? 'once' : `${dropOuts} times`} in `;
+      return { text: `${who} ${times}${duration(endMs - beginMs)}${where}`, evidence };
+    }
+    // Only a log that was read just now shows how things stand.
+    const [silence] = [...this.#timeline.logs.keys()].flatMap(
+      (node) => this.#timeline.coverage.silence(node, 'engine', this.#timeline.endMs, Infinity) ?? [],
+    );
+    if (silence === undefined || sides !== null) return { text: `${who}${where}`, evidence };
+    return { text: `${who} and ${be} not back`, evidence };
+  }
+
+  /** The parts of a cluster that has fallen apart, so that no part has dropped out of the rest. */
+  #sides({ nodes, beginMs, endMs, reasons }: Episode): { who: string; where: string } | null {
+    if (nodes.length < 2 || !['link-down', 'one-way'].includes(reasons[0]?.causes[0] ?? '')) return null;
+    const views = this.#inOrder(nodes).flatMap(
+      (node) => within(this.#rings.views.get(node) ?? [], beginMs, endMs).find(({ left }) => left.length > 0) ?? [],
+    );
+    if (views.length < nodes.length || views.some(({ left }) => left.some((one) => !nodes.includes(one)))) return null;
+    const parts = [...new Set(views.map(({ members }) => listed(this.#inOrder(members))))];
+    if (parts.length === nodes.length) return { who: `${listed(this.#inOrder(nodes))} lost each other`, where: '' };
+    return {
+      who: 'The cluster split',
+      where:
+        parts.length === 2
+          ? `, with ${parts[0]} on one side and ${parts[1]} on the other`
+          : ` into these parts: ${parts.join('; ')}`,
+    };
+  }
+
   /** Backups and migrations that ran when it began. One on another node can fill the network too. */
-  #jobs({ nodes, beginMs }: Episode): Entry<'job'>[] {
+  #jobs({ nodes, beginMs }: Episode): Clause | null {
+    const timeline = this.#timeline;
     const running = new Map<string, Entry<'job'>>();
-    for (const entry of this.#timeline.find('job', null, beginMs - LONGEST_JOB_MS, beginMs + 1_000)) {
+    for (const entry of timeline.find('job', null, beginMs - LONGEST_JOB_MS, beginMs + 1_000)) {
       const key = `${entry.node} ${entry.sign.name}`;
       if (!entry.sign.isOver) running.set(key, entry);
       else if (entry.timeMs < beginMs) running.delete(key);
     }
-    const alive = [...running.values()].filter(
-      ({ node, timeMs }) => this.#timeline.find('boot', node, timeMs, beginMs).length === 0,
+    const jobs = [...running.values()]
+      .filter(({ node, timeMs }) => timeline.find('boot', node, timeMs, beginMs).length === 0)
+      .filter(({ node, sign }) => nodes.includes(node) || sign.name.includes('migration'));
+    if (!hasLines(jobs)) return null;
+    const names = listed([...new Set(jobs.map(({ sign }) => sign.name))].slice(0, 3));
+    const isRunning = jobs.every(
+      ({ node, sign, timeMs }) =>
+        timeline.logs.get(node)?.isRead === true ||
+        timeline.coverage.silence(node, 'system', timeMs, beginMs) !== null ||
+        timeline.find('job', node, beginMs, beginMs + LONGEST_JOB_MS).find((one) => one.sign.name === sign.name)?.sign
+          .isOver === true,
     );
-    return alive.filter(({ node, sign }) => nodes.includes(node) || sign.name.includes('migration'));
+    return { text: isRunning ? `during ${names}` : `after ${names} had begun`, evidence: jobs };
   }
 
-  #guestWords(
-    { nodes, effect, beginMs, endMs, reasons }: Episode,
-    moved: readonly Entry<'guest'>[],
-    isReset: boolean,
-  ): string[] {
-    const timeline = this.#timeline;
-    const moves = [...new Set(moved.map(({ sign }) => `${sign.name} on ${sign.to}`))];
-    if (moves.length > 0)
-      return [`HA started ${listed(moves.length > 4 ? [...moves.slice(0, 3), `${moves.length - 3} more`] : moves)}`];
-    if (effect !== null) return [];
-    if (isReset)
-      return reasons.some(({ causes }) => causes[0] !== 'restart') ? [`any guests on ${listed(nodes)} stopped`] : [];
-    const isKnown = reasons.every(({ causes }) => !causes.includes('unknown') && !causes.includes('power-loss'));
-    // Pacemaker stops the resources of a node without quorum, and memory may have run out for a guest too.
-    const mayHaveStopped =
-      timeline.hasPacemaker ||
-      nodes.some((node) => MEMORY.some((kind) => timeline.find(kind, node, beginMs - 60_000, endMs).length > 0));
-    return isKnown && timeline.hasSystem && endMs < Infinity && !mayHaveStopped ? ['no guest stopped'] : [];
-  }
-
-  #state(members: readonly string[], quorate: boolean | null, linksDown: readonly DownLink[]): RingState {
-    const { names } = this.#timeline.roster;
+  #quorum(episode: Episode, during: RingState, untilMs: number): Clause | null {
+    const { nodes, beginMs, reasons, effect } = episode;
+    const losses = this.#timeline
+      .find('quorum', null, beginMs, untilMs + 1_000)
+      .filter(
+        ({ node, sign, timeMs }) =>
+          !sign.has &&
+          !this.#timeline.find('start', node, timeMs - 5_000, timeMs).some((one) => one.sign.daemon === 'engine'),
+      );
+    const losers = [...new Set(losses.map(({ node }) => node))];
+    const seen = reasons[0]?.evidence[0];
+    const isUnharmed =
+      during.quorate !== false &&
+      seen !== undefined &&
+      !during.members.some((node) => losers.includes(node)) &&
+      episode.isHang !== true;
+    const kept =
+      isUnharmed && (effect === null || episode.isOfLink === true || episode.dropOuts !== undefined)
+        ? this.#states.keptQuorum(during.members, beginMs, untilMs, effect === null ? null : seen)
+        : null;
+    if (kept !== null || !hasLines(losses) || effect?.endsWith('lost quorum') === true) return kept;
+    const isDown = reasons.some(({ causes, decide }) => decide === undefined && DOWN.includes(causes[0] ?? 'unknown'));
+    const { listed: members, names } = this.#timeline.roster;
+    const rest = names.filter((node) => !losers.includes(node) && !(isDown && nodes.includes(node)));
+    const isAll =
+      names.length > 1 && ((rest.length === 0 && during.quorate === false) || rest.length * 2 < members.length);
     return {
-      members: names.filter((name) => members.includes(name)),
-      absent: names.filter((name) => !members.includes(name)),
-      quorate,
-      linksDown,
+      text: isAll ? 'the cluster lost quorum' : `quorum was lost on ${listed(this.#inOrder(losers))}`,
+      evidence: [losses[0]],
     };
   }
 
-  /** A majority of the nodes has quorum unless one of them has logged otherwise. */
-  #quorate(members: readonly string[], timeMs: number): boolean | null {
-    const timeline = this.#timeline;
-    const told = members.flatMap((node) => lastBefore(timeline.all('quorum', node), timeMs)?.sign.has ?? []);
-    if (told.length > 0) return told.includes(true);
-    const hasStayed = members.some((node) => lastBefore(this.#rings.views.get(node) ?? [], timeMs) !== undefined);
-    return members.length * 2 > timeline.roster.names.length ||
-      (hasStayed && members.length * 2 === timeline.roster.names.length)
-      ? true
-      : hasStayed
-        ? false
-        : null;
+  #hung({ beginMs }: Episode, untilMs: number): Clause | null {
+    const lines = this.#timeline
+      .find('writes', null, beginMs, untilMs)
+      .filter(({ sign, flood }) => !sign.work && (flood?.count ?? 0) > 2);
+    return hasLines(lines) ? { text: 'writes to /etc/pve hung', evidence: [lines[0]] } : null;
   }
 
-  #before({ beginMs }: Episode): RingState {
+  #guests({ nodes, effect, beginMs, endMs, reasons }: Episode, untilMs: number): Clause | null {
     const timeline = this.#timeline;
-    const links = timeline.all('link');
-    for (
-      let entry = links[this.#linksRead];
-      entry !== undefined && entry.timeMs < beginMs - 500;
-      entry = links[(this.#linksRead += 1)]
-    ) {
-      const [key, link] = this.#linkOf(entry);
-      if (entry.sign.isUp) this.#linksDown.delete(key);
-      else this.#linksDown.set(key, link);
+    const isFenced = reasons.some(({ causes }) => causes.includes('fenced'));
+    if (effect !== null && !isFenced) return null;
+    const moved = timeline
+      .find('guest', null, beginMs, untilMs + (effect === null ? 0 : 30_000))
+      .filter(({ sign }) => nodes.includes(timeline.nameOf(sign.from)));
+    if (hasLines(moved)) {
+      const moves = [...new Set(moved.map(({ sign }) => `${sign.name} to ${sign.to}`))];
+      return {
+        text: `HA assigned ${listed(moves.length > 4 ? [...moves.slice(0, 3), `${moves.length - 3} more`] : moves)}`,
+        evidence: moved,
+      };
     }
-    const members = this.#largestRing(beginMs);
-    return this.#state(members, this.#quorate(members, beginMs), [...this.#linksDown.values()]);
-  }
-
-  #largestRing(timeMs: number): readonly string[] {
-    const { names } = this.#timeline.roster;
-    const last = new Map(names.map((node) => [node, lastBefore(this.#rings.views.get(node) ?? [], timeMs)]));
-    // A ring is over when one of its members has logged another.
-    const rings = [...last.values()].flatMap((view) =>
-      view?.members.every((node) => (last.get(node) ?? view).members.join() === view.members.join()) === true
-        ? [view.members]
-        : [],
+    const reset = reasons.find(({ isReset }) => isReset);
+    if (reset !== undefined)
+      return reset.causes[0] === 'restart'
+        ? null
+        : { text: `any guests on ${listed(this.#inOrder(nodes))} stopped`, evidence: reset.evidence };
+    // Pacemaker stops the resources of a node without quorum, and systemd does not log that.
+    const [first] = reasons;
+    if (
+      first === undefined ||
+      isFenced ||
+      endMs === Infinity ||
+      timeline.hasProgram('pacemakerd', 'pacemaker-controld', 'crmd')
+    )
+      return null;
+    const silences = nodes.map((node) =>
+      timeline.coverage.silence(
+        node,
+        'system',
+        beginMs,
+        endMs,
+        timeline.findAny(
+          ['guest-stop', 'boot', 'shutdown', 'out-of-memory', 'no-memory'],
+          node,
+          beginMs - 60_000,
+          endMs,
+        ),
+      ),
     );
-    // Nodes that have logged no ring yet are in the one that their first change ends.
-    const quiet = names.filter(
-      (node) =>
-        last.get(node) === undefined &&
-        ![...last.values()].some((view) => view?.members.includes(node) === true || view?.left.includes(node) === true),
-    );
-    const first = quiet.flatMap((node) => this.#rings.views.get(node)?.[0] ?? []).sort(byTime)[0];
-    const earlier =
-      first !== undefined && first.left.length > 0 ? [...new Set([...first.members, ...first.left])] : quiet;
-    return [...rings, earlier].sort((a, b) => b.length - a.length)[0] ?? names;
+    const isKnown = reasons.every(({ causes }) => !causes.includes('unknown') && !causes.includes('power-loss'));
+    return isKnown && silences.every((one) => one !== null)
+      ? { text: 'no guest stopped', evidence: first.evidence, silences }
+      : null;
   }
 
-  #linkOf({ node, sign }: Entry<'link'>): [string, DownLink] {
-    const to = this.#timeline.nameOf(sign.peer);
-    return [`${node} ${to} ${sign.link}`, { from: node, to, link: sign.link }];
-  }
-
-  /** The worst moment: the largest part of the ring without the nodes that dropped out. */
-  #during({ nodes, beginMs, effect, dropOuts }: Episode, before: RingState, untilMs: number): RingState {
+  /** Advice on the cluster as a whole is given only where the cluster lacks the thing. */
+  #remedy(chain: readonly Episode[], isDuringJob: boolean, hasLostQuorum: boolean): string | null {
     const timeline = this.#timeline;
-    const links = new Map(this.#linksDown);
-    for (const entry of timeline.find('link', null, beginMs - 500, untilMs)) {
-      const [key, link] = this.#linkOf(entry);
-      if (!entry.sign.isUp && (nodes.includes(link.from) || nodes.includes(link.to))) links.set(key, link);
-    }
-    const linksDown = [...links.values()];
-    if (effect !== null && dropOuts === undefined) return { ...before, linksDown };
-    const firsts = [...this.#rings.views].flatMap(([node, views]): View | [] => {
-      const smaller = within(views, beginMs, untilMs).filter(
-        ({ members, left }) => left.length > 0 && members.length < before.members.length,
-      );
-      // The nodes of one incident may leave one after the other.
-      const own = nodes.includes(node) ? [] : smaller.filter(({ left }) => left.some((one) => nodes.includes(one)));
-      return own.sort((a, b) => a.members.length - b.members.length)[0] ?? smaller[0] ?? [];
-    });
-    const isOfRest = ({ node }: View): number => Number(!nodes.includes(node));
-    const [worst] = firsts.sort((a, b) => isOfRest(b) - isOfRest(a) || a.members.length - b.members.length);
-    const [view] = firsts
-      .filter(({ timeMs }) => Math.abs(timeMs - (worst?.timeMs ?? 0)) < SAME_MOMENT_MS)
-      .sort((a, b) => isOfRest(b) - isOfRest(a) || b.members.length - a.members.length);
-    const rest = before.members.filter((node) => !nodes.includes(node));
-    if (view !== undefined && (isOfRest(view) === 1 || view.members.length >= rest.length))
-      return this.#state(
-        view.members,
-        this.#quorate(view.members, Math.min(view.timeMs + 1_000, Math.max(untilMs, view.timeMs + 20))),
-        linksDown,
-      );
-    const isMajority = rest.length * 2 > timeline.roster.names.length;
-    return this.#state(rest, rest.length === 0 ? false : isMajority ? before.quorate : null, linksDown);
+    const { links, listed: members } = timeline.roster;
+    const isCut = chain.some(
+      ({ effect, reasons }) => effect === null && reasons.some(({ advice }) => advice === 'links'),
+    );
+    const ofLinks =
+      timeline.links > 1
+        ? 'No link of the ring was left, so look for what its links share: a switch, a card or a firewall.'
+        : links === 1
+          ? 'A second link on its own network keeps a node in the ring when one fails.'
+          : null;
+    const lacksWitness =
+      members.length === 2 &&
+      !timeline.hasMark('witness') &&
+      timeline.all('witness').length === 0 &&
+      [...timeline.logs.values()].some(({ isRead }) => isRead);
+    return sentences([
+      isDuringJob
+        ? timeline.hasMark('bwlimit')
+          ? 'Lower the bandwidth limit of the backup, or move it off the ring’s network.'
+          : 'If backups and migrations have no bandwidth limit (bwlimit), give them one.'
+        : null,
+      ...chain.flatMap(({ nodes, reasons }) =>
+        reasons
+          .toSorted((a, b) => Number(b.isAside === true) - Number(a.isAside === true))
+          .map(({ remedy, pluralRemedy }) => (nodes.length > 1 ? (pluralRemedy ?? remedy) : remedy)),
+      ),
+      isCut ? ofLinks : null,
+      hasLostQuorum && lacksWitness ? 'A witness lets one of two nodes keep quorum.' : null,
+    ]);
   }
-}
 
-function dropOut(nodes: readonly string[], { beginMs, endMs, dropOuts, isUnseen }: Episode): string {
-  const who = `${listed(nodes)} dropped out`;
-  if (endMs === Infinity) return `${who} and ${nodes.length > 1 ? 'are' : 'is'} not back`;
-  if (dropOuts === undefined) return `${who} for ${isUnseen === true ? 'at most ' : ''}${duration(endMs - beginMs)}`;
-  return `${who} ${dropOuts === 1 ? 'once' : `${dropOuts} times`} in ${duration(endMs - beginMs)}`;
-}
-
-function quorumWords(before: RingState, during: RingState): string[] {
-  if (during.quorate === null) return [];
-  if (during.quorate) return ['the cluster kept quorum'];
-  return [before.quorate === false ? 'the cluster had no quorum' : 'the cluster lost quorum'];
+  /** The command that fetches the lines that are missing, and where to run it. */
+  #command(chain: readonly Episode[], beginMs: number, untilMs: number): string | null {
+    const { coverage, logs, roster } = this.#timeline;
+    const wanted = chain.flatMap(({ nodes, reasons }) => [...nodes, ...reasons.flatMap(({ needs }) => needs ?? [])]);
+    const lacking = [...new Set(wanted)].filter(
+      (node) => logs.get(node)?.isRead !== true && coverage.silence(node, 'system', beginMs - 60_000, untilMs) === null,
+    );
+    if (lacking.length === 0) return null;
+    // A time without a zone was read as this machine's, so it is printed as the log has it.
+    const isExact = [...logs.values()].every((log) => log.isExact);
+    const time = (ms: number): string =>
+      `${iso(isExact ? ms : ms - new Date(ms).getTimezoneOffset() * 60_000)
+        .slice(0, 16)
+        .replace('T', ' ')}${isExact ? ' UTC' : ''}`;
+    const names =
+      lacking.some((node) => roster.unnamed.includes(node)) || lacking.length > 4
+        ? 'each node'
+        : listed(this.#inOrder(lacking));
+    return `On ${names}, this saves the lines: journalctl -o short-iso-precise --since "${time(beginMs - AROUND_MS)}" --until "${time(untilMs + AROUND_MS)}" > $(hostname).log`;
+  }
 }

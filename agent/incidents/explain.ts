@@ -3,14 +3,18 @@ import type { ConfNode } from '../conf/index.ts';
 import { Describer } from './describe.ts';
 import type { ExplainedNode, Explanation } from './incident.ts';
 import type { LogFile } from './log-file.ts';
-import { coveredBy, duration, listed } from './rules/episode.ts';
-import { withFencingCauses } from './rules/fenced-after.ts';
+import { withChanges } from './rules/changes.ts';
+import { byBegin, coveredBy, duration, listed, type Episode } from './rules/episode.ts';
+import { withFencingCauses, withFencings } from './rules/fencing.ts';
+import { withHangs } from './rules/hangs.ts';
+import { decisiveLines, lesserLines } from './rules/lone-lines.ts';
 import { withNetworkFaults } from './rules/network.ts';
 import { outages, together } from './rules/outages.ts';
+import { withTriggers } from './rules/triggers.ts';
 import { otherTroubles, shortStalls, withDiskFaults } from './rules/troubles.ts';
 import { correctClocks } from './timeline/clocks.ts';
-import { rosterOf } from './timeline/roster.ts';
-import { followRings } from './timeline/splits.ts';
+import { rosterOf, type Roster } from './timeline/roster.ts';
+import { followRings, type Rings } from './timeline/splits.ts';
 import { Timeline } from './timeline/timeline.ts';
 
 /** Older incidents keep only the lines that decide their cause. */
@@ -29,14 +33,20 @@ export const REFUSALS = {
   'no-log': 'has no line with a time in a form of journalctl or syslog.',
 } as const;
 
-function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[]): string[] {
-  const missing = nodes.filter(({ lines }) => lines === null).map(({ name }) => name);
+function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[], { strangers, unnamed }: Roster): string[] {
+  const missing = [
+    ...nodes.filter(({ name, lines }) => lines === null && !unnamed.includes(name)).map(({ name }) => name),
+    ...(unnamed.length > 0 ? [unnamed.length === 1 ? 'one more node' : `${unnamed.length} more nodes`] : []),
+  ];
   return [
     ...files.flatMap(({ name, refusal }) => (refusal === null ? [] : `${name} ${REFUSALS[refusal]}`)),
     ...files
       .filter(({ isCut }) => isCut)
       .map(({ name }) => `${name} has too many events: some of its first ones are left out.`),
     ...(missing.length > 0 ? [`There is no log of ${listed(missing)}.`] : []),
+    ...strangers.map(
+      (name) => `The log of ${name} is passed over: corosync.conf has no such node, and it has no line of a cluster.`,
+    ),
     ...nodes
       .filter(({ clockAheadMs }) => Math.abs(clockAheadMs) >= 1_000)
       .map(
@@ -46,16 +56,27 @@ function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[]): st
   ];
 }
 
+/** Each step takes the lines that the steps before it have not accounted for. Returns the episodes in the order of their beginnings. */
+function episodesOf(timeline: Timeline, rings: Rings): Episode[] {
+  const out = withDiskFaults(timeline, outages(timeline, rings));
+  const ofRing = withNetworkFaults(timeline, rings, [...out, ...shortStalls(timeline, coveredBy(out))]);
+  const faults = withFencings(timeline, together([...ofRing, ...otherTroubles(timeline, rings, ofRing)]));
+  const told = withChanges(
+    timeline,
+    faults.map((episode) => withTriggers(timeline, episode)),
+  );
+  const known = withHangs(timeline, told);
+  const chains = withFencingCauses([...known, ...decisiveLines(timeline, known)]);
+  return [...chains, ...lesserLines(timeline, chains)].sort(byBegin);
+}
+
 /** The files must have ended. Their entries get the corrected times, so they serve for one call. */
 export function explain(files: readonly LogFile[], { nodelist, sinceMs = -Infinity }: ExplainOptions): Explanation {
   const roster = rosterOf(files, nodelist);
   const ahead = correctClocks(roster.logs);
   const timeline = new Timeline(roster);
   const rings = followRings(timeline);
-  const out = withDiskFaults(timeline, outages(timeline, rings));
-  const found = withNetworkFaults(timeline, rings, [...out, ...shortStalls(timeline, coveredBy(out))]);
-  const all = withFencingCauses(together([...found, ...otherTroubles(timeline, rings, found)]));
-  const episodes = all.filter(({ endMs }) => endMs >= sinceMs);
+  const episodes = episodesOf(timeline, rings).filter(({ endMs }) => endMs >= sinceMs);
   const describer = new Describer(timeline, rings);
   const nodes = roster.names.map((name) => ({
     name,
@@ -66,6 +87,6 @@ export function explain(files: readonly LogFile[], { nodelist, sinceMs = -Infini
   return {
     incidents: episodes.map((episode, at) => describer.describe(episode, at < episodes.length - MOST_IN_FULL)),
     nodes,
-    notes: notesOn(files, nodes),
+    notes: notesOn(files, nodes, roster),
   };
 }

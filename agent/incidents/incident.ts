@@ -17,6 +17,22 @@ export const CAUSES = [
   'old-config',
   'fenced',
   'unknown',
+  'card-hang',
+  'bond',
+  'switch',
+  'network-restart',
+  'address',
+  'loop',
+  'firewall',
+  'multicast',
+  'paused-machine',
+  'hardware',
+  'bad-config',
+  'resource-failure',
+  'fence-failed',
+  'fence-race',
+  'witness',
+  'planned',
 ] as const;
 export type IncidentCause = (typeof CAUSES)[number];
 
@@ -27,6 +43,16 @@ export interface EvidenceLine extends Evidence {
   readonly program: string;
   /** The number of like lines that it stands for, where there are several. */
   readonly count?: number;
+}
+
+/** A time for which a log has all lines of a source, and lacks one that would contradict the answer. */
+export interface EvidenceSilence {
+  readonly node: string;
+  /** `engine`: Corosync or the bundled engine. `files`: pmxcfs. `system`: systemd and the kernel. */
+  readonly source: 'engine' | 'files' | 'system';
+  /** ISO 8601 in UTC, on the corrected clock. */
+  readonly from: string;
+  readonly to: string;
 }
 
 /** A link that `from` has logged as down. */
@@ -68,10 +94,12 @@ export interface Incident {
   readonly causes: readonly IncidentCause[];
   /** Whole sentences. Null when nothing needs to be done. */
   readonly remedy: string | null;
-  /** What would tell the causes apart, in whole sentences. Null when the logs leave no doubt. */
+  /** What would tell the causes apart, and the commands that fetch it, in whole sentences. Null when the logs leave no doubt. */
   readonly decide: string | null;
   /** Oldest first. */
   readonly evidence: readonly EvidenceLine[];
+  /** Absent when the answer rests on lines alone. */
+  readonly silences?: readonly EvidenceSilence[];
   readonly before: RingState;
   readonly during: RingState;
 }

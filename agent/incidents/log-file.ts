@@ -2,7 +2,7 @@
 import { EVENT_LOG, LineParser, type LogLine } from './lines/parse-lines.ts';
 import { LineSplitter } from './lines/split-lines.ts';
 import { copyOf, signReader, type Meaning } from './signs/read-sign.ts';
-import type { Sign, SignKind, SignOf } from './signs/sign.ts';
+import type { Mark, Sign, SignKind, SignOf } from './signs/sign.ts';
 
 export interface Flood {
   count: number;
@@ -17,7 +17,7 @@ export interface Flood {
 export interface Entry<Kind extends SignKind = SignKind> {
   timeMs: number;
   node: string;
-  readonly sign: SignOf<Kind>;
+  sign: SignOf<Kind>;
   readonly program: string;
   readonly text: string;
   flood: Flood | null;
@@ -33,11 +33,9 @@ export interface Track {
   lines: number;
   isExact: boolean;
   isPrecise: boolean;
-  /** It has lines of a program that logs the end of Corosync. */
-  hasWatcher: boolean;
-  /** It has lines of a program that logs the end of a guest. */
-  hasSystem: boolean;
-  hasPacemaker: boolean;
+  readonly marks: Set<Mark>;
+  /** The names of the programs that have lines. */
+  readonly programs: Set<string>;
 }
 
 interface OpenTrack extends Track {
@@ -54,15 +52,26 @@ interface OpenTrack extends Track {
   head: { id: string; sinceMs: number; count: number };
 }
 
-const FLOODING: ReadonlySet<SignKind> = new Set(['retransmit', 'key', 'disk', 'orphan', 'hung'] as const);
+const FLOODING: ReadonlySet<SignKind> = new Set([
+  'retransmit',
+  'key',
+  'disk',
+  'orphan',
+  'hung',
+  'no-mtu',
+  'no-ring',
+  'trigger',
+] as const);
 const FLOOD_MS = 5_000;
 /** Even a path that loses every second packet delivers a message in fewer tries. */
 const STUCK = { count: 15, ms: 1_500 };
 /** With the rules' own needs, so many entries take about 100 MB. */
 const MAX_ENTRIES = 330_000;
 const MAX_HOSTS = 200;
+const MAX_PROGRAMS = 2_000;
 
 const BOOT: Meaning = { sign: { kind: 'boot' }, program: 'journal', text: 'A new boot begins here.' };
+const GAP: Meaning = { sign: { kind: 'gap' }, program: 'log', text: 'Lines are left out here.' };
 const NEW_PMXCFS: Meaning = {
   sign: { kind: 'start', daemon: 'pmxcfs' },
   program: 'pmxcfs',
@@ -89,11 +98,14 @@ export class LogFile {
   isCut = false;
   /** The node has logged more than this file has. */
   isStale = false;
+  /** It was read from the node just now, and has all lines of the cluster's programs and the system. */
+  isRead = false;
   readonly #most: number;
   readonly #splitter: LineSplitter;
   readonly #meaningOf = signReader();
   readonly #tracks = new Map<string, OpenTrack>();
   #isNewBoot = false;
+  #isAfterGap = false;
   #part = '';
   #entries = 0;
 
@@ -104,6 +116,7 @@ export class LogFile {
     this.parser = new LineParser(writtenMs, {
       line: (line) => this.add(line),
       boot: () => this.boot(),
+      gap: () => (this.#isAfterGap = true),
       part: (part) => (this.#part = part),
     });
     this.#splitter = new LineSplitter((line) => this.parser.read(line));
@@ -152,6 +165,8 @@ export class LogFile {
     const { timeMs, program, pid } = line;
     const meaning = this.#meaningOf(line);
     const isNewPmxcfs = program === 'pmxcfs' && pid !== track.pmxcfsPid && line.message[0] === '[';
+    if (this.#isAfterGap && track.lines > 0) this.#keep(track, (track.lastMs + timeMs) / 2, GAP);
+    this.#isAfterGap = false;
     if (this.#isNewBoot && track.lines > 0) track.between.set(this.#keep(track, timeMs, BOOT), track.lastMs);
     else if (isNewPmxcfs && track.pmxcfsPid !== '' && !this.#hasJustStarted(track, timeMs, meaning?.sign))
       track.between.set(this.#keep(track, timeMs, NEW_PMXCFS), track.lastMs);
@@ -161,9 +176,8 @@ export class LogFile {
     track.lines += 1;
     track.lastMs = timeMs;
     if (!(Math.abs(timeMs - (track.activity.at(-1) ?? NaN)) < 500)) track.activity.push(timeMs);
-    track.hasSystem ||= program === 'systemd' || program === 'kernel';
-    track.hasPacemaker ||= program.startsWith('pacemaker') || program === 'crmd';
-    track.hasWatcher ||= program === 'pmxcfs' || program === 'systemd' || meaning?.program === 'supervisor';
+    const name = meaning?.program ?? program;
+    if (!track.programs.has(name) && track.programs.size < MAX_PROGRAMS) track.programs.add(copyOf(name));
     if (meaning !== null) this.#take(track, line, meaning);
   }
 
@@ -177,7 +191,8 @@ export class LogFile {
   #take(track: OpenTrack, { timeMs, pid, message }: LogLine, meaning: Meaning): void {
     const { sign } = meaning;
     track.hasRings ||= sign.kind === 'ring';
-    if (sign.kind === 'second-copy') {
+    if (sign.kind === 'mark') track.marks.add(sign.mark);
+    else if (sign.kind === 'second-copy') {
       const at = track.entries.findLastIndex((one) => one.sign.kind === 'start' && one.sign.daemon === sign.daemon);
       if (at >= 0 && timeMs - (track.entries[at]?.timeMs ?? 0) < 15_000) track.entries.splice(at, 1);
       track.pmxcfsPid = '';
@@ -254,9 +269,8 @@ export class LogFile {
       lines: 0,
       isExact,
       isPrecise,
-      hasWatcher: false,
-      hasSystem: false,
-      hasPacemaker: false,
+      marks: new Set(),
+      programs: new Set(),
       lastMs: NaN,
       direction: 0,
       pmxcfsPid: '',

@@ -107,6 +107,9 @@ export async function removeNodes(self: Node, request: RemovalRequest, watcher: 
       rollout: newRollout({ node: self, status, author: request.author, change, stages }),
     };
   });
+  // `pvecm explain` takes the name of a former node from this line.
+  for (const { name, nodeId } of plan.nodes)
+    self.log('notice', `${request.author} removes ${name} (node ${nodeId}) from the cluster`);
   const stays = (error: unknown): Promise<never> => afterRollback(self, rollout.id, returnToHa, error);
   if (plan.isLocal) {
     // The other nodes go on without this one, so it cannot follow the rollout to its end.

@@ -101,6 +101,7 @@ export async function explainNodes(
     const file = new LogFile(`${one.node}.log`, nowMs, logs.length);
     for await (const chunk of logText(one)) file.write(chunk);
     file.isStale = one.failure !== null || one.isCut;
+    file.isRead = !file.isStale;
     files.push(file.end());
   }
   const explanation = explain(files, options);

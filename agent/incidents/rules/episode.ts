@@ -1,20 +1,39 @@
 /** An episode is an incident as a rule finds it, before it is put into words. */
 import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
-import { placeOf } from '../timeline/timeline.ts';
+import type { SignKind } from '../signs/sign.ts';
+import type { Silence } from '../timeline/coverage.ts';
+import { lastMsOf, placeOf } from '../timeline/timeline.ts';
 
-export interface Reason {
-  readonly causes: readonly IncidentCause[];
-  /** A clause about one node. */
+/** At least one line. */
+export type Lines<Kind extends SignKind = SignKind> = readonly [Entry<Kind>, ...Entry<Kind>[]];
+
+export const hasLines = <Line>(lines: readonly Line[]): lines is readonly [Line, ...Line[]] => lines.length > 0;
+
+/** A part of a sentence. It cannot be made without a line, and what it denies needs a silence. */
+export interface Clause {
   readonly text: string;
+  readonly evidence: Lines;
+  readonly silences?: readonly Silence[];
+}
+
+/** Its text is about one node. */
+export interface Reason extends Clause {
+  readonly causes: readonly IncidentCause[];
   /** The clause for several nodes. Without it, each node has an incident of its own. */
   readonly plural?: string;
   readonly remedy: string | null;
+  readonly pluralRemedy?: string;
+  /** The remedy goes on with what the cluster's links lack. */
+  readonly advice?: 'links';
   /** Set when the causes are alternatives. */
   readonly decide?: string;
+  /** Other nodes whose logs would decide. */
+  readonly needs?: readonly string[];
   /** The machine went down, and its guests with it. */
   readonly isReset?: boolean;
-  readonly evidence: readonly Entry[];
+  /** It came at the same time as the reason before it, and is no step of the story. */
+  readonly isAside?: boolean;
 }
 
 export interface Episode {
@@ -33,10 +52,25 @@ export interface Episode {
   readonly dropOuts?: number;
   /** The lines that show the effect. */
   readonly evidence: readonly Entry[];
+  readonly silences?: readonly Silence[];
+  /** The episode that has led to this one. It is told first. */
+  readonly prelude?: Episode;
+  /** The effect is a link that is down. */
+  readonly isOfLink?: boolean;
+  /** The effect is that /etc/pve hangs. */
+  readonly isHang?: boolean;
+  /** The nodes are no members of the cluster any more. */
+  readonly isRemoved?: boolean;
 }
 
 export const causesOf = ({ reasons }: Pick<Episode, 'reasons'>): IncidentCause[] => [
   ...new Set(reasons.flatMap(({ causes }) => causes)),
+];
+
+/** The episode after its preludes. */
+export const chainOf = (episode: Episode): Episode[] => [
+  ...(episode.prelude === undefined ? [] : chainOf(episode.prelude)),
+  episode,
 ];
 
 export const byBegin = (a: { readonly beginMs: number }, b: { readonly beginMs: number }): number =>
@@ -57,6 +91,30 @@ export function inRuns<Item extends { readonly beginMs: number; readonly endMs: 
   return runs;
 }
 
+interface Run<Line extends Entry> {
+  readonly node: string;
+  readonly beginMs: number;
+  readonly endMs: number;
+  readonly lines: readonly [Line, ...Line[]];
+}
+
+/** Groups the lines of each node that follow each other with at most `gapMs` in between. */
+export function runsOf<Line extends Entry>(
+  lines: readonly Line[],
+  gapMs: number,
+  nodeOf = (line: Line): string => line.node,
+): Run<Line>[] {
+  return [...Map.groupBy(lines, nodeOf)].flatMap(([node, own]) =>
+    inRuns(
+      own.map((line) => ({ line, beginMs: line.timeMs, endMs: lastMsOf(line) })),
+      gapMs,
+    ).flatMap((run) => {
+      const ofRun = run.map(({ line }) => line);
+      return hasLines(ofRun) ? { node, beginMs: ofRun[0].timeMs, endMs: lastEnd(run), lines: ofRun } : [];
+    }),
+  );
+}
+
 /** `Math.max(...list)` overflows the stack on a long list. */
 export const lastEnd = (items: readonly { readonly endMs: number }[]): number =>
   items.reduce((most, { endMs }) => Math.max(most, endMs), -Infinity);
@@ -64,7 +122,10 @@ export const lastEnd = (items: readonly { readonly endMs: number }[]): number =>
 /** Whether an episode of the node explains what was logged at that time. */
 export type Covered = (node: string, timeMs: number) => boolean;
 
-export function coveredBy(episodes: readonly Episode[], marginMs = 3_000): Covered {
+export function coveredBy(
+  episodes: readonly Pick<Episode, 'nodes' | 'beginMs' | 'endMs'>[],
+  marginMs = 3_000,
+): Covered {
   const own = Map.groupBy(
     episodes.flatMap(({ nodes, beginMs, endMs }) => nodes.map((node) => ({ node, beginMs, endMs }))),
     ({ node }) => node,

@@ -1,8 +1,10 @@
 /** Finds what befell a node itself when it was parted from the others: it was stopped, died, stood still, or was reset. */
 import type { Entry } from '../log-file.ts';
+import type { Silence } from '../timeline/coverage.ts';
 import { SAME_MOMENT_MS, type View } from '../timeline/splits.ts';
-import { within, type Timeline } from '../timeline/timeline.ts';
-import type { Reason } from './episode.ts';
+import { byTime, within, type Timeline } from '../timeline/timeline.ts';
+import { hasLines, type Lines, type Reason } from './episode.ts';
+import { byWatchdog, fencedIn, ordersOn } from './fencing.ts';
 import * as reasons from './reasons.ts';
 
 /** A node's absence from the ring. */
@@ -10,6 +12,8 @@ export interface Absence {
   readonly node: string;
   /** The nodes that it was parted from. */
   readonly others: readonly string[];
+  /** The line that shows it first. */
+  readonly seen: Entry;
   /** When it was last seen in the ring. */
   readonly sinceMs: number;
   /** When the fault began, as far as the token and the links show it. */
@@ -30,6 +34,8 @@ export interface Fate {
   readonly runsMs: number;
 }
 
+type Shown = readonly Entry[];
+
 /** The longest time from a fault to the new ring: the token and consensus timeouts of a large cluster. */
 export const LONGEST_SPLIT_MS = 150_000;
 
@@ -39,13 +45,16 @@ const RESET_MS = 12_000;
 /** A shutdown may wait this long for its guests before it stops the engine. */
 const SHUTDOWN_MS = 600_000;
 
+/** In a syslog, some lines of a boot come before the kernel's first one. */
+export const BOOT_LINES_MS = 2_000;
+
 /** The first line of the node's next life. */
 function nextStart(timeline: Timeline, node: string, fromMs: number, toMs: number): Entry | undefined {
   const starts: Entry[] = [
     timeline.find('boot', node, fromMs, toMs)[0],
     timeline.find('start', node, fromMs, toMs).find(({ sign }) => sign.daemon === 'engine'),
   ].flatMap((entry) => entry ?? []);
-  return starts.sort((a, b) => a.timeMs - b.timeMs)[0];
+  return starts.sort(byTime)[0];
 }
 
 /** The lines that show that the machine has started anew before this start of its engine, and not only the engine. */
@@ -64,29 +73,50 @@ function signsOfBoot(timeline: Timeline, fromMs: number, start: Entry): Entry[] 
     );
 }
 
-/** `wasCutOff`: the node has seen itself lose the ring, so a reset that follows is the work of HA. */
-function fencing(timeline: Timeline, node: string, fromMs: number, toMs: number, wasCutOff: boolean): Reason | null {
-  const orders = timeline
-    .find('fence', null, fromMs, toMs)
-    .filter((entry) => (entry.sign.peer === null ? entry.node : timeline.nameOf(entry.sign.peer)) === node);
-  const watchdog = timeline.find('watchdog', node, fromMs, toMs);
-  if (watchdog.some(({ sign }) => sign.state === 'expired'))
-    return reasons.fenced('watchdog', undefined, [...watchdog, ...orders]);
-  const why = orders.find(({ sign }) => sign.why !== undefined && !/no longer part of the cluster/.test(sign.why))?.sign
-    .why;
-  if (orders.some(({ sign }) => sign.state === 'done')) return reasons.fenced('cluster', why, orders);
-  const isArmed = watchdog.length > 0 || (wasCutOff && orders.length > 0);
-  return isArmed ? reasons.fenced('watchdog', undefined, [...watchdog, ...orders]) : null;
+/** The lines of a shutdown in that time. One that is only a hint counts if it is among the last lines before a boot. */
+export function shutdownsIn(timeline: Timeline, node: string, fromMs: number, toMs: number): Shown {
+  return timeline.find('shutdown', node, fromMs, toMs).filter(({ sign, timeMs }) => {
+    if (sign.isHint !== true) return true;
+    const [boot] = timeline.find('boot', node, timeMs, timeMs + 86_400_000);
+    return boot !== undefined && (timeline.lastLineMs(node, boot.timeMs - BOOT_LINES_MS) ?? 0) < timeMs + 10_000;
+  });
+}
+
+/** The engine and systemd both log a stop, so the silence of either shows that there was none. */
+export function withoutStop({ coverage }: Timeline, node: string, fromMs: number, toMs: number): Silence | null {
+  return coverage.silence(node, 'engine', fromMs, toMs) ?? coverage.silence(node, 'system', fromMs, toMs);
+}
+
+/** pmxcfs and systemd both log it when Corosync ends. */
+function withoutEnd({ coverage }: Timeline, node: string, fromMs: number, toMs: number): Silence | null {
+  return coverage.silence(node, 'files', fromMs, toMs) ?? coverage.silence(node, 'system', fromMs, toMs);
 }
 
 /** The lines that show a boot without a shutdown after HA had stopped feeding the watchdog. */
 function resetByWatchdog(timeline: Timeline, node: string, fromMs: number, toMs: number): Entry[] {
   const [boot] = timeline.find('boot', node, fromMs, toMs);
-  if (boot === undefined || timeline.find('shutdown', node, fromMs - LONGEST_SPLIT_MS, boot.timeMs).length > 0)
-    return [];
+  if (boot === undefined || shutdownsIn(timeline, node, fromMs - LONGEST_SPLIT_MS, boot.timeMs).length > 0) return [];
   // The kernel logs "watchdog did not stop!" in an orderly reboot too.
   const armed = timeline.find('watchdog', node, fromMs, boot.timeMs).filter(({ program }) => program !== 'kernel');
   return armed.length > 0 ? [...armed, boot] : [];
+}
+
+/** Why a daemon has died, from the lines on its death and on memory. */
+export function deathOf(
+  timeline: Timeline,
+  daemon: string,
+  lines: Lines<'died' | 'out-of-memory' | 'bad-config'>,
+): Reason {
+  const refusals = lines.filter((line): line is Entry<'bad-config'> => line.sign.kind === 'bad-config');
+  if (hasLines(refusals)) return reasons.badConfig(refusals);
+  const [{ sign, node, program, timeMs }] = lines;
+  if (sign.kind !== 'died' || lines.some((line) => line.sign.kind === 'out-of-memory'))
+    return reasons.starved(daemon, lines);
+  const hasKernel =
+    timeline.hasProgram('kernel') && timeline.coverage.silence(node, 'system', timeMs - 500, timeMs) !== null;
+  return program === 'systemd' && sign.how.includes('KILL') && !hasKernel
+    ? reasons.killedSomehow(daemon, sign.how, lines)
+    : reasons.crashed(daemon, sign.how, lines);
 }
 
 function ended(
@@ -102,24 +132,33 @@ function ended(
     sign.daemon === 'engine' || (engine === 'engine' && sign.daemon === 'pmxcfs');
   const starved = timeline.find('out-of-memory', node, fromMs, toMs + 1_000).filter(isEngine);
   const died = timeline.find('died', node, fromMs, toMs).filter(isEngine);
-  const stops = timeline.find('stop', node, fromMs, toMs).filter(isEngine);
+  const stops: Shown = timeline.find('stop', node, fromMs, toMs).filter(isEngine);
   const orphans = timeline.find('orphan', node, fromMs, toMs);
-  const [first] = [...starved, ...died, ...stops, ...orphans].sort((a, b) => a.timeMs - b.timeMs);
+  const [first] = [...starved, ...died, ...stops, ...orphans].sort(byTime);
   if (first === undefined) return null;
   const beginMs = first.timeMs;
-  if (starved.length > 0) return { beginMs, reason: reasons.starved(engine, [...starved, ...died]) };
-  const [death] = died;
-  if (stops.length === 0 || (death !== undefined && death === first))
+  const deaths = [...starved, ...died];
+  if (hasLines(deaths) && (starved.length > 0 || stops.length === 0 || died[0] === first))
+    return { beginMs, reason: deathOf(timeline, engine, deaths) };
+  if (!hasLines(stops)) {
+    const silence = withoutStop(timeline, node, beginMs - 1_000, beginMs);
+    const shutdown = shutdownsIn(timeline, node, Math.max(absence.sinceMs, beginMs - SHUTDOWN_MS), beginMs + 10_000);
+    if (hasLines(shutdown)) return { beginMs, reason: reasons.shutDown(start !== undefined, shutdown) };
     return {
       beginMs,
-      reason: reasons.crashed(engine, death?.sign.how ?? 'ended without a stop while the node kept running', [
-        ...died,
-        ...orphans,
-      ]),
+      reason:
+        silence === null
+          ? reasons.unknown(
+              `its ${engine} ended, and the lines do not show why`,
+              [first],
+              'their engines ended, and the lines do not show why',
+            )
+          : reasons.endedWithoutStop(engine, [first], silence),
     };
+  }
   const untilMs = start?.timeMs ?? beginMs + SHUTDOWN_MS;
   const shutdown = [
-    ...timeline.find('shutdown', node, beginMs - SHUTDOWN_MS, untilMs).filter(({ timeMs }) => timeMs > absence.sinceMs),
+    ...shutdownsIn(timeline, node, beginMs - SHUTDOWN_MS, untilMs).filter(({ timeMs }) => timeMs > absence.sinceMs),
     ...(start?.sign.kind === 'boot' && resetByWatchdog(timeline, node, beginMs, untilMs).length === 0 ? [start] : []),
   ];
   const isBack = start !== undefined || backMs < Infinity;
@@ -138,58 +177,100 @@ function paused(timeline: Timeline, { node, onsetMs, splitMs, backMs }: Absence)
     .find('ring', node, onsetMs, backMs + SAME_MOMENT_MS)
     .filter(({ sign, timeMs }) => (sign.stalledMs ?? 0) > 0 && timeMs - (sign.stalledMs ?? 0) <= splitMs + 500);
   const [longest] = [
-    ...stalls.map(({ sign, timeMs }) => ({ ms: sign.ms, timeMs })),
-    ...rings.map(({ sign, timeMs }) => ({ ms: sign.stalledMs ?? 0, timeMs })),
+    ...stalls.map((line) => ({ ms: line.sign.ms, line })),
+    ...rings.map((line) => ({ ms: line.sign.stalledMs ?? 0, line })),
   ].sort((a, b) => b.ms - a.ms);
   if (longest === undefined) return null;
-  const reason = reasons.stalled(timeline.engineOf(node, splitMs), longest.ms, [...stalls, ...rings]);
-  return { reason, beginMs: longest.timeMs - longest.ms, runsMs: longest.timeMs };
+  const { ms, line } = longest;
+  const tokenMs = stalls.find(({ sign }) => sign.tokenMs !== undefined)?.sign.tokenMs;
+  const reason = reasons.stalled(timeline.engineOf(node, splitMs), ms, tokenMs, [line, ...stalls, ...rings]);
+  return { reason, beginMs: line.timeMs - ms, runsMs: line.timeMs };
 }
 
 /** The engine has logged neither its end nor the split, and then its start. */
-function vanished(timeline: Timeline, { node, onsetMs, splitMs, sinceMs }: Absence, start: Entry): Reason {
+function vanished(
+  timeline: Timeline,
+  { node, onsetMs, splitMs, sinceMs, seen, isSeenInRing }: Absence,
+  start: Entry,
+): Reason {
   const engine = timeline.engineOf(node, splitMs);
   const fromMs = Math.max(sinceMs, onsetMs - LONGEST_SPLIT_MS);
   const boot = signsOfBoot(timeline, Math.max(sinceMs, onsetMs - 1_000), start);
   const panics = timeline.find('panic', node, fromMs, start.timeMs);
-  if (panics.length > 0 && boot.length > 0) return reasons.panicked([...panics, ...boot]);
-  const shutdown = timeline.find('shutdown', node, fromMs, start.timeMs);
-  if (shutdown.length > 0) return reasons.shutDown(true, [...shutdown, start]);
+  if (hasLines(panics) && boot.length > 0) return reasons.panicked([...panics, ...boot]);
+  const shutdown = shutdownsIn(timeline, node, fromMs, start.timeMs);
+  if (hasLines(shutdown)) return reasons.shutDown(true, [...shutdown, start]);
+  const told: Shown = timeline
+    .find('watchdog', node, start.timeMs, start.timeMs + 60_000)
+    .filter(({ sign }) => sign.state === 'caused-boot');
+  if (hasLines(told)) return byWatchdog([...told, ...boot]);
   // The first lines of a boot come a little before the line that shows it.
   const firstMs = Math.min(start.timeMs, boot[0]?.timeMs ?? Infinity);
   const oldUntilMs = Math.max(firstMs - 30_000, Math.min(splitMs + SAME_MOMENT_MS, firstMs - 5_000));
   const wentOn = (timeline.lastLineMs(node, oldUntilMs) ?? 0) > onsetMs + 3_000 && firstMs > splitMs + 1_000;
-  const fence = fencing(timeline, node, onsetMs, start.timeMs + SAME_MOMENT_MS, false);
-  if (wentOn && (start.sign.kind === 'boot' || fence !== null))
-    return { ...reasons.engineSilent(engine, timeline.hasWatcher), evidence: [start] };
-  if (fence !== null) return { ...reasons.wentSilent(false), decide: reasons.BMC_DECIDES, evidence: [start] };
-  if (boot.length > 0 && !wentOn) return reasons.lostPower([...boot, start]);
-  if (wentOn || (timeline.hasWatcher && engine === 'Corosync') || timeline.hasSystem)
-    return reasons.crashed(engine, 'ended without a stop while the node kept running', [start]);
-  return reasons.crashedOrLostPower(engine, [start]);
+  const orders = ordersOn(timeline, node, onsetMs, start.timeMs + SAME_MOMENT_MS);
+  const isFenced = fencedIn(timeline, node, onsetMs, start.timeMs + SAME_MOMENT_MS, false) !== null;
+  const isByDevice =
+    orders.some(({ sign }) => sign.state === 'done') && !orders.some(({ sign }) => sign.state === 'assumed');
+  if (boot.length > 0 && !wentOn && !isByDevice && timeline.hasProgram('sbd')) return reasons.cutOrDead([start, seen]);
+  const silence = withoutStop(timeline, node, onsetMs - (isSeenInRing ? 500 : 0), start.timeMs);
+  if (silence === null) {
+    const what = boot[0]?.sign.kind === 'boot' ? 'booted' : 'started';
+    const failures = timeline
+      .find('left', null, onsetMs, splitMs + SAME_MOMENT_MS)
+      .filter(({ sign }) => sign.how === 'failed' && sign.peers.some((peer) => timeline.nameOf(peer) === node));
+    if (boot.length > 0 && failures.length > 0) return reasons.mayHaveLostPower(what, [start, ...failures]);
+    return reasons.unknown(
+      `it ${what} again, and its lines do not show what had happened before`,
+      [start],
+      `they ${what} again, and their lines do not show what had happened before`,
+    );
+  }
+  const watcher = withoutEnd(timeline, node, onsetMs, start.timeMs);
+  if (wentOn && (start.sign.kind === 'boot' || isFenced)) {
+    return silence.source === 'engine'
+      ? reasons.engineSilent(engine, [start], silence, watcher)
+      : reasons.noLog(node, true, [start]);
+  }
+  if (isFenced) return reasons.wentSilent([start], silence);
+  if (boot.length > 0 && !wentOn) return reasons.lostPower([start, ...boot], silence);
+  // A boot would have been logged by systemd, or by a new pmxcfs.
+  const sameBoot = wentOn ? silence : withoutEnd(timeline, node, onsetMs, start.timeMs + 1_000);
+  return sameBoot !== null && (wentOn || sameBoot.source === 'system' || engine === 'Corosync')
+    ? reasons.endedWithoutStop(engine, [start], sameBoot)
+    : reasons.crashedOrLostPower(engine, [start], silence);
 }
 
 /** What the others can tell of a node whose log is missing. */
-function seenFromOutside(timeline: Timeline, { node, onsetMs, splitMs, backMs }: Absence): Reason {
+function seenFromOutside(timeline: Timeline, { node, onsetMs, splitMs, seen }: Absence): Reason {
   const [fromMs, toMs] = [onsetMs - 500, splitMs + SAME_MOMENT_MS];
+  const isOfNode = (peer: number | string): boolean => timeline.nameOf(peer) === node;
   const told = timeline
-    .find('left', null, fromMs, toMs)
-    .filter(({ sign }) => sign.peers.some((peer) => timeline.nameOf(peer) === node));
-  const rings = timeline.find('ring', null, fromMs, toMs);
-  // Corosync logs the nodes that have left without a goodbye, and a lost token before that.
-  const hasSaidGoodbye =
-    told.some(({ sign }) => sign.how === 'stopped') ||
-    (told.length === 0 &&
-      rings.some(({ program }) => program === 'corosync') &&
-      timeline.find('token', null, fromMs, toMs).length === 0);
-  if (hasSaidGoodbye)
-    return reasons.stopped(timeline.engineOf(node, splitMs), backMs < Infinity, [...told, ...rings.slice(0, 1)]);
-  return reasons.noLog(node);
+    .find('left', null, fromMs - SAME_MOMENT_MS, toMs)
+    .filter(({ sign }) => sign.peers.some(isOfNode));
+  const goodbye = told.find(({ sign }) => sign.how === 'stopped');
+  if (goodbye !== undefined) return reasons.saidGoodbye([seen], goodbye);
+  // Between a ring and its members, Corosync logs the nodes that have left without a goodbye. A failed link or token comes before.
+  const [members] = timeline
+    .find('members', seen.node, seen.timeMs, toMs + 10_000)
+    .filter(({ sign }) => sign.of === 'quorum');
+  const failures = [
+    ...told,
+    ...timeline.find('token', null, splitMs - 60_000, toMs),
+    ...timeline
+      .find('link', null, splitMs - 60_000, splitMs - 1)
+      .filter(({ sign }) => !sign.isUp && isOfNode(sign.peer)),
+  ].filter(({ timeMs }) => timeMs >= Math.min(fromMs, splitMs - 15_000));
+  const isRing = seen.sign.kind === 'ring' && seen.program === 'corosync' && members !== undefined;
+  const silence = isRing ? timeline.coverage.silence(seen.node, 'engine', seen.timeMs, members.timeMs, failures) : null;
+  return silence === null
+    ? reasons.noLog(node, timeline.logs.has(node), [seen, ...told])
+    : reasons.saidGoodbye([seen], silence);
 }
 
 /** Null when the node ran all the time: then the network has parted it from the others, or their own fates. */
 export function fateOf(timeline: Timeline, absence: Absence): Fate | null {
-  const { node, others, sinceMs, onsetMs, splitMs, backMs, views } = absence;
+  const { node, others, sinceMs, onsetMs, splitMs, backMs, views, seen } = absence;
   const around = within(views, splitMs - SAME_MOMENT_MS, splitMs + SAME_MOMENT_MS);
   const fromMs = Math.max(sinceMs + 0.01, splitMs - LONGEST_SPLIT_MS);
   const start = nextStart(timeline, node, Math.max(sinceMs + 0.01, onsetMs - 1_000), backMs + SAME_MOMENT_MS);
@@ -200,15 +281,22 @@ export function fateOf(timeline: Timeline, absence: Absence): Fate | null {
   const end = ended(timeline, absence, fromMs, start);
   const hasCompany = around.some(
     (view) =>
-      isBeforeStart(view) && view.left.length > 0 && view.members.some((one) => one !== node && !others.includes(one)),
+      isBeforeStart(view) &&
+      view.left.length > 0 &&
+      view.members.some((one) => one !== node && !others.includes(one) && !view.left.includes(one)),
   );
   if (end !== null && !(hasCompany && end.beginMs > splitMs)) return { ...end, runsMs };
   if (hasCompany) return null;
   const pause = paused(timeline, absence);
   if (pause !== null) return pause;
   // An orderly shutdown may stop the network before the engine. The node then logs lost links, although no link has failed.
-  const shutdown = timeline.find('shutdown', node, Math.max(sinceMs, onsetMs - SHUTDOWN_MS), onsetMs + 1_000);
-  if (shutdown.length > 0 && (start !== undefined || backMs === Infinity)) {
+  const shutdown = shutdownsIn(
+    timeline,
+    node,
+    Math.max(sinceMs, onsetMs - SHUTDOWN_MS),
+    onsetMs + (seen.node === node ? 0 : 200),
+  );
+  if (hasLines(shutdown) && (start !== undefined || backMs === Infinity)) {
     return { reason: reasons.shutDown(start !== undefined, shutdown), beginMs: onsetMs, runsMs };
   }
 
@@ -221,50 +309,55 @@ export function fateOf(timeline: Timeline, absence: Absence): Fate | null {
   if (around.some((view) => isBeforeStart(view) && view.left.length > 0) || (later.length > 0 && noticed.length > 0))
     return null;
   const plain = (reason: Reason): Fate => ({ reason, beginMs: onsetMs, runsMs });
-  if (later.some(({ left }) => left.length > 0)) {
-    const isTimely =
-      (later[0]?.timeMs ?? 0) < splitMs + (splitMs - onsetMs) && backMs > (later[0]?.timeMs ?? 0) + SAME_MOMENT_MS;
-    return isTimely || !absence.isSeenInRing
+  const engine = timeline.engineOf(node, splitMs);
+  const [woken] = later;
+  if (woken !== undefined && later.some(({ left }) => left.length > 0)) {
+    const isTimely = woken.timeMs < splitMs + (splitMs - onsetMs) && backMs > woken.timeMs + SAME_MOMENT_MS;
+    const silence = timeline.coverage.silence(node, 'engine', onsetMs, woken.timeMs);
+    return isTimely || !absence.isSeenInRing || silence === null
       ? null
-      : plain(
-          reasons.sleptThrough(
-            timeline.engineOf(node, splitMs),
-            later.slice(0, 1).map(({ entry }) => entry),
-          ),
-        );
+      : plain(reasons.sleptThrough(engine, [woken.entry], silence));
   }
-  if (noticed.length > 0 && fencing(timeline, node, onsetMs, start?.timeMs ?? backMs, true) !== null) return null;
+  // A node that has seen its links fail was cut off, whatever ended it then.
+  if (
+    noticed.some(({ sign }) => sign.kind === 'token' || !sign.isUp) &&
+    (start?.sign.kind === 'boot' || fencedIn(timeline, node, onsetMs, start?.timeMs ?? backMs, true) !== null)
+  )
+    return null;
   const before =
-    fencing(timeline, node, Math.min(fromMs, onsetMs - RESET_MS), onsetMs + 1_000, false) ??
+    fencedIn(timeline, node, Math.min(fromMs, onsetMs - RESET_MS), onsetMs + 1_000, false) ??
     orderedBefore(timeline, absence, fromMs);
   if (before !== null) {
     const lastMs = before.evidence.at(-1)?.timeMs ?? onsetMs;
     return { reason: before, beginMs: lastMs < onsetMs - RESET_MS ? onsetMs : Math.min(onsetMs, lastMs), runsMs };
   }
+  const outside = seenFromOutside(timeline, absence);
+  if (outside.causes[0] === 'restart' && seen.node !== node) return plain(outside);
   if (start !== undefined) return plain(vanished(timeline, absence, start));
   const panics = timeline.find('panic', node, fromMs, splitMs);
-  if (panics.length > 0) return plain(reasons.panicked(panics));
-  if (later.length > 0) return null;
-  const outside = seenFromOutside(timeline, absence);
-  const log = timeline.logs.get(node);
-  const beginsLater = (log?.activity[0] ?? 0) > splitMs + 5_000;
-  if (log === undefined || log.isStale || backMs < Infinity || beginsLater || outside.causes[0] === 'restart')
-    return plain(outside);
+  if (hasLines(panics)) return plain(reasons.panicked(panics));
+  if (later.length > 0 && timeline.coverage.silence(node, 'engine', onsetMs, splitMs) !== null) return null;
   if (noticed.length > 0) return null;
-  const wentOn = (timeline.lastLineMs(node, Infinity) ?? 0) > splitMs + SAME_MOMENT_MS;
+  // A log that only ends shows nothing: it may have been cut there.
+  const untilMs = splitMs + SAME_MOMENT_MS;
+  const wentOn =
+    backMs === Infinity &&
+    (timeline.lastLineMs(node, Infinity) ?? 0) > untilMs &&
+    timeline.logs.get(node)?.isStale === false;
+  const silence = wentOn ? timeline.coverage.silence(node, 'engine', onsetMs - 1_000, untilMs) : null;
   return plain(
-    wentOn
-      ? reasons.engineSilent(timeline.engineOf(node, splitMs), timeline.hasWatcher)
-      : reasons.wentSilent(!timeline.hasWatcher),
+    silence === null
+      ? outside
+      : reasons.engineSilent(engine, [seen], silence, withoutEnd(timeline, node, onsetMs, untilMs)),
   );
 }
 
 /** Fencing that was ordered while the node was a member, as after a failed stop, and confirmed after it had gone. */
-function orderedBefore(timeline: Timeline, { node, onsetMs, backMs }: Absence, fromMs: number): Reason | null {
-  const isOrdered = timeline
-    .find('fence', null, fromMs, onsetMs + 1_000)
-    .some(({ sign }) => sign.state === 'ordered' && sign.peer !== null && timeline.nameOf(sign.peer) === node);
-  return isOrdered ? fencing(timeline, node, fromMs, Math.min(backMs, onsetMs + LONGEST_SPLIT_MS), false) : null;
+function orderedBefore(timeline: Timeline, { node, onsetMs, splitMs, backMs }: Absence, fromMs: number): Reason | null {
+  const isOrdered = ordersOn(timeline, node, fromMs, Math.min(onsetMs + 1_000, splitMs - 1)).some(
+    ({ sign }) => sign.state === 'ordered',
+  );
+  return isOrdered ? fencedIn(timeline, node, fromMs, Math.min(backMs, onsetMs + LONGEST_SPLIT_MS), false) : null;
 }
 
 /** A reset of the node while it was away. `hasRun`: its engine was running when the absence began. */
@@ -276,24 +369,35 @@ export function resetDuring(
   const toMs = Math.min(backMs, timeline.endMs) + SAME_MOMENT_MS;
   const start = hasRun ? nextStart(timeline, node, splitMs, toMs) : undefined;
   const boot = start === undefined ? [] : signsOfBoot(timeline, splitMs, start);
-  const wasShutDown =
-    start !== undefined &&
-    [...timeline.find('shutdown', node, splitMs, start.timeMs), ...timeline.find('stop', node, splitMs, start.timeMs)]
-      .length > 0;
-  const isReset = boot.length > 0 && !wasShutDown;
-  const hasLog = timeline.logs.has(node);
-  // A node with an armed watchdog that never logs again was reset too.
-  const isGone =
-    hasRun &&
-    start === undefined &&
-    backMs === Infinity &&
-    (timeline.lastLineMs(node, Infinity) ?? 0) < timeline.endMs - 30_000;
-  const fence = fencing(timeline, node, onsetMs, toMs, isReset || isGone);
+  const shutdown = start === undefined ? [] : shutdownsIn(timeline, node, splitMs, start.timeMs);
+  const isStopped =
+    start !== undefined && shutdown.length + timeline.find('stop', node, splitMs, start.timeMs).length > 0;
+  const isReset = boot.length > 0 && !isStopped;
+  const fence = fencedIn(timeline, node, onsetMs, toMs, isReset);
   const isProven =
     fence?.evidence.some(({ sign }) => 'state' in sign && (sign.state === 'done' || sign.state === 'expired')) === true;
-  if (fence !== null && (isProven || isReset || isGone)) return { ...fence, evidence: [...fence.evidence, ...boot] };
+  if (fence !== null && (isProven || isReset)) return { ...fence, evidence: [...fence.evidence, ...boot] };
   const reset = hasRun ? [] : resetByWatchdog(timeline, node, onsetMs, toMs);
-  if (reset.length > 0) return reasons.fenced('watchdog', undefined, reset);
-  if (!hasLog) return fencing(timeline, node, onsetMs, toMs, true);
-  return isReset ? reasons.lostPower(boot) : null;
+  if (hasLines(reset)) return byWatchdog(reset);
+  if (!isReset || !hasLines(boot)) return null;
+  const silence = withoutStop(
+    timeline,
+    node,
+    Math.min(splitMs, timeline.lastLineMs(node, boot[0].timeMs - BOOT_LINES_MS) ?? splitMs),
+    boot[0].timeMs,
+  );
+  if (silence === null) return reasons.unknown('it booted again', boot, 'they booted again');
+  // HA and sbd stop feeding the watchdog of a node without quorum, and its last lines rarely reach the disk.
+  const lastMs = timeline.lastLineMs(node, boot[0].timeMs - BOOT_LINES_MS) ?? Infinity;
+  const isLikeWatchdog =
+    timeline.hasProgram('sbd', 'pve-ha-lrm', 'pve-ha-crm', 'watchdog-mux') && lastMs < splitMs + 90_000;
+  const lostPower = reasons.lostPower(boot, silence);
+  if (!isLikeWatchdog) return lostPower;
+  return {
+    ...lostPower,
+    causes: ['fenced'],
+    text: 'it was reset, as its watchdog does to a node without quorum',
+    plural: 'they were reset, as their watchdogs do to nodes without quorum',
+    remedy: byWatchdog(boot).remedy,
+  };
 }

@@ -1,4 +1,5 @@
 /** Finds faults of the network that need not change the ring: lost packets, packets that are too large, and links that are down. */
+import { EVENT_LOG } from '../lines/parse-lines.ts';
 import type { Entry } from '../log-file.ts';
 import type { Rings } from '../timeline/splits.ts';
 import { lastBefore, lastMsOf, placeOf, type Timeline } from '../timeline/timeline.ts';
@@ -8,6 +9,7 @@ import {
   commonNodes,
   coveredBy,
   duration,
+  hasLines,
   inRuns,
   lastEnd,
   listed,
@@ -15,24 +17,12 @@ import {
   type Episode,
   type Reason,
 } from './episode.ts';
-import { cardsDown, cutReason, type Cut } from './paths.ts';
+import { faultyRings, FLAP_MS, GAP_MS, inOne, isMutual, linkEpisodes, type Symptom } from './links.ts';
+import { cardsDown, cutReason } from './paths.ts';
 import * as reasons from './reasons.ts';
 
-/** A line that speaks of trouble on the network, and for how long. */
-interface Symptom {
-  readonly beginMs: number;
-  readonly endMs: number;
-  readonly entry: Entry<'retransmit' | 'loss' | 'mtu' | 'link' | 'token' | 'ring'>;
-  /** The two ends of the path, where the line names them. */
-  readonly pair: readonly string[] | null;
-}
-
-/** Symptoms with less time between them belong together. */
-const GAP_MS = 15_000;
 /** After a pause this long, they may be those of another fault. */
 const PAUSE_MS = 3_000;
-/** A link that loses packets is back after a few pings. */
-const FLAP_MS = 8_000;
 /** Single retransmits are normal. So many different messages, or separate moments, are not. */
 const MANY = { heads: 4, moments: 3 };
 
@@ -81,14 +71,6 @@ function moments(symptoms: readonly Symptom[], gapMs: number): number[] {
   return counts;
 }
 
-/** Whether the other end of the path has logged the same change at about the same time. It has, for all we know, if it has no log. */
-function isMutual(timeline: Timeline, { node, sign, timeMs }: Entry<'link'>): boolean {
-  const peer = timeline.nameOf(sign.peer);
-  const isSame = (other: Entry<'link'>): boolean =>
-    other.sign.isUp === sign.isUp && other.sign.link === sign.link && timeline.nameOf(other.sign.peer) === node;
-  return !timeline.logs.has(peer) || timeline.find('link', peer, timeMs - 2_500, timeMs + 2_500).some(isSame);
-}
-
 /** A link that came up at one end only, and went down again. A cut lets no ping through, so that is loss. */
 function falseReturn(timeline: Timeline, { entry, pair }: Symptom): Symptom | [] {
   const { node, sign, timeMs } = entry;
@@ -117,10 +99,21 @@ function lackingNodes(timeline: Timeline, rings: Rings, retransmits: readonly Sy
   return lacking.length === ring.length - 1 ? ring.filter((name) => !lacking.includes(name)) : lacking;
 }
 
+/** A log without any line counts, because a quiet node has none. */
+function hasLogOf(timeline: Timeline, node: string, fromMs: number, toMs: number): boolean {
+  const log = timeline.logs.get(node);
+  if (log === undefined || log.isRead || log.lines === 0) return log !== undefined;
+  const tracks = timeline.roster.logs.find(({ name }) => name === node)?.tracks ?? [];
+  return tracks.some(
+    ({ activity, programs }) =>
+      !programs.has(EVENT_LOG) && (activity[0] ?? 0) <= toMs && (activity.at(-1) ?? 0) >= fromMs,
+  );
+}
+
 function faultyPath(nodes: readonly string[], ms: number): string {
   const where =
     nodes.length > 2 ? 'The ring’s network' : `The path ${nodes.length === 2 ? 'between' : 'to'} ${listed(nodes)}`;
-  return `${where} ${ms === Infinity ? 'is faulty' : `was faulty for ${duration(ms)}`}`;
+  return `${where} was faulty${ms === Infinity ? '' : ` for ${duration(ms)}`}`;
 }
 
 function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Episode | null {
@@ -157,30 +150,52 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
     ...new Set(run.map(({ entry }) => entry.node)),
   ];
   const lines = (symptoms: readonly Symptom[]): Entry[] => symptoms.map(({ entry }) => entry);
-  const cards = cardsDown(timeline, {
-    nodes,
-    others: [],
-    onsetMs: beginMs,
-    seenMs: Math.min(endMs, timeline.endMs),
-    endMs,
-  });
+  const cut = { nodes, others: [], onsetMs: beginMs, seenMs: Math.min(endMs, timeline.endMs), endMs };
+  const cards = cardsDown(timeline, cut);
+  const shown = lines([...stuck, ...sizes, ...losses, ...retransmits, ...flaps, ...ofKind(run, 'token', 'ring')]);
+  if (!hasLines(shown)) return null;
   const bytes =
     sizes.map(({ entry: { sign } }) => (sign.kind === 'mtu' ? sign.bytes : null)).findLast((one) => one !== null) ??
     null;
   let reason: Reason;
-  if (stuck.length > 0 && !isFlapping) reason = reasons.tooLarge(bytes, lines([...stuck, ...sizes]));
-  else if (!isLossy) {
-    reason = reasons.tooLarge(bytes, lines(sizes));
+  if (stuck.length > 0 && !isFlapping) {
+    const isOfCorosync2 =
+      timeline.hasMark('multicast') || timeline.all('ring').some(({ sign }) => sign.id.includes(':'));
+    const isKnet = !isOfCorosync2 && (timeline.all('link').length > 0 || timeline.roster.listed.length > 0);
+    reason = isKnet || sizes.length > 0 ? reasons.tooLarge(bytes, shown) : reasons.neverArrived(shown);
+  } else if (!isLossy) {
+    reason = reasons.tooLarge(bytes, shown);
     const over = timeline
       .find('mtu', sizes[0]?.entry.node ?? null, beginMs, endMs + 3_600_000)
       .find(({ sign }) => sign.isOver);
     endMs = over?.timeMs ?? endMs;
-  } else if (isFlapping && cards[0]?.sign.kind === 'card') reason = reasons.cardDown(cards[0].sign.name, cards);
+  } else if (isFlapping && hasLines(cards) && cards[0].sign.kind !== 'link')
+    reason = cutReason(timeline, cut) ?? reasons.lostPackets(false, shown);
   else {
     // A link that goes down takes all paths of its node with it. Loss strikes them one by one.
     const isCertain = losses.length > 0 || isScattered || !isFlapping || new Set(flapping).size > 1;
-    reason = reasons.lostPackets(isCertain, lines([...losses, ...retransmits, ...flaps, ...ofKind(run, 'token')]));
+    reason = reasons.lostPackets(isCertain, shown);
+    // Without the rings, a node that restarts or stands still again and again looks the same.
+    if (
+      retransmits.length === 0 &&
+      losses.length === 0 &&
+      timeline.coverage.silence(shown[0].node, 'engine', shown[0].timeMs, shown[0].timeMs) === null
+    )
+      reason = {
+        ...reasons.lostPackets(false, shown),
+        causes: ['packet-loss', 'link-down', 'unknown'],
+        text: 'a node did not answer again and again, most likely because the network lost packets',
+      };
   }
+  // Retransmits show who lacks a message. Only the logs of all nodes show whether the others lack it too.
+  const lacks =
+    pairs.length > 0 ? [] : timeline.roster.names.filter((name) => !hasLogOf(timeline, name, beginMs, endMs));
+  if (lacks.length > 0 && reason.decide === undefined)
+    reason = {
+      ...reason,
+      decide: 'The logs of all nodes would show at which end of the path the fault is.',
+      needs: lacks,
+    };
   return { nodes, beginMs, endMs, effect: faultyPath(nodes, endMs - beginMs), reasons: [reason], evidence: [] };
 }
 
@@ -199,48 +214,6 @@ function bySuspect(timeline: Timeline, rings: Rings, run: readonly Symptom[]): S
     suspect = own ?? suspect;
   }
   return parts.map((bursts) => bursts.flat());
-}
-
-/** Links that were down while the ring held: over another link, through another node, or because the cut was short. */
-function linkEpisodes(timeline: Timeline, downs: readonly Symptom[]): Episode[] {
-  const byLink = Map.groupBy(downs, ({ entry: { sign } }) => (sign.kind === 'link' ? sign.link : 0));
-  return [...byLink].flatMap(([link, own]) =>
-    inRuns(
-      own.map((down) => ({ down, beginMs: down.entry.timeMs, endMs: Math.min(down.endMs, down.entry.timeMs + 5_000) })),
-      0,
-    ).map((moment) => {
-      const run = moment.map(({ down }) => down);
-      const pairs = run.flatMap(({ pair }) => (pair === null ? [] : [pair]));
-      const beginMs = Math.min(...run.slice(0, 100).map((down) => down.beginMs));
-      const endMs = lastEnd(
-        run.some((down) => down.endMs < Infinity) ? run.filter((down) => down.endMs < Infinity) : run,
-      );
-      const cutOf = (nodes: readonly string[]): Cut => {
-        const others = [...new Set(pairs.flat())].filter((node) => !nodes.includes(node));
-        return { nodes, others, onsetMs: beginMs - 2_000, seenMs: moment[0]?.beginMs ?? beginMs, endMs };
-      };
-      const common = commonNodes(pairs);
-      const withCard = common.filter((node) => cardsDown(timeline, cutOf([node])).length > 0);
-      const nodes = withCard.length > 0 ? withCard : common;
-      const [node = ''] = nodes;
-      const isSilent = endMs === Infinity && (timeline.lastLineMs(node, Infinity) ?? 0) < beginMs - 2_000;
-      const reason = isSilent ? reasons.noLog(node) : cutReason(timeline, cutOf([node]));
-      // A link that goes down does so at both ends, and on all paths of its node.
-      const isOnePath = common.length === 2 && timeline.roster.names.length > 2;
-      const isStray =
-        endMs - beginMs < FLAP_MS &&
-        (isOnePath || run.every(({ entry }) => !isMutual(timeline, entry as Entry<'link'>)));
-      const where = `Link ${link} ${nodes.length === 1 ? 'of' : 'between'} ${listed(nodes)}`;
-      return {
-        nodes,
-        beginMs,
-        endMs,
-        effect: `${where} ${endMs === Infinity ? 'failed and is not back' : `failed for ${duration(endMs - beginMs)}`}`,
-        reasons: [isStray && reason.decide !== undefined ? reasons.lostPackets(false, []) : reason],
-        evidence: run.slice(0, 20).map(({ entry }) => entry),
-      };
-    }),
-  );
 }
 
 /** Light loss takes a path down only now and then. Such flaps belong to the loss next to them. */
@@ -322,7 +295,8 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
     const fault = faults[placeOf(faults, episode.beginMs - 2_000, ({ endMs }) => endMs)];
     const hasCard =
       episode.reasons[0]?.evidence.some(
-        ({ sign }) => sign.kind === 'card' || (sign.kind === 'link' && sign.card !== undefined),
+        ({ sign }) =>
+          sign.kind === 'card' || sign.kind === 'trigger' || (sign.kind === 'link' && sign.card !== undefined),
       ) === true;
     if (fault === undefined || !isOfNetwork(episode) || episode.endMs < fault.beginMs - 2_000) return true;
     if (hasCard && causesOf(fault)[0] !== 'link-down') return true;
@@ -347,6 +321,32 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
     };
   });
 
+  // A fault of one link shows only when the link before it has failed.
+  const taken = new Set<Symptom>();
+  const longDowns =
+    timeline.links > 1 ? downs.filter(({ entry, endMs }) => endMs - entry.timeMs >= FLAP_MS).sort(byBegin) : [];
+  const told = whole.map((fault): Episode => {
+    const from = placeOf(longDowns, fault.beginMs - GAP_MS, ({ beginMs }) => beginMs);
+    const own = longDowns
+      .slice(
+        from,
+        placeOf(longDowns, fault.beginMs + 2_000, ({ beginMs }) => beginMs),
+      )
+      .filter(({ endMs }) => endMs > fault.beginMs);
+    const [prelude, ...more] = fault.effect === null ? [] : linkEpisodes(timeline, own);
+    if (prelude === undefined || more.length > 0) return fault;
+    for (const down of own) taken.add(down);
+    const nodes = prelude.nodes.length === 1 && fault.nodes.length > 1 ? prelude.nodes : fault.nodes;
+    const down = own[0]?.entry.sign;
+    const link =
+      timeline.links === 2 && down?.kind === 'link' && down.link < 2 ? `Link ${1 - down.link}` : 'The next link';
+    return {
+      ...fault,
+      nodes,
+      prelude,
+      effect: `${link} took over and was faulty for ${duration(fault.endMs - fault.beginMs)}`,
+    };
+  });
   const explained = coveredBy([...kept, ...whole]);
   // Nodes that do not agree on a ring try again, so a link may be down for several timeouts before its node drops out.
   const isOut = coveredBy([...kept, ...whole].filter(({ effect }) => effect === null));
@@ -354,7 +354,7 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
     pair?.some((node) => isOut(node, Math.min(endMs - 2_000, entry.timeMs + GAP_MS))) === true;
   const links = linkEpisodes(
     timeline,
-    downs.filter((down) => isFree(explained)(down) && !leadsToOutage(down)),
+    downs.filter((down) => !taken.has(down) && isFree(explained)(down) && !leadsToOutage(down)),
   );
   const isAlone = isFree(
     coveredBy([...whole, ...links.map((episode) => ({ ...episode, endMs: episode.beginMs + 10_000 }))]),
@@ -362,13 +362,32 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
   const lost = tokens
     .filter(({ entry: { sign } }) => sign.kind === 'ring' || (sign.kind === 'token' && sign.isLost))
     .filter(isAlone);
-  const reformed = inRuns(lost, GAP_MS).map((run) => ({
-    nodes: [...new Set(run.map(({ entry }) => entry.node))],
-    beginMs: run[0]?.beginMs ?? 0,
-    endMs: lastEnd(run),
-    effect: 'The ring formed anew with the same nodes',
-    reasons: [reasons.tokenLost(run.map(({ entry }) => entry))],
-    evidence: [],
-  }));
-  return [...kept, ...withStrayFlaps(whole, links), ...reformed];
+  const reformed = inRuns(lost, GAP_MS).flatMap((run): Episode | [] => {
+    const lines = run.map(({ entry }) => entry);
+    if (!hasLines(lines)) return [];
+    const [{ node, timeMs }] = lines;
+    const [ring] = timeline.find('ring', node, timeMs, lastEnd(run) + 60_000);
+    const isSame = ring !== undefined && ring.sign.left.length + ring.sign.joined.length === 0;
+    const nodes = [...new Set(lines.map((line) => line.node))];
+    const open: Reason = {
+      ...reasons.unknown('a node stopped or stood still, or the network failed', lines),
+      needs: timeline.roster.names.filter((name) => !nodes.includes(name)).slice(0, 1),
+    };
+    return {
+      nodes,
+      beginMs: timeMs,
+      endMs: lastEnd(run),
+      effect: isSame ? 'The ring formed anew with the same nodes' : `${listed(nodes)} lost the token`,
+      reasons: [isSame ? reasons.tokenLost(lines) : open],
+      evidence: isSame ? [ring] : [],
+    };
+  });
+  return [
+    ...kept,
+    ...withStrayFlaps(told, inOne(links)),
+    ...reformed,
+    ...faultyRings(timeline).filter(
+      ({ beginMs }) => !timeline.roster.names.some((node) => isOut(node, beginMs + 5_000)),
+    ),
+  ];
 }

@@ -3,17 +3,14 @@ import type { Entry } from '../log-file.ts';
 import { reunionMs, SAME_MOMENT_MS, type Parting, type Rings, type Split } from '../timeline/splits.ts';
 import { lastBefore, within, type Timeline } from '../timeline/timeline.ts';
 import { byBegin, causesOf, type Episode, type Reason } from './episode.ts';
-import { fateOf, LONGEST_SPLIT_MS, resetDuring, type Absence, type Fate } from './fate.ts';
-import { cardsDown, cutReason, keyReason, linksDown, versionReason, type Cut } from './paths.ts';
+import { BOOT_LINES_MS, fateOf, LONGEST_SPLIT_MS, resetDuring, type Absence, type Fate } from './fate.ts';
+import { cardsDown, cutReason, keyReason, linksDown, lossReason, versionReason, type Cut } from './paths.ts';
 import * as reasons from './reasons.ts';
 
 /** A running engine finds the others within seconds. After this time something else keeps it out. */
 const REJOIN_MS = 20_000;
 /** The token timeout of Corosync 2, which does not log it. */
 const USUAL_TOKEN_MS = 1_650;
-
-/** In a syslog, some lines of a boot come before the kernel's first one. */
-const BOOT_LINES_MS = 2_000;
 
 const otherOf = ({ nodes }: Parting, node: string): string => (nodes[0] === node ? nodes[1] : nodes[0]);
 
@@ -23,7 +20,7 @@ function onsetOf(timeline: Timeline, { timeMs, partings }: Split): number {
   if (first === undefined) return timeMs;
   const fromMs = Math.max(timeMs - LONGEST_SPLIT_MS, ...partings.map(({ sinceMs }) => sinceMs));
   const { sign } = first.entry;
-  if (sign.kind !== 'ring' && sign.kind !== 'members' && sign.kind !== 'boot' && sign.kind !== 'start') return timeMs;
+  if (!['ring', 'members', 'peer', 'boot', 'start'].includes(sign.kind)) return timeMs;
   const silentMs = Math.max(
     0,
     ...timeline.find('left', null, timeMs - 100, timeMs + SAME_MOMENT_MS).map((entry) => entry.sign.silentMs ?? 0),
@@ -33,6 +30,12 @@ function onsetOf(timeline: Timeline, { timeMs, partings }: Split): number {
   const losses = timeline.find('token', null, fromMs, timeMs).filter((entry) => entry.sign.isLost);
   const lost = losses.find((entry) => entry.timeMs >= (losses.at(-1)?.timeMs ?? 0) - (entry.sign.ms ?? USUAL_TOKEN_MS));
   if (lost !== undefined) return Math.max(fromMs, lost.timeMs - (lost.sign.ms ?? USUAL_TOKEN_MS));
+  const gone = partings.map(({ nodes }) => nodes[1]);
+  const down = timeline
+    .find('link', null, Math.max(fromMs, timeMs - 15_000), timeMs)
+    .find((entry) => !entry.sign.isUp && gone.includes(timeline.nameOf(entry.sign.peer)));
+  if (down !== undefined && sign.kind !== 'boot' && sign.kind !== 'start' && down.program === 'corosync')
+    return down.timeMs;
   // Nobody saw the nodes go, so the last line of any of them is the best that is known.
   if (sign.kind === 'boot') {
     const lastLines = partings.map(
@@ -126,12 +129,13 @@ class SplitJudge {
     return {
       node,
       others: own.map((parting) => otherOf(parting, node)),
+      seen: (own.find(({ entry }) => entry.node !== node) ?? own[0] ?? this.#split.partings[0]).entry,
       sinceMs: Math.max(...own.map(({ sinceMs }) => sinceMs)),
       onsetMs: this.#onsetMs,
       splitMs: Math.min(...own.map(({ timeMs }) => timeMs)),
       backMs: Math.min(...own.map(reunionMs)),
       views: this.#rings.views.get(node) ?? [],
-      isSeenInRing: own.some(({ entry: { sign } }) => sign.kind === 'ring' || sign.kind === 'members'),
+      isSeenInRing: own.some(({ entry: { sign } }) => ['ring', 'members', 'peer'].includes(sign.kind)),
     };
   }
 
@@ -160,10 +164,9 @@ class SplitJudge {
           .find('link', node, parting.timeMs, untilMs)
           .some(({ sign }) => sign.isUp && timeline.nameOf(sign.peer) !== other);
         const apart = views.filter(({ members }) => !members.includes(other));
-        const size =
-          apart.length > 0
-            ? Math.max(...apart.map(({ members }) => members.length))
-            : partings.filter((one) => one.nodes.includes(other)).length;
+        // A node that was away before does not count for the side that it returns to.
+        const earlier = lastBefore(this.#rings.views.get(node) ?? [], this.#onsetMs)?.members;
+        const sizes = apart.map(({ members }) => members.filter((one) => earlier?.includes(one) ?? true).length);
         const hasCard = cardsDown(timeline, this.#cut([node], [other], Infinity)).length === 0;
         const hasQuorum = !timeline
           .find('quorum', node, parting.timeMs - 500, parting.timeMs + 15_000)
@@ -171,6 +174,14 @@ class SplitJudge {
         const hasSurvived = !timeline
           .find('fence', null, parting.timeMs, Math.min(reunionMs(parting), parting.timeMs + LONGEST_SPLIT_MS))
           .some(({ sign }) => sign.state === 'done' && sign.peer !== null && timeline.nameOf(sign.peer) === node);
+        // A log that lists no members may be of a ring of any size.
+        const isOpen =
+          hasQuorum && apart.length > 0 && apart.every(({ isGuessed }) => isGuessed) && !timeline.logs.has(other);
+        const size = isOpen
+          ? 1_000
+          : apart.length > 0
+            ? Math.max(...sizes)
+            : partings.filter((one) => one.nodes.includes(other)).length;
         return [hasCard, hearsThird, apart.length > 0, hasQuorum, hasSurvived].reduce(
           (rank, is) => rank * 2 + Number(is),
           size,
@@ -216,14 +227,19 @@ class SplitJudge {
         timeline.find('start', other, beginMs, backMs).length === 0 &&
         timeline.find('stop', other, beginMs, backMs).length === 0,
     );
-    const isKeptOut =
-      hasRunningPeer &&
-      arePeersUp &&
-      mismatch.length === 0 &&
-      reset === null &&
-      stillOutMs > REJOIN_MS &&
-      within(absence.views, runsMs, backMs - 1).length > 0;
-    const cut = isKeptOut ? [cutReason(timeline, { ...this.#cut([node], others, backMs), seenMs: runsMs })] : [];
+    const isKeptOut = hasRunningPeer && arePeersUp && mismatch.length === 0 && reset === null && stillOutMs > REJOIN_MS;
+    const [alone] = within(absence.views, runsMs, backMs - 1);
+    const silence = isKeptOut ? timeline.coverage.silence(node, 'engine', runsMs, runsMs + REJOIN_MS) : null;
+    const cut: Reason[] =
+      silence === null || alone === undefined
+        ? []
+        : [
+            cutReason(timeline, { ...this.#cut([node], others, backMs), seenMs: runsMs }) ?? {
+              ...reasons.cutSomehow([alone.entry]),
+              text: 'it ran again, but did not reach the others',
+              silences: [silence],
+            },
+          ];
     const found = [...(isReplaced ? [] : [reason]), ...mismatch, ...cut, ...(reset === null ? [] : [reset])];
     const evidence = [...ringLines(partings), ...(isReplaced ? reason.evidence : [])];
     const isUnseen = beginMs === this.#onsetMs && this.#split.partings[0]?.entry.sign.kind === 'boot';
@@ -239,7 +255,6 @@ class SplitJudge {
     const links = linksDown(timeline, cut);
     const mismatch = this.#mismatch(absence);
     const isBrief = absence.backMs - absence.splitMs < 2 * (absence.splitMs - absence.onsetMs) + SAME_MOMENT_MS;
-    const whole = cutReason(timeline, cut);
     // A ring needs a path between every two members, so one of the two ends of a broken path is left out.
     const ends = new Set(
       links.flatMap((entry) => [entry.node, timeline.nameOf(entry.sign.peer)]).filter((one) => one !== node),
@@ -248,16 +263,20 @@ class SplitJudge {
       ends.size === 1 && absence.others.length > 1 && links.some((entry) => entry.node === node) && !isBrief
         ? ends
         : [];
-    const reason = peer !== undefined && whole.decide !== undefined ? reasons.cutSomehow(whole.evidence, peer) : whole;
+    const reason = cutReason(timeline, cut) ?? lossReason(timeline, cut, [absence.seen, ...links], peer);
     // knet logs each link that fails. Nodes that part briefly without that only failed to agree on a ring in time.
     const hasOnlyDisagreed =
-      isBrief && links.length === 0 && reason.decide !== undefined && timeline.all('link').length > 0;
+      isBrief &&
+      links.length === 0 &&
+      reason.decide !== undefined &&
+      timeline.all('link').length > 0 &&
+      timeline.coverage.silence(node, 'engine', this.#onsetMs, absence.splitMs) !== null;
     if (hasOnlyDisagreed && hasCulprit) return [];
     const reset = resetDuring(timeline, absence, true);
     const first =
       mismatch.length > 0 && reason.decide !== undefined
         ? mismatch
-        : [hasOnlyDisagreed ? reasons.tokenLost([]) : reason, ...mismatch];
+        : [hasOnlyDisagreed ? reasons.tokenLost([absence.seen]) : reason, ...mismatch];
     const token = lastBefore(timeline.all('token', node), absence.splitMs);
     return [
       {
@@ -329,8 +348,9 @@ export function together(episodes: readonly Episode[]): Episode[] {
     const like = at < 0 ? undefined : result[from + at];
     if (like === undefined) result.push(episode);
     else {
-      const both = like.reasons.map((reason, index) => ({
+      const both = like.reasons.map((reason, index): Reason => ({
         ...reason,
+        silences: [...(reason.silences ?? []), ...(episode.reasons[index]?.silences ?? [])],
         evidence: [...reason.evidence, ...(episode.reasons[index]?.evidence ?? [])],
       }));
       result[from + at] = {

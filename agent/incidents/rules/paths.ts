@@ -1,8 +1,9 @@
 /** Finds why running nodes did not reach each other: a cut, another key, or another corosync.conf. */
 import type { Entry } from '../log-file.ts';
 import type { Timeline } from '../timeline/timeline.ts';
-import { listed, type Reason } from './episode.ts';
+import { hasLines, listed, type Lines, type Reason } from './episode.ts';
 import * as reasons from './reasons.ts';
+import { isProofOfCut, triggerReason } from './triggers.ts';
 
 /** The engine asks a silent peer several times a second, so a peer that was heard so lately has not stopped sending. */
 const JUST_HEARD_MS = 400;
@@ -17,8 +18,12 @@ export interface Cut {
 }
 
 /** The network cards of these nodes that went down when the cut began. */
-export const cardsDown = (timeline: Timeline, { nodes, onsetMs, seenMs }: Cut): Entry<'card' | 'link'>[] =>
+export const cardsDown = (
+  timeline: Timeline,
+  { nodes, onsetMs, seenMs }: Cut,
+): readonly Entry<'card' | 'link' | 'trigger'>[] =>
   nodes.flatMap((node) => [
+    ...timeline.find('trigger', node, onsetMs - 5_000, seenMs + 3_000).filter(isProofOfCut),
     ...timeline.find('card', node, onsetMs - 5_000, seenMs + 500).filter(({ sign }) => !sign.isUp),
     ...timeline.find('link', node, onsetMs, seenMs + 5_000).filter(({ sign }) => sign.card !== undefined),
   ]);
@@ -31,13 +36,16 @@ export const linksDown = (timeline: Timeline, { nodes, others, onsetMs, seenMs, 
     );
   });
 
-export function cutReason(timeline: Timeline, cut: Cut): Reason {
+/** The reason where the lines show how the path has failed. */
+export function cutReason(timeline: Timeline, cut: Cut): Reason | null {
   const { nodes, others, onsetMs, seenMs, endMs } = cut;
   const links = linksDown(timeline, cut);
   const cards = cardsDown(timeline, cut);
-  const [card] = cards;
-  if (card !== undefined) {
-    const name = card.sign.kind === 'card' ? card.sign.name : (card.sign.card ?? '');
+  const triggers = cards.filter((line): line is Entry<'trigger'> => line.sign.kind === 'trigger');
+  if (hasLines(triggers)) return triggerReason(triggers);
+  if (hasLines(cards)) {
+    const [card] = cards;
+    const name = card.sign.kind === 'card' ? card.sign.name : card.sign.kind === 'link' ? (card.sign.card ?? '') : '';
     const ups = timeline
       .find('card', card.node, card.timeMs, endMs)
       .filter(({ sign }) => sign.isUp && sign.name === name);
@@ -50,20 +58,43 @@ export function cutReason(timeline: Timeline, cut: Cut): Reason {
     return isAcross && (sign.how === 'deaf' || (sign.silentMs ?? 0) > 0);
   });
   const told = links.filter(({ sign }) => sign.arrives !== undefined);
-  const heard =
+  const heard: Entry[] =
     told.length > 0
       ? told.filter(({ sign }) => sign.arrives)
       : lefts.filter(({ sign }) => sign.how === 'deaf' || (sign.silentMs ?? 0) < JUST_HEARD_MS);
-  const [hearer] = heard;
-  if (hearer !== undefined) {
-    const text = nodes.includes(hearer.node)
+  if (hasLines(heard)) {
+    const text = nodes.includes(heard[0].node)
       ? `it heard ${listed(others)}, but its own packets did not arrive`
       : 'its packets arrived, but it received none';
     return reasons.cutOneWay(text, heard);
   }
   const all = [...told, ...lefts];
   const hasBothSides = all.some(({ node }) => nodes.includes(node)) && all.some(({ node }) => !nodes.includes(node));
-  return hasBothSides ? reasons.cutBothWays(told.length > 0 ? told : lefts) : reasons.cutSomehow(links);
+  return hasBothSides && hasLines(all) ? reasons.cutBothWays(all) : null;
+}
+
+/**
+ * The reason where the lines show only that nodes lost each other. A node that stood still logs the same when it wakes, but all at
+ * one moment. `seen` are the lines of the loss.
+ */
+export function lossReason(timeline: Timeline, cut: Cut, seen: Lines, peer?: string): Reason {
+  const { nodes, others, onsetMs, seenMs, endMs } = cut;
+  const [node = ''] = nodes;
+  const losses = (name: string): Entry[] =>
+    timeline
+      .findAny(['token', 'link', 'ring', 'members', 'peer'], name, onsetMs - 500, Math.min(seenMs + 5_000, endMs - 500))
+      .filter(({ sign }) => !(sign.kind === 'link' && sign.isUp));
+  const own = losses(node);
+  const theirs = others.flatMap((other) => losses(other).slice(0, 1));
+  const [first, last] = [own[0], own.at(-1)];
+  const isSpread = first !== undefined && last !== undefined && last.timeMs - first.timeMs >= 900;
+  const isMutual = first !== undefined && theirs.some(({ timeMs }) => Math.abs(timeMs - first.timeMs) <= 1_500);
+  const silence = timeline.coverage.silence(node, 'engine', onsetMs, seenMs);
+  const evidence: Lines = [...seen, ...own.slice(0, 1), ...theirs.slice(0, 1)];
+  if (!isSpread && !isMutual && silence === null) return reasons.cutOrPaused(evidence);
+  const hasRun = (other: string): boolean =>
+    timeline.findAny(['ring', 'members', 'peer', 'link', 'token'], other, onsetMs, seenMs + 5_000).length > 0;
+  return others.some(hasRun) ? reasons.cutSomehow(evidence, peer) : reasons.lostTheOthers(others, evidence);
 }
 
 /** The packets that failed their check, with the sender where it is known. Those of hosts outside the cluster are left out. */
@@ -91,14 +122,16 @@ export function keyReason(
   const packets = badPackets(timeline, fromMs, toMs);
   const own = packets.filter(({ entry, sender }) => entry.node === node || sender === node);
   const partners = new Set(own.map(({ entry, sender }) => (entry.node === node ? sender : entry.node)));
-  if (partners.has(null) || partners.size * 2 > others.length) return reasons.wrongKey(own.map(({ entry }) => entry));
+  const lines = own.map(({ entry }) => entry);
+  if (hasLines(lines) && (partners.has(null) || partners.size * 2 > others.length)) return reasons.wrongKey(lines);
   const unnamed = packets.filter(({ sender }) => sender === null || !timeline.roster.names.includes(sender));
   const complainers = new Set(unnamed.map(({ entry }) => entry.node));
   const isOnlySuspect =
     !timeline.logs.has(node) &&
     complainers.size > 0 &&
     others.every((one) => complainers.has(one) || !timeline.logs.has(one));
-  return isOnlySuspect ? reasons.wrongKey(unnamed.map(({ entry }) => entry)) : null;
+  const complaints = unnamed.map(({ entry }) => entry);
+  return isOnlySuspect && hasLines(complaints) ? reasons.wrongKey(complaints) : null;
 }
 
 export const oddNodeOf = (timeline: Timeline, { node, sign }: Entry<'version'>): string =>
@@ -106,5 +139,5 @@ export const oddNodeOf = (timeline: Timeline, { node, sign }: Entry<'version'>):
 
 export function versionReason(timeline: Timeline, node: string, fromMs: number, toMs: number): Reason | null {
   const lines = timeline.find('version', null, fromMs, toMs).filter((entry) => oddNodeOf(timeline, entry) === node);
-  return lines.length > 0 ? reasons.oldConfig(lines) : null;
+  return hasLines(lines) ? reasons.oldConfig(lines) : null;
 }

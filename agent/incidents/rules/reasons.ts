@@ -1,31 +1,48 @@
-/** The words of each cause: what happened, the remedy, and what would decide a doubt. */
+/**
+ * The words of each cause: what happened, the remedy, and what would decide a doubt. Each takes the lines that show it, and one that
+ * says that a thing did not happen also takes the silence that shows that.
+ */
 import type { Entry } from '../log-file.ts';
-import { duration, type Reason } from './episode.ts';
+import type { Silence } from '../timeline/coverage.ts';
+import { duration, listed, type Lines, type Reason } from './episode.ts';
 
-type Lines = readonly Entry[];
+const seconds = (ms: number): string => (ms < 119_500 ? `${(ms / 1000).toFixed(1)} s` : duration(ms));
 
-const SECOND_LINK = 'A second link on its own network keeps a node in the ring when one fails.';
+const PAUSE_REMEDY =
+  'Find out what held the node up: heavy I/O, swapping, or a snapshot, backup or migration if the node is a virtual machine. Limit that load.';
 
-export const stalled = (daemon: string, ms: number, evidence: Lines): Reason => ({
+export const stalled = (daemon: string, ms: number, tokenMs: number | undefined, evidence: Lines): Reason => ({
   causes: ['stall'],
-  text: `its ${daemon} was not scheduled for ${ms < 119_500 ? `${(ms / 1000).toFixed(1)} s` : duration(ms)}`,
+  text: `its ${daemon} was not scheduled for ${seconds(ms)}`,
   plural: 'they all stood still',
   remedy:
-    'Find out what held the node up: heavy I/O, swapping, or a snapshot or migration if the node is a virtual machine. Limit that load. A longer token timeout only bridges short pauses.',
+    tokenMs === undefined || ms < tokenMs
+      ? PAUSE_REMEDY
+      : `${PAUSE_REMEDY} The token timeout is ${seconds(tokenMs)}${ms < 30_000 ? '; a longer one bridges such a pause, and delays each failover as much' : ''}.`,
   evidence,
 });
 
-export const sleptThrough = (daemon: string, evidence: Lines): Reason => ({
-  ...stalled(daemon, 0, evidence),
+export const sleptThrough = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
+  ...stalled(daemon, 0, undefined, evidence),
   text: `its ${daemon} noticed nothing until later, so it stood still`,
+  silences: [silence],
 });
 
 export const stopped = (daemon: string, isBack: boolean, evidence: Lines): Reason => ({
   causes: ['restart'],
   text: `its ${daemon} was ${isBack ? 'restarted' : 'stopped'} in order`,
   plural: `they were ${isBack ? 'restarted' : 'stopped'} in order`,
-  remedy: isBack ? null : 'Start it again, unless the node was taken out on purpose.',
+  remedy: isBack ? null : 'Start it again, unless that was done or the node was taken out on purpose.',
   evidence,
+});
+
+/** The other nodes cannot tell a stop of the engine from a shutdown. `shown`: their line on it, or that they lack one on a failure. */
+export const saidGoodbye = (evidence: Lines, shown: Entry<'left'> | Silence): Reason => ({
+  causes: ['restart'],
+  text: 'it left the ring in order',
+  plural: 'they left the ring in order',
+  remedy: null,
+  ...('sign' in shown ? { evidence: [shown, ...evidence] } : { evidence, silences: [shown] }),
 });
 
 export const shutDown = (isBack: boolean, evidence: Lines): Reason => ({
@@ -40,8 +57,28 @@ export const shutDown = (isBack: boolean, evidence: Lines): Reason => ({
 export const crashed = (daemon: string, how: string, evidence: Lines): Reason => ({
   causes: ['crash'],
   text: `its ${daemon} ${how}`,
-  remedy:
-    'Look for a core dump with coredumpctl, and for a person or script that killed the process. Install the present version.',
+  remedy: /assert|segm|SEGV|ABRT|core/.test(how)
+    ? 'That is a fault of the program. Install its present version, and report the core dump (coredumpctl) if it recurs.'
+    : 'Look for a core dump with coredumpctl, and for a person or script that ended the process.',
+  evidence,
+});
+
+/** The kernel ends a process with this signal when memory runs out. */
+export const killedSomehow = (daemon: string, how: string, evidence: Lines): Reason => ({
+  ...crashed(daemon, how, evidence),
+  causes: ['crash', 'out-of-memory'],
+  decide: 'The kernel’s lines would show whether memory had run out.',
+});
+
+export const endedWithoutStop = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
+  ...crashed(daemon, 'ended without a stop while the node kept running', evidence),
+  silences: [silence],
+});
+
+export const badConfig = (evidence: Lines<'bad-config'>): Reason => ({
+  causes: ['bad-config'],
+  text: `its Corosync refused its configuration (${evidence[0].sign.why})`,
+  remedy: 'Run pvecm conf check on /etc/corosync/corosync.conf of that node, and check that its authkey exists.',
   evidence,
 });
 
@@ -57,66 +94,92 @@ export const starved = (daemon: string, evidence: Lines): Reason => ({
   causes: ['out-of-memory'],
   text: `memory ran out, and its ${daemon} was killed`,
   remedy:
-    'Give the guests less memory than the node has, limit the ZFS cache, and check the memory limit of the service.',
+    'The kernel’s report lists what used the memory. Give the guests less than the node has, limit the ZFS cache, and check the memory limit of the service.',
   evidence,
 });
 
 export const outOfMemory = (evidence: Lines): Reason => ({ ...starved('', evidence), text: 'its memory ran out' });
 
-export const BMC_DECIDES = 'The event log of its BMC would decide (ipmitool sel list).';
+const BMC = 'the event log of its BMC (ipmitool sel list)';
 
-const POWER_REMEDY = 'Check its power supply, and the event log of its BMC (ipmitool sel list).';
-
-export const lostPower = (evidence: Lines): Reason => ({
+export const lostPower = (evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss'],
   text: 'it lost power or was reset, since it started again without a shutdown',
   plural: 'they lost power or were reset, since they started again without a shutdown',
-  remedy: POWER_REMEDY,
+  remedy: `Check the power supply, and ${BMC}. A crash of the kernel may leave no line; kdump or netconsole would catch the next one.`,
+  isReset: true,
+  evidence,
+  silences: [silence],
+});
+
+/** The node's log lacks the time before the boot, in which it may have been cut off and fenced. */
+export const mayHaveLostPower = (what: string, evidence: Lines): Reason => ({
+  ...unknown(
+    `it stopped answering and ${what} again, so it may have lost power or been reset`,
+    evidence,
+    `they stopped answering and ${what} again, so they may have lost power or been reset`,
+  ),
+  causes: ['power-loss', 'unknown'],
+  decide: `Its last lines before that would decide, and ${BMC}.`,
+});
+
+/** sbd's watchdog fires within seconds, and the journal loses the lines that it had not written to the disk by then. */
+export const cutOrDead = (evidence: Lines): Reason => ({
+  causes: ['link-down', 'power-loss'],
+  text: 'it stopped answering and was reset, and a reset loses the last lines of a log. Either it was cut off and sbd’s watchdog reset it, or it lost power or froze',
+  plural:
+    'they stopped answering and were reset, and a reset loses the last lines of a log. Either they were cut off and sbd’s watchdogs reset them, or they lost power',
+  remedy: 'Check its network first.',
+  advice: 'links',
+  decide: `The log of its switch port would decide, or ${BMC}.`,
   isReset: true,
   evidence,
 });
 
-export const crashedOrLostPower = (daemon: string, evidence: Lines): Reason => ({
+export const crashedOrLostPower = (daemon: string, evidence: Lines, silence: Silence): Reason => ({
   causes: ['power-loss', 'crash'],
   text: `its ${daemon} started again without a stop, so the node lost power or the process crashed`,
   remedy: null,
   decide: 'The boots of the node would decide: journalctl --list-boots.',
   evidence,
+  silences: [silence],
 });
 
-export const wentSilent = (mayHaveCrashed: boolean): Reason => ({
-  causes: mayHaveCrashed ? ['power-loss', 'stall', 'crash'] : ['power-loss', 'stall'],
-  text: `its log ends there, so it lost power${mayHaveCrashed ? ', crashed' : ''} or froze`,
-  plural: `their logs end there, so they lost power${mayHaveCrashed ? ', crashed' : ''} or froze`,
+export const wentSilent = (evidence: Lines, silence: Silence): Reason => ({
+  causes: ['power-loss', 'stall'],
+  text: 'its log has nothing more until its next start, so it lost power or froze',
+  plural: 'their logs have nothing more until their next start, so they lost power or froze',
   remedy: null,
-  decide: 'Its console would decide, or its log once it is back.',
-  evidence: [],
-});
-
-export const engineSilent = (daemon: string, hasWatcher: boolean): Reason => ({
-  causes: hasWatcher ? ['stall'] : ['stall', 'crash'],
-  text: `its ${daemon} ${hasWatcher ? 'stood still' : 'stood still or crashed'} while other programs went on`,
-  remedy: 'Look at the state of the process with ps, and restart it.',
-  ...(!hasWatcher && { decide: 'Whether the process still exists would decide.' }),
-  evidence: [],
-});
-
-export const noLog = (node: string): Reason => ({
-  causes: ['unknown'],
-  text: 'it stopped answering, and there is no log of it for that time',
-  plural: 'they stopped answering, and there is no log of them for that time',
-  remedy: null,
-  decide: `The log of ${node} would decide: to the others a cut link, a pause, a crash and a power loss look the same.`,
-  evidence: [],
-});
-
-export const fenced = (by: 'watchdog' | 'cluster', why: string | undefined, evidence: Lines): Reason => ({
-  causes: ['fenced'],
-  text: `${by === 'watchdog' ? 'its watchdog fenced it' : 'the cluster fenced it'}${why === undefined ? '' : ` (${why})`}`,
-  plural: by === 'watchdog' ? 'their watchdogs fenced them' : 'the cluster fenced them',
-  remedy: 'Fencing protects the disks of HA guests. Remove what led to it, and leave fencing on.',
-  isReset: true,
+  decide: `The answer is in ${BMC}.`,
   evidence,
+  silences: [silence],
+});
+
+/** `watcher`: the silence of a program that would have logged the end of the engine. */
+export const engineSilent = (daemon: string, evidence: Lines, silence: Silence, watcher: Silence | null): Reason => ({
+  causes: watcher === null ? ['stall', 'crash'] : ['stall'],
+  text: `its ${daemon} ${watcher === null ? 'stood still or crashed' : 'stood still'} while other programs went on`,
+  remedy: 'Look at the state of the process with ps, and restart it.',
+  ...(watcher === null && { decide: 'Whether the process still existed would decide.' }),
+  evidence,
+  silences: watcher === null ? [silence] : [silence, watcher],
+});
+
+/** `text` says what the lines show, and no more. */
+export const unknown = (text: string, evidence: Lines, plural = text): Reason => ({
+  causes: ['unknown'],
+  text,
+  plural,
+  remedy: null,
+  decide: 'More of the logs would decide.',
+  evidence,
+});
+
+export const noLog = (node: string, hasLog: boolean, evidence: Lines): Reason => ({
+  ...(hasLog
+    ? unknown('its own lines do not show why', evidence, 'their own lines do not show why')
+    : unknown('there is no log of it that would show why', evidence, 'there is no log of them that would show why')),
+  decide: `The log of ${node} would decide: to the others a cut link, a pause, a crash and a power loss look the same.`,
 });
 
 export const diskFault = (fault: 'full' | 'failing', evidence: Lines): Reason => ({
@@ -138,7 +201,7 @@ export const wrongKey = (evidence: Lines): Reason => ({
   evidence,
 });
 
-export function oldConfig(evidence: readonly Entry<'version'>[]): Reason {
+export function oldConfig(evidence: Lines<'version'>): Reason {
   const { odd = null, usual = null } = evidence.find(({ sign }) => sign.odd !== null)?.sign ?? {};
   return {
     causes: ['old-config'],
@@ -156,7 +219,9 @@ export const cardDown = (card: string, evidence: Lines): Reason => ({
   causes: ['link-down'],
   text: `its network card ${card} lost its link`,
   plural: 'their network cards lost their links',
-  remedy: `Check the cable, the switch port and the driver of that card. ${SECOND_LINK}`,
+  remedy: 'Check the cable, the switch port and the driver of that card.',
+  pluralRemedy: 'Check the switch that these cards share: its power, its uptime and its updates.',
+  advice: 'links',
   evidence,
 });
 
@@ -164,7 +229,8 @@ export const cutBothWays = (evidence: Lines): Reason => ({
   causes: ['link-down'],
   text: 'no packet passed in either direction',
   plural: 'no packet passed in either direction',
-  remedy: `Check the switches and firewalls between the nodes. ${SECOND_LINK}`,
+  remedy: 'Check the switches and firewalls between the nodes.',
+  advice: 'links',
   evidence,
 });
 
@@ -176,13 +242,52 @@ export const cutOneWay = (text: string, evidence: Lines): Reason => ({
   evidence,
 });
 
+const CARD_DECIDES =
+  'A "Link is Down" of the kernel or the switch at that time would decide, or the card’s counters (ip -s -s link).';
+
+/** `evidence` must show that the node ran meanwhile. */
 export const cutSomehow = (evidence: Lines, peer?: string): Reason => ({
   causes: ['link-down', 'one-way'],
-  text: `it kept running, but its link${peer === undefined ? '' : ` to ${peer}`} was down or passed packets in one direction only`,
-  plural: 'they kept running, but the link was down or passed packets in one direction only',
-  remedy: `Check the cable, the switch port and the firewall. ${SECOND_LINK}`,
-  decide:
-    'A "Link is Down" of the kernel or the switch at that time would decide, or the card’s counters (ip -s -s link).',
+  text: `it kept running, but the network${peer === undefined ? '' : ` to ${peer}`} did not carry its packets in one direction or both`,
+  plural: 'they kept running, but the network did not carry their packets in one direction or both',
+  remedy: 'Check the cable, the switch port and the firewall.',
+  pluralRemedy: 'Check the switches and firewalls between them.',
+  advice: 'links',
+  decide: CARD_DECIDES,
+  evidence,
+});
+
+/** Only the node's own log is there. */
+export const lostTheOthers = (others: readonly string[], evidence: Lines): Reason => ({
+  ...cutSomehow(evidence),
+  causes: ['link-down', 'one-way', 'unknown'],
+  text: `it kept running and lost ${listed(others.length > 4 ? [`${others.length} nodes`] : others)} at once, so the network failed, unless ${others.length > 1 ? 'they all' : 'that node'} stopped`,
+  plural: 'they kept running and lost the other nodes at once, so the network failed, unless those all stopped',
+  needs: others.slice(0, 1),
+});
+
+export const cutOrPaused = (evidence: Lines): Reason => ({
+  ...unknown(
+    'it lost the other nodes, because the network failed or it stood still',
+    evidence,
+    'they lost the other nodes, because the network failed or they stood still',
+  ),
+  causes: ['link-down', 'stall', 'unknown'],
+});
+
+export const linkSilent = (peers: readonly string[], isBrief: boolean, evidence: Lines): Reason => ({
+  ...unknown(
+    `${listed(peers)} did not answer, and the lines do not show whether the network or a node was at fault`,
+    evidence,
+  ),
+  causes: isBrief ? ['packet-loss', 'link-down', 'unknown'] : ['link-down', 'unknown'],
+  needs: peers.slice(0, 1),
+});
+
+export const deadSwitch = (link: number, evidence: Lines): Reason => ({
+  causes: ['link-down', 'switch'],
+  text: 'all its paths went down at once, which points to the network that they share',
+  remedy: `Check the switch of link ${link}: its power, its uptime, spanning tree and its VLAN. A firewall rule on all nodes looks the same.`,
   evidence,
 });
 
@@ -190,15 +295,27 @@ export const lostPackets = (isCertain: boolean, evidence: Lines): Reason => ({
   causes: isCertain ? ['packet-loss'] : ['packet-loss', 'link-down'],
   text: isCertain ? 'the network lost packets' : 'the network lost packets, or the link went down again and again',
   remedy:
-    'Look for errors and drops on the card (ip -s link) and on the switch port. Keep storage, backups and migrations off the ring’s network.',
+    'Look for errors and drops on the card (ip -s link) and on the switch port. If storage, backups or migrations share the ring’s network, move them off it.',
   ...(!isCertain && { decide: 'The carrier changes of the card (ip -s -s link) or of the switch port would decide.' }),
   evidence,
 });
 
+const MTU_REMEDY =
+  'Give all cards, bridges and switch ports of that path the same MTU. Test it with ping -M do -s 1472.';
+
 export const tooLarge = (bytes: number | null, evidence: Lines): Reason => ({
   causes: ['mtu'],
   text: `large packets were lost while small ones passed${bytes === null ? '' : `, and the MTU fell to ${bytes}`}`,
-  remedy: 'Give all cards, bridges and switch ports of that path the same MTU. Test it with ping -M do -s 1472.',
+  remedy: MTU_REMEDY,
+  evidence,
+});
+
+/** The token goes from node to node, and messages go to all by multicast unless the transport is knet or udpu. */
+export const neverArrived = (evidence: Lines): Reason => ({
+  causes: ['mtu', 'multicast', 'packet-loss'],
+  text: 'the token passed, but the same message was lost again and again',
+  remedy: `${MTU_REMEDY} If the ring uses multicast, give the switch an IGMP querier or change to unicast.`,
+  decide: 'That ping would decide, and for multicast omping over ten minutes.',
   evidence,
 });
 
@@ -208,13 +325,5 @@ export const tokenLost = (evidence: Lines): Reason => ({
   plural: 'the token was lost on the network, or a node held it up',
   remedy: null,
   decide: 'The drops of the cards (ip -s link) and the load of the nodes at that time would decide.',
-  evidence,
-});
-
-export const witnessAway = (evidence: Lines): Reason => ({
-  causes: ['unknown'],
-  text: 'the witness was off, or the network to it was down',
-  remedy: 'Check the host of the witness, and the way to its TCP port.',
-  decide: 'The log of the witness would decide.',
   evidence,
 });

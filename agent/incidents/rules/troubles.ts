@@ -6,42 +6,25 @@ import {
   causesOf,
   commonNodes,
   coveredBy,
+  hasLines,
   inRuns,
   lastEnd,
   listed,
+  runsOf,
   type Covered,
   type Episode,
   type Reason,
 } from './episode.ts';
+import { TEST_BURST_MS } from './changes.ts';
+import { deathOf, withoutStop } from './fate.ts';
 import { badPackets, oddNodeOf } from './paths.ts';
 import * as reasons from './reasons.ts';
 
-interface Run<Line extends Entry> {
-  readonly node: string;
-  readonly beginMs: number;
-  readonly endMs: number;
-  readonly lines: Line[];
-}
-
-function runsOf<Line extends Entry>(
-  lines: readonly Line[],
-  gapMs: number,
-  nodeOf = (line: Line): string => line.node,
-): Run<Line>[] {
-  return [...Map.groupBy(lines, nodeOf)].flatMap(([node, own]) =>
-    inRuns(
-      own.map((line) => ({ line, beginMs: line.timeMs, endMs: lastMsOf(line) })),
-      gapMs,
-    ).map((run) => ({
-      node,
-      beginMs: run[0]?.beginMs ?? 0,
-      endMs: lastEnd(run),
-      lines: run.map(({ line }) => line),
-    })),
-  );
-}
-
-const episode = ({ node, beginMs, endMs }: Omit<Run<Entry>, 'lines'>, effect: string, reason: Reason): Episode => ({
+const episode = (
+  { node, beginMs, endMs }: { node: string; beginMs: number; endMs: number },
+  effect: string,
+  reason: Reason,
+): Episode => ({
   nodes: [node],
   beginMs,
   endMs,
@@ -69,7 +52,7 @@ export function withDiskFaults(timeline: Timeline, outages: readonly Episode[]):
     return episode(
       { node, beginMs, endMs },
       `${node} could not store the cluster’s files`,
-      reasons.diskFault(lines[0]?.sign.fault ?? 'failing', [...lines, ...kernel]),
+      reasons.diskFault(lines[0].sign.fault, [...lines, ...kernel]),
     );
   });
   // A disk stays faulty until pmxcfs writes again, however seldom that is logged.
@@ -107,11 +90,12 @@ function withKernelCause(timeline: Timeline, outage: Episode): Episode {
     .find('hung', node, outage.beginMs - 30_000, toMs)
     .filter(({ sign }) => sign.task !== null && DISK_TASK.test(sign.task));
   const memory = causesOf(outage)[0] === 'stall' ? timeline.find('no-memory', node, outage.beginMs - 5_000, toMs) : [];
-  if (memory.length > 0) return { ...outage, reasons: [reasons.outOfMemory(memory), ...outage.reasons] };
-  if (errors.length + hung.length === 0) return outage;
+  if (hasLines(memory)) return { ...outage, reasons: [reasons.outOfMemory(memory), ...outage.reasons] };
+  const lines = [...errors, ...hung];
+  if (!hasLines(lines)) return outage;
   return {
     ...outage,
-    reasons: [reasons.diskFault(errors[0]?.sign.fault ?? 'failing', [...errors, ...hung]), ...outage.reasons],
+    reasons: [reasons.diskFault(errors[0]?.sign.fault ?? 'failing', lines), ...outage.reasons],
   };
 }
 
@@ -122,16 +106,24 @@ export function shortStalls(timeline: Timeline, covered: Covered): Episode[] {
     const { sign, timeMs } = run.lines.reduce((a, b) => (b.sign.ms > a.sign.ms ? b : a));
     const daemon = sign.daemon === 'pmxcfs' ? 'pmxcfs' : timeline.engineOf(run.node, timeMs);
     const beginMs = Math.min(run.beginMs, timeMs - sign.ms);
-    return withKernelCause(
-      timeline,
-      episode(
-        { ...run, beginMs },
-        `${run.node} stood still and stayed in the ring`,
-        reasons.stalled(daemon, sign.ms, run.lines),
-      ),
+    const tokenMs = run.lines.find((line) => line.sign.tokenMs !== undefined)?.sign.tokenMs;
+    // The others form a ring without the node, and it then logs one of its own.
+    const untilMs = timeline.logs.get(run.node)?.isRead === true ? timeMs : timeMs + 10_000;
+    const silence = timeline.coverage.silence(
+      run.node,
+      'engine',
+      timeMs,
+      untilMs,
+      timeline.find('ring', null, beginMs, timeMs + 10_000),
     );
+    const effect = `${run.node} stood still${silence === null || sign.ms >= (tokenMs ?? Infinity) ? '' : ' and stayed in the ring'}`;
+    const stall = episode({ ...run, beginMs }, effect, reasons.stalled(daemon, sign.ms, tokenMs, run.lines));
+    return withKernelCause(timeline, { ...stall, silences: silence === null ? [] : [silence] });
   });
 }
+
+/** Our own pmxcfs also ends like this when a host creates or joins a cluster. */
+const OWN_STOP = 'pmxcfs ends in order';
 
 /** pmxcfs has ended while Corosync went on, so /etc/pve was away on that node. */
 function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode[] {
@@ -141,10 +133,10 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
     ...timeline.all('stop'),
     ...timeline.all('start'),
   ].filter(
-    ({ node, sign, timeMs }) =>
+    ({ node, sign, timeMs, text }) =>
       sign.daemon === 'pmxcfs' &&
       timeline.engineOf(node, timeMs) === 'Corosync' &&
-      (lastBefore(rings.views.get(node) ?? [], timeMs)?.members.length ?? 2) > 1 &&
+      (lastBefore(rings.views.get(node) ?? [], timeMs)?.members.length ?? (text === OWN_STOP ? 1 : 2)) > 1 &&
       !covered(node, timeMs),
   );
   const found: Episode[] = [];
@@ -154,28 +146,35 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
       const [first] = lines;
       const beginMs = (first ?? start)?.timeMs ?? 0;
       const all = [...lines, ...(start === undefined ? [] : [start])];
-      const death = lines.find(({ sign }) => sign.kind === 'died')?.sign;
+      const deaths = lines.filter((line): line is Entry<'died' | 'out-of-memory'> => line.sign.kind !== 'stop');
       // At a boot or a shutdown Corosync starts or stops too.
       const isWithEngine = [
         ...timeline.find('start', node, beginMs - 30_000, beginMs + 30_000),
         ...timeline.find('stop', node, beginMs - 30_000, beginMs + 30_000),
       ].some(({ sign }) => sign.daemon !== 'pmxcfs');
       const hasRunBefore =
-        timeline.lastLineMs(node, beginMs - 5_000) !== null &&
-        timeline.find('boot', node, beginMs - 300_000, beginMs).length === 0;
+        timeline.find('boot', node, beginMs - 300_000, beginMs).length === 0 &&
+        timeline.findAny(['members', 'identity', 'sync', 'start'], null, -Infinity, beginMs - 5_000).length > 0;
+      // systemd would have logged a boot, and Corosync its own start after one.
+      const silence =
+        timeline.coverage.silence(node, 'files', beginMs - 5_000, beginMs) &&
+        withoutStop(timeline, node, beginMs - 5_000, beginMs + 1_000);
       let reason: Reason | null = null;
-      if (lines.some(({ sign }) => sign.kind === 'out-of-memory')) reason = reasons.starved('pmxcfs', all);
-      else if (death?.kind === 'died' && first?.sign.kind !== 'stop')
-        reason = reasons.crashed('pmxcfs', death.how, all);
-      else if (first !== undefined && !isWithEngine) reason = reasons.stopped('pmxcfs', start !== undefined, all);
+      if (hasLines(deaths) && (first?.sign.kind !== 'stop' || deaths.some(({ sign }) => sign.kind === 'out-of-memory')))
+        reason = deathOf(timeline, 'pmxcfs', deaths);
+      else if (hasLines(all) && first !== undefined && !isWithEngine)
+        reason = reasons.stopped('pmxcfs', start !== undefined, all);
       else if (
         first === undefined &&
         !isWithEngine &&
         start?.program === 'pmxcfs' &&
         !start.text.includes('cluster mode') &&
-        (hasRunBefore || timeline.find('members', null, beginMs - 600_000, beginMs).length > 0)
+        hasRunBefore
       )
-        reason = reasons.crashed('pmxcfs', 'started again without a stop', all);
+        reason =
+          silence === null
+            ? reasons.unknown('pmxcfs started again, and the lines do not show why', [start])
+            : reasons.endedWithoutStop('pmxcfs', [start], silence);
       if (reason !== null)
         found.push(
           episode({ node, beginMs, endMs: start?.timeMs ?? Infinity }, `/etc/pve was away on ${node}`, reason),
@@ -222,8 +221,16 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
   // The bundled engine repeats its line once a minute.
   const keys = inRuns(packets, 70_000).flatMap((run): Episode[] => {
     const lines = run.map(({ entry }) => entry);
+    if (!hasLines(lines)) return [];
     // One damaged packet fails the check too.
-    if (lines[0]?.program === 'corosync' && lines.reduce((sum, { flood }) => sum + (flood?.count ?? 1), 0) < 4)
+    const isFew = lines[0].program === 'corosync' && lines.reduce((sum, { flood }) => sum + (flood?.count ?? 1), 0) < 4;
+    if (isFew && withoutStop(timeline, lines[0].node, lines[0].timeMs, lastEnd(run) + 10_000) !== null) return [];
+    // Earlier releases tested Corosync's port in this way before each join. A node with another key goes on sending.
+    const isBurst = lastEnd(run) - lines[0].timeMs < TEST_BURST_MS && timeline.all('change').length === 0;
+    if (
+      isBurst &&
+      timeline.find('ring', null, lastEnd(run), lastEnd(run) + 90_000).some(({ sign }) => sign.joined.length > 0)
+    )
       return [];
     const common = commonNodes(run.map(({ pair }) => pair));
     const alone = common.filter(
@@ -232,16 +239,30 @@ function keptOut(timeline: Timeline, rings: Rings, covered: Covered): Episode[] 
     const nodes = alone.length > 0 ? alone : common;
     const beginMs = run[0]?.beginMs ?? 0;
     const endMs = lastEnd(run) < timeline.endMs - 70_000 ? lastEnd(run) : joinedMs(rings, nodes[0] ?? '', lastEnd(run));
-    return [
-      {
-        nodes,
-        beginMs,
-        endMs,
-        effect: `${listed(nodes)} could not join the ring`,
-        reasons: [reasons.wrongKey(lines)],
-        evidence: [],
-      },
-    ];
+    // Without a sender, the lines show only who has received the packets.
+    if (run.every(({ pair }) => pair.length === 1) && alone.length === 0) {
+      const reason = {
+        ...reasons.wrongKey(lines),
+        text: 'their sender has another key or cipher',
+        plural: 'their sender has another key or cipher',
+        remedy: `Find the sender, which may belong to another cluster. If it is a node: ${reasons.wrongKey(lines).remedy?.replace('Copy', 'copy')}`,
+      };
+      return [
+        {
+          nodes,
+          beginMs,
+          endMs: lastEnd(run),
+          effect: `${listed(nodes)} could not decrypt packets`,
+          reasons: [reason],
+          evidence: [],
+        },
+      ];
+    }
+    const effect =
+      alone.length > 0 || nodes.length === 1
+        ? `${listed(nodes)} could not join the ring`
+        : `${listed(nodes)} could not talk to each other`;
+    return [{ nodes, beginMs, endMs, effect, reasons: [reasons.wrongKey(lines)], evidence: [] }];
   });
   const odd = timeline.all('version').filter((entry) => !covered(oddNodeOf(timeline, entry), entry.timeMs));
   const versions = runsOf(odd, 120_000, (entry) => oddNodeOf(timeline, entry)).map((run) =>
@@ -266,30 +287,6 @@ function hungDaemons(timeline: Timeline, covered: Covered): Episode[] {
   );
 }
 
-function fencings(timeline: Timeline, covered: Covered): Episode[] {
-  const targetOf = ({ node, sign }: Entry<'fence' | 'watchdog'>): string =>
-    sign.kind === 'fence' && sign.peer !== null ? timeline.nameOf(sign.peer) : node;
-  const lines = [
-    ...timeline.all('fence').filter(({ sign }) => sign.state !== 'ordered'),
-    ...timeline.all('watchdog').filter(({ sign }) => sign.state === 'expired'),
-  ];
-  return runsOf(lines, 180_000, targetOf)
-    .filter(
-      ({ node, lines: own }) => !own.some(({ timeMs }) => covered(node, timeMs) || covered(node, timeMs + 15_000)),
-    )
-    .map((run) =>
-      episode(
-        run,
-        `${run.node} was reset`,
-        reasons.fenced(
-          run.lines.some(({ sign }) => sign.state === 'done') ? 'cluster' : 'watchdog',
-          undefined,
-          run.lines,
-        ),
-      ),
-    );
-}
-
 function witnessLosses(timeline: Timeline, covered: Covered): Episode[] {
   const lines = timeline
     .all('witness')
@@ -297,7 +294,7 @@ function witnessLosses(timeline: Timeline, covered: Covered): Episode[] {
       ({ node, sign, timeMs }) =>
         !sign.isUp && !covered(node, timeMs) && timeline.find('start', node, timeMs - 30_000, timeMs).length === 0,
     );
-  return runsOf(lines, 60_000, () => '').map(({ beginMs, endMs, lines: own }) => {
+  return runsOf(lines, 60_000, () => '').map(({ beginMs, endMs, lines: own }): Episode => {
     const nodes = [...new Set(own.map(({ node }) => node))];
     const back = timeline.find('witness', null, endMs, Infinity)[0];
     return {
@@ -305,7 +302,16 @@ function witnessLosses(timeline: Timeline, covered: Covered): Episode[] {
       beginMs,
       endMs: back?.sign.isUp === true ? back.timeMs : endMs,
       effect: `${listed(nodes)} did not reach the witness`,
-      reasons: [reasons.witnessAway(own)],
+      reasons: [
+        {
+          causes: ['unknown', 'witness'],
+          text: 'the witness was off, or the network to it was down',
+          remedy:
+            'Check corosync-qnetd on the witness, and the way to its TCP port 5403. Without its vote, the next failure may cost the quorum.',
+          decide: 'The log of the witness would decide.',
+          evidence: own,
+        },
+      ],
       evidence: [],
     };
   });
@@ -321,7 +327,6 @@ export function otherTroubles(timeline: Timeline, rings: Rings, episodes: readon
     ...pmxcfsEnds(timeline, rings, withDisks),
     ...hungDaemons(timeline, withDisks),
     ...keptOut(timeline, rings, covered),
-    ...fencings(timeline, covered),
     ...witnessLosses(timeline, covered),
   ];
 }

@@ -1,5 +1,5 @@
 /** The messages of Corosync 2 and 3 (exec/totemsrp.c, main.c, cmap.c, vsf_quorum.c), of knet, and of corosync-qdevice. */
-import { idsIn, type Pattern } from './sign.ts';
+import { idsIn, mark, trigger, type Pattern } from './sign.ts';
 
 /** knet assumes this size until it has measured one (libknet/threads_pmtud.c), less the headers of encryption. */
 const UNMEASURED_MTU = 576;
@@ -12,8 +12,9 @@ export const COROSYNC: readonly Pattern[] = [
     (peer, link, state) => ({ kind: 'link', peer: Number(peer), link: Number(link), isUp: state === 'up' }),
   ],
   [/^\[(?:QB|SERV|WD) *\] (?!Unloading)|^\[KNET *\] (?:host: host|link: Resetting)/, () => null],
+  [/Completed service synchronization/, mark('ring-routine')],
   [
-    /A new membership \((\S+)\) was formed\.(?: Members)?(?: joined:([\d ]+))?(?: ?left:([\d ]+))?/,
+    /[Aa] new membership \((\S+)\) was formed\.(?: Members)?(?: joined:([\d ]+))?(?: ?left:([\d ]+))?/,
     (id, joined, left) => ({ kind: 'ring', id, members: null, joined: idsIn(joined), left: idsIn(left) }),
   ],
   [
@@ -27,24 +28,45 @@ export const COROSYNC: readonly Pattern[] = [
     /Failed to receive the leave message\. failed:([\d ]+)/,
     (ids) => ({ kind: 'left', peers: idsIn(ids), how: 'failed' }),
   ],
+  [/Node (\d+) was shut down by sysadmin/, (id) => ({ kind: 'left', peers: [Number(id)], how: 'stopped' })],
+  [
+    /Marking (?:seqid \d+ )?ringid (\d+) interface \S+ FAULTY/,
+    (link) => ({ kind: 'faulty-ring', link: Number(link), isOver: false }),
+  ],
+  [/Automatically recovered ring (\d+)/, (link) => ({ kind: 'faulty-ring', link: Number(link), isOver: true })],
+  [/Totem is unable to form a cluster|The consensus timeout expired\.$/, { kind: 'no-ring' }],
   [/within the (non-)?primary component/, (not) => ({ kind: 'quorum', has: not === '' })],
   [/Token has not been received in (\d+) ms/, (ms) => ({ kind: 'token', isLost: false, ms: Number(ms) })],
   [
     /A processor failed, forming new configuration(?:: token timed out \((\d+)ms)?/,
     (ms) => ({ kind: 'token', isLost: true, ms: ms === '' ? null : Number(ms) }),
   ],
+  [/\] The token was lost in the OPERATIONAL state/, { kind: 'token', isLost: true, ms: null }],
   // The node has asked for one message too often (fail_recv_const), and gives up the ring at once.
   [/FAILED TO RECEIVE/, { kind: 'token', isLost: true, ms: 0 }],
+  // The threshold is 80 % of the token timeout (exec/main.c).
   [
-    /(?:was not scheduled (?:\(@\d+\) )?|Process pause detected )for (\d+(?:\.\d+)?) ms/,
-    (ms) => ({ kind: 'stall', daemon: 'engine', ms: Number(ms) }),
+    /(?:was not scheduled (?:\(@\d+\) )?|Process pause detected )for (\d+(?:\.\d+)?) ms(?: \(threshold is (\d+))?/,
+    (ms, threshold) => ({
+      kind: 'stall',
+      daemon: 'engine',
+      ms: Number(ms),
+      ...(threshold !== '' && { tokenMs: Number(threshold) / 0.8 }),
+    }),
   ],
   [/Corosync Cluster Engine .*(?:starting up|started and ready)/, { kind: 'start', daemon: 'engine' }],
   [/Another Corosync instance is already running/, { kind: 'second-copy', daemon: 'engine' }],
-  [/Node was shut down by a signal|Unloading all Corosync service engines/, { kind: 'stop', daemon: 'engine' }],
+  [
+    /Node was shut down by a signal|Unloading all Corosync service engines|Cluster Engine exiting normally/,
+    { kind: 'stop', daemon: 'engine' },
+  ],
   [
     /Received config version \((\d+)\) is different than my config version \((\d+)\)/,
     (usual, odd) => ({ kind: 'version', peer: null, odd: Number(odd), usual: Number(usual) }),
+  ],
+  [
+    /((?:parse error in config|parser error|Can't read file|Could not open \S*authkey|configuration error|No valid name found for local host|Nodes? for link \d+ have different IP families).{0,120})/,
+    (why) => ({ kind: 'bad-config', why: why.replace(/[.'\s]+$/, '') }),
   ],
   [/No space left on device/, { kind: 'disk', fault: 'full', hits: true }],
   [/Couldn't (?:write|create|store).* ring ?id/, { kind: 'disk', fault: 'failing', hits: true }],
@@ -53,10 +75,10 @@ export const COROSYNC: readonly Pattern[] = [
     (status) => ({ kind: 'died', daemon: 'engine', how: `ended with status ${status}` }),
   ],
   [/Assertion .* failed/, { kind: 'died', daemon: 'engine', how: 'failed an assertion' }],
-  [/Killed by node (\d+)/, { kind: 'fence', peer: null, state: 'done' }],
+  [/Killed by node (\d+)/, (id) => ({ kind: 'died', daemon: 'engine', how: `was told to end by node ${id}` })],
   [/Unable to decrypt packet from \[?([\da-fA-F.:]+?)\]?:\d+ /, (from) => ({ kind: 'key', from })],
   [
-    /Digest does not match|Unable to decrypt|Received message has invalid digest|Incoming packet has different (?:crypto|hash) type|Message received from .* has bad magic number/,
+    /Digest does not match|Unable to decrypt|Received message has invalid digest|Incoming packet has different (?:crypto|hash) type|Message received from .* has bad magic number|packets that have failed basic sanity checks/,
     { kind: 'key', from: null },
   ],
   [
@@ -73,6 +95,11 @@ export const COROSYNC: readonly Pattern[] = [
     /possible MTU misconfiguration detected.* for host (\d+) link (\d+)/,
     (peer, link) => ({ kind: 'mtu', peer: Number(peer), link: Number(link), bytes: null, isOver: false }),
   ],
+  [/Aborting PMTUD process|Invalid MTU detected/, { kind: 'no-mtu' }],
+  [/Packet rejected from \[?([\da-fA-F.:]+?)\]?:\d+/, trigger('unknown-sender')],
+  [/sendm?msg.* failed.*(Operation not permitted|Network is unreachable)/, trigger('cannot-send')],
+  [/Could not set SCHED_RR/, trigger('no-realtime')],
+  [/Initializing transport \(UDP\/IP Multicast\)/, mark('multicast')],
   [/The network interface is down/, { kind: 'card', name: 'of Corosync', isUp: false }],
   [/(?:local addr: |The network interface \[)([\da-fA-F.:]+)[,\]]/, (address) => ({ kind: 'identity', address })],
   [/lost contact with quorum device/, { kind: 'witness', isUp: false }],
@@ -83,4 +110,5 @@ export const QDEVICE: readonly Pattern[] = [
     /Can't connect to qnetd host|Connect timeout|didn't send echo reply message on time|Server closed connection/,
     { kind: 'witness', isUp: false },
   ],
+  [/./, mark('witness')],
 ];

@@ -1,37 +1,131 @@
-/** The messages of Pacemaker 1.1 to 3 (daemons/controld, daemons/fenced, lib/pengine) and of sbd. */
-import { guestName, type Pattern } from './sign.ts';
+/** The messages of Pacemaker 1.1 to 3 (daemons/controld, daemons/fenced, lib/pengine) and of sbd (sbd-inquisitor.c, sbd-md.c). */
+import { guestName, trigger, type Pattern, type Sign } from './sign.ts';
+
+/** The patterns below are tried only on lines with one of these words: Pacemaker's own log has many others. */
+export const PACEMAKER_WORDS =
+  /[Ff]enc|STONITH|terminated|[Oo]peration|state is now|uname=|Move|Recover|failed|result|Quorum|quorum|CPU load|onnection|Shutdown complete/;
+
+/** The reasons that `pe_fence_node` is called with (lib/pengine/unpack.c). A node that has left needs no further one. */
+function ordered(peer: string, why: string): Sign {
+  const resource = /^(\S+) failed there/.exec(why)?.[1];
+  const order = { kind: 'fence', peer, state: 'ordered' } as const;
+  if (resource !== undefined) return { ...order, resource, why: `${resource} had failed there` };
+  if (why.includes('resource failure')) return { ...order, resource: '', why: 'a resource had failed there' };
+  if (/no longer part|unexpectedly down|is unclean|^$/.test(why)) return order;
+  if (/process is no longer available/.test(why)) return { ...order, why: 'its Pacemaker no longer answered' };
+  if (/has not been seen/.test(why)) return { ...order, why: 'the cluster had not seen it since its start' };
+  return { ...order, why: /was requested/.test(why) ? 'that was requested' : `of this: ${why.slice(0, 100)}` };
+}
+
+function fenceResult(peer: string, result: string): Sign {
+  if (result.startsWith('OK')) return { kind: 'fence', peer, state: 'done' };
+  return { kind: 'fence', peer, state: 'failed', why: result.replace(/ *(?:\(ref=|\| ).*/, '').slice(0, 100) };
+}
+
+/** A probe that finds nothing, and an action that was cancelled, have not failed. */
+function failed(action: string, name: string, on: string | null, result: string, isRecalled: boolean): Sign | null {
+  if (
+    /^(?:ok|0 |cancel|pending|promoted|master)/i.test(result) ||
+    !/^(?:start|stop|monitor|promote|demote)$/.test(action)
+  )
+    return null;
+  const words = result.replace(/^\d+ \((.*)\)$/, '$1').replace(/ *\(\d+\)$/, '');
+  return { kind: 'resource', name: name.replace(/:\d+$/, ''), on, action, result: words.slice(0, 100), isRecalled };
+}
+
+const peer = (name: string, state: string): Sign | null =>
+  name === '(null)' ? null : { kind: 'peer', name, isMember: state === 'member', by: 'pacemaker' };
 
 export const PACEMAKER: readonly Pattern[] = [
-  [/[Nn]ode (\S+) will be fenced(?::| because) (.*)/, (peer, why) => ({ kind: 'fence', peer, state: 'ordered', why })],
+  [/(?:Guest|Remote) node \S+ will be fenced/, () => null],
+  [/[Nn]ode (\S+) will be fenced(?::| because)? ?(.*)/, ordered],
+  [/Scheduling [Nn]ode (\S+) for (?:STONITH|fencing)/, (name) => ordered(name, '')],
+  [/Fence \((?:reboot|off)\) (\S+) '(.*)'/, ordered],
   [
     /Requesting (?:peer )?fencing \((?:reboot|off)\) (?:of node|targeting(?: node)?|of) (\S+)/,
-    (peer) => ({ kind: 'fence', peer, state: 'ordered' }),
+    (name) => ordered(name, ''),
   ],
-  [/wants to fence \((?:reboot|off)\) '?([^\s']+)/, (peer) => ({ kind: 'fence', peer, state: 'ordered' })],
-  [/Peer (\S+) was terminated \((?:reboot|off)\)/, (peer) => ({ kind: 'fence', peer, state: 'done' })],
   [
-    /Operation '?(?:reboot|off)'? (?:targeting|of) (\S+) (?:on|by) .*: OK/,
-    (peer) => ({ kind: 'fence', peer, state: 'done' }),
+    /(?:Executing (?:reboot|off) fencing operation \(\d+\) on|Initiating remote operation (?:reboot|off) for) ([^\s:]+)/,
+    (name) => ordered(name, ''),
   ],
-  [/We were allegedly just fenced/, { kind: 'fence', peer: null, state: 'done' }],
   [
-    /(?:\*|Actions:) (?:Move|Recover) +(?!\S*(?:fence|stonith))(\S+) +\( *(\S+) -> (\S+) *\)/,
+    /(?:Client (stonith_admin(?!\.cman))\S* )?wants to fence \((?:reboot|off)\) '?([^\s']+)/,
+    (client, name) => ({ kind: 'fence', peer: name, state: 'ordered', ...(client !== '' && { client }) }),
+  ],
+  [/Waiting \S+ for (\S+) to self-fence/, (name) => ({ kind: 'fence', peer: name, state: 'assumed' })],
+  [/Peer (\S+) was terminated \((?:reboot|off)\)/, (name) => fenceResult(name, 'OK')],
+  [/Peer (\S+) was not terminated \((?:reboot|off)\) by .*?: (.*)/, fenceResult],
+  [/Operation '?(?:reboot|off)'? (?:targeting|of) (\S+) (?:on|by|for) .*?: (.*)/, fenceResult],
+  [
+    /Operation '(?:reboot|off)' .*(?:targeting|for host) '?([^\s']+)'? .*returned:? 0\b/,
+    (name) => fenceResult(name, 'OK'),
+  ],
+  [/Couldn't find anyone to fence \((?:reboot|off)\) (\S+)/, (name) => fenceResult(name, 'No such device')],
+  [/Too many failures (?:\(\d+\) )?to fence ([^\s,]+)/, (name) => fenceResult(name, 'too many failures')],
+  [/We were alleged?ly just fenced/, { kind: 'fence', peer: null, state: 'told' }],
+  [
+    /(?:\*|Actions:|notice:) +(?:Move|Recover) +(?!\S*(?:fence|stonith))(\S+)\s+\( *(?:[A-Z]\w+ )?(\S+) -> (\S+?) *\)/,
     (name, from, to) => ({ kind: 'guest', name: guestName(name), from, to }),
   ],
-  [/Node (\S+) state is now \w+ +\| nodeid=(\d+)/, (name, id) => ({ kind: 'identity', name, id: Number(id) })],
-  [/Node (\S+)\[(\d+)\] - state is now/, (name, id) => ({ kind: 'identity', name, id: Number(id) })],
+  [
+    /Unexpected result \((.*)\) was recorded for (\w+) of (\S+) on (\S+)/,
+    (result, action, name, on) => failed(action, name, on, result, true),
+  ],
+  [
+    /Processing failed (?:op )?(\w+) (?:for|of) (\S+) on ([^\s:]+): ([^|]*[^|\s])/,
+    (action, name, on, result) => failed(action, name, on, result, true),
+  ],
+  [
+    /Result of (\w+) operation for (\S+) on ([^\s:]+): ([^|]*[^|\s])/,
+    (action, name, on, result) => failed(action, name, on, result, false),
+  ],
+  [
+    /[Oo]peration (\S+)_(stop|start)_0:? (?:\(\d+\) )?(Timed Out|unknown error)/,
+    (name, action, result) => failed(action, name, null, result, false),
+  ],
+  [
+    /Node (?!\(null\))(\S+) state is now member +\| nodeid=([1-9]\d*)/,
+    (name, id) => ({ kind: 'peer', name, id: Number(id), isMember: true, by: 'pacemaker' }),
+  ],
+  [
+    /Node (?!\(null\))(\S+) state is now lost +\| nodeid=([1-9]\d*)/,
+    (name, id) => ({ kind: 'peer', name, id: Number(id), isMember: false, by: 'pacemaker' }),
+  ],
+  [
+    /Node (?!\(null\))(\S+)\[([1-9]\d*)\] - state is now (lost|member)/,
+    (name, id, state) => ({ kind: 'peer', name, id: Number(id), isMember: state === 'member', by: 'pacemaker' }),
+  ],
+  [/Node (\S+) state is now (lost|member)/, peer],
+  [/with id=([1-9]\d*) and\/or uname=(?!\(null\))(\S+)/, (id, name) => ({ kind: 'identity', name, id: Number(id) })],
+  [
+    /(?:: |^)Quorum (lost|acquired)(?: |$)|Membership \d+: quorum (lost|acquired)/,
+    (now, old) => ({ kind: 'quorum', has: now + old === 'acquired' }),
+  ],
+  [/High CPU load detected: (\d+)/, trigger('high-load')],
   [/Connection to the CPG API failed|Lost connection to cluster layer/, { kind: 'orphan' }],
+  [/: Shutdown complete$/, { kind: 'shutdown', isHint: true }],
 ];
 
 export const SBD: readonly Pattern[] = [
-  [/Received command (?:reset|off|crashdump) from/, { kind: 'fence', peer: null, state: 'done' }],
-  [/Rebooting system/, { kind: 'watchdog', state: 'expired' }],
   [
-    /Latency: No liveness for|Servant (?:pcmk|cluster) is outdated|Quorum lost(?:$|: Self-fence)/,
-    { kind: 'watchdog', state: 'armed' },
+    /Received command (?:reset|off|crashdump) from (\S+)/,
+    (client) => ({ kind: 'fence', peer: null, state: 'done', isByDisk: true, client }),
+  ],
+  [/\S+ requested a (?:reset|shutoff|crashdump)/, { kind: 'fence', peer: null, state: 'done', isByDisk: true }],
+  [/Writing (?:reset|off|crashdump) to node slot (\S+)/, (name) => ordered(name, '')],
+  [/Rebooting system/, { kind: 'watchdog', state: 'expired' }],
+  [/Latency: No liveness for (\d+) ?s/, (seconds) => ({ kind: 'sbd-late', device: null, seconds: Number(seconds) })],
+  [
+    /Latency: (\d+)s? exceeded .* on disk (\S+)/,
+    (seconds, device) => ({ kind: 'sbd-late', device, seconds: Number(seconds) }),
   ],
   [
-    /Majority of devices lost|Latency: \d+ exceeded threshold .* on disk/,
-    { kind: 'disk', fault: 'failing', hits: false },
+    /Majority of devices lost|(?:mbox|slot) read failed|No longer found a valid header on (\S+)|Servant (\/\S+) is outdated|Opening device (\S+) failed/,
+    (...devices) => ({ kind: 'sbd-late', device: devices.join(''), seconds: null }),
+  ],
+  [
+    /Servant (?:pcmk|cluster) is outdated|(?:pcmk|cluster) health check: UNHEALTHY|Quorum lost(?:$|: Self-fence)/,
+    { kind: 'watchdog', state: 'armed' },
   ],
 ];

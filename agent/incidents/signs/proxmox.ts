@@ -1,5 +1,5 @@
 /** The messages of Proxmox VE: pmxcfs (pve-cluster), HA and watchdog-mux (pve-ha-manager), and its tasks. */
-import { guestName, type Pattern, type Sign } from './sign.ts';
+import { guestName, mark, trigger, type Pattern, type Sign } from './sign.ts';
 
 export const PMXCFS: readonly Pattern[] = [
   [
@@ -8,6 +8,9 @@ export const PMXCFS: readonly Pattern[] = [
   ],
   // This hourly line is often all that shows that the node was a member before a boot.
   [/^\[dcdb\] notice: data verification successful/, { kind: 'identity' }],
+  [/^\[dcdb\] notice: starting data syncronisation/, { kind: 'sync', isOver: false }],
+  [/^\[dcdb\] notice: (?:received all states|start cluster connection)/, { kind: 'sync', isOver: true }],
+  [/notice: (?:received sync request|received log)/, mark('files-routine')],
   [/notice: node (lost|has) quorum/, (state) => ({ kind: 'quorum', has: state === 'has' })],
   [/crit: (?:cpg|quorum|cmap)_dispatch failed: (?:2|CS_ERR_LIBRARY)/, { kind: 'orphan' }],
   [/cpg_(?:send_message|join) retry \d+/, { kind: 'writes', work: false }],
@@ -31,6 +34,17 @@ export const HA: readonly Pattern[] = [
     { kind: 'watchdog', state: 'armed' },
   ],
   [/node '([^']+)': state changed from '\w+' => 'fence'/, (peer) => ({ kind: 'fence', peer, state: 'assumed' })],
+  [
+    /node '([^']+)': state changed from 'online' => 'unknown'/,
+    (name) => ({ kind: 'peer', name, isMember: false, by: 'ha' }),
+  ],
+  [
+    /node '([^']+)': state changed from '(?:unknown|fence)' => 'online'/,
+    (name) => ({ kind: 'peer', name, isMember: true, by: 'ha' }),
+  ],
+  [/deleting gone node '([^']+)'/, (node) => ({ kind: 'change', change: 'remove', name: '', node })],
+  [/^loop took too long \((\d+) seconds/, trigger('slow-ha-loop')],
+  [/^stopping service (?:vm|ct):/, { kind: 'guest-stop' }],
   [/fencing: acknowledged - got agent lock for node '([^']+)'/, (peer) => ({ kind: 'fence', peer, state: 'assumed' })],
   [
     /recover service '([^']+)' from fenced node '([^']+)' to node '([^']+)'/,
@@ -40,7 +54,14 @@ export const HA: readonly Pattern[] = [
 
 const job = (name: string, isOver: boolean): Sign => ({ kind: 'job', name, isOver });
 
+export const FIREWALL: readonly Pattern[] = [[/^starting server/, () => trigger('firewall-loaded')('pve-firewall')]];
+
 export const TASKS: readonly Pattern[] = [
+  [/starting new backup job: .*--bwlimit [1-9]/, mark('bwlimit')],
+  [
+    /^Stopping (?:VM|CT) \d+|all VMs and CTs stopped|UPID:(?:[^:]*:){4}(?:(?:qm|vz)(?:stop|shutdown)|stopall):|^Starting cleanup for \d+/,
+    { kind: 'guest-stop' },
+  ],
   [/(Starting|Finished) Backup of VM (\d+)/, (state, id) => job(`the backup of VM ${id}`, state === 'Finished')],
   [/Backup of VM (\d+) failed/, (id) => job(`the backup of VM ${id}`, true)],
   [

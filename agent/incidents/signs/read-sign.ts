@@ -1,8 +1,8 @@
 /** Finds the sign of a line by the program that wrote it. */
 import type { LogLine } from '../lines/parse-lines.ts';
 import { COROSYNC, QDEVICE, RETRANSMIT } from './corosync.ts';
-import { PACEMAKER, SBD } from './pacemaker.ts';
-import { HA, PMXCFS, TASKS } from './proxmox.ts';
+import { PACEMAKER, PACEMAKER_WORDS, SBD } from './pacemaker.ts';
+import { FIREWALL, HA, PMXCFS, TASKS } from './proxmox.ts';
 import { OWN_PREFIX, RINGMASTER } from './ringmaster.ts';
 import { firstSign, type Pattern, type Sign } from './sign.ts';
 import { KERNEL, KERNEL_WORDS, SYSTEMD } from './system.ts';
@@ -12,17 +12,24 @@ const PROGRAMS: readonly (readonly [string, readonly Pattern[]])[] = [
   ['corosync-qdevice', QDEVICE],
   ['pmxcfs', PMXCFS],
   ['pve-ha-lrm pve-ha-crm watchdog-mux', [...HA, ...TASKS]],
-  ['vzdump pvescheduler pvedaemon pvesh qm pct', TASKS],
+  ['vzdump pvescheduler pvedaemon pvesh qm pct pve-guests qmeventd', TASKS],
+  ['pve-firewall', FIREWALL],
   ['pacemaker pacemakerd pacemaker-controld pacemaker-fenced pacemaker-schedulerd crmd stonith-ng pengine', PACEMAKER],
+  ['pacemaker-attrd pacemaker-based stonithd attrd cib', PACEMAKER],
   ['sbd', SBD],
   ['kernel', KERNEL],
   ['systemd systemd-logind systemd-journald systemd-coredump systemd-networkd systemd-resolved', SYSTEMD],
-  ['NetworkManager chronyd ntpd', SYSTEMD],
+  ['NetworkManager chronyd ntpd rsyslogd systemd-sleep systemd-shutdown', SYSTEMD],
 ];
 
 const PATTERNS = new Map(
   PROGRAMS.flatMap(([names, patterns]) => names.split(' ').map((name) => [name, patterns] as const)),
 );
+
+const WORDS = new Map([
+  [KERNEL, KERNEL_WORDS],
+  [PACEMAKER, PACEMAKER_WORDS],
+]);
 
 /** The programs whose lines can have a sign, besides the agent's own. */
 export const KNOWN_PROGRAMS: readonly string[] = [...PATTERNS.keys()];
@@ -45,7 +52,7 @@ export function signReader(): (line: LogLine) => Meaning | null {
   return ({ program, message }) => {
     const own = OWN_PREFIX.exec(message)?.[0];
     const patterns = own === undefined ? PATTERNS.get(program) : RINGMASTER;
-    if (patterns === undefined || (patterns === KERNEL && !KERNEL_WORDS.test(message))) return null;
+    if (patterns === undefined || WORDS.get(patterns)?.test(message) === false) return null;
     // These lines come by the million, and all differ.
     const head = patterns === COROSYNC ? RETRANSMIT.exec(message)?.[1] : undefined;
     if (head !== undefined)

@@ -1,5 +1,5 @@
 /** The messages of the agent's own daemons, also those of earlier releases. They follow `source: severity: `. */
-import type { Daemon, Pattern, Sign } from './sign.ts';
+import { trigger, type Daemon, type Pattern, type Sign, type SignOf } from './sign.ts';
 
 export const OWN_PREFIX = /^(?:engine|pmxcfs|supervisor|cluster): (?:info|notice|warning|error): /;
 
@@ -40,7 +40,45 @@ function link(number: string, peer: string, state: string, why: string): Sign | 
 
 const daemonOf = (name: string): Daemon => (name === 'pmxcfs' ? 'pmxcfs' : 'engine');
 
+const change = (kind: SignOf<'change'>['change'], name: string, node?: string, id?: string): Sign => ({
+  kind: 'change',
+  change: kind,
+  name,
+  ...(node !== undefined && { node }),
+  ...(id !== undefined && { id: Number(id) }),
+});
+
 export const RINGMASTER: readonly Pattern[] = [
+  [/^(\S+) joins as node (\d+)/, (node, id) => change('join', `added ${node} to the cluster`, node, id)],
+  [
+    /^(\S+) joined the cluster \S+ as node (\d+)/,
+    (node, id) => change('join', `added ${node} to the cluster`, node, id),
+  ],
+  [
+    / removes (\S+) \(node (\d+)\) from the cluster$/,
+    (node, id) => change('remove', `removed ${node} from the cluster`, node, id),
+  ],
+  [/^task begins: Remove (\S+) from the cluster/, (node) => change('remove', `removed ${node} from the cluster`, node)],
+  [/^this node leaves the cluster /, change('remove', 'removed it from the cluster')],
+  [
+    /^this node changes its engine from \S+ to (\S+)/,
+    (to) => change('engine', `changed the engine to ${to === 'corosync' ? 'Corosync' : 'the bundled one'}`),
+  ],
+  [/ restarts the cluster engine$/, change('restart', 'restarted the engine')],
+  [/^agent (\S+) installed/, (version) => change('restart', `installed its version ${version}`)],
+  [
+    /^the bridge (\S+) is on trial on ([^\s,]+)/,
+    (bridge, card) => change('network', `put the bridge ${bridge} on ${card}`),
+  ],
+  [
+    /^corosync.conf version (\d+) of .* is on trial on this node/,
+    (version) => change('conf', `tried version ${version} of corosync.conf`),
+  ],
+  [
+    /^corosync.conf version (\d+) is rolled back on this node/,
+    (version) => change('rollback', `tried version ${version} of corosync.conf and rolled it back`),
+  ],
+  [/ changed the firewall; it waits for confirmation$/, () => trigger('firewall-loaded')('a new firewall on trial')],
   [/^ring (\S+): (.+?); \d+ of \d+ votes; (.*)/, ring],
   [/^(\S+) \(node \d+\) left the ring: (.*)/, left],
   [/^link (\d+) to (\S+) is (up|down): (.*)/, link],
@@ -60,7 +98,10 @@ export const RINGMASTER: readonly Pattern[] = [
   ],
   [/^quorum is lost/, { kind: 'quorum', has: false }],
   [/^this node is within the part that has quorum/, { kind: 'quorum', has: true }],
-  [/^node \d+ of cluster \S+ listens on/, { kind: 'start', daemon: 'engine', isBundled: true }],
+  [
+    /^node (\d+) of cluster \S+ listens on/,
+    (id) => ({ kind: 'start', daemon: 'engine', isBundled: true, id: Number(id) }),
+  ],
   [/^this node (?:leaves the ring in order|has left the ring)/, { kind: 'stop', daemon: 'engine' }],
   [/^pmxcfs runs in cluster mode/, { kind: 'start', daemon: 'pmxcfs' }],
   [/^pmxcfs ends in order/, { kind: 'stop', daemon: 'pmxcfs' }],

@@ -6,6 +6,46 @@ export type Peer = number | string;
 /** `engine`: Corosync, or the bundled engine. */
 export type Daemon = 'engine' | 'pmxcfs' | 'supervisor';
 
+/** Something on a node that is known to cut it off, hold it up or end it. rules/triggers.ts has the words for each. */
+export type Trigger =
+  | 'card-hang'
+  | 'bond-empty'
+  | 'bond-failover'
+  | 'bond-no-partner'
+  | 'network-restart'
+  | 'address-lost'
+  | 'address-twice'
+  | 'loop'
+  | 'conntrack-full'
+  | 'firewall-loaded'
+  | 'firewall-drop'
+  | 'cannot-send'
+  | 'unknown-sender'
+  | 'machine-paused'
+  | 'suspended'
+  | 'high-load'
+  | 'no-realtime'
+  | 'slow-ha-loop'
+  | 'storage-away'
+  | 'overheated'
+  | 'machine-check'
+  | 'power-key'
+  | 'package-upgrade';
+
+/**
+ * A line that tells about the log or the cluster, and of no event. The first four are routine lines, which nobody searches for:
+ * a log that has them was not filtered.
+ */
+export type Mark =
+  | 'ring-routine'
+  | 'files-routine'
+  | 'unit-started'
+  | 'unit-ended'
+  | 'bwlimit'
+  | 'witness'
+  | 'virtual'
+  | 'multicast';
+
 export type Sign =
   /** A new membership. Corosync names its members in a line of their own. */
   | {
@@ -21,7 +61,15 @@ export type Sign =
   | { kind: 'members'; members: readonly Peer[]; of: 'sync' | 'quorum' | 'files'; self?: number }
   /** Why nodes have left. `failed`: without a goodbye. */
   | { kind: 'left'; peers: readonly Peer[]; how: 'failed' | 'stopped' | 'removed' | 'deaf'; silentMs?: number }
+  /** Pacemaker, or the HA of Proxmox VE, has lost a node or has it again. */
+  | { kind: 'peer'; name: string; id?: number; isMember: boolean; by: 'pacemaker' | 'ha' }
   | { kind: 'quorum'; has: boolean }
+  /** One of the redundant rings of Corosync 2. */
+  | { kind: 'faulty-ring'; link: number; isOver: boolean }
+  /** The nodes cannot agree on a ring. */
+  | { kind: 'no-ring' }
+  /** pmxcfs compares its data with all members, and takes no write until each has answered. */
+  | { kind: 'sync'; isOver: boolean }
   /** The token is late, or lost. */
   | { kind: 'token'; isLost: boolean; ms: number | null }
   /** `arrives`: whether the peer's packets still come. `card`: this node's own card, which is down. */
@@ -31,8 +79,10 @@ export type Sign =
   /** `ms`: for how long the loss has lasted, or has been over. */
   | { kind: 'loss'; peer: Peer; link: number; isOver: boolean; ms: number }
   | { kind: 'mtu'; peer: Peer; link: number; bytes: number | null; isOver: boolean }
-  | { kind: 'stall'; daemon: Daemon; ms: number }
-  | { kind: 'start'; daemon: Daemon; isBundled?: boolean }
+  /** knet cannot measure the MTU of some path. */
+  | { kind: 'no-mtu' }
+  | { kind: 'stall'; daemon: Daemon; ms: number; tokenMs?: number }
+  | { kind: 'start'; daemon: Daemon; isBundled?: boolean; id?: number }
   /** The start before it was that of a second copy, which has given up. */
   | { kind: 'second-copy'; daemon: Daemon }
   | { kind: 'stop'; daemon: Daemon }
@@ -43,7 +93,10 @@ export type Sign =
   /** `daemon` is null for another process. */
   | { kind: 'out-of-memory'; daemon: Daemon | null; process: string }
   | { kind: 'boot' }
-  | { kind: 'shutdown' }
+  /** `isHint`: the line also occurs without a shutdown, so it counts only at the end of a boot. */
+  | { kind: 'shutdown'; isHint?: boolean }
+  /** Corosync does not start. `why` is its own message. */
+  | { kind: 'bad-config'; why: string }
   | { kind: 'panic' }
   /** The whole machine has run out of memory, and another process was killed. */
   | { kind: 'no-memory' }
@@ -56,18 +109,46 @@ export type Sign =
   | { kind: 'version'; peer: Peer | null; odd: number | null; usual: number | null }
   /** `hits`: the fault has reached the cluster's own files. */
   | { kind: 'disk'; fault: 'full' | 'failing'; hits: boolean }
+  /** sbd's disk is slow or away, or (`device` is null) sbd has no sign of life from the processes that watch its disks and Pacemaker. */
+  | { kind: 'sbd-late'; device: string | null; seconds: number | null }
   /** pmxcfs cannot send, or can write again. */
   | { kind: 'writes'; work: boolean }
-  /** The node's watchdog is no longer fed (`armed`), or resets it now. */
-  | { kind: 'watchdog'; state: 'armed' | 'expired' }
-  /** `peer` is null for this node. `assumed`: Proxmox VE only waits until the node's own watchdog must have reset it. */
-  | { kind: 'fence'; peer: Peer | null; state: 'ordered' | 'done' | 'assumed'; why?: string }
-  /** HA has started a guest or resource on another node. */
+  /** The node's watchdog is no longer fed (`armed`), resets it now, or has caused the last boot. */
+  | { kind: 'watchdog'; state: 'armed' | 'expired' | 'caused-boot' }
+  /**
+   * `peer` is null for this node. `assumed`: the cluster only waits until the node's own watchdog must have reset it. `told`: the
+   * node runs, and hears that it was fenced. `why` completes "because ...", and is the error where the fencing has failed.
+   */
+  | {
+      kind: 'fence';
+      peer: Peer | null;
+      state: 'ordered' | 'done' | 'assumed' | 'failed' | 'told';
+      why?: string;
+      resource?: string;
+      client?: string;
+      isByDisk?: boolean;
+    }
+  /** An action on a resource has failed. `isRecalled`: the scheduler repeats an old failure each time that it runs. */
+  | { kind: 'resource'; name: string; on: string | null; action: string; result: string; isRecalled: boolean }
+  /** HA has decided to start a guest or resource on another node. */
   | { kind: 'guest'; name: string; from: string; to: string }
+  | { kind: 'guest-stop' }
+  | { kind: 'trigger'; trigger: Trigger; detail: string }
+  /** Ringmaster begins a change. `name` completes "Ringmaster ...". `node`: the one node that it concerns, if not the writer. */
+  | {
+      kind: 'change';
+      change: 'join' | 'remove' | 'engine' | 'restart' | 'network' | 'conf' | 'rollback';
+      name: string;
+      node?: string;
+      id?: number;
+    }
+  | { kind: 'mark'; mark: Mark }
   /** `name` completes "during ...". */
   | { kind: 'job'; name: string; isOver: boolean }
   | { kind: 'witness'; isUp: boolean }
   | { kind: 'clock' }
+  /** The text shows that lines were left out. */
+  | { kind: 'gap' }
   /** This node's own id or address, or the name of another id. */
   | { kind: 'identity'; id?: number; address?: string; name?: string };
 
@@ -84,6 +165,13 @@ export function firstSign(patterns: readonly Pattern[], message: string): Sign |
   }
   return null;
 }
+
+export const mark = (name: Mark): Sign => ({ kind: 'mark', mark: name });
+
+/** The first group of the match, if there is one, is the detail: a card, a unit or a number. */
+export const trigger =
+  (name: Trigger) =>
+  (detail = ''): Sign => ({ kind: 'trigger', trigger: name, detail });
 
 export const idsIn = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number);
 

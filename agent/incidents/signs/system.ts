@@ -1,11 +1,16 @@
 /** The messages of the kernel, of systemd, and of the programs that set the clock or watch network cards. */
-import type { Daemon, Pattern, Sign } from './sign.ts';
+import { mark, trigger, type Daemon, type Pattern, type Sign, type Trigger } from './sign.ts';
 
 /** The cards of guests and containers come and go with them. */
 const GUEST_CARD = /^(?:tap|veth|fwbr|fwpr|fwln|vnet|virbr|docker|br-|cali|lxc|tun|wl|usb|idrac|lo$)/;
 
 const card = (name: string, state: string): Sign | null =>
   GUEST_CARD.test(name) ? null : { kind: 'card', name, isUp: /up|gained|becomes ready/i.test(state) };
+
+const ofCard =
+  (name: Trigger) =>
+  (cardName: string): Sign | null =>
+    GUEST_CARD.test(cardName) ? null : trigger(name)(cardName);
 
 /** The name of a process, or of a unit. */
 function daemonOf(name: string): Daemon | null {
@@ -28,7 +33,7 @@ const killed = (process: string): Sign => ({ kind: 'out-of-memory', daemon: daem
 
 /** The patterns below are tried only on lines with one of these words: a firewall may log a million others. */
 export const KERNEL_WORDS =
-  /[Ll]ink|LINK|Linux version|Kill|oom-kill|segfault|traps:|panic|Oops|BUG|lockup|LOCKUP|stall|blocked for|[Ee]rror|read-only|Aborting|suspended|[Ww]atchdog|WATCHDOG|softdog|Hang|active interface|entered disabled|[Cc]arrier|Shutting down|exception Emask/;
+  /[Ll]ink|LINK|Linux version|Kill|oom-kill|segfault|traps:|panic|Oops|BUG|lockup|LOCKUP|stall|blocked for|[Ee]rror|read-only|Aborting|suspended|[Ww]atchdog|WATCHDOG|softdog|Hang|active interface|entered disabled|[Cc]arrier|Shutting down|exception Emask|bond|own address|table full|uplicate address|DPT=54|hrtimer|PM: |Hypervisor|emperature|HARDWARE PROT|not responding|[Rr]eset adapter|[Tt][Xx].?(?:timeout|hang)/;
 
 export const KERNEL: readonly Pattern[] = [
   [/^Linux version \d/, { kind: 'boot' }],
@@ -46,6 +51,20 @@ export const KERNEL: readonly Pattern[] = [
   [/soft lockup|hard LOCKUP|rcu.* detected (?:expedited )?stalls?|self-detected stall/, { kind: 'hung', task: null }],
   [/task (.+):\d+ blocked for more than/, (task) => ({ kind: 'hung', task })],
   [/softdog: Initiating system reboot|IPMI Watchdog.*pre-timeout/, { kind: 'watchdog', state: 'expired' }],
+  [
+    /(?:[Ll]ast|[Pp]revious) (?:re)?(?:boot|set|system reset).*watchdog|[Ww]atchdog.* caused (?:the )?(?:last )?re(?:boot|set)/,
+    { kind: 'watchdog', state: 'caused-boot' },
+  ],
+  [/^Hypervisor detected/, mark('virtual')],
+  [/hrtimer: interrupt took \d{9,} ns|Long readout interval, skipping watchdog check/, trigger('machine-paused')],
+  [/PM: suspend entry/, trigger('suspended')],
+  [/[Cc]ritical temperature reached|HARDWARE PROTECTION shutdown/, trigger('overheated')],
+  [/\[Hardware Error\]: (?:CPU \d+: Machine Check|event severity: fatal|Uncorrected)/, trigger('machine-check')],
+  [/nf_conntrack: table full, dropping packet/, trigger('conntrack-full')],
+  [/received packet on (\S+) with own address as source address/, ofCard('loop')],
+  [/IPv6 duplicate address (?!fe80)(\S+)/, trigger('address-twice')],
+  [/(?:BLOCK|DROP|REJECT).* SRC=(\S+) .*PROTO=UDP .*DPT=54(?:0[4-9]|10)\b/, trigger('firewall-drop')],
+  [/nfs: server (\S+) not responding/, trigger('storage-away')],
   [/watchdog did not stop!/, { kind: 'watchdog', state: 'armed' }],
   [
     /error.* dev (?:sr|fd|loop|nbd|zd|rbd)\d|\((?:device )?(?:loop|nbd|rbd|zd)\d|^(?:ata\d|usb |pcieport|PCI)\S* .*[Ll]ink/,
@@ -62,12 +81,15 @@ export const KERNEL: readonly Pattern[] = [
   // Bonds (drivers/net/bonding/bond_main.c), in the wording since Linux 5.3 and before it.
   [/\(slave ([^)]+)\): link status definitely (up|down)/, card],
   [/link status definitely (up|down) for interface ([^\s,]+)/, (state, name) => card(name, state)],
-  [/(\S+): (?:\(slave \S+\): )?now running without any active interface/, (name) => card(name, 'down')],
+  [/(\S+): (?:\(slave \S+\): )?now running without any active interface/, ofCard('bond-empty')],
+  [/(\S+): (?:\(slave \S+\): )?making interface (?:\S+ )?the new active one/, ofCard('bond-failover')],
+  [/(\S+): Warning: No 802\.3ad response from the link partner/, ofCard('bond-no-partner')],
   [/link status (?:up|down)(?: again| for)/, () => null],
-  [/(\S+): NETDEV WATCHDOG: CPU/, (name) => card(name, 'down')],
   [/(\S+): atlantic: link change old \d+ new (\d+)/, (name, speed) => card(name, speed === '0' ? 'down' : 'up')],
-  [/NETDEV WATCHDOG: (\S+)/, (name) => card(name, 'down')],
-  [/(\S+): Detected (?:Hardware|Tx) Unit Hang/, (name) => card(name, 'down')],
+  // net/sched/sch_generic.c, in the wording since Linux 6.6 and before it, and the drivers' own checks.
+  [/(\S+): NETDEV WATCHDOG: CPU/, ofCard('card-hang')],
+  [/NETDEV WATCHDOG: (\S+)/, ofCard('card-hang')],
+  [/(\S+): (?:Detected (?:Hardware|Tx) Unit Hang|Reset adapter unexpectedly|[Tt][Xx][ _]timeout)/, ofCard('card-hang')],
   [/port \d+\(([^)]+)\) entered disabled state/, (name) => card(name, 'down')],
   [/ADDRCONF\(NETDEV_CHANGE\): (\S+): link (becomes ready)/, card],
   // The drivers differ: "eno1: NIC Link is Down", "eno1 NIC Link is Down", "enp1s0: Link down", "eth0: link is down".
@@ -100,12 +122,39 @@ export const SYSTEMD: readonly Pattern[] = [
     ofDaemon((daemon) => ({ kind: 'died', daemon, how: 'dumped core' })),
   ],
   [
-    /^Stopping (?:(\S+\.service)\b|(.*))/,
-    (unit, title) => ofDaemon((daemon) => ({ kind: 'stop', daemon }))(unit || title),
+    /^Stopping (corosync\.service|ringmaster-engine\.service|Corosync Cluster Engine)/,
+    ofDaemon((daemon) => ({ kind: 'stop', daemon })),
+  ],
+  [
+    /^Stopping (pve-cluster\.service|ringmaster-pmxcfs\.service|The Proxmox VE cluster filesystem)/,
+    { kind: 'stop', daemon: 'pmxcfs' },
   ],
   [
     /^(?:The s|S)ystem (?:is (?:rebooting|powering down|halting)|will (?:reboot|power off|halt) now)|^Reached target (?:\S+ - )?(?:System (?:Shutdown|Reboot|Power Off)|Reboot|Power-Off)\b|^Shutting down\.$/,
     { kind: 'shutdown' },
+  ],
+  // rsyslog ends early in a shutdown, so a syslog often lacks the lines above.
+  [
+    /^Stopped target (?:\S+ - )?Multi-User System|^Stopping .*Restore \/run\/initramfs on shutdown/,
+    { kind: 'shutdown' },
+  ],
+  [/exiting on signal 15|^Journal stopped/, { kind: 'shutdown', isHint: true }],
+  [/^Power key pressed/, trigger('power-key')],
+  [/^(?:Suspending|Entering sleep state|Performing sleep operation)/, trigger('suspended')],
+  [/^Detected virtualization (?:kvm|qemu|vmware|microsoft|xen|oracle|amazon|google)/, mark('virtual')],
+  [
+    /^(?:Stopping|Reloading) (?:networking\.service|network\.service|Network initialization|Raise network interfaces|LSB: Bring up\/down networking)/,
+    trigger('network-restart'),
+  ],
+  [/^(?:Starting|Reloading) (firewalld|nftables|ufw|netfilter-persistent|iptables)\b/, trigger('firewall-loaded')],
+  [
+    /^(\S+): DHCP lease lost|dhcp4 \((\S+)\): state changed \S+ -> expire/,
+    (one, other) => ofCard('address-lost')(one + other),
+  ],
+  [/^Starting (?:apt-daily-upgrade|Daily apt upgrade|dnf-automatic)/, trigger('package-upgrade')],
+  [
+    /^(?:\d+|machine-(?:qemu|lxc)\S+)\.scope: (?:Deactivated|Succeeded|Failed)|^Stopp(?:ing|ed) (?:pve-container@|PVE LXC|pve-guests|PVE guests)/,
+    { kind: 'guest-stop' },
   ],
   [/No space left on device/, { kind: 'disk', fault: 'full', hits: false }],
   [
@@ -114,4 +163,8 @@ export const SYSTEMD: readonly Pattern[] = [
   ],
   [/^(\S+): (Lost|Gained) carrier/, card],
   [/device \((\S+)\): carrier: link (disconnected)/, card],
+  // A search for the cluster's programs finds the lines of their units too.
+  [/corosync|pacemaker|pve|proxmox|sbd|cluster|ringmaster|watchdog/i, () => null],
+  [/^Start(?:ed|ing) /, mark('unit-started')],
+  [/^(?:Finished|Stopped|Removed slice) |: (?:Deactivated successfully|Succeeded)\.$/, mark('unit-ended')],
 ];

@@ -1,13 +1,16 @@
-/** Finds out which node each log belongs to, and the names of the ids and addresses in the logs. */
+/** Finds out which node each log belongs to, and the names of the addresses in the logs. */
 import type { ConfNode } from '../../conf/index.ts';
 import type { LogFile, Track } from '../log-file.ts';
-import type { Peer, Sign } from '../signs/sign.ts';
+import type { Peer } from '../signs/sign.ts';
+import { NodeIds, peersIn } from './node-ids.ts';
 
 export interface NodeTracks {
   readonly name: string;
   readonly tracks: Track[];
   /** The node has logged more than was read. */
   readonly isStale: boolean;
+  /** The log was read from the node just now, and is whole. */
+  readonly isRead: boolean;
 }
 
 export interface Roster {
@@ -15,126 +18,49 @@ export interface Roster {
   readonly logs: readonly NodeTracks[];
   /** All nodes, in the order of their ids, which is the order of the ring. */
   readonly names: readonly string[];
+  /** The nodes of corosync.conf. Empty without that file. */
+  readonly listed: readonly string[];
+  /** The number of links in corosync.conf, or 0. */
+  readonly links: number;
+  /** Nodes without a log of which not even the id is certain. */
+  readonly unnamed: readonly string[];
+  /** Hosts that corosync.conf does not have, and whose logs have no line of a cluster. */
+  readonly strangers: readonly string[];
   nameOf(peer: Peer): string;
   idOf(name: string): number | null;
   /** The node with this name or address. `stranger`: corosync.conf rules out that it is one. */
   senderOf(from: string): string | 'stranger';
 }
 
+const CLUSTER_PROGRAM = /^(?:corosync|engine|pmxcfs|pacemaker|crmd|pengine|stonith|sbd|pve-ha|watchdog-mux)/;
+/** Files with these names tell what they have, and not whose they are. */
+const GENERAL_NAME =
+  /^(?:corosync|pacemaker|cluster|syslog|messages|daemon|kern|journal|ha-log|events|paste|standard input|log)/i;
+const NO_NAME = 'this node';
+
 const isAddress = (text: string): boolean => /^[\d.]+$|:/.test(text);
 const short = (name: string): string => (isAddress(name) ? name : name.replace(/\..*/, '')).toLowerCase();
-const stemOf = (file: string): string => file.replace(/(?:\.(?:log|txt|jsonl?)(?:\.\d+)?)?(?:\.gz)?$/i, '');
+const hasHost = ({ host }: Track): boolean => !/^(?:localhost|$)/.test(host);
+const isOfCluster = ({ programs }: Track): boolean => [...programs].some((name) => CLUSTER_PROGRAM.test(name));
+const stemOf = (file: string): string =>
+  file.replace(/.*\//, '').replace(/(?:\.(?:log|txt|jsonl?)(?:\.\d+)?)?(?:\.gz)?$/i, '');
 
-function peersIn(sign: Sign): readonly Peer[] {
-  if (sign.kind === 'ring') return [...(sign.members ?? []), ...sign.joined, ...sign.left];
-  if (sign.kind === 'members') return sign.members;
-  return sign.kind === 'link' ? [sign.peer] : [];
+/** One spelling for each node: programs differ in the case and the domain of a name. */
+class Spellings {
+  readonly #names = new Map<string, string>();
+
+  known(name: string): string | undefined {
+    return this.#names.get(name.toLowerCase()) ?? this.#names.get(short(name));
+  }
+
+  learn(name: string, isDistinct = false): string {
+    if (isDistinct) this.#names.set(name.toLowerCase(), name);
+    if (!this.#names.has(short(name))) this.#names.set(short(name), name);
+    return this.known(name) ?? name;
+  }
 }
 
-export function rosterOf(files: readonly LogFile[], listed: readonly ConfNode[]): Roster {
-  const ids = new Map<number, string>();
-  const addresses = new Map<string, string>();
-  const spellings = new Map<string, string>();
-  const known = (name: string): string | undefined => spellings.get(name.toLowerCase()) ?? spellings.get(short(name));
-  const learn = (name: string): string => {
-    if (!spellings.has(short(name))) spellings.set(short(name), name);
-    return known(name) ?? name;
-  };
-  for (const { name, nodeId, addresses: own } of listed) {
-    const given = name ?? own.find(({ address }) => !isAddress(address))?.address;
-    if (given === undefined) continue;
-    spellings.set(given.toLowerCase(), given);
-    learn(given);
-    if (nodeId !== null) ids.set(nodeId, given);
-    for (const { address } of own) addresses.set(address, given);
-  }
-  const seen = new Set<number>(listed.flatMap(({ nodeId }) => nodeId ?? []));
-  const tracks = files.flatMap((file) => file.tracks());
-  for (const { sign } of tracks.flatMap(({ entries }) => entries)) {
-    for (const peer of peersIn(sign)) void (typeof peer === 'number' ? seen.add(peer) : learn(peer));
-    if (sign.kind === 'identity' && sign.name !== undefined && sign.id !== undefined && !ids.has(sign.id))
-      ids.set(sign.id, learn(sign.name));
-  }
-  const listedAt = (address: string): number | null =>
-    listed.find((node) => node.addresses.some((own) => own.address === address))?.nodeId ?? null;
-
-  const logs = new Map<string, Track[]>();
-  for (const file of files) {
-    const stem = stemOf(file.name);
-    const own = file.tracks();
-    const hosts = own.filter(({ host, entries }) => host !== '' && entries.length > 0);
-    // A central syslog has several nodes in one file.
-    const isShared = hosts.filter(({ entries }) => entries.some(({ sign }) => sign.kind === 'ring')).length > 1;
-    const main = own.filter(({ host }) => host !== '').sort((a, b) => b.lines - a.lines)[0]?.host ?? '';
-    const says = ownIds(own, listedAt, seen);
-    const told = says.length === 1 ? ids.get(says[0] ?? 0) : undefined;
-    const isBorrowed =
-      /^(?:localhost|$)/.test(main) ||
-      (!stem.toLowerCase().includes(short(main)) && tracks.some((one) => one.host === main && isOtherNode(one, own)));
-    const name = known(stem) ?? (isBorrowed ? undefined : known(main)) ?? told ?? (isBorrowed ? stem : main);
-    if (
-      own.length === 0 &&
-      file.refusal === null &&
-      (known(stem) !== undefined || (listed.length === 0 && /\.log$/i.test(file.name)))
-    )
-      logs.set(name, logs.get(name) ?? []);
-    for (const track of own) {
-      const node = isShared && track.host !== '' ? (known(track.host) ?? track.host) : name;
-      logs.set(node, [...(logs.get(node) ?? []), track]);
-    }
-  }
-
-  // A log without any line of a cluster is a node's only if nothing speaks against it.
-  const hasRing = (own: readonly Track[]): boolean =>
-    own.some(({ entries }) => entries.some(({ program }) => /corosync|engine|pmxcfs/.test(program)));
-  const open = [...logs].filter(([name]) => ![...ids.values()].includes(name));
-  assignIds(
-    open.filter(([, own]) => hasRing(own)),
-    ids,
-    seen,
-    listedAt,
-  );
-  assignIds(
-    open.filter(([, own]) => !hasRing(own)),
-    ids,
-    seen,
-    listedAt,
-  );
-  const idOf = (name: string): number | null => [...ids].find(([, one]) => one === name)?.[0] ?? null;
-  for (const [name, own] of logs) {
-    if (
-      known(name) === undefined &&
-      idOf(name) === null &&
-      !hasRing(own) &&
-      seen.size + (own.length === 0 ? 0 : spellings.size) > 0
-    )
-      logs.delete(name);
-    else learn(name);
-    for (const { sign } of own.flatMap(({ entries }) => entries))
-      if (sign.kind === 'identity' && sign.address !== undefined) addresses.set(sign.address, name);
-  }
-  for (const id of seen) if (!ids.has(id)) ids.set(id, learn(`node ${id}`));
-
-  const names = [...new Set(spellings.values())].sort(
-    (a, b) => (idOf(a) ?? Infinity) - (idOf(b) ?? Infinity) || a.localeCompare(b, 'en', { numeric: true }),
-  );
-  const hasAllAddresses =
-    listed.length > 0 && listed.every((node) => node.addresses.every(({ address }) => isAddress(address)));
-  return {
-    logs: [...logs].map(([name, own]) => ({
-      name,
-      tracks: own,
-      isStale: files.some((file) => file.isStale && known(stemOf(file.name)) === name),
-    })),
-    names,
-    nameOf: (peer) => (typeof peer === 'number' ? (ids.get(peer) ?? `node ${peer}`) : (known(peer) ?? peer)),
-    idOf,
-    senderOf: (from) =>
-      addresses.get(from) ?? known(from) ?? ids.get(listedAt(from) ?? NaN) ?? (hasAllAddresses ? 'stranger' : from),
-  };
-}
-
-/** Containers may all have one host name. Two logs of one node would not both have the same ring. */
+/** Containers may all have one host name. Two logs of one node would not have the same ring and links to other peers. */
 function isOtherNode(track: Track, own: readonly Track[]): boolean {
   const ringsOf = ({ entries }: Track): string[] =>
     entries.flatMap(({ sign }) => (sign.kind === 'ring' ? sign.id : []));
@@ -145,49 +71,111 @@ function isOtherNode(track: Track, own: readonly Track[]): boolean {
   return own.some((one) => peersOf(one) !== peersOf(track) && ringsOf(one).some((id) => rings.has(id)));
 }
 
-/** The ids that the writer of these lines can have: it is in each of its rings, and has no link to itself. */
-function ownIds(
-  tracks: readonly Track[],
-  listedAt: (address: string) => number | null,
-  all: ReadonlySet<number>,
-): number[] {
-  let possible = [...all];
-  const keep = (fits: (id: number) => boolean): void => {
-    if (possible.length > 1 && possible.some(fits)) possible = possible.filter(fits);
-  };
-  for (const { sign } of tracks.flatMap(({ entries }) => entries)) {
-    if (sign.kind === 'members') keep((id) => sign.members.includes(id) && (sign.self ?? id) === id);
-    else if (sign.kind === 'ring') keep((id) => !sign.left.includes(id));
-    else if (sign.kind === 'link') keep((id) => id !== sign.peer);
-    else if (sign.kind === 'identity' && sign.address !== undefined) keep((id) => id === listedAt(sign.address ?? ''));
-  }
-  return possible;
+/** The name of each track's node. `listedAs` knows the names of corosync.conf. */
+function ownersIn(
+  file: LogFile,
+  all: readonly Track[],
+  listedAs: (name: string) => string | undefined,
+): (track: Track) => string {
+  const stem = stemOf(file.name);
+  const own = file.tracks();
+  const hosts = own.filter(hasHost).sort((a, b) => b.lines - a.lines);
+  const main = hosts[0]?.host;
+  // A node that was renamed has two host names in its log.
+  const isOfStem = listedAs(stem) !== undefined && new Set(hosts.flatMap(({ host }) => listedAs(host) ?? [])).size < 2;
+  if (file.isRead || file.isStale || isOfStem) return () => stem;
+  const byFile = GENERAL_NAME.test(stem) ? (/([^/]+)\/[^/]*$/.exec(file.name)?.[1] ?? NO_NAME) : stem;
+  if (main === undefined) return () => byFile;
+  const isBorrowed =
+    !stem.toLowerCase().includes(short(main)) &&
+    !GENERAL_NAME.test(stem) &&
+    hosts.length === 1 &&
+    all.some((one) => one.host === main && isOtherNode(one, own));
+  return isBorrowed ? () => stem : (track) => (hasHost(track) ? track.host : main);
 }
 
-function assignIds(
-  logs: readonly (readonly [string, readonly Track[]])[],
-  ids: Map<number, string>,
-  all: ReadonlySet<number>,
-  listedAt: (address: string) => number | null,
-): void {
-  let open = logs
-    .map(([name, tracks]) => ({
-      name,
-      hasSigns: tracks.some(({ entries }) => entries.length > 0),
-      possible: ownIds(tracks, listedAt, all),
-    }))
-    .sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  while (open.length > 0) {
-    const free = open.map((log) => ({ log, ids: log.possible.filter((id) => !ids.has(id)).sort((a, b) => a - b) }));
-    const numbered = ({ log, ids: own }: (typeof free)[number]): number | undefined =>
-      own.find((id) => id === Number(/\d+$/.exec(short(log.name))?.[0]));
-    // Nodes that the logs cannot tell apart have seen the same, so the numbers in their names may decide.
-    const next =
-      free.find((one) => one.ids.length === 1 && (one.log.hasSigns || free.length === 1)) ??
-      free.find((one) => numbered(one) !== undefined) ??
-      free.find((one) => one.log.hasSigns && one.ids.length > 0);
-    if (next === undefined) return;
-    ids.set(numbered(next) ?? next.ids[0] ?? 0, next.log.name);
-    open = open.filter((log) => log !== next.log);
+export function rosterOf(files: readonly LogFile[], nodelist: readonly ConfNode[]): Roster {
+  const spellings = new Spellings();
+  const addresses = new Map<string, string>();
+  const listed = nodelist.flatMap(({ name, nodeId, addresses: own }) => {
+    const given = name ?? own.find(({ address }) => !isAddress(address))?.address;
+    if (given === undefined) return [];
+    for (const { address } of own) addresses.set(address, given);
+    return { name: spellings.learn(given, true), nodeId };
+  });
+  const listedAs = (name: string): string | undefined => listed.find((one) => one.name === spellings.known(name))?.name;
+  const all = files.flatMap((file) => file.tracks());
+  const logs = new Map<string, Track[]>();
+  for (const file of files) {
+    const ownerOf = ownersIn(file, all, listedAs);
+    const own = file.tracks();
+    // An empty log shows that the node had nothing to say.
+    if (own.length === 0 && file.refusal === null) {
+      const stem = stemOf(file.name);
+      const name = listedAs(stem) ?? (file.isRead ? stem : undefined);
+      if (name !== undefined) logs.set(name, logs.get(name) ?? []);
+    }
+    for (const track of own) {
+      // A central syslog has many hosts that have nothing to do with the cluster.
+      if (
+        own.length > 1 &&
+        track.entries.length === 0 &&
+        !isOfCluster(track) &&
+        ownerOf(track) !== ownerOf(own[0] ?? track)
+      )
+        continue;
+      const name = spellings.learn(ownerOf(track));
+      logs.set(name, [...(logs.get(name) ?? []), track]);
+    }
   }
+  const strangers = [...logs].flatMap(([name, own]) =>
+    listed.length > 0 && listedAs(name) === undefined && !own.some(isOfCluster) ? name : [],
+  );
+  for (const name of strangers) logs.delete(name);
+
+  const listedAt = (address: string): number | null =>
+    nodelist.find((node) => node.addresses.some((own) => own.address === address))?.nodeId ?? null;
+  const ids = new NodeIds(
+    logs,
+    listed,
+    nodelist.flatMap(({ nodeId }) => nodeId ?? []),
+    { listedAt, spelled: (name) => spellings.learn(name) },
+  );
+  for (const [name, better] of ids.aliases) {
+    logs.set(better, [...(logs.get(better) ?? []), ...(logs.get(name) ?? [])]);
+    logs.delete(name);
+  }
+  const named = new Set([...listed.map(({ name }) => name), ...logs.keys(), ...ids.names()]);
+  for (const [name, own] of logs) {
+    for (const { sign } of own.flatMap(({ entries }) => entries)) {
+      if (sign.kind === 'identity' && sign.address !== undefined) addresses.set(sign.address, name);
+      for (const peer of peersIn(sign)) if (typeof peer === 'string') named.add(spellings.learn(peer));
+    }
+  }
+  const hasAllAddresses =
+    nodelist.length > 0 && nodelist.every((node) => node.addresses.every(({ address }) => isAddress(address)));
+  const filesOf = (name: string): LogFile[] => files.filter((file) => spellings.known(stemOf(file.name)) === name);
+  return {
+    logs: [...logs].map(([name, tracks]) => ({
+      name,
+      tracks,
+      isStale: filesOf(name).some(({ isStale }) => isStale),
+      isRead: filesOf(name).some(({ isRead }) => isRead),
+    })),
+    names: [...named].sort((a, b) => ids.placeOf(a) - ids.placeOf(b) || a.localeCompare(b, 'en', { numeric: true })),
+    listed: nodelist.flatMap(({ name, nodeId }) => listedAs(name ?? '') ?? (nodeId === null ? [] : ids.nameOf(nodeId))),
+    links: Math.max(0, ...nodelist.map((node) => node.addresses.length)),
+    unnamed: ids.unnamed,
+    strangers,
+    nameOf: (peer) => (typeof peer === 'number' ? ids.nameOf(peer) : (spellings.known(peer) ?? peer)),
+    idOf: (name) => ids.idOf(name),
+    senderOf(from) {
+      const id = listedAt(from);
+      return (
+        addresses.get(from) ??
+        spellings.known(from) ??
+        (id === null ? (hasAllAddresses ? 'stranger' : from) : ids.nameOf(id))
+      );
+    },
+  };
 }

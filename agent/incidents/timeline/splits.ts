@@ -8,6 +8,8 @@ export interface View {
   readonly node: string;
   readonly id: string | null;
   readonly members: readonly string[];
+  /** No line lists its members, so there may be more than the logs name. */
+  readonly isGuessed: boolean;
   readonly left: readonly string[];
   readonly entry: Entry;
 }
@@ -35,7 +37,7 @@ export interface Parting {
 /** The partings of one moment. */
 export interface Split {
   readonly timeMs: number;
-  readonly partings: Parting[];
+  readonly partings: [Parting, ...Parting[]];
 }
 
 export interface Rings {
@@ -49,11 +51,18 @@ export const SAME_MOMENT_MS = 2_000;
 const isStart = ({ sign }: Entry): boolean =>
   sign.kind === 'boot' || (sign.kind === 'start' && sign.daemon === 'engine');
 
+/** pmxcfs lists the nodes on which pmxcfs runs. One whose own log shows that only pmxcfs has ended is still in the ring. */
+function hasOnlyLeftFiles(timeline: Timeline, node: string, timeMs: number): boolean {
+  const ends = timeline.findAny(['stop', 'died', 'orphan', 'shutdown'], node, timeMs - 60_000, timeMs + SAME_MOMENT_MS);
+  return ends.length > 0 && ends.every(({ sign }) => 'daemon' in sign && sign.daemon === 'pmxcfs');
+}
+
 function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
   const events: (View | Exit)[] = [];
   const entries = timeline.logs.get(node)?.entries ?? [];
   const hasRings =
     timeline.all('ring', node).length > 0 || timeline.all('members', node).some(({ sign }) => sign.of !== 'files');
+  const hasMembers = hasRings || timeline.all('members', node).length > 0;
   const firstOfCluster = entries.findIndex(({ program }) => /corosync|engine|pmxcfs/.test(program));
   const lists = new Map<string, readonly string[]>();
   const named = (peers: readonly (number | string)[]): readonly string[] => {
@@ -69,9 +78,16 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
   let members: readonly string[] | null = null;
   let announced: readonly string[] | null = null;
   let told: string[] = [];
-  const see = (entry: Entry, id: string | null, next: readonly string[], left: readonly string[]): void => {
+  const see = (
+    entry: Entry,
+    id: string | null,
+    next: readonly string[],
+    left: readonly string[],
+    isListed = true,
+  ): void => {
+    const isGuessed = !isListed && timeline.roster.listed.length === 0;
     const gone = [...left, ...[...told, ...(members ?? [])].filter((one) => !next.includes(one))];
-    events.push({ timeMs: entry.timeMs, node, id, members: next, left: named([...new Set(gone)]), entry });
+    events.push({ timeMs: entry.timeMs, node, id, members: next, isGuessed, left: named([...new Set(gone)]), entry });
     [members, announced, told] = [next, null, []];
   };
   for (const [at, entry] of entries.entries()) {
@@ -90,11 +106,33 @@ function eventsOf(timeline: Timeline, node: string): (View | Exit)[] {
         sign.id,
         named(listed ?? [...new Set([node, ...before.filter((one) => !left.includes(one)), ...joined])]),
         left,
+        listed !== null,
       );
     } else if (sign.kind === 'members') {
       if (sign.of === 'sync') announced = named(sign.members);
-      else if ((sign.of === 'quorum' || !hasRings) && named(sign.members).join() !== members?.join())
-        see(entry, null, named(sign.members), []);
+      else if (sign.of === 'quorum' || !hasRings) {
+        const stayed: readonly string[] =
+          sign.of === 'files' ? (members ?? []).filter((one) => hasOnlyLeftFiles(timeline, one, entry.timeMs)) : [];
+        const next = named([...new Set([...named(sign.members), ...stayed])]);
+        if (next.join() !== members?.join()) see(entry, null, next, []);
+      }
+    } else if (sign.kind === 'peer') {
+      const name = timeline.nameOf(sign.name);
+      const before: readonly string[] = members ?? timeline.roster.names;
+      if (
+        hasMembers ||
+        sign.by !== 'pacemaker' ||
+        name === node ||
+        (members !== null && before.includes(name) === sign.isMember)
+      )
+        continue;
+      see(
+        entry,
+        null,
+        [...before.filter((one) => one !== name), ...(sign.isMember ? [name] : [])],
+        sign.isMember ? [] : [name],
+        false,
+      );
     } else if (sign.kind === 'left' && sign.silentMs !== undefined) told.push(...named(sign.peers));
     else if (
       isStart(entry) ||

@@ -1,6 +1,7 @@
 /** The entries of all nodes on one clock, to be searched by kind, node and time. */
 import type { Entry } from '../log-file.ts';
-import type { Peer, SignKind } from '../signs/sign.ts';
+import type { Mark, Peer, SignKind } from '../signs/sign.ts';
+import { Coverage } from './coverage.ts';
 import type { NodeTracks, Roster } from './roster.ts';
 
 /** The first place in a sorted list whose time is at least `timeMs`. */
@@ -37,6 +38,24 @@ export interface NodeLog {
   readonly activity: Float64Array;
   readonly lines: number;
   readonly isStale: boolean;
+  readonly isRead: boolean;
+  /** Its times have a year and a zone. */
+  readonly isExact: boolean;
+  readonly marks: ReadonlySet<Mark>;
+}
+
+/** Corosync begins with a ring that only it has joined. That shows a start whose own line was filtered out. */
+function withUnloggedStarts(entries: readonly Entry[]): Entry[] {
+  let startMs = -Infinity;
+  return entries.flatMap((entry, at) => {
+    const { sign, timeMs } = entry;
+    if (sign.kind === 'start' && sign.daemon === 'engine') startMs = timeMs;
+    if (sign.kind !== 'ring' || sign.joined.length !== 1 || sign.left.length > 0 || timeMs - startMs < 30_000)
+      return entry;
+    const list = entries.slice(at + 1, at + 4).find((one) => one.sign.kind === 'members')?.sign;
+    const isAlone = list?.kind === 'members' && list.of === 'quorum' && list.members.join() === sign.joined.join();
+    return isAlone ? [{ ...entry, timeMs: timeMs - 1, sign: { kind: 'start', daemon: 'engine' } }, entry] : entry;
+  });
 }
 
 /** The journal and a program's own file have the same lines. */
@@ -47,7 +66,7 @@ function merged({ name, tracks }: NodeTracks): Entry[] {
       lists.some((list) => within(list, timeMs - 1_100, timeMs + 1_100).some((other) => other.text === text));
     lists.push(entries.filter((entry) => !isKnown(entry)).sort(byTime));
   }
-  const all = lists.flat().sort(byTime);
+  const all = withUnloggedStarts(lists.flat().sort(byTime));
   for (const entry of all) entry.node = name;
   return all;
 }
@@ -57,10 +76,9 @@ export class Timeline {
   readonly logs = new Map<string, NodeLog>();
   /** The time of the last line of all logs. */
   readonly endMs: number;
-  /** The logs include a program that would log the end of Corosync, and one that would log the end of a guest. */
-  readonly hasWatcher: boolean;
-  readonly hasSystem: boolean;
-  readonly hasPacemaker: boolean;
+  readonly coverage: Coverage;
+  readonly #programs: ReadonlySet<string>;
+  #links: number | undefined;
   readonly #lists = new Map<string | null, Map<SignKind, Entry[]>>();
 
   constructor(roster: Roster) {
@@ -71,6 +89,9 @@ export class Timeline {
         entries: merged(log),
         activity,
         isStale: log.isStale,
+        isRead: log.isRead,
+        isExact: log.tracks.every(({ isExact }) => isExact),
+        marks: new Set(log.tracks.flatMap(({ marks }) => [...marks])),
         lines: log.tracks.reduce((sum, { lines }) => sum + lines, 0),
       });
     }
@@ -88,10 +109,24 @@ export class Timeline {
       all.at(-1)?.timeMs ?? 0,
       ...[...this.logs.values()].map(({ activity }) => activity.at(-1) ?? 0),
     );
-    const tracks = roster.logs.flatMap((log) => log.tracks);
-    this.hasWatcher = tracks.some(({ hasWatcher }) => hasWatcher);
-    this.hasPacemaker = tracks.some(({ hasPacemaker }) => hasPacemaker);
-    this.hasSystem = tracks.some(({ hasSystem }) => hasSystem);
+    this.coverage = new Coverage(roster.logs);
+    this.#programs = new Set(roster.logs.flatMap(({ tracks }) => tracks.flatMap(({ programs }) => [...programs])));
+  }
+
+  /** Whether any log has lines of one of these programs. */
+  hasProgram(...names: readonly string[]): boolean {
+    return names.some((name) => this.#programs.has(name));
+  }
+
+  hasMark(mark: Mark): boolean {
+    return [...this.logs.values()].some(({ marks }) => marks.has(mark));
+  }
+
+  /** The number of the cluster's links, as far as corosync.conf or the logs show it. */
+  get links(): number {
+    const seen = (): number =>
+      new Set([...this.all('link'), ...this.all('faulty-ring')].map(({ sign }) => sign.link)).size;
+    return (this.#links ??= Math.max(this.roster.links, seen(), this.all('faulty-ring').length > 0 ? 2 : 0));
   }
 
   nameOf(peer: Peer): string {
@@ -103,8 +138,13 @@ export class Timeline {
     return (this.#lists.get(node)?.get(kind) ?? []) as Entry<Kind>[];
   }
 
-  find<Kind extends SignKind>(kind: Kind, node: string | null, fromMs: number, toMs: number): Entry<Kind>[] {
+  find<Kind extends SignKind>(kind: Kind, node: string | null, fromMs: number, toMs: number): readonly Entry<Kind>[] {
     return within(this.all(kind, node), fromMs, toMs);
+  }
+
+  /** The node's entries of several kinds, oldest first. */
+  findAny(kinds: readonly SignKind[], node: string | null, fromMs: number, toMs: number): Entry[] {
+    return kinds.flatMap((kind): readonly Entry[] => this.find(kind, node, fromMs, toMs)).sort(byTime);
   }
 
   /** When any program of the node has logged last before that time. */

@@ -9,7 +9,7 @@ test('a pause during a backup is one sentence, with the ring as it was', async (
   logs
     .say(3, 5, 'vzdump', 'INFO: Starting Backup of VM 103 (qemu)')
     .say(3, 50, 'vzdump', 'INFO: Finished Backup of VM 103 (00:00:45)');
-  logs.say(3, 51, 'pvescheduler', 'INFO: Starting Backup of VM 104 (qemu)').say(3, 52, 'systemd', 'Started 104.scope.');
+  logs.say(3, 51, 'pvescheduler', 'INFO: Starting Backup of VM 104 (qemu)').whole(0, 200);
   const [incident] = (await explained(logs.texts())).incidents;
   assert.ok(incident);
   assert.equal(
@@ -41,8 +41,6 @@ test('the kernel decides between a dead link and a cut in one direction, in the 
     'bond0: (slave eno1): link status definitely down, disabling slave',
     'bond0: link status definitely down for interface eno1, disabling it',
     'vmbr0: port 1(eno1) entered disabled state',
-    'e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:',
-    'igc 0000:02:00.0 eno1: NETDEV WATCHDOG: CPU: 1: transmit queue 0 timed out 5000 ms',
     '[ 4711.000001] ixgbe 0000:04:00.0 eno1: NIC Link is Down',
   ])
     assert.match(
@@ -73,6 +71,7 @@ test('what ended a node', async () => {
   const killed = (): Logs =>
     back(
       dead()
+        .whole(0, 300)
         .say(3, 100.1, 'systemd', 'corosync.service: Main process exited, code=killed, status=9/KILL')
         .start(3, 218),
     );
@@ -89,8 +88,11 @@ test('what ended a node', async () => {
     await found(back(dead().say(3, 100, 'pmxcfs', '[quorum] crit: quorum_dispatch failed: 2').start(3, 218))),
     ['pve3: crash'],
   );
-  assert.deepEqual(await found(back(new Logs().lose(100, [3], false).start(3, 218))), ['pve3: power-loss, crash']);
-  assert.deepEqual(await found(dead()), ['pve3: power-loss, stall']);
+  assert.deepEqual(await found(back(dead().start(3, 218))), ['pve3: power-loss, crash']);
+  assert.deepEqual(await found(back(dead().whole(0, 300).start(3, 218))), ['pve3: crash']);
+  // A log that ends may have been cut there, and one that begins with the boot may lack a shutdown.
+  assert.deepEqual(await found(dead()), ['pve3: unknown']);
+  assert.deepEqual(await found(back(new Logs().lose(100, [3], false).boot(3, 208))), ['pve3: power-loss, unknown']);
   const stuck = dead()
     .say(3, 99, 'kernel', 'I/O error, dev sda, sector 4711 op 0x1:(WRITE)')
     .say(3, 110.4, 'corosync', PAUSE)
@@ -135,7 +137,7 @@ test('a reboot that takes the network down before Corosync is no dead link', asy
 });
 
 test('nodes that notice a crash late, as with a long token timeout, have not stood still', async () => {
-  const logs = new Logs().say(3, 100, 'systemd', 'corosync.service: Main process exited, code=killed, status=9/KILL');
+  const logs = new Logs().say(3, 100, 'systemd', 'corosync.service: Main process exited, code=killed, status=6/ABRT');
   assert.deepEqual(await found(logs.ring(166, [1, 2], 'left: 3')), ['pve3: crash']);
 });
 
@@ -201,7 +203,8 @@ test('what does not change the ring', async () => {
     .link(102, [1], [3], 'up')
     .link(130, [3], [2], 'down')
     .link(132, [3], [2], 'up');
-  assert.deepEqual(await found(flaps), ['pve3: packet-loss, link-down']);
+  assert.deepEqual(await found(flaps), ['pve3: packet-loss, link-down, unknown']);
+  assert.deepEqual(await found(flaps.whole(0, 300)), ['pve3: packet-loss, link-down']);
   const smaller = '  [KNET  ] pmtud: PMTUD link change for host: 3 link: 0 from 8885 to 1397';
   assert.deepEqual(await found(new Logs().say(1, 100, 'corosync', smaller).say(2, 125, 'corosync', smaller)), [
     'pve3: mtu',
@@ -215,7 +218,7 @@ test('what does not change the ring', async () => {
         "Can't connect to qnetd host. (-5986): Network address not available",
       ),
     ),
-    ['pve1: unknown'],
+    ['pve1: unknown, witness'],
   );
 });
 
@@ -226,13 +229,7 @@ test('a first start, a join and everyday noise are no incidents', async () => {
     .start(3, 52)
     .say(3, 53, 'pmxcfs', '[main] notice: resolved node name')
     .rejoin(55, [3]);
-  logs.say(
-    1,
-    56,
-    'corosync',
-    '  [KNET  ] pmtud: PMTUD link change for host: 3 link: 0 from 469 to 1397',
-    '  [MAIN  ] Corosync Cluster Engine exiting normally',
-  );
+  logs.say(1, 56, 'corosync', '  [KNET  ] pmtud: PMTUD link change for host: 3 link: 0 from 469 to 1397');
   logs
     .say(1, 300, 'corosync', '  [TOTEM ] Retransmit List: 4f')
     .say(1, 900, 'corosync', '  [TOTEM ] Retransmit List: a0 a1');
@@ -252,7 +249,7 @@ test('a first start, a join and everyday noise are no incidents', async () => {
       '  [KNET  ] nsscrypto: Digest does not match.',
       '  [KNET  ] rx: Unable to decrypt packet from 10.9.9.9:5405 (size 80)!',
     );
-  assert.deepEqual(await found(logs), []);
+  assert.deepEqual(await found(logs.whole(1_000)), []);
 });
 
 test('incidents that are close together or overlap stay apart, and one is not split', async () => {
@@ -276,12 +273,7 @@ test('incidents that are close together or overlap stay apart, and one is not sp
       [['pve2'], ['restart'], false],
     ],
   );
-  const two = new Logs()
-    .say(2, 10, 'systemd', 'Started x.')
-    .lose(100, [2, 3], false)
-    .boot(2, 200)
-    .boot(3, 201)
-    .rejoin(214, [2, 3]);
+  const two = new Logs().whole(10).lose(100, [2, 3], false).boot(2, 200).boot(3, 201).rejoin(214, [2, 3]);
   assert.deepEqual(await found(two), ['pve2+pve3: power-loss']);
 });
 
@@ -294,7 +286,7 @@ test('without the log of a node it does not guess', async () => {
   assert.match(incidents[0]?.decide ?? '', /^The log of pve3 would decide/);
   assert.deepEqual(notes, ['There is no log of pve3.']);
   assert.deepEqual(verdicts(await explained(without(cut().texts(), 'pve1.log', 'pve2.log'))), [
-    'pve3: link-down, one-way',
+    'pve3: link-down, one-way, unknown',
   ]);
   assert.deepEqual(verdicts(await explained(without(cut().texts(), 'pve3.log', 'pve2.log', 'corosync.conf'))), [
     'node 3: unknown',

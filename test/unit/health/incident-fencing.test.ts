@@ -20,13 +20,13 @@ test('the HA of Proxmox VE: a watchdog resets a node that is cut off, and not on
   const expired = recovered(alone().say(3, 160, 'watchdog-mux', 'client watchdog expired - disable watchdog updates'));
   assert.equal(
     await summary(expired),
-    'pve3 dropped out for 3 min: its network card eno1 lost its link; then its watchdog fenced it. The cluster kept quorum; HA started VM 104 on pve1.',
+    'pve3 dropped out for 3 min: its network card eno1 lost its link; then its watchdog fenced it. The cluster kept quorum; HA assigned VM 104 to pve1.',
   );
   assert.deepEqual(await found(expired), ['pve3: link-down, fenced']);
   // The reset often takes the last lines with it.
   assert.deepEqual(await found(recovered(alone())), ['pve3: link-down, fenced']);
-  assert.deepEqual(await found(recovered(dead())), ['pve3: power-loss']);
-  const paused = dead().say(3, 160, 'watchdog-mux', 'client watchdog expired - disable watchdog updates');
+  assert.deepEqual(await found(recovered(dead())), ['pve3: power-loss, fenced']);
+  const paused = dead().whole(0).say(3, 160, 'watchdog-mux', 'client watchdog expired - disable watchdog updates');
   assert.deepEqual(await found(recovered(paused)), ['pve3: stall, fenced']);
   assert.deepEqual(
     await found(recovered(dead().say(3, 90, 'watchdog-mux', 'client watchdog expired - disable watchdog updates'))),
@@ -61,7 +61,7 @@ test('an old fault, or one before a fencing by Pacemaker, is an incident of its 
     .say(3, 25, 'pmxcfs', FULL)
     .say(1, 98, 'pacemaker-schedulerd', 'warning: Cluster node pve3 will be fenced: db failed there')
     .say(1, 103, 'pacemaker-controld', 'notice: Peer pve3 was terminated (reboot) by pve2 on behalf of crmd.1: OK');
-  assert.deepEqual(await found(back(ordered)), ['pve3: disk', 'pve3: fenced']);
+  assert.deepEqual(await found(back(ordered)), ['pve3: disk', 'pve3: fenced, resource-failure']);
 });
 
 test('a switch that fails resets all nodes in one incident', async () => {
@@ -99,7 +99,7 @@ test('Pacemaker and sbd', async () => {
     'pacemaker-schedulerd',
     'warning: Cluster node pve3 will be fenced: db failed there',
   );
-  assert.match((await summary(done(ordered, 103))) ?? '', /: the cluster fenced it \(db failed there\)/);
+  assert.match((await summary(done(ordered, 103))) ?? '', /: the cluster fenced it, because db had failed there/);
   assert.deepEqual(
     await found(
       dead()
@@ -128,7 +128,7 @@ test('a reset by the watchdog is found without its last line, and after the node
     'pve3: fenced',
   ]);
   const ignored = dead().say(3, 99, 'sbd', 'pcmk: info: set_servant_health: Quorum lost: Ignore');
-  assert.deepEqual(await found(reset(ignored)), ['pve3: power-loss']);
+  assert.deepEqual(await found(reset(ignored)), ['pve3: link-down, power-loss']);
 });
 
 test('a cut between two nodes is one incident of the node that was fenced', async () => {

@@ -1,8 +1,12 @@
 /** Writes the logs of a cluster for the tests of incidents. Corosync's lines are those of test/fixtures/incidents. */
 import assert from 'node:assert/strict';
+import { join } from 'node:path';
 import { explainFiles } from '../../../agent/incidents/explain-files.ts';
 import type { Explanation } from '../../../agent/incidents/incident.ts';
-import { asFiles } from '../../node/incidents/judge.ts';
+import { asFiles, textsIn } from '../../node/incidents/judge.ts';
+
+/** Corosync logs this after each ring. A log that has it was not filtered. */
+export const SYNCED = '  [MAIN  ] Completed service synchronization, ready to provide service.';
 
 export const BEGIN_MS = Date.UTC(2026, 5, 10, 13, 0, 0);
 
@@ -15,6 +19,15 @@ export async function explained(
   return result.value;
 }
 
+/** The logs of the bench. They were kept without Corosync's last line on each ring, which shows that they were not filtered. */
+export const recorded = (engine: string): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(textsIn(join(import.meta.dirname, '../../fixtures/incidents', engine))).map(([name, text]) => [
+      name,
+      text.replace(/^(.* corosync\[\d+\]: ).*\] Members\[.*$/gm, `$&\n$1${SYNCED}`),
+    ]),
+  );
+
 export const verdicts = ({ incidents }: Explanation): string[] =>
   incidents.map(({ nodes, causes }) => `${nodes.join('+')}: ${causes.join(', ')}`);
 
@@ -22,7 +35,6 @@ export const verdicts = ({ incidents }: Explanation): string[] =>
 export class Logs {
   readonly ids: readonly number[];
   readonly #lines: { readonly id: number; readonly at: number; readonly text: string }[] = [];
-  #sequence = 16;
 
   constructor(nodes = 3) {
     this.ids = Array.from({ length: nodes }, (_, at) => at + 1);
@@ -34,18 +46,25 @@ export class Logs {
     return this;
   }
 
-  ring(at: number, members: readonly number[], change: string, hasQuorum = members.length * 2 > this.ids.length): this {
+  ring(
+    at: number,
+    members: readonly number[],
+    change: string,
+    hasQuorum = members.length * 2 > this.ids.length,
+    isInOrder = false,
+  ): this {
     for (const id of members) {
       this.say(
         id,
         at,
         'corosync',
-        `  [TOTEM ] A new membership (${members[0]}.${this.#sequence.toString(16)}) was formed. Members ${change}`,
+        `  [TOTEM ] A new membership (${members[0]}.${Math.round(100_000 + at * 10).toString(16)}) was formed. Members ${change}`,
       );
-      if (change.startsWith('left'))
+      if (change.startsWith('left') && !isInOrder)
         this.say(id, at, 'corosync', `  [TOTEM ] Failed to receive the leave message. failed: ${change.slice(6)}`);
       this.say(id, at, 'corosync', `  [QUORUM] This node is within the ${hasQuorum ? '' : 'non-'}primary component`);
       this.say(id, at, 'corosync', `  [QUORUM] Members[${members.length}]: ${members.join(' ')}`);
+      this.say(id, at, 'corosync', SYNCED);
     }
     return this;
   }
@@ -65,7 +84,6 @@ export class Logs {
   /** The nodes `gone` stop answering. `areAlive`: they log the same of the others. */
   lose(at: number, gone: readonly number[], areAlive: boolean): this {
     const rest = this.ids.filter((id) => !gone.includes(id));
-    this.#sequence += 4;
     for (const [side, other] of areAlive
       ? ([
           [rest, gone],
@@ -87,10 +105,20 @@ export class Logs {
 
   rejoin(at: number, gone: readonly number[]): this {
     const rest = this.ids.filter((id) => !gone.includes(id));
-    this.#sequence += 4;
     return this.link(at - 0.5, rest, gone, 'up')
       .link(at - 0.5, gone, rest, 'up')
       .ring(at, this.ids, `joined: ${gone.join(' ')}`);
+  }
+
+  /** The node stops its engine in order. */
+  leave(at: number, id: number): this {
+    return this.say(id, at, 'corosync', STOP).ring(
+      at + 0.2,
+      this.ids.filter((one) => one !== id),
+      `left: ${id}`,
+      undefined,
+      true,
+    );
   }
 
   start(id: number, at: number): this {
@@ -104,6 +132,19 @@ export class Logs {
   boot(id: number, at: number): this {
     this.say(id, at, 'kernel', 'Linux version 6.8.12-4-pve (build@proxmox)');
     return this.say(id, at + 1, 'systemd', 'Started systemd-journald.service - Journal Service.').start(id, at + 10);
+  }
+
+  /** Each node has the everyday lines of systemd and the kernel at these times, as a journal has that nobody filtered. */
+  whole(...times: readonly number[]): this {
+    for (const id of this.ids)
+      for (const at of times)
+        this.say(id, at, 'systemd', 'Starting logrotate.service...', 'Finished logrotate.service.').say(
+          id,
+          at,
+          'kernel',
+          'perf: interrupt took too long',
+        );
+    return this;
   }
 
   /** `ahead`: by how many seconds the clock of a node is ahead at a time. */

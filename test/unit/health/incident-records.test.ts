@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { doneIn, judge, textsIn } from '../../node/incidents/judge.ts';
-import { explained, verdicts, without } from './incident-logs.ts';
+import { explained, recorded, verdicts, without } from './incident-logs.ts';
 
 const FIXTURES = join(import.meta.dirname, '../../fixtures/incidents');
 const PROXMOX = process.env['RINGMASTER_INCIDENTS'] ?? '';
@@ -15,7 +15,7 @@ for (const [engine, open] of Object.entries({
   pacemaker: ['cut-and-fenced'],
 })) {
   test(`each fault that was provoked on ${engine} is one incident with its cause`, async () => {
-    const [texts, done] = [textsIn(join(FIXTURES, engine)), doneIn(join(FIXTURES, engine))];
+    const [texts, done] = [recorded(engine), doneIn(join(FIXTURES, engine))];
     for (const given of [texts, without(texts, 'corosync.conf')]) {
       const judged = judge(done, (await explained(given)).incidents);
       // In that run only one path of the node has logged its smaller MTU, so both of its ends are named.
@@ -48,7 +48,9 @@ test(
     const all: Record<string, string> = {};
     for (const [name, cause] of Object.entries(causes)) {
       const texts = textsIn(join(PROXMOX, name));
-      assert.deepEqual(verdicts(await explained(texts)), [`pve3: ${cause}`], name);
+      // By itself, that log of pve3 begins with the boot.
+      const open = name === 'node-powered-off' ? ', unknown' : '';
+      assert.deepEqual(verdicts(await explained(texts)), [`pve3: ${cause}${open}`], name);
       for (const file of ['pve1.log', 'pve2.log', 'pve3.log']) all[file] = (all[file] ?? '') + (texts[file] ?? '');
     }
     assert.deepEqual(

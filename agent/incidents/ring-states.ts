@@ -1,0 +1,157 @@
+/** Works out the ring before an episode and at its worst moment, and whether it had quorum. */
+import type { DownLink, RingState } from './incident.ts';
+import type { Entry } from './log-file.ts';
+import type { Clause, Episode } from './rules/episode.ts';
+import { SAME_MOMENT_MS, type Rings, type View } from './timeline/splits.ts';
+import { byTime, lastBefore, within, type Timeline } from './timeline/timeline.ts';
+
+/** Call `before` in the order of the beginnings: the state of the links is carried from one episode to the next. */
+export class RingStates {
+  readonly #timeline: Timeline;
+  readonly #rings: Rings;
+  readonly #linksDown = new Map<string, DownLink>();
+  #linksRead = 0;
+
+  constructor(timeline: Timeline, rings: Rings) {
+    this.#timeline = timeline;
+    this.#rings = rings;
+  }
+
+  /**
+   * The clause that these nodes had quorum from `fromMs` until `toMs`. The engine logs only changes of the quorum.
+   * `seen`: the line of an episode without a new ring. Otherwise only a node that has logged the new ring can tell.
+   */
+  keptQuorum(members: readonly string[], fromMs: number, toMs: number, seen: Entry | null): Clause | null {
+    const timeline = this.#timeline;
+    const { listed } = timeline.roster;
+    const isMajority = listed.length > 0 && members.filter((node) => listed.includes(node)).length * 2 > listed.length;
+    for (const node of members) {
+      const told = lastBefore(timeline.all('quorum', node), fromMs);
+      if (told?.sign.has === false || (told === undefined && !isMajority)) continue;
+      const ends = [
+        ...timeline.find('quorum', node, fromMs, toMs + 1_000).filter(({ sign }) => !sign.has),
+        ...timeline.find('boot', node, fromMs, toMs),
+      ];
+      // Corosync logs a change of the quorum after a ring, and before the members of that ring.
+      const ring = timeline.find('ring', node, fromMs, toMs).findLast(({ program }) => program === 'corosync');
+      const settled =
+        ring &&
+        timeline.find('members', node, ring.timeMs, ring.timeMs + 60_000).find(({ sign }) => sign.of === 'quorum');
+      const line =
+        ring === undefined
+          ? (seen ??
+            timeline
+              .find('ring', node, fromMs, toMs)
+              .find(({ sign }) => sign.members?.length === members.length || sign.left.length > 0))
+          : settled;
+      if (line === undefined) continue;
+      const silence = timeline.coverage.silence(
+        node,
+        'engine',
+        isMajority ? (ring?.timeMs ?? fromMs) : (told?.timeMs ?? fromMs),
+        settled?.timeMs ?? toMs,
+        ends,
+      );
+      if (silence !== null) return { text: 'the cluster kept quorum', evidence: [line], silences: [silence] };
+    }
+    return null;
+  }
+
+  #state(members: readonly string[], quorate: boolean | null, linksDown: readonly DownLink[]): RingState {
+    const { names } = this.#timeline.roster;
+    return {
+      members: names.filter((name) => members.includes(name)),
+      absent: names.filter((name) => !members.includes(name)),
+      quorate,
+      linksDown,
+    };
+  }
+
+  /** A majority of the nodes of corosync.conf has quorum unless one of them has logged otherwise. */
+  #quorate(members: readonly string[], timeMs: number): boolean | null {
+    const timeline = this.#timeline;
+    const told = members
+      .flatMap((node) => lastBefore(timeline.all('quorum', node), timeMs) ?? [])
+      .sort(byTime)
+      .at(-1);
+    if (told !== undefined) return told.sign.has;
+    const { listed } = timeline.roster;
+    return listed.length > 0 && members.length * 2 > listed.length ? true : null;
+  }
+
+  before({ beginMs }: Episode): RingState {
+    const timeline = this.#timeline;
+    const links = timeline.all('link');
+    for (
+      let entry = links[this.#linksRead];
+      entry !== undefined && entry.timeMs < beginMs - 500;
+      entry = links[(this.#linksRead += 1)]
+    ) {
+      const [key, link] = this.#linkOf(entry);
+      if (entry.sign.isUp) this.#linksDown.delete(key);
+      else this.#linksDown.set(key, link);
+    }
+    const members = this.#largestRing(beginMs);
+    return this.#state(members, this.#quorate(members, beginMs), [...this.#linksDown.values()]);
+  }
+
+  #largestRing(timeMs: number): readonly string[] {
+    const { names } = this.#timeline.roster;
+    const last = new Map(names.map((node) => [node, lastBefore(this.#rings.views.get(node) ?? [], timeMs)]));
+    // A ring is over when one of its members has logged another.
+    const rings = [...last.values()].flatMap((view) =>
+      view?.members.every((node) => (last.get(node) ?? view).members.join() === view.members.join()) === true
+        ? [view.members]
+        : [],
+    );
+    // Nodes that have logged no ring yet are in the one that their first change ends.
+    const quiet = names.filter(
+      (node) =>
+        last.get(node) === undefined &&
+        ![...last.values()].some((view) => view?.members.includes(node) === true || view?.left.includes(node) === true),
+    );
+    const first = quiet.flatMap((node) => this.#rings.views.get(node)?.[0] ?? []).sort(byTime)[0];
+    const earlier =
+      first !== undefined && first.left.length > 0 ? [...new Set([...first.members, ...first.left])] : quiet;
+    return [...rings, earlier].sort((a, b) => b.length - a.length)[0] ?? names;
+  }
+
+  #linkOf({ node, sign }: Entry<'link'>): [string, DownLink] {
+    const to = this.#timeline.nameOf(sign.peer);
+    return [`${node} ${to} ${sign.link}`, { from: node, to, link: sign.link }];
+  }
+
+  /** The worst moment: the largest part of the ring without the nodes that dropped out. */
+  during({ nodes, beginMs, effect, dropOuts }: Episode, before: RingState, untilMs: number): RingState {
+    const timeline = this.#timeline;
+    const links = new Map(this.#linksDown);
+    for (const entry of timeline.find('link', null, beginMs - 500, untilMs)) {
+      const [key, link] = this.#linkOf(entry);
+      if (!entry.sign.isUp && (nodes.includes(link.from) || nodes.includes(link.to))) links.set(key, link);
+    }
+    const linksDown = [...links.values()];
+    if (effect !== null && dropOuts === undefined) return { ...before, linksDown };
+    const firsts = [...this.#rings.views].flatMap(([node, views]): View | [] => {
+      const smaller = within(views, beginMs, untilMs).filter(
+        ({ members, left }) => left.length > 0 && members.length < before.members.length,
+      );
+      // The nodes of one incident may leave one after the other.
+      const own = nodes.includes(node) ? [] : smaller.filter(({ left }) => left.some((one) => nodes.includes(one)));
+      return own.sort((a, b) => a.members.length - b.members.length)[0] ?? smaller[0] ?? [];
+    });
+    const isOfRest = ({ node }: View): number => Number(!nodes.includes(node));
+    const [worst] = firsts.sort((a, b) => isOfRest(b) - isOfRest(a) || a.members.length - b.members.length);
+    const [view] = firsts
+      .filter(({ timeMs }) => Math.abs(timeMs - (worst?.timeMs ?? 0)) < SAME_MOMENT_MS)
+      .sort((a, b) => isOfRest(b) - isOfRest(a) || b.members.length - a.members.length);
+    const rest = before.members.filter((node) => !nodes.includes(node));
+    if (view !== undefined && (isOfRest(view) === 1 || view.members.length >= rest.length))
+      return this.#state(
+        view.members,
+        this.#quorate(view.members, Math.min(view.timeMs + 1_000, Math.max(untilMs, view.timeMs + 20))),
+        linksDown,
+      );
+    const isMajority = rest.length * 2 > timeline.roster.names.length;
+    return this.#state(rest, rest.length === 0 ? false : isMajority ? before.quorate : null, linksDown);
+  }
+}

@@ -1,0 +1,123 @@
+/** Tells what Ringmaster did itself as that. A change explains only the kind of trouble that it is known to make. */
+import type { IncidentCause } from '../incident.ts';
+import type { Entry } from '../log-file.ts';
+import type { SignOf } from '../signs/sign.ts';
+import type { Timeline } from '../timeline/timeline.ts';
+import { byBegin, causesOf, duration, listed, type Episode } from './episode.ts';
+
+const OF_NETWORK: readonly IncidentCause[] = [
+  'link-down',
+  'one-way',
+  'packet-loss',
+  'network-restart',
+  'switch',
+  'unknown',
+];
+
+/** The causes that each kind of change brings about, and for how long after its line they may begin. */
+const EXPECTED: Readonly<Record<SignOf<'change'>['change'], { causes: readonly IncidentCause[]; withinMs: number }>> = {
+  join: { causes: ['wrong-key'], withinMs: 90_000 },
+  remove: { causes: ['restart', ...OF_NETWORK], withinMs: 90_000 },
+  engine: { causes: ['restart', ...OF_NETWORK], withinMs: 30_000 },
+  restart: { causes: ['restart'], withinMs: 60_000 },
+  network: { causes: OF_NETWORK, withinMs: 20_000 },
+  conf: { causes: ['restart'], withinMs: 60_000 },
+  rollback: { causes: ['restart', 'old-config', 'wrong-key', ...OF_NETWORK], withinMs: 30_000 },
+};
+
+/** The network test before a join sends its packets to Corosync's port for about a second. */
+export const TEST_BURST_MS = 3_000;
+/** A trial of corosync.conf cuts nodes off within this time, if it does. */
+const TRIAL_MS = 30_000;
+
+const subjectOf = (timeline: Timeline, { node, sign }: Entry<'change'>): string => timeline.nameOf(sign.node ?? node);
+
+function changeBehind(timeline: Timeline, episode: Episode): Entry<'change'> | undefined {
+  const { nodes, beginMs, endMs } = episode;
+  const causes = causesOf({ reasons: episode.reasons.filter(({ isAside }) => isAside !== true) });
+  const lines = timeline.find('change', null, beginMs - 90_000, Math.min(endMs, beginMs + 600_000) + 90_000);
+  const fitting = lines.filter((line) => {
+    const { change, name } = line.sign;
+    const { causes: expected, withinMs } = EXPECTED[change];
+    if (name === '' || !causes.every((cause) => expected.includes(cause))) return false;
+    if (change === 'join') {
+      const last =
+        episode.reasons[0]?.evidence.reduce((most, one) => Math.max(most, one.flood?.lastMs ?? one.timeMs), 0) ??
+        Infinity;
+      return last - beginMs < TEST_BURST_MS && Math.abs(line.timeMs - beginMs) < withinMs;
+    }
+    if (!nodes.includes(subjectOf(timeline, line)) && change !== 'engine') return false;
+    // A node that does not return from a change has a fault.
+    if (endMs === Infinity && change !== 'remove' && timeline.endMs > beginMs + withinMs) return false;
+    const isAfterTrial = lines.some(
+      (one) => one.sign.change === 'conf' && one.timeMs <= beginMs + 2_000 && one.timeMs > beginMs - TRIAL_MS,
+    );
+    if (change === 'rollback' && isAfterTrial && line.timeMs >= beginMs && line.timeMs <= endMs) return true;
+    // The beginning of a cut is worked out from the token's timeout, and may lie a little early.
+    return beginMs >= line.timeMs - 3_000 && beginMs <= line.timeMs + withinMs;
+  });
+  return fitting.find(({ sign }) => sign.change !== 'conf') ?? fitting[0];
+}
+
+function planned(line: Entry<'change'>, own: readonly Episode[]): Episode {
+  const nodes = [...new Set(own.flatMap((one) => one.nodes))];
+  const beginMs = Math.min(...own.map((one) => one.beginMs));
+  const { change, name } = line.sign;
+  const endMs = change === 'remove' || change === 'join' ? beginMs : Math.max(...own.map((one) => one.endMs));
+  const wasOut = own.some(({ effect }) => effect === null);
+  const time = endMs === Infinity ? '' : ` for ${duration(endMs - beginMs)}`;
+  const text =
+    change === 'join'
+      ? 'its network test sent packets to Corosync’s port, and Corosync logged that it could not decrypt them'
+      : change === 'remove'
+        ? `${listed(nodes)} left the ring`
+        : wasOut
+          ? `that took ${listed(nodes)} out of the ring${time}`
+          : `that interrupted ${own.some(({ isOfLink }) => isOfLink) ? 'a link of' : '/etc/pve on'} ${listed(nodes)}${time}`;
+  const isRestart = own.some((one) => causesOf(one).includes('restart'));
+  return {
+    nodes,
+    beginMs,
+    endMs,
+    effect: `Ringmaster ${name.replace(/ it from /, ` ${line.node} from `)}`,
+    ...(wasOut && { dropOuts: 1 }),
+    reasons: [{ causes: isRestart ? ['restart', 'planned'] : ['planned'], text, remedy: null, evidence: [line] }],
+    evidence: own.flatMap((one) => [...one.evidence, ...one.reasons.flatMap(({ evidence }) => evidence)]),
+  };
+}
+
+/** The absence of a node ends when it is removed from the cluster. */
+function untilRemoval(timeline: Timeline, episode: Episode): Episode {
+  const { nodes, beginMs, endMs } = episode;
+  if (endMs < Infinity) return episode;
+  const removals = timeline.find('change', null, beginMs, Infinity).filter(({ sign }) => sign.change === 'remove');
+  const own = nodes.map((node) => removals.find((line) => subjectOf(timeline, line) === node));
+  const { listed: members } = timeline.roster;
+  const isGone = (node: string, at: number): boolean =>
+    own[at] !== undefined || (members.length > 0 && !members.includes(node) && timeline.roster.idOf(node) !== null);
+  if (!nodes.every(isGone)) return episode;
+  const lines = own.flatMap((line) => line ?? []);
+  return {
+    ...episode,
+    endMs: Math.max(beginMs, ...lines.map(({ timeMs }) => timeMs)),
+    isRemoved: true,
+    reasons: episode.reasons.map((reason) => (reason.causes[0] === 'restart' ? { ...reason, remedy: null } : reason)),
+    evidence: [...episode.evidence, ...lines],
+  };
+}
+
+export function withChanges(timeline: Timeline, episodes: readonly Episode[]): Episode[] {
+  const kept: Episode[] = [];
+  const groups: { line: Entry<'change'>; own: Episode[] }[] = [];
+  for (const episode of episodes.toSorted(byBegin)) {
+    const line = changeBehind(timeline, episode);
+    // Each node logs its own part of a change.
+    const group = groups
+      .slice(-4)
+      .find((one) => one.line.sign.name === line?.sign.name && Math.abs(one.line.timeMs - line.timeMs) < 10_000);
+    if (line === undefined) kept.push(untilRemoval(timeline, episode));
+    else if (group === undefined) groups.push({ line, own: [episode] });
+    else group.own.push(episode);
+  }
+  return [...kept, ...groups.map(({ line, own }) => planned(line, own))];
+}

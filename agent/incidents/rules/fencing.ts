@@ -1,0 +1,317 @@
+/** Tells each fencing: who ordered it, why, and how it ended. It becomes part of the incident that led to it, or one of its own. */
+import type { IncidentCause } from '../incident.ts';
+import type { Entry } from '../log-file.ts';
+import { byTime, type Timeline } from '../timeline/timeline.ts';
+import { byBegin, causesOf, hasLines, listed, type Episode, type Lines, type Reason } from './episode.ts';
+
+type Line = Entry<'fence' | 'watchdog'>;
+
+/** The causes that can make writes to /etc/pve fail, or sbd's disk, while the node is still in the ring. */
+const BLOCKING: readonly IncidentCause[] = [
+  'mtu',
+  'packet-loss',
+  'disk',
+  'crash',
+  'out-of-memory',
+  'restart',
+  'stall',
+  'unknown',
+];
+/** A fault may end this long before the reset: the watchdog resets a node 10 s after it has expired (watchdog-mux.c). */
+const AFTER_MS = 20_000;
+/** The watchdog expires about a minute after writes begin to fail. A node that has outlived a fault for this long was not reset by it. */
+const LONGEST_MS = 300_000;
+/** The cause is searched among this many earlier episodes. Searching all would be slow in a log with thousands of them. */
+const MOST_SEARCHED = 32;
+/** Pacemaker orders a fencing at once, and carries it out even if the node is back by then. */
+const SLACK_MS = 5_000;
+
+const KEEP_FENCING = 'Fencing protects the data of HA resources. Remove what led to it, and leave fencing on.';
+
+const targetOf = (timeline: Timeline, { node, sign }: Line): string =>
+  sign.kind === 'fence' && sign.peer !== null ? timeline.nameOf(sign.peer) : node;
+
+export const ordersOn = (timeline: Timeline, node: string, fromMs: number, toMs: number): Entry<'fence'>[] =>
+  timeline.find('fence', null, fromMs, toMs).filter((line) => targetOf(timeline, line) === node);
+
+export const byWatchdog = (evidence: Lines): Reason => ({
+  causes: ['fenced'],
+  text: 'its watchdog fenced it',
+  plural: 'their watchdogs fenced them',
+  remedy: KEEP_FENCING,
+  isReset: true,
+  evidence,
+});
+
+/** The reason that the scheduler has logged, with the action that had failed where another line names it. */
+function withWhy(timeline: Timeline, reason: Reason, node: string, orders: readonly Entry<'fence'>[]): Reason {
+  const order = orders.find(({ sign }) => sign.state === 'ordered' && sign.why !== undefined);
+  const client = orders.find(({ sign }) => sign.state === 'ordered' && sign.client !== undefined)?.sign.client;
+  const { resource, why } = order?.sign ?? {};
+  const [first] = reason.evidence;
+  const failure = timeline
+    .find('resource', null, first.timeMs - LONGEST_MS, (order ?? first).timeMs + 1_000)
+    .filter(
+      (line) =>
+        timeline.nameOf(line.sign.on ?? line.node) === node &&
+        (!resource || line.sign.name === resource.replace(/:\d+$/, '')),
+    )
+    .findLast(({ sign }) => sign.action === 'stop' || (resource !== undefined && resource !== ''));
+  const { plural: _plural, ...single } = reason;
+  if (resource === undefined && (why !== undefined || client !== undefined))
+    return {
+      ...single,
+      text: why === undefined ? `${reason.text}, as somebody asked with ${client}` : `${reason.text}, because ${why}`,
+    };
+  if (resource === undefined) return reason;
+  const { action, name, result } = failure?.sign ?? {};
+  return {
+    ...single,
+    causes: [...reason.causes, 'resource-failure'],
+    text: `${reason.text}, because ${failure === undefined ? why : `the ${action} of ${name} had failed there (${result})`}`,
+    remedy: /time/i.test(result ?? '')
+      ? `Find out why the ${action} of ${name} took so long, and give it a timeout that fits.`
+      : 'The lines of the resource agent on that node show why it failed. Pacemaker fences a node on which a stop fails, because the resource may still run there.',
+    evidence: [...reason.evidence, ...(failure === undefined ? [] : [failure])],
+  };
+}
+
+/** What the lines on one fencing show. `isReset`: the node's own log shows a boot without a shutdown. */
+function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watchdog'>, isReset: boolean): Reason {
+  const orders = lines.filter((line): line is Entry<'fence'> => line.sign.kind === 'fence');
+  const has = (state: string): boolean => lines.some(({ sign }) => sign.state === state);
+  const told = (text: string, plural: string, more: Partial<Reason> = {}): Reason =>
+    withWhy(timeline, { ...byWatchdog(lines), text, plural, ...more }, node, orders);
+  const pill = orders.find(({ sign }) => sign.isByDisk);
+  const error = orders.find(({ sign }) => sign.state === 'failed')?.sign.why;
+  if (has('told'))
+    return told(
+      'the cluster fenced it, and it was running when it heard so, which makes Pacemaker stop there',
+      'the cluster fenced them',
+      {
+        remedy:
+          'The node was back before its fencing was confirmed, or the fence device did not reset it. Test the device. Delay the start of Corosync after a boot, or with sbd set SBD_DELAY_START.',
+      },
+    );
+  if (pill !== undefined)
+    return told(
+      `${orders.find(({ sign }) => sign.isByDisk && sign.client)?.sign.client ?? 'the cluster'} fenced it with a message on sbd’s disk`,
+      'the cluster fenced them with messages on sbd’s disk',
+      {
+        ...(orders.every((line) => line.node === node) && {
+          decide: 'The log of the node that ordered it has the reason.',
+        }),
+      },
+    );
+  if (lines.some(({ sign, program }) => sign.state === 'expired' && program === 'sbd'))
+    return told('sbd reset it', 'sbd reset them');
+  if (has('expired') || has('caused-boot') || (isReset && (has('armed') || has('assumed')))) return byWatchdog(lines);
+  if (has('assumed'))
+    return told(
+      'the cluster counted on its watchdog to fence it',
+      'the cluster counted on their watchdogs to fence them',
+      { isReset: false },
+    );
+  if (has('done')) return told('the cluster fenced it', 'the cluster fenced them');
+  if (error !== undefined)
+    return told(`the cluster tried to fence it and failed (${error})`, 'the cluster tried to fence them and failed', {
+      causes: ['fenced', 'fence-failed'],
+      isReset: false,
+      remedy: `Its resources stay blocked until a fencing succeeds. ${/No such device|No fence device/i.test(error) ? 'Give it a fence device whose host list has its name' : 'Check the address, password and timeout of its fence device'}, and test that with stonith_admin --reboot.`,
+    });
+  if (has('ordered'))
+    return told('the cluster ordered its fencing', 'the cluster ordered their fencing', { isReset: false });
+  return byWatchdog(lines);
+}
+
+/** A fencing in that time that was carried out. `isReset`: the node has booted after it saw itself lose the ring. */
+export function fencedIn(
+  timeline: Timeline,
+  node: string,
+  fromMs: number,
+  toMs: number,
+  isReset: boolean,
+): Reason | null {
+  const lines = [...timeline.find('watchdog', node, fromMs, toMs), ...ordersOn(timeline, node, fromMs, toMs)].sort(
+    byTime,
+  );
+  const counts = ({ sign, program }: Line): boolean =>
+    sign.state === 'done' ||
+    sign.state === 'expired' ||
+    (sign.state === 'armed' && program !== 'kernel' && (isReset || hasBooted(timeline, node, fromMs, toMs))) ||
+    (isReset && sign.state === 'assumed');
+  return hasLines(lines) && lines.some(counts)
+    ? storyOf(timeline, node, lines, isReset || lines.some(({ sign }) => sign.state === 'armed'))
+    : null;
+}
+
+/** A node whose watchdog is no longer fed may still be saved. It was reset only if a boot ends its log. */
+function hasBooted(timeline: Timeline, node: string, fromMs: number, toMs: number): boolean {
+  const [boot] = timeline.find('boot', node, fromMs, toMs + 3_600_000);
+  return (
+    boot !== undefined &&
+    (timeline.lastLineMs(node, boot.timeMs - 2_000) ?? 0) < toMs + 5_000 &&
+    timeline.find('shutdown', node, fromMs, boot.timeMs).length === 0
+  );
+}
+
+interface Fencing {
+  readonly node: string;
+  readonly lines: [Line, ...Line[]];
+}
+
+/** The lines on each node in groups. An order well after a success begins the next group. */
+function fencingsOf(timeline: Timeline): Fencing[] {
+  const all = [...timeline.all('fence'), ...timeline.all('watchdog').filter(({ sign }) => sign.state !== 'armed')].sort(
+    byTime,
+  );
+  const found: Fencing[] = [];
+  const open = new Map<string, { fencing: Fencing; lastMs: number; doneMs: number }>();
+  for (const line of all) {
+    const node = targetOf(timeline, line);
+    let last = open.get(node);
+    if (
+      last === undefined ||
+      line.timeMs > last.lastMs + LONGEST_MS ||
+      (line.sign.state === 'ordered' && line.timeMs > last.doneMs + 10_000)
+    ) {
+      open.set(node, (last = { fencing: { node, lines: [line] }, lastMs: 0, doneMs: Infinity }));
+      found.push(last.fencing);
+    } else last.fencing.lines.push(line);
+    last.lastMs = line.timeMs;
+    if (line.sign.state === 'done') last.doneMs = line.timeMs;
+  }
+  return found;
+}
+
+const isFencing = ({ causes }: Reason): boolean => causes.includes('fenced');
+
+function raceOf(a: Fencing, b: Fencing): Reason {
+  const [loser] = [a, b].filter(({ lines }) => lines.some(({ sign }) => sign.state === 'done'));
+  const text = `${listed([a.node, b.node].sort())} each ordered the fencing of the other${loser === undefined ? '' : `, and ${loser.node} was fenced`}`;
+  return {
+    causes: ['fenced', 'fence-race'],
+    text,
+    remedy:
+      'Let one of them win: set priority-fencing-delay, or pcmk_delay_base on the fence device of one node. A witness avoids the race.',
+    evidence: [...a.lines, ...b.lines],
+  };
+}
+
+/** Adds the fencings that no episode tells yet. A node drops out again when a late fencing strikes it, which is the same incident. */
+export function withFencings(timeline: Timeline, episodes: readonly Episode[]): Episode[] {
+  const result: (Episode | undefined)[] = episodes.toSorted(byBegin);
+  const places = Map.groupBy(
+    episodes
+      .toSorted(byBegin)
+      .flatMap(({ nodes, peer }, at) =>
+        [...nodes, ...(peer === undefined ? [] : [peer])].map((node) => ({ node, at })),
+      ),
+    ({ node }) => node,
+  );
+  const fencings = fencingsOf(timeline);
+  const raced = new Set<Fencing>();
+  fencings.forEach((fencing, index) => {
+    if (raced.has(fencing)) return;
+    const { node, lines } = fencing;
+    const [fromMs, toMs] = [lines[0].timeMs, lines.at(-1)?.timeMs ?? 0];
+    const isBy = ({ lines: own }: Fencing, writer: string): boolean =>
+      own.some((line) => line.node === writer && line.sign.state === 'ordered');
+    const rival = fencings
+      .slice(index + 1, index + 4)
+      .find((one) => one.lines[0].timeMs < fromMs + 30_000 && isBy(one, node) && isBy(fencing, one.node));
+    if (rival !== undefined) raced.add(rival);
+    const fits = ({ at }: { at: number }): boolean => {
+      const one = result[at];
+      if (one === undefined || one.beginMs > toMs + 15_000) return false;
+      return one.effect === null
+        ? fromMs <= one.endMs + SLACK_MS
+        : one.isOfLink === true && fromMs <= Math.min(one.endMs + SLACK_MS, one.beginMs + LONGEST_MS);
+    };
+    const [host, ...later] = [node, ...(rival === undefined ? [] : [rival.node])].flatMap((name) =>
+      (places.get(name) ?? []).filter(fits),
+    );
+    const episode = host === undefined ? undefined : result[host.at];
+    const old = episode?.reasons.find(isFencing);
+    let reason = rival === undefined ? storyOf(timeline, node, lines, false) : raceOf(fencing, rival);
+    if (host === undefined || episode === undefined) {
+      const nodes = rival === undefined ? [node] : [node, rival.node];
+      const effect =
+        reason.isReset === true
+          ? `${node} was reset`
+          : `${listed(nodes)} ${nodes.length > 1 ? 'were' : 'was'} to be fenced`;
+      result.push({ nodes, beginMs: fromMs, endMs: toMs, effect, reasons: [reason], evidence: [] });
+      return;
+    }
+    const echoes = later.filter(({ at }) => {
+      const one = result[at];
+      return (
+        at !== host.at &&
+        one !== undefined &&
+        one.beginMs > fromMs &&
+        one.nodes.join() === node &&
+        causesOf(one).every((cause) => ['unknown', 'restart', 'fenced', 'power-loss'].includes(cause))
+      );
+    });
+    const endMs = echoes.reduce((most, { at }) => Math.max(most, result[at]?.endMs ?? 0), episode.endMs);
+    for (const { at } of echoes) result[at] = undefined;
+    if (old !== undefined && rival === undefined && !lines.some(({ sign }) => sign.state === 'told')) {
+      result[host.at] = { ...episode, endMs };
+      return;
+    }
+    if (rival === undefined && episode.nodes.length > 1)
+      reason = { ...reason, plural: reason.text.replace(/\bits\b/g, `${node}’s`).replace(/\bit\b/, node) };
+    const nodes = [...new Set([...episode.nodes, ...(rival === undefined ? [] : [node, rival.node])])];
+    result[host.at] = {
+      ...episode,
+      endMs,
+      ...(nodes.length > episode.nodes.length && { peer: nodes.at(-1) ?? node }),
+      ...(echoes.length > 0 && { dropOuts: echoes.length + 1 }),
+      reasons: [...episode.reasons.filter((one) => one !== old), reason],
+    };
+  });
+  return result.filter((one) => one !== undefined);
+}
+
+const isSelfFenced = (episode: Episode): boolean =>
+  causesOf(episode).join() === 'fenced' &&
+  episode.reasons.some(
+    ({ evidence }) =>
+      evidence.some(({ sign }) => sign.kind === 'watchdog') &&
+      !evidence.some(({ sign }) => sign.kind === 'fence' && sign.isByDisk),
+  );
+
+const hasLedTo = (fault: Episode, fencing: Episode): boolean =>
+  fault.effect !== null &&
+  BLOCKING.includes(causesOf(fault)[0] ?? 'unknown') &&
+  fencing.beginMs <= Math.min(fault.endMs + AFTER_MS, fault.beginMs + LONGEST_MS) &&
+  fault.nodes.some((node) => fencing.nodes.includes(node));
+
+/**
+ * Makes one incident of a reset by the watchdog and the fault that led to it: the HA of Proxmox VE stops feeding the watchdog when it
+ * cannot write to /etc/pve, and sbd when it cannot read its disk. Returns the episodes in the order of their beginnings.
+ */
+export function withFencingCauses(episodes: readonly Episode[]): Episode[] {
+  const result: Episode[] = [];
+  for (const episode of episodes.toSorted(byBegin)) {
+    const fault = isSelfFenced(episode)
+      ? result.slice(-MOST_SEARCHED).findLast((one) => hasLedTo(one, episode))
+      : undefined;
+    if (fault === undefined) {
+      result.push(episode);
+      continue;
+    }
+    const isOfOthers = fault.prelude !== undefined || fault.nodes.some((node) => !episode.nodes.includes(node));
+    result[result.lastIndexOf(fault)] = isOfOthers
+      ? { ...episode, prelude: fault }
+      : {
+          ...episode,
+          beginMs: fault.beginMs,
+          endMs: episode.effect === null ? episode.endMs : Math.max(fault.endMs, episode.endMs),
+          ...(episode.effect === null && { dropOuts: 1 + (fault.dropOuts ?? 0) }),
+          reasons: [...fault.reasons, ...episode.reasons],
+          evidence: [...fault.evidence, ...episode.evidence],
+        };
+  }
+  return result;
+}

@@ -1,0 +1,312 @@
+/**
+ * Makes an episode of each line that no other episode accounts for. A decisive line is an incident by itself. A lesser one is
+ * passed over only where the log covers what followed, and shows that nothing did.
+ */
+import type { Entry } from '../log-file.ts';
+import type { SignKind, Trigger } from '../signs/sign.ts';
+import { lastMsOf, type Timeline } from '../timeline/timeline.ts';
+import { chainOf, coveredBy, listed, runsOf, type Episode, type Lines, type Reason } from './episode.ts';
+import { BOOT_LINES_MS, deathOf, shutdownsIn, withoutStop } from './fate.ts';
+import * as reasons from './reasons.ts';
+import { triggerReason } from './triggers.ts';
+
+/** The headline and the reason for a run of lines of one node, or null if they are no incident. */
+type Teller<Kind extends SignKind> = (
+  node: string,
+  lines: Lines<Kind>,
+  timeline: Timeline,
+) => readonly [string, Reason] | null;
+
+interface Rule {
+  /** `anyNode`: an episode of any node accounts for the line. */
+  readonly scope: 'ownNode' | 'anyNode';
+  episodes(timeline: Timeline, isFree: (line: Entry) => boolean): Episode[];
+}
+
+/** Lines with less time between them are one episode. */
+const GAP_MS = 300_000;
+
+function rule<Kind extends SignKind>(
+  scope: Rule['scope'],
+  kinds: readonly Kind[],
+  counts: (line: Entry<Kind>, timeline: Timeline) => boolean,
+  tell: Teller<Kind>,
+): Rule {
+  return {
+    scope,
+    episodes(timeline, isFree) {
+      const lines = kinds
+        .flatMap((kind) => timeline.all(kind))
+        .filter((line) => counts(line, timeline) && isFree(line));
+      return runsOf(lines, GAP_MS).flatMap(({ node, beginMs, endMs, lines: own }) => {
+        const told = tell(node, own, timeline);
+        return told === null
+          ? []
+          : { nodes: [node], beginMs, endMs, effect: told[0], reasons: [told[1]], evidence: [] };
+      });
+    },
+  };
+}
+
+const always = (): boolean => true;
+const countOf = (lines: readonly Entry[]): number => lines.reduce((sum, { flood }) => sum + (flood?.count ?? 1), 0);
+const isAtStartOrStop = ({ node, timeMs }: Entry, timeline: Timeline): boolean =>
+  timeline.findAny(['start', 'boot', 'stop', 'shutdown'], node, timeMs - 60_000, timeMs + 2_000).length > 0;
+const open = (reason: Reason): Reason => ({
+  ...reason,
+  causes: [...reason.causes, 'unknown'],
+  decide: 'More of the logs would show what it did to the cluster.',
+});
+
+function sbdLate(node: string, lines: Lines<'sbd-late'>): [string, Reason] {
+  const device = lines.find(({ sign }) => sign.device !== null)?.sign.device ?? null;
+  const seconds = lines.reduce((most, { sign }) => Math.max(most, sign.seconds ?? 0), 0);
+  const time = seconds > 0 ? ` for ${seconds} s` : '';
+  const reason: Reason =
+    device === null
+      ? {
+          ...reasons.unknown(`sbd had no sign of life from its disks or from Pacemaker${time}`, lines),
+          causes: ['disk', 'stall', 'unknown'],
+        }
+      : {
+          causes: ['disk'],
+          text: `sbd’s disk ${device === '' ? '' : `${device} `}did not answer${time}`,
+          remedy:
+            'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than multipath needs to change paths, and three disks outlast the failure of one.',
+          evidence: lines,
+        };
+  return [`sbd warned on ${node}`, reason];
+}
+
+function resourceFailures(timeline: Timeline, isFree: (line: Entry) => boolean): Episode[] {
+  const told = new Set<string>();
+  const lines = timeline.all('resource').flatMap((line) => {
+    const on = timeline.nameOf(line.sign.on ?? line.node);
+    const key = `${on} ${line.sign.name} ${line.sign.action}`;
+    const isOld = line.sign.isRecalled && told.has(key);
+    told.add(key);
+    return isOld || !isFree({ ...line, node: on }) ? [] : line;
+  });
+  return runsOf(lines, GAP_MS, (line) => timeline.nameOf(line.sign.on ?? line.node)).map(
+    ({ node, beginMs, endMs, lines: own }) => {
+      const { action, name, result } = (own.find(({ sign }) => sign.action === 'stop') ?? own[0]).sign;
+      const names = [...new Set(own.map(({ sign }) => sign.name))];
+      const reason: Reason = {
+        causes: ['resource-failure'],
+        text: `Pacemaker ${own.every(({ sign }) => sign.isRecalled) ? 'had on record' : 'logged'} that the ${action} of ${name} ended with "${result}"`,
+        remedy: `The lines of the resource agent on ${node} show why.${action === 'stop' ? ' Pacemaker answers a failed stop with fencing, or blocks the resource.' : ''} Clear the failure afterwards with crm_resource --cleanup.`,
+        evidence: own,
+      };
+      return {
+        nodes: [node],
+        beginMs,
+        endMs,
+        effect: `${listed(names.length > 3 ? [`${names.length} resources`] : names)} failed on ${node}`,
+        reasons: [reason],
+        evidence: [],
+      };
+    },
+  );
+}
+
+function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [string, Reason] | null {
+  const [{ timeMs }] = lines;
+  const lastMs = timeline.lastLineMs(node, timeMs - 2 * BOOT_LINES_MS);
+  if (lastMs === null) return null;
+  const shutdown = [
+    ...shutdownsIn(timeline, node, lastMs - 600_000, timeMs),
+    ...timeline.find('stop', node, lastMs - 60_000, timeMs),
+  ];
+  // The last node of a ring leaves nobody behind who would log that it has gone.
+  const wasMember = timeline.find('ring', node, lastMs - 600_000, lastMs).some(({ sign }) => sign.left.length > 0);
+  if (shutdown.length > 0)
+    return wasMember ? [`${node} went down`, reasons.shutDown(true, [lines[0], ...shutdown])] : null;
+  const silence = timeline.coverage.silence(node, 'system', lastMs, timeMs);
+  return [
+    `${node} booted`,
+    silence === null
+      ? reasons.unknown('its lines do not show whether it was shut down before', lines)
+      : reasons.lostPower(lines, silence),
+  ];
+}
+
+const DECISIVE_TRIGGERS: readonly Trigger[] = ['card-hang', 'bond-empty', 'overheated', 'machine-check'];
+const LESSER_TRIGGERS: readonly Trigger[] = [
+  'loop',
+  'conntrack-full',
+  'firewall-drop',
+  'cannot-send',
+  'unknown-sender',
+  'bond-no-partner',
+  'address-lost',
+  'slow-ha-loop',
+];
+
+function ofTrigger(node: string, lines: Lines<'trigger'>): [string, Reason] {
+  const reason = triggerReason(lines);
+  const causes = reason.causes.filter((cause) => cause !== 'link-down' || lines[0].sign.trigger !== 'card-hang');
+  return [
+    `${node} logged a fault`,
+    { ...reason, causes, isAside: false, text: reason.text.replace(/^(?:while|and|after) /, '') },
+  ];
+}
+
+const DECISIVE: readonly Rule[] = [
+  rule(
+    'ownNode',
+    ['out-of-memory', 'died', 'bad-config'],
+    ({ sign }) => sign.kind === 'bad-config' || sign.daemon === 'engine',
+    (node, lines, timeline) => {
+      const engine = timeline.engineOf(node, lines[0].timeMs);
+      return [`${engine === 'engine' ? 'The engine' : engine} failed on ${node}`, deathOf(timeline, engine, lines)];
+    },
+  ),
+  rule('ownNode', ['panic'], always, (node, lines) => [
+    `${node} failed`,
+    { ...reasons.panicked(lines), isReset: false },
+  ]),
+  rule('ownNode', ['sbd-late'], always, sbdLate),
+  { scope: 'ownNode', episodes: resourceFailures },
+  rule(
+    'ownNode',
+    ['trigger'],
+    (line, timeline) =>
+      DECISIVE_TRIGGERS.includes(line.sign.trigger) &&
+      !(line.sign.trigger === 'bond-empty' && isAtStartOrStop(line, timeline)),
+    ofTrigger,
+  ),
+  rule('ownNode', ['no-mtu'], always, (node, lines) => [
+    `knet could not measure the MTU on ${node}`,
+    {
+      ...reasons.tooLarge(null, lines),
+      text: 'its probes gave no steady size',
+      remedy:
+        'Give all cards, bridges and switch ports of the ring the same MTU. If it is very large, as on InfiniBand, lower it or set knet_mtu.',
+    },
+  ]),
+  rule('anyNode', ['no-ring'], always, (node, lines) => [
+    `${node} could not form a ring`,
+    {
+      ...reasons.unknown('Corosync tried again and again', lines),
+      ...(countOf(lines) < 2 && { text: 'the nodes did not agree in time' }),
+      causes: ['firewall', 'unknown'],
+      remedy:
+        'Check that the firewalls let the ring’s UDP ports pass, and that the node’s address is the one in corosync.conf.',
+    },
+  ]),
+  rule(
+    'anyNode',
+    ['quorum'],
+    (line, timeline) => !line.sign.has && !isAtStartOrStop(line, timeline),
+    (node, lines) => [`${node} lost quorum`, reasons.unknown('the lines do not show why', lines)],
+  ),
+  rule('ownNode', ['boot'], always, unseenBoot),
+];
+
+const LESSER: readonly Rule[] = [
+  rule('anyNode', ['token'], always, (node, lines) => [
+    `The token was late on ${node}`,
+    { ...reasons.unknown('a node or the network held it up', lines), causes: ['packet-loss', 'stall', 'unknown'] },
+  ]),
+  rule('anyNode', ['retransmit'], always, (node, lines) =>
+    countOf(lines) < 3
+      ? null
+      : [
+          `${node} logged ${countOf(lines)} retransmits`,
+          open({ ...reasons.lostPackets(true, lines), text: 'some messages did not reach a node at the first try' }),
+        ],
+  ),
+  rule(
+    'anyNode',
+    ['trigger'],
+    ({ sign }) => LESSER_TRIGGERS.includes(sign.trigger),
+    (node, lines) => {
+      const [effect, reason] = ofTrigger(node, lines);
+      return [effect, open(reason)];
+    },
+  ),
+  rule(
+    'anyNode',
+    ['card'],
+    (line, timeline) => !line.sign.isUp && !isAtStartOrStop(line, timeline),
+    (node, lines) => [`${node} logged a fault`, open(reasons.cardDown(lines[0].sign.name, lines))],
+  ),
+  rule('anyNode', ['no-memory'], always, (node, lines) => [`${node} logged a fault`, open(reasons.outOfMemory(lines))]),
+  rule('anyNode', ['disk'], always, (node, lines) => [
+    `${node} logged a fault`,
+    open(reasons.diskFault(lines[0].sign.fault, lines)),
+  ]),
+  rule('anyNode', ['hung'], always, (node, lines) => [
+    `${node} logged a fault`,
+    open({ ...reasons.stalled('', 0, undefined, lines), text: 'its kernel found a processor or a task stuck' }),
+  ]),
+  rule(
+    'anyNode',
+    ['watchdog'],
+    (line, timeline) => !isAtStartOrStop(line, timeline),
+    (node, lines) => [
+      `The watchdog of ${node} was about to be left unfed`,
+      reasons.unknown('the lines do not show why, or whether it reset the node', lines),
+    ],
+  ),
+  rule(
+    'anyNode',
+    ['orphan'],
+    (line, timeline) => !isAtStartOrStop(line, timeline),
+    (node, lines) => [`Corosync ended on ${node}`, reasons.unknown('the lines do not show why', lines)],
+  ),
+  rule(
+    'anyNode',
+    ['stop'],
+    ({ sign }) => sign.daemon === 'engine',
+    (node, lines, timeline) => [
+      `${node} left the ring`,
+      { ...reasons.stopped(timeline.engineOf(node, lines[0].timeMs), false, lines), remedy: null },
+    ],
+  ),
+  rule(
+    'anyNode',
+    ['peer'],
+    ({ sign }) => !sign.isMember,
+    (node, lines) => [
+      `${node} lost sight of ${lines[0].sign.name}`,
+      { ...reasons.unknown('the lines do not show why', lines), needs: [lines[0].sign.name] },
+    ],
+  ),
+];
+
+function applied(
+  rules: readonly Rule[],
+  timeline: Timeline,
+  known: readonly Episode[],
+  marginMs: number,
+  counts: (line: Entry) => boolean,
+): Episode[] {
+  const found: Episode[] = [];
+  for (const { scope, episodes } of rules) {
+    const all = [...known, ...found].flatMap(chainOf);
+    const cited = new Set<Entry>(all.flatMap((one) => one.reasons.flatMap(({ evidence }) => evidence)));
+    const covered = coveredBy(
+      all.map((one) => ({
+        ...one,
+        nodes: scope === 'anyNode' ? [''] : one.nodes,
+        beginMs: one.beginMs - (scope === 'anyNode' ? marginMs : 0),
+      })),
+      marginMs,
+    );
+    const isFree = (line: Entry): boolean =>
+      !cited.has(line) && !covered(scope === 'anyNode' ? '' : line.node, line.timeMs) && counts(line);
+    for (const episode of episodes(timeline, isFree)) found.push(episode);
+  }
+  return found;
+}
+
+export const decisiveLines = (timeline: Timeline, known: readonly Episode[]): Episode[] =>
+  applied(DECISIVE, timeline, known, 10_000, always);
+
+export function lesserLines(timeline: Timeline, known: readonly Episode[]): Episode[] {
+  const isUncovered = (line: Entry): boolean =>
+    timeline.logs.get(line.node)?.isRead !== true &&
+    withoutStop(timeline, line.node, line.timeMs, lastMsOf(line) + 10_000) === null;
+  return applied(LESSER, timeline, known, GAP_MS, isUncovered);
+}

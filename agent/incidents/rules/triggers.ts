@@ -1,0 +1,289 @@
+/** The known triggers of drop-outs and resets, each with its remedy. They name the cause of an episode, or stand beside it. */
+import type { IncidentCause } from '../incident.ts';
+import type { Entry } from '../log-file.ts';
+import type { Trigger } from '../signs/sign.ts';
+import type { Timeline } from '../timeline/timeline.ts';
+import { hasLines, type Episode, type Lines, type Reason } from './episode.ts';
+
+interface Known {
+  /** The kind of episode that it can explain. */
+  readonly explains: 'cut' | 'stall' | 'reset' | 'stop';
+  /** `proof`: it is the cause. `lead`: it came at that time, and may be chance. */
+  readonly weight: 'proof' | 'lead';
+  readonly causes: readonly IncidentCause[];
+  /** For how long before an episode it counts. */
+  readonly withinMs: number;
+  /** A clause. That of a lead follows a comma. */
+  text(detail: string): string;
+  remedy(detail: string): string;
+}
+
+const known = (
+  explains: Known['explains'],
+  weight: Known['weight'],
+  causes: Known['causes'],
+  seconds: number,
+  text: Known['text'],
+  remedy: Known['remedy'] | string,
+): Known => ({
+  explains,
+  weight,
+  causes,
+  withinMs: seconds * 1000,
+  text,
+  remedy: typeof remedy === 'string' ? () => remedy : remedy,
+});
+
+const VIRTUAL_REMEDY =
+  'Look on its hypervisor for a snapshot, backup or migration at that time. Take snapshots without memory, and reserve processor time for the node.';
+
+const TRIGGERS: Readonly<Record<Trigger, Known>> = {
+  'card-hang': known(
+    'cut',
+    'proof',
+    ['link-down', 'card-hang'],
+    5,
+    (card) => `its network card ${card} hung`,
+    (card) =>
+      `Switch the offloading of that card off, which is the known cure for Intel’s e1000e: ethtool -K ${card} tso off gso off gro off, also in a post-up line of its settings. If it recurs, change its driver or firmware.`,
+  ),
+  'bond-empty': known(
+    'cut',
+    'proof',
+    ['link-down', 'bond'],
+    5,
+    (bond) => `its bond ${bond} had no working card left`,
+    'Check the switches of the bond’s cards. Cards that fail together share a switch or a power supply.',
+  ),
+  'address-lost': known(
+    'cut',
+    'proof',
+    ['link-down', 'address'],
+    5,
+    (card) => `its card ${card} lost its DHCP lease`,
+    'Give the ring’s cards static addresses.',
+  ),
+  'network-restart': known(
+    'cut',
+    'proof',
+    ['link-down', 'network-restart'],
+    15,
+    () => 'its network was restarted',
+    'Put a node into maintenance before you restart its network, so that it is not fenced.',
+  ),
+  'cannot-send': known(
+    'cut',
+    'lead',
+    ['firewall'],
+    5,
+    (error) => `while Corosync could not send (${error})`,
+    (error) =>
+      error.includes('permitted')
+        ? 'The node’s own firewall refuses these packets: allow UDP 5405 to 5412 outwards.'
+        : 'Check the address and the route of the ring’s card.',
+  ),
+  'bond-failover': known(
+    'cut',
+    'lead',
+    ['bond'],
+    10,
+    (bond) => `just as its bond ${bond} changed to another card`,
+    'A bond may change over more slowly than the token times out. Set bond-miimon 100, and give the ring links of its own in place of a bond.',
+  ),
+  'bond-no-partner': known(
+    'cut',
+    'lead',
+    ['bond'],
+    60,
+    (bond) => `while the switch did not answer LACP on its bond ${bond}`,
+    'Check the port channel on the switch, and set bond-lacp-rate fast on both sides: the slow rate needs 90 s to notice a failure.',
+  ),
+  'address-twice': known(
+    'cut',
+    'lead',
+    ['address'],
+    60,
+    (address) => `while another host had its address ${address}`,
+    'Find the other host with that address.',
+  ),
+  loop: known(
+    'cut',
+    'lead',
+    ['loop'],
+    30,
+    (card) => `while its own packets came back on ${card}, which is the sign of a loop`,
+    'Look for a loop between the switches, or a bond whose switch ports are no port channel.',
+  ),
+  'conntrack-full': known(
+    'cut',
+    'lead',
+    ['firewall'],
+    30,
+    () => 'while its table of connections was full and dropped packets',
+    'Raise net.netfilter.nf_conntrack_max, and find what opens so many connections.',
+  ),
+  'firewall-loaded': known(
+    'cut',
+    'lead',
+    ['firewall'],
+    20,
+    (name) => `just after ${name} had started`,
+    (name) => `Check first that the rules of ${name} let UDP 5405 to 5412 pass between all nodes, in both directions.`,
+  ),
+  'firewall-drop': known(
+    'cut',
+    'lead',
+    ['firewall'],
+    10,
+    (from) => `while its firewall dropped the ring’s packets from ${from}`,
+    'Let UDP 5405 to 5412 pass between all nodes.',
+  ),
+  'unknown-sender': known(
+    'cut',
+    'lead',
+    ['address'],
+    10,
+    (from) => `while it rejected packets from ${from}, which its corosync.conf does not list for that link`,
+    'Compare corosync.conf on all nodes, and check which source address the sender uses.',
+  ),
+  suspended: known(
+    'stall',
+    'proof',
+    ['stall', 'paused-machine'],
+    30,
+    () => 'it was suspended',
+    'Keep a node from sleeping: systemctl mask sleep.target suspend.target.',
+  ),
+  'machine-paused': known(
+    'stall',
+    'lead',
+    ['paused-machine'],
+    5,
+    () => 'and the kernel too missed that time, so the whole machine was paused',
+    VIRTUAL_REMEDY,
+  ),
+  'high-load': known(
+    'stall',
+    'lead',
+    [],
+    60,
+    (load) => `under a load of ${load}`,
+    'Find the source of that load with sar or atop.',
+  ),
+  'no-realtime': known(
+    'stall',
+    'lead',
+    [],
+    30 * 86_400,
+    () => 'and Corosync ran without real-time priority',
+    'Let Corosync have real-time priority: a control group without a real-time budget denies it.',
+  ),
+  'storage-away': known(
+    'stall',
+    'lead',
+    [],
+    120,
+    (server) => `while the NFS server ${server} did not answer`,
+    'Check that server and the network to it.',
+  ),
+  'slow-ha-loop': known(
+    'reset',
+    'lead',
+    [],
+    120,
+    (seconds) => `after a round of its HA service had taken ${seconds} s`,
+    'The watchdog expires when a round takes 60 s. Slow writes to /etc/pve or a slow system disk hold it up.',
+  ),
+  overheated: known(
+    'reset',
+    'proof',
+    ['hardware'],
+    120,
+    () => 'it overheated',
+    'Check its fans and the cooling of the room.',
+  ),
+  'machine-check': known(
+    'reset',
+    'lead',
+    ['hardware'],
+    120,
+    () => 'and its kernel reported an error of the hardware',
+    'Read the error with rasdaemon or in the BMC, and test the memory. Update the microcode and the firmware.',
+  ),
+  'power-key': known(
+    'stop',
+    'lead',
+    [],
+    600,
+    () => 'after its power key was pressed',
+    'A hypervisor, a BMC or a fence agent can press that key too. On a node with a fence device, set HandlePowerKey=ignore in logind.conf.',
+  ),
+  'package-upgrade': known(
+    'stop',
+    'lead',
+    [],
+    600,
+    () => 'during an automatic upgrade of packages',
+    'Keep the cluster’s packages out of automatic upgrades.',
+  ),
+};
+
+const EXPLAINED: Readonly<Record<Known['explains'], readonly IncidentCause[]>> = {
+  cut: ['link-down', 'one-way', 'packet-loss'],
+  stall: ['stall'],
+  reset: ['power-loss', 'fenced', 'crash', 'unknown', 'restart'],
+  stop: ['restart'],
+};
+
+export const isProofOfCut = ({ sign }: Entry<'trigger'>): boolean =>
+  TRIGGERS[sign.trigger].explains === 'cut' && TRIGGERS[sign.trigger].weight === 'proof';
+
+export function triggerReason(evidence: Lines<'trigger'>): Reason {
+  const { trigger, detail } = evidence[0].sign;
+  const { causes, explains, text, remedy, weight } = TRIGGERS[trigger];
+  return {
+    causes,
+    text: text(detail),
+    remedy: remedy(detail),
+    isAside: weight === 'lead',
+    ...(weight === 'proof' && explains === 'cut' && { advice: 'links' }),
+    evidence,
+  };
+}
+
+/** The proofs of a cut are read where the cut is judged, because they also decide which side has failed. */
+function triggersOf(timeline: Timeline, { nodes, peer, beginMs, endMs, reasons }: Episode): Reason[] {
+  const cause = reasons[0]?.causes[0] ?? 'unknown';
+  const lines = [...nodes, ...(peer === undefined ? [] : [peer])].flatMap((node) => {
+    // The kernel tells of a pause when it is over, and of a machine check at the next boot.
+    const toMs =
+      cause === 'stall' || cause === 'power-loss' ? Math.min(endMs, beginMs + 600_000) + 2_000 : beginMs + 8_000;
+    const near = timeline.find('trigger', node, beginMs - 600_000, toMs);
+    return near.filter((line) => {
+      const { explains, withinMs } = TRIGGERS[line.sign.trigger];
+      const isInTime =
+        line.timeMs >= beginMs - withinMs &&
+        (line.timeMs <= beginMs + 8_000 || explains === 'stall' || line.sign.trigger === 'machine-check');
+      return isInTime && EXPLAINED[explains].includes(cause) && !isProofOfCut(line);
+    });
+  });
+  return [...Map.groupBy(lines, ({ sign }) => sign.trigger).values()]
+    .flatMap((own) => (hasLines(own) ? triggerReason(own) : []))
+    .slice(0, 2);
+}
+
+export function withTriggers(timeline: Timeline, episode: Episode): Episode {
+  const [first, ...rest] = episode.reasons;
+  if (first === undefined || first.evidence.some(({ sign }) => sign.kind === 'trigger')) return episode;
+  const found = triggersOf(timeline, episode);
+  const isVirtual =
+    first.causes.join() === 'stall' && episode.nodes.every((node) => timeline.logs.get(node)?.marks.has('virtual'));
+  const main = isVirtual ? { ...first, remedy: `The node is a virtual machine. ${VIRTUAL_REMEDY}` } : first;
+  // A lead adds a possible cause only where the cause is open anyway.
+  const leads = found
+    .filter(({ isAside }) => isAside)
+    .map((lead) => (first.decide === undefined && first.causes[0] !== 'stall' ? { ...lead, causes: [] } : lead));
+  const proofs = found.filter(({ isAside }) => !isAside);
+  const isReplaced = proofs.length > 0 && first.causes[0] === 'unknown';
+  return { ...episode, reasons: [...proofs, ...(isReplaced ? [] : [main]), ...leads, ...rest] };
+}

@@ -1,0 +1,106 @@
+/**
+ * Works out for which times a log has all lines of a source. People cut and filter logs, so a missing line proves nothing outside
+ * of those times.
+ */
+import type { EvidenceSilence } from '../incident.ts';
+import type { Track } from '../log-file.ts';
+import type { NodeTracks } from './roster.ts';
+
+export type Source = EvidenceSilence['source'];
+
+interface Span {
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** Proof that a log would have a line if a thing had happened. Only this file can make one. */
+class Silence {
+  readonly #span: Span;
+  readonly node: string;
+  readonly source: Source;
+
+  constructor(node: string, source: Source, span: Span) {
+    this.node = node;
+    this.source = source;
+    this.#span = span;
+  }
+
+  get span(): Span {
+    return this.#span;
+  }
+}
+export type { Silence };
+
+/** A source counts as unfiltered when the log has its routine lines, which nobody searches for, or was read from the node itself. */
+function sourcesOf({ marks, programs, entries }: Track, isRead: boolean): Source[] {
+  const has = (kind: string): boolean => entries.some(({ sign }) => sign.kind === kind);
+  const hasSystem = (marks.has('unit-started') && marks.has('unit-ended')) || (isRead && programs.has('systemd'));
+  const isWhole = hasSystem || isRead;
+  const isOwn =
+    programs.has('engine') && (isRead || (has('ring') && ['pmxcfs', 'supervisor'].some((name) => programs.has(name))));
+  const hasEngine =
+    (marks.has('ring-routine') && has('ring') && has('members')) || (isWhole && programs.has('corosync'));
+  const hasFiles =
+    marks.has('files-routine') ||
+    (programs.has('supervisor') && programs.has('pmxcfs')) ||
+    (isWhole && programs.has('pmxcfs'));
+  return [
+    ...(hasSystem ? (['system'] as const) : []),
+    ...(hasEngine || isOwn ? (['engine'] as const) : []),
+    ...(hasFiles || isOwn ? (['files'] as const) : []),
+  ];
+}
+
+/** From the first line to the last one, less the places at which the text shows that lines were left out. */
+function spansOf({ activity, entries }: Track, isRead: boolean): Span[] {
+  const gaps = entries
+    .filter(({ sign }) => sign.kind === 'gap')
+    .map(({ timeMs }) => timeMs)
+    .sort((a, b) => a - b);
+  const times = Float64Array.from([
+    ...activity,
+    ...entries.flatMap(({ sign, timeMs }) => (sign.kind === 'gap' ? [] : timeMs)),
+  ]).sort();
+  const spans: { fromMs: number; toMs: number }[] = [];
+  let passed = 0;
+  for (const timeMs of times) {
+    const before = passed;
+    while ((gaps[passed] ?? Infinity) <= timeMs) passed += 1;
+    const last = spans.at(-1);
+    if (last === undefined || passed > before) spans.push({ fromMs: timeMs, toMs: timeMs });
+    else last.toMs = timeMs;
+  }
+  const last = spans.at(-1);
+  if (last !== undefined && isRead) last.toMs = Infinity;
+  return spans;
+}
+
+export class Coverage {
+  readonly #spans = new Map<string, Span[]>();
+
+  constructor(logs: readonly NodeTracks[]) {
+    for (const { name, tracks, isRead } of logs) {
+      for (const track of tracks) {
+        const sources = sourcesOf(track, isRead);
+        const spans = sources.length > 0 ? spansOf(track, isRead) : [];
+        for (const source of sources) this.#spans.set(`${source} ${name}`, [...this.#of(name, source), ...spans]);
+      }
+    }
+  }
+
+  #of(node: string, source: Source): readonly Span[] {
+    return this.#spans.get(`${source} ${node}`) ?? [];
+  }
+
+  /** Null when the log does not cover all of that time, or has one of the lines that would break the silence. */
+  silence(
+    node: string,
+    source: Source,
+    fromMs: number,
+    toMs: number,
+    breaking: readonly unknown[] = [],
+  ): Silence | null {
+    const isCovered = this.#of(node, source).some((span) => span.fromMs <= fromMs && toMs <= span.toMs);
+    return isCovered && breaking.length === 0 ? new Silence(node, source, { fromMs, toMs }) : null;
+  }
+}

@@ -1,0 +1,185 @@
+/** The incidents of the field, and excerpts that have a few lines of one. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { cut, explained, found, Logs, PAUSE, STOP, summary, verdicts, without } from './incident-logs.ts';
+import { STORIES } from './incident-stories.ts';
+
+for (const [name, { logs, says, verdicts: wanted }] of Object.entries(STORIES)) {
+  test(name, async () => {
+    const explanation = await explained(logs().texts());
+    assert.deepEqual(verdicts(explanation), wanted);
+    assert.match(
+      explanation.incidents.map(({ summary: text, remedy }) => `${text} ${remedy ?? ''}`.trim()).join(),
+      says,
+    );
+  });
+}
+
+const pasted = (...lines: readonly string[]): Record<string, string> => ({
+  'ash.log': lines.map((line, at) => `2026-03-10T04:00:${String(at).padStart(2, '0')}+00:00 ash ${line}\n`).join(''),
+});
+
+test('a decisive line is an incident by itself', async () => {
+  for (const [line, wanted] of Object.entries({
+    'kernel: Out of memory: Kill process 1210 (corosync) score 300 or sacrifice child': 'ash: out-of-memory',
+    "corosync[1]: corosync: totempg.c:618: totempg_deliver_fn: Assertion `assembly' failed.": 'ash: crash',
+    'corosync[1]: [MAIN  ] parse error in config: No multicast address specified': 'ash: bad-config',
+    'corosync[1]: [TOTEM ] Marking ringid 1 interface 10.0.1.1 FAULTY': 'ash: link-down, packet-loss',
+    'corosync[1]: [KNET  ] pmtud: Aborting PMTUD process: Too many attempts. MTU might have changed during discovery.':
+      'ash: mtu',
+    'corosync[1]: [MAIN  ] Totem is unable to form a cluster because of an operating system or network fault':
+      'ash: firewall, unknown',
+    'sbd[1]: warning: servant: Latency: 6 exceeded threshold 3 on disk /dev/sdb': 'ash: disk',
+    'sbd[1]: warning: inquisitor_child: /dev/sdb requested a reset': 'ash: fenced',
+    'crmd[1]: error: Result of stop operation for db on ash: Timed Out | call=9 key=db_stop_0 timeout=20000ms':
+      'ash: resource-failure',
+    'pengine[1]: warning: stage6: Scheduling Node birch for STONITH': 'birch: fenced',
+    'pmxcfs[1]: [status] notice: node lost quorum': 'ash: unknown',
+    'kernel: e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:': 'ash: card-hang',
+    'kernel: Kernel panic - not syncing: Fatal exception': 'ash: crash',
+  }))
+    assert.deepEqual(verdicts(await explained(pasted(line))), [wanted], line);
+});
+
+test('a lesser line is passed over only where the log shows that nothing followed', async () => {
+  const late = (): Logs => new Logs().say(1, 100, 'corosync', '  [TOTEM ] Token has not been received in 2737 ms');
+  assert.deepEqual(await found(late()), ['pve1: packet-loss, stall, unknown']);
+  assert.deepEqual(await found(late().whole(0, 200)), []);
+});
+
+test('what did not happen is said only for a time that the log covers', async () => {
+  const pause = (): Logs => new Logs().say(2, 100, 'corosync', PAUSE.replace('10399', '3100'));
+  assert.match((await summary(pause())) ?? '', /^pve2 stood still: /);
+  const [incident] = (await explained(pause().whole(0, 200).texts())).incidents;
+  assert.match(incident?.summary ?? '', /^pve2 stood still and stayed in the ring: /);
+  assert.deepEqual(incident?.silences, [
+    { node: 'pve2', source: 'engine', from: '2026-06-10T13:01:40.000Z', to: '2026-06-10T13:01:50.000Z' },
+  ]);
+  const stopping = cut().whole(0, 200).say(3, 120, 'systemd', '104.scope: Deactivated successfully.');
+  assert.doesNotMatch((await summary(stopping)) ?? '', /no guest stopped/);
+});
+
+test('an open answer has the command that fetches the missing log', async () => {
+  const [incident] = (await explained(without(cut().texts(), 'pve3.log'))).incidents;
+  assert.match(
+    incident?.decide ?? '',
+    /On pve3, this saves the lines: journalctl -o short-iso-precise --since "2026-06-10 12:51 UTC" --until "2026-06-10 13:12 UTC"/,
+  );
+});
+
+test('a cluster with two links is not told to get a second one', async () => {
+  const texts = cut().texts();
+  const conf = texts['corosync.conf']?.replace(/ring0_addr: 10\.0\.(.*)/g, '$&\n ring1_addr: 10.1.$1') ?? '';
+  const [incident] = (await explained({ ...texts, 'corosync.conf': conf })).incidents;
+  assert.match(incident?.remedy ?? '', /what its links share/);
+  assert.doesNotMatch(incident?.remedy ?? '', /second link/);
+});
+
+test('ids come from evidence', async () => {
+  const lost = [
+    'corosync[1]: [KNET  ] link: host: 3 link: 0 is down',
+    'corosync[1]: [TOTEM ] A new membership (1.9) was formed. Members left: 3',
+  ];
+  const { nodes, incidents } = await explained(pasted(...lost));
+  assert.deepEqual(
+    [nodes.map(({ name, nodeId }) => `${name} ${nodeId}`), incidents[0]?.nodes],
+    [['node 3 3', 'ash null'], ['node 3']],
+  );
+  const named = await explained(
+    pasted(
+      ...lost,
+      'crmd[1]: notice: Node cedar state is now lost',
+      'crmd[1]: notice: Node (null)[7] - state is now lost',
+    ),
+  );
+  assert.deepEqual(
+    named.nodes.map(({ name }) => name),
+    ['cedar', 'ash'],
+  );
+});
+
+test('a node that was removed keeps its name and its past, also when another one gets its id', async () => {
+  const logs = new Logs()
+    .lose(100, [3], false)
+    .say(1, 500, 'ringmaster', 'cluster: notice: root removes pve3 (node 3) from the cluster');
+  logs
+    .say(1, 5_000, 'ringmaster', 'cluster: notice: pve9 joins as node 3')
+    .rejoin(5_005, [3])
+    .lose(9_000, [3], false)
+    .rejoin(9_030, [3]);
+  const texts = without(logs.texts(), 'pve3.log');
+  const { incidents } = await explained({
+    ...texts,
+    'corosync.conf': texts['corosync.conf']?.replace('pve3', 'pve9') ?? '',
+  });
+  assert.deepEqual(
+    incidents.map(({ headline, ongoing }) => [headline, ongoing]),
+    [
+      ['pve3 dropped out and is no longer in the cluster', false],
+      ['pve9 dropped out for 30 s', false],
+    ],
+  );
+});
+
+test('a host that ran alone as node 1 before it joined is one node', async () => {
+  const logs = cut().say(
+    3,
+    0,
+    'corosync',
+    '  [MAIN  ] Corosync Cluster Engine 3.1.7 starting up',
+    '  [TOTEM ] A new membership (1.5) was formed. Members joined: 1',
+    '  [QUORUM] Members[1]: 1',
+  );
+  const explanation = await explained(
+    without(logs.say(3, 20, 'corosync', STOP).start(3, 25).rejoin(30, [3]).texts(), 'corosync.conf'),
+  );
+  assert.deepEqual(
+    explanation.nodes.map(({ name }) => name),
+    ['pve1', 'pve2', 'pve3'],
+  );
+  assert.deepEqual(verdicts(explanation), ['pve3: link-down, one-way']);
+});
+
+test('the network test of an earlier release is no wrong key', async () => {
+  const logs = new Logs();
+  for (let at = 10; at < 10.7; at += 0.05)
+    for (const id of [1, 2])
+      logs.say(
+        id,
+        at,
+        'corosync',
+        '  [KNET  ] nsscrypto: Digest does not match.',
+        '  [KNET  ] rx: Unable to decrypt packet from 10.0.0.3:5405 (size 104)!',
+      );
+  assert.deepEqual(await found(logs.start(3, 14).rejoin(17, [3])), []);
+  const { incidents } = await explained(logs.say(1, 9, 'ringmaster', 'cluster: notice: pve3 joins as node 3').texts());
+  assert.deepEqual(
+    incidents.map(({ headline, severity, remedy }) => [headline, severity, remedy]),
+    [['Ringmaster added pve3 to the cluster', 'info', null]],
+  );
+});
+
+test('a change of the engine is one incident, and no fault', async () => {
+  const logs = new Logs().rejoin(0, [3]);
+  for (const id of logs.ids)
+    logs
+      .say(id, 100, 'ringmaster', 'pmxcfs: notice: this node changes its engine from totem to corosync')
+      .say(id, 100 + id, 'corosync', STOP)
+      .start(id, 104);
+  const { incidents } = await explained(logs.rejoin(108, [3]).texts());
+  assert.deepEqual(
+    incidents.map(({ headline, severity }) => [headline, severity]),
+    [['Ringmaster changed the engine to Corosync', 'info']],
+  );
+});
+
+test('a second cut names the node that left, although the first one returns to its side', async () => {
+  const logs = new Logs(4).rejoin(0, [4]).lose(100, [3], true);
+  logs
+    .link(121, [1, 2], [4], 'down')
+    .link(121, [4], [1, 2], 'down')
+    .ring(128, [1, 2], 'left: 4')
+    .ring(128, [4], 'left: 1 2')
+    .ring(129, [3, 4], 'joined: 3');
+  assert.deepEqual(await found(logs.rejoin(160, [3, 4])), ['pve3: link-down, one-way', 'pve4: link-down, one-way']);
+});
