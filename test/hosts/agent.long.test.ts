@@ -28,7 +28,7 @@ find / -xdev \\( $logs -o $apt \\) -prune -o -printf '%p %y %m %u:%g %l\\n'
 find / -xdev \\( $logs -o $apt \\) -prune -o -type f -exec md5sum {} +
 find /run /dev/shm \\( -path /run/user -o -path /run/systemd -o -path /run/sudo -o -path /run/log \\) -prune -o -print
 cut -d' ' -f2,3 /proc/mounts | grep -v /run/user
-ps -eo comm | grep -vE '^(ps|sh|bash|sort|sshd|systemd|\\(sd-pam\\)|systemd-.*|cut|grep)$'
+ps -eo comm | grep -vE '^(ps|sh|bash|sort|sshd|sshd-session|systemd|\\(sd-pam\\)|systemd-.*|cut|grep)$'
 systemctl list-unit-files --no-legend | grep -v transient`;
 
 describe('the agent on a real host', { skip: whyNoHosts() }, () => {

@@ -5,12 +5,26 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, rename, rm, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { BY_TURNS, COMMIT, DEBIAN } from '../../../build/test-run/environment.ts';
+import { lotOf } from '../../../build/test-run/turns.ts';
 import { withLock } from '../../../electron/lab/lock.ts';
 import { must } from '../../../electron/lab/run.ts';
-import { MIRROR_PORT, ownRelease, serveMirror, type DebianRelease } from './debian-mirror.ts';
+import { MIRROR_PORT, serveMirror } from './debian-mirror.ts';
 import { endsWithUs } from './ends-with-us.ts';
 
 const CACHE = '/var/cache/ringmaster/hosts';
+
+export const CODENAMES = { 12: 'bookworm', 13: 'trixie' } as const;
+export type Debian = keyof typeof CODENAMES;
+
+/** All tests of a run get the same release, so that a fresh machine builds only one. In a landing the commit chooses it. */
+export function debianOfRun(): Debian {
+  const forced = process.env[DEBIAN] ?? '';
+  if (forced === '12') return 12;
+  if (forced === '13') return 13;
+  if (forced !== '') throw new Error(`${DEBIAN} is "${forced}", and must be 12 or 13.`);
+  return process.env[BY_TURNS] !== undefined && lotOf(process.env[COMMIT] ?? '', 'Debian') % 2 === 0 ? 12 : 13;
+}
 
 /** The packages of a server on which the Debian installer was told to install an SSH server only. */
 const PACKAGES = [
@@ -19,23 +33,23 @@ const PACKAGES = [
 ];
 
 /** Resolves to its directory, which is read-only to callers. Makes it when it is missing or damaged: that takes minutes. */
-export async function baseRoot(say: (line: string) => void): Promise<string> {
-  const release = await ownRelease();
+export async function baseRoot(debian: Debian, say: (line: string) => void): Promise<string> {
+  const codename = CODENAMES[debian];
   const recipe = createHash('sha256')
-    .update([release.codename, ...PACKAGES].join())
+    .update([codename, ...PACKAGES].join())
     .digest('hex')
     .slice(0, 8);
-  const home = join(CACHE, `${release.codename}-${recipe}`);
+  const home = join(CACHE, `${codename}-${recipe}`);
   const root = join(home, 'root');
   const seal = join(home, 'seal');
   const waiting = (holder: string): void => say(`waiting for ${holder}`);
-  await withLock('hosts-base', 'makes the Debian root of the tests', waiting, async () => {
+  await withLock(`hosts-base-${codename}`, 'makes the Debian root of the tests', waiting, async () => {
     const sealed = await readFile(seal, 'utf8').catch(() => null);
     if (sealed !== null && sealed === (await inventory(root))) return;
     say(sealed === null ? `making ${root} (some minutes, once)` : `${root} is damaged and is made anew (some minutes)`);
     await rm(home, { recursive: true, force: true });
     await mkdir(home, { recursive: true });
-    await make(release, root);
+    await make(codename, root);
     await writeFile(`${seal}.new`, await inventory(root));
     await rename(`${seal}.new`, seal);
   });
@@ -48,8 +62,8 @@ async function inventory(root: string): Promise<string> {
   return must('sh', ['-c', `cd "$1" 2>/dev/null && ${list}`, 'sh', root]).catch(() => 'none');
 }
 
-async function make({ codename, repository }: DebianRelease, root: string): Promise<void> {
-  const mirror = await serveMirror(repository, '127.0.0.1', 0);
+async function make(codename: string, root: string): Promise<void> {
+  const mirror = await serveMirror('127.0.0.1', 0);
   try {
     // In its own namespaces, so that its mounts and processes end with it, also when it is killed.
     const [program, ...args] = endsWithUs([

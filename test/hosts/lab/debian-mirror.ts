@@ -14,14 +14,8 @@ import { must, run } from '../../../electron/lab/run.ts';
 /** The port of the mirror. Hosts have its address in /etc/hosts, under the name `mirror`. */
 export const MIRROR_PORT = 3142;
 
-export interface DebianRelease {
-  readonly codename: string;
-  /** The repository from which this machine's apt takes it; ends with a slash. */
-  readonly repository: string;
-}
-
-/** The release of this machine. Rejects when its apt has no repository of that release. */
-export async function ownRelease(): Promise<DebianRelease> {
+/** The repository from which this machine's apt takes its own release. It has the other releases too, and ends with a slash. */
+async function ownRepository(): Promise<string> {
   const codename = /^VERSION_CODENAME="?(\w+)/m.exec(await readFile('/etc/os-release', 'utf8'))?.[1] ?? '';
   const listed = await must('apt-get', [
     ...['indextargets', '--format', '$(RELEASE) $(REPO_URI)'],
@@ -30,7 +24,7 @@ export async function ownRelease(): Promise<DebianRelease> {
   const line = listed.split('\n').find((one) => one.startsWith(`${codename} `));
   if (codename === '' || line === undefined)
     throw new Error(`apt on this machine has no repository for the release "${codename}": see "apt-get indextargets".`);
-  return { codename, repository: line.slice(codename.length + 1) };
+  return line.slice(codename.length + 1);
 }
 
 export interface DebianMirror {
@@ -39,7 +33,8 @@ export interface DebianMirror {
 }
 
 /** Serves in this process: while a test blocks it (spawnSync), apt on the hosts waits. */
-export async function serveMirror(repository: string, address: string, port: number): Promise<DebianMirror> {
+export async function serveMirror(address: string, port: number): Promise<DebianMirror> {
+  const repository = await ownRepository();
   const server = createServer((request, response) => {
     serve(repository, request, response).catch(() => response.destroy());
   });

@@ -13,8 +13,8 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { ensurePackages } from '../../../build/fresh-machine.ts';
 import { ensureKey, knownHostsLine } from '../../../electron/lab/keys.ts';
-import { baseRoot } from './base-root.ts';
-import { MIRROR_PORT, ownRelease, serveMirror, type DebianMirror } from './debian-mirror.ts';
+import { baseRoot, debianOfRun, type Debian } from './base-root.ts';
+import { MIRROR_PORT, serveMirror, type DebianMirror } from './debian-mirror.ts';
 import { Host, type HostAccess } from './host.ts';
 import { packageLayer } from './package-layer.ts';
 import { Rack } from './rack.ts';
@@ -49,29 +49,35 @@ export class HostLab {
   }
 
   /** Builds the base system of all hosts unless it exists, and resolves to its directory. */
-  static async prepare(say: (line: string) => void): Promise<string> {
+  static async prepare(say: (line: string) => void, debian = debianOfRun()): Promise<string> {
     const missing = await ensurePackages('real hosts', NEEDS, say);
     if (missing.length > 0) throw new Error(`real hosts need the packages ${missing.join(', ')}`);
-    return baseRoot(say);
+    return baseRoot(debian, say);
   }
 
-  /** Boots hosts hp1, hp2 and so on. They resolve each other's names, and have these Debian packages beside the usual ones. */
-  static async up(count: number, packages: readonly string[] = []): Promise<HostLab> {
+  /**
+   * Boots hosts hp1, hp2 and so on: a number of them with the Debian of this run, or one for each release that is listed. They
+   * resolve each other's names, and have these Debian packages beside the usual ones.
+   */
+  static async up(wanted: number | readonly Debian[], packages: readonly string[] = []): Promise<HostLab> {
     const say = console.log;
-    const base = await HostLab.prepare(say);
-    const layers = packages.length === 0 ? [base] : [await packageLayer(base, packages, say), base];
-    const { repository } = await ownRelease();
+    const releases = typeof wanted === 'number' ? Array.from({ length: wanted }, debianOfRun) : wanted;
+    const layersOf = new Map<Debian, readonly string[]>();
+    for (const debian of new Set(releases)) {
+      const base = await HostLab.prepare(say, debian);
+      layersOf.set(debian, packages.length === 0 ? [base] : [await packageLayer(base, packages, say), base]);
+    }
     const rack = await Rack.open();
     const identityFile = rack.path('/run/keys/id');
     const publicKey = await ensureKey(identityFile, 'hosts');
     const access = { identityFile, publicKey, knownHostsFile: rack.path('/run/keys/known_hosts') };
-    const hosts = Array.from({ length: count }, (_, index) => new Host(rack, index + 1, access));
-    const mirror = await serveMirror(repository, `${rack.network}.254`, MIRROR_PORT);
+    const hosts = releases.map((debian, index) => new Host(rack, index + 1, debian, access));
+    const mirror = await serveMirror(`${rack.network}.254`, MIRROR_PORT);
     const lab = new HostLab(hosts, access, rack, mirror);
     try {
       const names = hosts.map(({ name, address }) => `${address} ${name}.example.com ${name}`);
       const etcHosts = ['127.0.0.1 localhost', `${rack.network}.254 mirror`, ...names, '::1 localhost', ''].join('\n');
-      const keys = await Promise.all(hosts.map((host) => host.install(layers, etcHosts)));
+      const keys = await Promise.all(hosts.map((host) => host.install(layersOf.get(host.debian) ?? [], etcHosts)));
       const known = hosts.map(({ name, address }, index) => knownHostsLine([name, address], 22, keys[index] ?? ''));
       await writeFile(access.knownHostsFile, known.join(''));
       await Promise.all(hosts.map((host) => host.start()));

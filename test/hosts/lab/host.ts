@@ -10,6 +10,7 @@ import { SYSTEM_PATH } from '../../../agent/os/run-program.ts';
 import { until } from '../../../agent/os/wait.ts';
 import { newKeyPair } from '../../../electron/lab/keys.ts';
 import { run, type Ran } from '../../../electron/lab/run.ts';
+import type { Debian } from './base-root.ts';
 import { endsWithUs } from './ends-with-us.ts';
 import { PRIVATE_NETWORKS, type Rack } from './rack.ts';
 
@@ -54,12 +55,14 @@ export class Host {
   readonly address: string;
   /** The last part of its address in every network. */
   readonly number: number;
+  readonly debian: Debian;
   readonly #rack: Rack;
   readonly #access: HostAccess;
   #machine: ChildProcess | null = null;
 
-  constructor(rack: Rack, number: number, access: HostAccess) {
+  constructor(rack: Rack, number: number, debian: Debian, access: HostAccess) {
     this.number = number;
+    this.debian = debian;
     this.name = `hp${number}`;
     this.address = `${rack.network}.${number}`;
     this.#rack = rack;

@@ -2,10 +2,10 @@
 import { createHash } from 'node:crypto';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { existsSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { withLock } from '../../../electron/lab/lock.ts';
 import { must } from '../../../electron/lab/run.ts';
-import { ownRelease, serveMirror } from './debian-mirror.ts';
+import { serveMirror } from './debian-mirror.ts';
 import { endsWithUs } from './ends-with-us.ts';
 
 /** Nothing starts here: policy-rc.d of invoke-rc.d(8). The unsafe I/O of dpkg(1) is for a disk that may be lost. */
@@ -17,7 +17,8 @@ cd "$layer/mount"
 mount -t proc proc proc
 printf '#!/bin/sh\\nexit 101\\n' > usr/sbin/policy-rc.d
 chmod 755 usr/sbin/policy-rc.d
-echo "deb $repository" > tmp/sources.list
+. ./etc/os-release
+echo "deb $repository $VERSION_CODENAME main" > tmp/sources.list
 for task in update "install -y --no-install-recommends $*"; do
   DEBIAN_FRONTEND=noninteractive chroot . apt-get -q -o Dir::Etc::SourceList=/tmp/sources.list -o Dpkg::Options::=--force-unsafe-io $task
 done
@@ -35,19 +36,18 @@ export async function packageLayer(
   // The layer is in the same directory as its base system, so that both are deleted together.
   const home = join(dirname(base), `packages-${recipe}`);
   const waiting = (holder: string): void => say(`waiting for ${holder}`);
-  await withLock('hosts-packages', 'installs packages for the tests', waiting, async () => {
+  await withLock(`hosts-packages-${basename(dirname(base))}`, 'installs packages for the tests', waiting, async () => {
     if (existsSync(home)) return;
     say(`installing ${packages.join(', ')} for the hosts (a minute, once)`);
     const made = `${home}.new`;
     await rm(made, { recursive: true, force: true });
     for (const directory of ['root', 'work', 'mount']) await mkdir(join(made, directory), { recursive: true });
-    const { codename, repository } = await ownRelease();
-    const mirror = await serveMirror(repository, '127.0.0.1', 0);
+    const mirror = await serveMirror('127.0.0.1', 0);
     try {
       // In its own namespaces, so that its mounts and processes end with it, also when it is killed.
       const [program, ...args] = endsWithUs([
         ...['unshare', '--mount', '--pid', '--fork', '--kill-child=SIGKILL', '--mount-proc'],
-        ...['sh', '-c', INSTALL, 'sh', base, made, `http://127.0.0.1:${mirror.port}/ ${codename} main`, ...packages],
+        ...['sh', '-c', INSTALL, 'sh', base, made, `http://127.0.0.1:${mirror.port}/`, ...packages],
       ]);
       await must(program, args);
     } finally {
