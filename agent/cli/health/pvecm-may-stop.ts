@@ -22,7 +22,7 @@ import { runProgram } from '../../os/run-program.ts';
 import { publishedBy } from '../../guests/reports/published-guests.ts';
 import { stopFacts, type ListedGuest } from '../../may-stop/collect.ts';
 import type { StopFacts } from '../../may-stop/facts.ts';
-import { forecastScript, readForecast } from '../../may-stop/forecast.ts';
+import { forecastScript, readForecast } from '../../pacemaker/simulate.ts';
 import { measuredByPmxcfs } from '../../may-stop/measured.ts';
 import { changeUnderWay } from '../../rollout/store.ts';
 import type { Node, TreeAccess } from '../../node/node.ts';

@@ -1,5 +1,5 @@
 /** Asks Pacemaker what it would do without a node. Changes nothing. */
-import { forecastScript, readForecast } from '../../../agent/may-stop/forecast.ts';
+import { forecastScript, readForecast } from '../../../agent/pacemaker/simulate.ts';
 import { sanitized } from '../agent/received.ts';
 import type { ClusterMember, StopDetails } from '../api.ts';
 import { askMembers, type Member } from './ask-members.ts';

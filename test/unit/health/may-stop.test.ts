@@ -5,7 +5,7 @@ import { describe, test } from 'node:test';
 import { printedAnswer } from '../../../agent/cli/health/printed-findings.ts';
 import type { NodeFacts } from '../../../agent/health/cluster/facts.ts';
 import type { StopFacts, StopGuest } from '../../../agent/may-stop/facts.ts';
-import { readForecast } from '../../../agent/may-stop/forecast.ts';
+import { readForecast } from '../../../agent/pacemaker/simulate.ts';
 import { answerText, mayStop } from '../../../agent/may-stop/may-stop.ts';
 import { spread } from '../../../agent/may-stop/spread.ts';
 
@@ -294,10 +294,13 @@ describe('places for the guests of a node', () => {
   });
 });
 
-test('the simulation of Pacemaker 2.1.5 tells what moves and what stops', () => {
-  const printed = readFileSync(new URL('../../fixtures/crm-simulate.xml', import.meta.url), 'utf8');
-  // "ping" is a clone, and runs on every node.
-  assert.deepEqual(readForecast(printed), { moves: [{ resource: 'vm-101', to: 'pve2' }], stops: ['pinned'] });
+test('the simulation of Pacemaker tells what moves and what stops', () => {
+  // The fixtures are the output of the script's two calls on Debian 12 and 13. "ping" is a clone, and runs on every node.
+  for (const version of ['2.1.5', '3.0.0']) {
+    const printed = readFileSync(new URL(`../../fixtures/crm-simulate-${version}.txt`, import.meta.url), 'utf8');
+    assert.deepEqual(readForecast(printed), { moves: [{ resource: 'vm-101', to: 'pve2' }], stops: ['pinned'] });
+    assert.match(String(readForecast(printed.replace(/\f.*/s, '\ffailed\n'))), /could not tell/);
+  }
   assert.equal(readForecast(''), null);
   assert.match(String(readForecast('crm_simulate: CIB query failed\n')), /could not tell/);
 });
