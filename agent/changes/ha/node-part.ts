@@ -10,7 +10,7 @@ import { ensureGuestService } from '../../guests/service/ensure-service.ts';
 import { installResourceAgent } from '../../guests/ha/resource-agent.ts';
 import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { systemctl } from '../../os/services.ts';
-import { askDevice, fenceAgents, hasFenceAgent, ownController } from '../../pacemaker/fencing/ask-device.ts';
+import { askDevice, fenceAgents, installFenceAgent, ownController } from '../../pacemaker/fencing/ask-device.ts';
 import type { DeviceAnswer } from '../../pacemaker/fencing/judge-device.ts';
 import { ownSbd } from '../../pacemaker/fencing/own-sbd.ts';
 import { SBD_FILE, watchdogSettings, type Sbd } from '../../pacemaker/fencing/sbd.ts';
@@ -74,7 +74,6 @@ export interface HaNodePart {
 
 const PACEMAKER = { names: ['pacemaker', 'pacemaker-cli-utils'], what: 'Pacemaker' } as const;
 const SBD = { names: ['sbd'], what: 'sbd, which feeds the watchdog' } as const;
-const AGENTS = { names: ['fence-agents', 'ipmitool'], what: 'the agents for fencing' } as const;
 
 const READY_MS = 90_000;
 const POLL_MS = 500;
@@ -109,11 +108,7 @@ export function nodePart(node: Node, say: Say): HaNodePart {
       if (installResourceAgent(services.supervision === 'systemd')) await systemctl('daemon-reload');
       say(`${hostname} has Pacemaker, and the agent that runs guests`);
     },
-    installFenceAgent: async (agent) => {
-      if (!hasFenceAgent(agent)) await installByApt(packages, AGENTS, say, null);
-      if (!hasFenceAgent(agent))
-        throw new Error(`${packages.osName()} has no ${agent} on ${hostname}: install its package by hand`);
-    },
+    installFenceAgent: (agent) => installFenceAgent(packages, agent, hostname, say),
     lengthenWait,
     useWatchdog: async (timeoutS, softdog = false) => {
       if (timeoutS === undefined)

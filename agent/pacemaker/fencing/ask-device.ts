@@ -1,5 +1,8 @@
-/** Asks a fence device for the state of its node, with a fence agent of this machine. Switches nothing. */
+/** Installs a fence agent on this machine, and asks its device for the state of its node. Switches nothing. */
 import { existsSync, readdirSync } from 'node:fs';
+import type { Packages } from '../../node/node.ts';
+import { installByApt } from '../../node/packages/apt-get.ts';
+import type { Say } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import { runTool } from '../run-command.ts';
 import { readParameters, withoutSecrets, type FenceParameter } from './agent-parameters.ts';
@@ -18,7 +21,43 @@ export const fenceAgents = (): string[] =>
     .filter((name) => /^fence_[a-z0-9_]+$/.test(name) && !NOT_DEVICES.includes(name))
     .sort();
 
-export const hasFenceAgent = (agent: string): boolean => existsSync(`${FOLDER}/${agent}`);
+const hasFenceAgent = (agent: string): boolean => existsSync(`${FOLDER}/${agent}`);
+
+/** The package of an agent has the agent's name, except for these (Contents-all and Contents-amd64 of Debian 13). */
+const OTHER_PACKAGES: readonly (readonly [agent: RegExp, name: string])[] = [
+  [/^fence_(?:idrac|imm|ilo[345]|ipmilanplus)$/, 'fence-agents-ipmilan'],
+  [/^fence_ilo[345]_ssh$/, 'fence-agents-ilo-ssh'],
+  [/^fence_ilo$/, 'fence-agents-ilo2'],
+  [/^fence_epsr2$/, 'fence-agents-eps'],
+  [/^fence_evacuate$/, 'fence-agents-compute'],
+  [/^fence_lindypdu$/, 'fence-agents-lindy-pdu'],
+  [/^fence_tripplite_snmp$/, 'fence-agents-apc-snmp'],
+  [/^fence_zvmip$/, 'fence-agents-zvm'],
+  [/^fence_(?:virt|xvm)$/, 'fence-virt'],
+];
+
+/**
+ * Debian 12 has all agents in `fence-agents`. Debian 13 has a package for each, and there `fence-agents` brings all of them, with more
+ * than 1 GB. Rejects with a sentence.
+ */
+export async function installFenceAgent(packages: Packages, agent: string, node: string, say: Say): Promise<void> {
+  if (hasFenceAgent(agent)) return;
+  const missing = new Error(`${packages.osName()} has no ${agent} on ${node}: install its package by hand`);
+  const succeeds = async (...args: string[]): Promise<boolean> =>
+    (await packages.aptGet(args, () => undefined, null)).code === 0;
+  const has = (name: string): Promise<boolean> => succeeds('install', '--simulate', '--no-install-recommends', name);
+  const own =
+    OTHER_PACKAGES.find(([pattern]) => pattern.test(agent))?.[1] ??
+    agent.replace(/^fence_/, 'fence-agents-').replaceAll('_', '-');
+  // A failed update leaves the former lists, and the installation below says why.
+  await succeeds('update');
+  const hasOwn = await has(own);
+  // Where agents have packages of their own, the large one has no further agent.
+  if (!hasOwn && (await has('fence-agents-ipmilan'))) throw missing;
+  const names = [hasOwn ? own : 'fence-agents', 'ipmitool'];
+  await installByApt(packages, { names, what: `the fence agent ${agent}` }, say, null);
+  if (!hasFenceAgent(agent)) throw missing;
+}
 
 /** The agent reads its options from standard input: passwords are among them. */
 const ask = (

@@ -5,6 +5,7 @@ import { joinCluster } from '../../../agent/changes/join/join.ts';
 import { whyFailed } from '../../../agent/node/packages/apt-get.ts';
 import { installCorosync, installStep, whyNoQdevice } from '../../../agent/node/packages/install.ts';
 import { isExampleConf, modelOf } from '../../../agent/node/conf-write.ts';
+import { installFenceAgent } from '../../../agent/pacemaker/fencing/ask-device.ts';
 import { memoryNode, stepWatcher } from '../members/memory-node.ts';
 
 describe('where Corosync cannot be installed automatically', () => {
@@ -211,4 +212,26 @@ test('the client of a witness is refused only where it is missing and apt-get is
   const why = (tool: string) => whyNoQdevice({ osName: () => 'Rocky Linux 9', hasProgram: (name) => name === tool });
   assert.match(why('dnf') ?? '', /^corosync-qdevice is not installed automatically on Rocky Linux 9/);
   assert.deepEqual([why('apt-get'), why('corosync-qdevice')], [null, null]);
+});
+
+test('a fence agent comes from its own package where it has one', async () => {
+  const installed = async (agent: string, known: readonly string[]): Promise<string[]> => {
+    const names: string[] = [];
+    const { packages } = memoryNode('pve1').ports;
+    const aptGet = (args: readonly string[]) => {
+      if (args.includes('--download-only')) names.push(...args.filter((word) => word.startsWith('fence')));
+      const isUnknown = args.includes('--simulate') && !known.includes(args.at(-1) ?? '');
+      return Promise.resolve({ code: isUnknown ? 100 : 0, output: '' });
+    };
+    // No package installs an agent here.
+    await assert.rejects(
+      installFenceAgent({ ...packages, aptGet }, agent, 'pve1', () => undefined),
+      /install its package by hand/,
+    );
+    return names;
+  };
+  const split = ['fence-agents-ipmilan', 'fence-agents-new-pdu'];
+  assert.deepEqual(await installed('fence_new_pdu', split), ['fence-agents-new-pdu']);
+  assert.deepEqual(await installed('fence_new_pdu', []), ['fence-agents']);
+  assert.deepEqual(await installed('fence_misspelt', split), []);
 });
