@@ -8,6 +8,7 @@ import { containerRunner } from './container/container-runner.ts';
 import { behindFirewall, openFirewalls } from './firewall/open-firewalls.ts';
 import { firstClusterName } from './first-cluster-name.ts';
 import { storagesOf } from './guest-files.ts';
+import { clusterSupport } from './vm/node-support.ts';
 import { vmRunner, type GuestHost } from './vm/vm-runner.ts';
 import type { GuestPorts } from './guest-ports.ts';
 
@@ -19,6 +20,8 @@ export function openGuests(layout: Pick<NodeLayout, 'home' | 'run'>, node: Node)
     cluster: () => firstClusterName(node),
     run: layout.run,
     storages: () => storagesOf(node.tree),
+    tree: node.tree,
+    support: (isUnattended) => clusterSupport(node, isUnattended),
   };
   const firewalls = openFirewalls(layout, node);
   const log: Node['log'] = (severity, message) => node.log(severity, message);

@@ -1,9 +1,10 @@
 /** Reads the settings in a virtual machine's file that libvirt and QEMU carry out here. tables/vm-table.ts lists them all. Pure. */
+import type { VmNeeds } from '../../health/readers/vm-support.ts';
 import type { Result } from '../../result.ts';
 import { cloudInitIn, type CloudInit } from './cloud-init.ts';
 import type { GuestConf } from './guest-conf.ts';
 import { withGuestSettings, type GuestSettings } from './guest-settings.ts';
-import { isOff } from './properties.ts';
+import { isOff, readProperties } from './properties.ts';
 import { Reading } from './tables/table.ts';
 import { CARD_MODELS, VM_TABLE } from './tables/vm-table.ts';
 import { disksIn, formatOf, type VmDisk } from './vm-disks.ts';
@@ -147,6 +148,17 @@ export function vmSettings(conf: GuestConf): Result<VmSettings, string> {
   return {
     ok: true,
     value: { ...settings.value, ignored: [...settings.value.ignored, ...conf.raw.map(([key]) => key)] },
+  };
+}
+
+/** A start goes by the size of the disk for UEFI, so `efitype` decides here only when the file has no telling size. */
+export function needsOfFile({ options }: GuestConf, settings: VmSettings): VmNeeds {
+  const { cpu, efiDisk, hasSmallFirmware, pinnedMachine, wantsKvm } = settings;
+  const size = readProperties(options.get('efidisk0') ?? '', 'file').get('size');
+  return {
+    machine: pinnedMachine,
+    model: wantsKvm ? cpu.model : null,
+    hasSmallFirmware: efiDisk !== null && (size === '128K' || (size !== '528K' && hasSmallFirmware)),
   };
 }
 

@@ -12,6 +12,7 @@ import type { HeldNumber } from '../gate/held-guest.ts';
 import { storagesOf, type GuestKind, nameOf } from '../guest-files.ts';
 import { startGuest } from '../power/start-guest.ts';
 import type { GuestPorts } from '../guest-ports.ts';
+import { clusterSupport, fitNewMachine } from '../vm/node-support.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { checkOptions, nodeFacts, checkVolumes } from '../options/check-options.ts';
@@ -31,6 +32,8 @@ export interface NewGuest {
   readonly options: Readonly<Record<string, string>>;
   /** The storage for disks that name none; null for local. */
   readonly storage?: string | null;
+  /** `cpu` is only there for an older agent, which chooses no processor. This one chooses in its place. */
+  readonly isCpuFallback?: boolean;
   /** Start it at once. */
   readonly start?: boolean;
   /** The person, where the caller knows more than this machine. */
@@ -95,7 +98,12 @@ async function create(
   const { start = false } = guest;
   const procedure = new Procedure(steps(kind, start), watcher);
   const { ostemplate, password = null, 'ssh-public-keys': keys = null, ...typed } = guest.options;
-  const { notes, options, storages, template } = await procedure.step('check', async () => {
+  const {
+    notes,
+    options: checked,
+    storages,
+    template,
+  } = await procedure.step('check', async () => {
     if (!isGuestNumber(vmid)) throw new Error(`vmid: ${vmid} is not a number from ${LOWEST} to ${HIGHEST}`);
     const storages = await storagesOf(tree);
     const options = optionsOf(guest, typed);
@@ -108,8 +116,14 @@ async function create(
       template: kind === 'vm' ? null : await findTemplate(storages, node, ostemplate),
     };
   });
-  const conf = readGuest(newGuest(options));
-  await procedure.step('install', (say) => prepareNode(self, ports, { kind, conf }, say, watcher.signal));
+  const conf = readGuest(newGuest(checked));
+  const options = await procedure.step('install', async (say) => {
+    await prepareNode(self, ports, { kind, conf }, say, watcher.signal);
+    if (kind !== 'vm') return checked;
+    const fitted = fitNewMachine(await clusterSupport(self), checked);
+    notes.push(...fitted.notes);
+    return fitted.options;
+  });
   const place: DiskPlace = {
     kind,
     vmid,
@@ -138,11 +152,15 @@ async function create(
   return { vmid, notes: [...new Set([...notes, ...started])] };
 }
 
-function optionsOf({ kind, storage }: NewGuest, typed: Readonly<Record<string, string>>): ReadonlyMap<string, string> {
+function optionsOf(
+  { isCpuFallback, kind, storage }: NewGuest,
+  typed: Readonly<Record<string, string>>,
+): ReadonlyMap<string, string> {
   const read = typedOptions(kind, withHashedPassword(typed, new Map()), new Map(), randomBytes);
   if (!read.ok) throw new Error(read.error);
   const options = new Map(read.value);
   if (kind === 'vm') {
+    if (isCpuFallback === true) options.delete('cpu');
     if (!options.has('smbios1')) options.set('smbios1', `uuid=${newUuid(randomBytes)}`);
     // A file without this line means the LSI controller, for which cloud images have no driver.
     if (!options.has('scsihw')) options.set('scsihw', 'virtio-scsi-pci');

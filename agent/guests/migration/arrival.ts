@@ -20,6 +20,10 @@ const arrival = z.object({
   runs: z.boolean(),
   /** The guest uses hardware virtualisation (KVM). */
   hasKvm: z.boolean(),
+  /** A running machine's needs, and the id of the source's libvirt. An older agent sends neither. */
+  running: z.optional(
+    z.object({ machine: z.string(), model: z.nullable(z.string()), hasSmallFirmware: z.boolean(), hostId: z.string() }),
+  ),
   disks: z.array(disk),
   needed: z.array(z.object({ slot: z.string(), path: z.string() })),
   renamed: z.record(z.string(), z.string()),

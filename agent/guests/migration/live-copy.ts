@@ -8,6 +8,7 @@ import { escapeUTF8 } from 'entities/escape';
 import { boundProgram } from '../../os/bound-program.ts';
 import { Cancelled, throwIfCancelled, type Say } from '../../procedure.ts';
 import type { Clock } from '../../node/node.ts';
+import { hasInactiveImages } from '../snapshots/disk-snapshots.ts';
 import { domainName } from '../vm/domain-xml.ts';
 import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
 import { attachedDisks, virsh, VIRSH_OPTIONS, type AttachedDisk } from '../vm/virsh.ts';
@@ -99,7 +100,17 @@ export async function copyLive(copy: LiveCopy, say: Say, signal: AbortSignal): P
  */
 async function losesWritesWhenLive(name: string): Promise<boolean> {
   if (!(await virsh('dumpxml', name)).startsWith("<domain type='qemu'")) return false;
-  return Number(/hypervisor: QEMU (\d+)/.exec(await virsh('version'))?.[1] ?? 0) < 9;
+  return (await qemuMajor()) < 9;
+}
+
+const qemuMajor = async (): Promise<number> => Number(/hypervisor: QEMU (\d+)/.exec(await virsh('version'))?.[1] ?? 0);
+
+/** Before 10.0, QEMU aborts when it migrates a machine whose images are inactive (bdrv_inactivate_recurse in block.c). */
+export async function refuseInactive(vmid: number): Promise<void> {
+  if ((await qemuMajor()) < 10 && (await hasInactiveImages(vmid)))
+    throw new Error(
+      `VM ${vmid} has been paused since its last migration or snapshot, and this QEMU would crash in a migration: "qm resume ${vmid}" comes first`,
+    );
 }
 
 async function watch(name: string, clock: Clock, say: Say, signal: AbortSignal): Promise<void> {

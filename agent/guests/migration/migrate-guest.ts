@@ -19,14 +19,14 @@ import { stopGuest } from '../power/stop-guest.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { whyNotShared } from '../storages/prove-shared.ts';
 import { domainName } from '../vm/domain-xml.ts';
-import { attachedDisks } from '../vm/virsh.ts';
+import { attachedDisks, hostId, needsOfDomain } from '../vm/virsh.ts';
 import { publishedBy } from '../reports/published-guests.ts';
 import { existing, exists, factsOf } from '../storages/storage-files.ts';
 import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
 import type { Arrival } from './arrival.ts';
 import { allocatedBytes, measured, sendFile } from './copied-files.ts';
 import { endMigration } from './end-migration.ts';
-import { copyLive, liveForwards } from './live-copy.ts';
+import { copyLive, liveForwards, refuseInactive } from './live-copy.ts';
 import { newJournal, readJournal, writeJournal, lockMigration } from './migration-journal.ts';
 import { openRecord } from './migration-record.ts';
 import {
@@ -174,6 +174,7 @@ async function check(
   const state = (await runners[kind].list()).find((one) => one.vmid === vmid)?.state ?? 'off';
   const isLive = kind === 'vm' && state !== 'off';
   if (isLive && !request.online) throw new Error("can't migrate running VM without --online");
+  if (isLive && state === 'paused') await refuseInactive(vmid);
   const route = { source: node, target: request.target, storage: request.storage, isLive };
   const storages = await storagesOf(tree);
   const byFile = planVolumes(guest, storages, route);
@@ -212,6 +213,7 @@ async function check(
       isLive,
       runs,
       hasKvm: isLive && hasKvm(),
+      ...(isLive && { running: { ...(await needsOfDomain(vmid)), hostId: await hostId() } }),
       disks,
       needed,
       renamed: Object.fromEntries(renamed) as Record<string, string>,

@@ -2,6 +2,7 @@
  * Carries out the target's part of a migration: it makes room for the guest's disks, and confirms when everything has arrived.
  */
 import { dirname, join } from 'node:path';
+import { lacksOf } from '../../health/readers/vm-support.ts';
 import { bootId } from '../../os/boot-id.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
@@ -25,13 +26,22 @@ import {
   renameFile,
   writeText,
 } from '../storages/storage-files.ts';
-import { ensureLibvirt } from '../vm/libvirt-daemon.ts';
+import { ensureLibvirt, replaceHostId } from '../vm/libvirt-daemon.ts';
+import { ownSupport } from '../vm/node-support.ts';
+import { hostId } from '../vm/virsh.ts';
 import { hasKvm, socketFolder } from '../vm/vm-runner.ts';
 import { parseArrival, type Arrival, type Receiver } from './arrival.ts';
 import { arrivalFolder, measured } from './copied-files.ts';
 import { endMigration, machineOf } from './end-migration.ts';
 import { hasArrivedWhole, migrationSockets } from './live-copy.ts';
-import { newJournal, readJournal, writeJournal, type StoredMigration, lockMigration } from './migration-journal.ts';
+import {
+  migratingGuests,
+  newJournal,
+  readJournal,
+  writeJournal,
+  type StoredMigration,
+  lockMigration,
+} from './migration-journal.ts';
 import { readRecord } from './migration-record.ts';
 import { inUnits } from './progress.ts';
 
@@ -115,6 +125,8 @@ async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['
   } catch (error) {
     return `${node}: ${messageOf(error)}`;
   }
+  const unfit = await whyNotRunning(ports, arrival);
+  if (unfit !== null) return unfit;
   const present = await existing([...needed, ...disks].map(({ path }) => path));
   const absent = needed.find(({ path }) => !present.includes(path));
   if (absent !== undefined)
@@ -130,6 +142,25 @@ async function whyNot(ports: GuestPorts, arrival: Arrival, install: TargetNode['
   const stale = disks.map(({ path }) => path).filter(isCloudInitDrive);
   await deleteVolumes(ports, { vmid, paths: stale, cause: 'migrated' });
   return whyNoRoom(node, disks);
+}
+
+/** Says why libvirt here would refuse the running machine. When it has the id of the source, it gets a new one. */
+async function whyNotRunning(ports: GuestPorts, { running, source }: Arrival): Promise<string | null> {
+  if (running === undefined) return null;
+  const { log, node } = ports;
+  const [lack] = lacksOf(running, await ownSupport(), node);
+  if (lack?.option === 'machine')
+    return `${lack.reason}, with which the guest runs. At its next start it gets a type that all nodes have, unless its file pins one. The guest stays on ${source}`;
+  if (lack !== undefined)
+    return `${lack.reason}, with which the guest runs. ${lack.remedy} The guest stays on ${source}`;
+  if (running.hostId === '' || running.hostId !== (await hostId())) return null;
+  const same = `libvirt has the same id on ${source} and ${node}, ${running.hostId}, and would take them for one host`;
+  // A restart of the daemon would break those migrations.
+  if (migratingGuests(ports).size > 0) return `${same}. ${node} gets a new id when no guest migrates there: try again`;
+  const file = await replaceHostId();
+  if (running.hostId === (await hostId())) return `${same}. Restart libvirt on ${node}: ${file} has a new host_uuid`;
+  log('notice', `${same}. ${node} now has its own host_uuid in ${file}`);
+  return null;
 }
 
 const linksOf = ({ conf, kind }: GuestFile): readonly GuestLink[] => {

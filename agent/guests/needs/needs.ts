@@ -1,18 +1,20 @@
 /** Lists what a guest needs of the node that is to run it: packages, storages and bridges. */
 import { existsSync } from 'node:fs';
+import { lacksOf, neededOn, preventsStart } from '../../health/readers/vm-support.ts';
 import { messageOf } from '../../result.ts';
 import { containerSettings } from '../conf/container-settings.ts';
 import { isCloudInitDrive } from '../conf/cloud-init.ts';
 import type { GuestConf } from '../conf/guest-conf.ts';
 import { namedVolumes } from '../conf/named-volumes.ts';
 import { locateVolume, type Storage } from '../conf/storage-conf.ts';
-import { vmSettings } from '../conf/vm-settings.ts';
+import { needsOfFile, vmSettings } from '../conf/vm-settings.ts';
 import type { GuestKind } from '../guest-files.ts';
 import { whyNoBridge } from '../network.ts';
 import { canMountNfs, canRun, canWriteIso, GUEST_PACKAGES } from './programs.ts';
 import { activate } from '../storages/storage.ts';
 import { exists } from '../storages/storage-files.ts';
 import { firmwareFile } from '../vm/firmware.ts';
+import { ownSupport, refusalOf } from '../vm/node-support.ts';
 
 export interface GuestNeeds {
   readonly kind: GuestKind;
@@ -44,6 +46,11 @@ export async function whyNotHere(guest: GuestNeeds, storages: readonly Storage[]
     if (found?.storage?.isShared !== true) continue;
     const why = await activate(found.storage).then(() => null, messageOf);
     if (why !== null || !(await exists(found.path))) return why ?? `${slot}: ${found.path} does not exist`;
+  }
+  if ('isUefi' in settings.value) {
+    const own = await ownSupport();
+    const lack = lacksOf(neededOn(needsOfFile(guest.conf, settings.value), own), own, 'this node').find(preventsStart);
+    if (lack !== undefined) return refusalOf(lack);
   }
   return whyNoBridge(settings.value.networks);
 }

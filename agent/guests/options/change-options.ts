@@ -23,6 +23,7 @@ import type { GuestPorts } from '../guest-ports.ts';
 import { activate } from '../storages/storage.ts';
 import { existing } from '../storages/storage-files.ts';
 import { changeDiscs } from '../vm/change-disc.ts';
+import { checkSupport, clusterSupport, withKeptMachine } from '../vm/node-support.ts';
 import { Procedure, type Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { isDiskSlot, makeDisks, makingDisks, type DiskPlace } from '../disks/new-disks.ts';
@@ -92,14 +93,20 @@ async function carryOut(
     const storages = await storagesOf(tree);
     const exists = await existenceOf(guest, read.value, storages);
     const kept = withKeptDisks(guest, read.value, exists);
-    const { notes: meant, options } = withMeantDisks(kept.options, guest.conf, exists);
+    const meant = withMeantDisks(kept.options, guest.conf, exists);
+    const { notes: pinned, options } = withKeptMachine(guest.conf.options, meant.options);
     const both = change.remove.find((name) => options.has(name));
     if (both !== undefined) throw new Error(`you can't use '-${both}' and '-delete ${both}' at the same time`);
     const result = changeGuest(
       guest.text,
       new Map([...options, ...change.remove.map((name) => [name, null] as const)]),
     );
-    const notes = [...kept.notes, ...meant, ...checkOptions(kind, result, [...options.keys()], nodeFacts())];
+    const notes = [
+      ...kept.notes,
+      ...meant.notes,
+      ...pinned,
+      ...checkOptions(kind, result, [...options.keys()], nodeFacts()),
+    ];
     await checkVolumes({ kind, node, storages }, options);
     const isRunning = await runs(ports, guest);
     const conf = readGuest(result);
@@ -120,6 +127,8 @@ async function carryOut(
     const hasDrive = volumesAmong(options, kind).some(({ volume }) => isCloudInitDrive(volume));
     if (options.has('bios') || options.has('efidisk0') || hasDrive)
       await installGuestPrograms(self, { kind, conf }, say, watcher.signal);
+    if (['cpu', 'machine', 'efidisk0'].some((name) => options.has(name)))
+      notes.push(...checkSupport(await clusterSupport(self), options));
     return { isRunning, notes, options, place };
   });
   let freed: readonly string[] = [];

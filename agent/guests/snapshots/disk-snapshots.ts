@@ -32,10 +32,24 @@ export type OpenImages = ReadonlyMap<string, string>;
 export const mayBeInactive = (machine = '', migration = 'none'): boolean =>
   !['running', 'io-error'].includes(machine) && !['none', 'failed', 'cancelled'].includes(migration);
 
+async function mayBeInactiveNow(vmid: number): Promise<boolean> {
+  const statusOf = async (query: string): Promise<string | undefined> => state.parse(await monitor(vmid, query)).status;
+  return mayBeInactive(await statusOf('query-status'), await statusOf('query-migrate'));
+}
+
+const graph = z.object({ edges: z.array(z.object({ perm: z.array(z.string()) })) });
+
+/**
+ * Tells a machine that is still paused from one that has run since and was paused again: nothing may write to inactive images. The
+ * command is unstable, so call this only for a QEMU before 10.0, which has no `active` in query-named-block-nodes.
+ */
+export const hasInactiveImages = async (vmid: number): Promise<boolean> =>
+  (await mayBeInactiveNow(vmid)) &&
+  !graph.parse(await monitor(vmid, 'x-debug-query-block-graph')).edges.some(({ perm }) => perm.includes('write'));
+
 /** Rejects while their snapshots cannot be changed. */
 export async function openImages(vmid: number): Promise<OpenImages> {
-  const statusOf = async (query: string): Promise<string | undefined> => state.parse(await monitor(vmid, query)).status;
-  if (mayBeInactive(await statusOf('query-status'), await statusOf('query-migrate')))
+  if (await mayBeInactiveNow(vmid))
     throw new Error(`VM ${vmid} is paused, and QEMU cannot change its snapshots now: "qm resume ${vmid}" comes first`);
   const images = drives.parse(await monitor(vmid, 'query-block')).flatMap(({ inserted }) => inserted ?? []);
   // QEMU describes an image with a backing file in JSON.

@@ -2,7 +2,7 @@
 import { flushDisk } from '../disks/make-disk.ts';
 import { firstBytes } from '../storages/storage-files.ts';
 import { domainName } from '../vm/domain-xml.ts';
-import { attachedDisks, longVirsh, virsh } from '../vm/virsh.ts';
+import { attachedDisks, longVirsh } from '../vm/virsh.ts';
 
 /** The first bytes of a whole file (QEMU_SAVE_MAGIC in libvirt's qemu_saveimage.h). */
 const MAGIC = 'LibvirtQemudSave';
@@ -19,7 +19,3 @@ export async function saveMemory(vmid: number, path: string): Promise<void> {
 export async function canRestore(path: string): Promise<boolean> {
   return (await firstBytes(path, MAGIC.length)).toString('latin1') === MAGIC;
 }
-
-/** The type of a running machine with its version: pc-i440fx-7.2. */
-export const runningMachine = async (vmid: number): Promise<string> =>
-  /<type [^>]*machine='([^']+)'/.exec(await virsh('dumpxml', domainName(vmid)))?.[1] ?? 'pc';

@@ -14,11 +14,12 @@ import { ensureGuestService } from '../service/ensure-service.ts';
 import type { GuestPorts } from '../guest-ports.ts';
 import { ensureFolder, exists } from '../storages/storage-files.ts';
 import { atOneMoment } from '../vm/copy-running.ts';
+import { needsOfDomain } from '../vm/virsh.ts';
 import type { Say, Watcher } from '../../procedure.ts';
 import type { Node } from '../../node/node.ts';
 import { hasSnapshot, openImages, takeDiskSnapshots, type OpenImages } from './disk-snapshots.ts';
 import { snapshotPaths } from './finish-snapshots.ts';
-import { runningMachine, saveMemory } from './memory-file.ts';
+import { saveMemory } from './memory-file.ts';
 
 export interface SnapshotRequest {
   readonly name: string;
@@ -57,7 +58,7 @@ async function take(ports: GuestPorts, guest: HeldGuest, request: SnapshotReques
   const memory = vmstate && state !== 'off' ? await memoryFile(guest, settings, name, storages) : null;
   const own = new Map([['snaptime', String(Math.floor(ports.clock.now() / 1000))]]);
   if (description !== '') own.set('description', description);
-  if (memory !== null) own.set('vmstate', memory.volume).set('runningmachine', await runningMachine(vmid));
+  if (memory !== null) own.set('vmstate', memory.volume).set('runningmachine', (await needsOfDomain(vmid)).machine);
   const open = state === 'off' ? new Map<string, string>() : await openImages(vmid);
   refuseOtherDisks(guest, settings, open, storages);
   const runs = state === 'running';

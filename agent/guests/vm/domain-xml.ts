@@ -81,10 +81,21 @@ export function domainXml(settings: VmSettings, place: VmPlace): string {
       : []),
     `  <graphics type='vnc' socket='${escaped(vncSocket(place.sockets, vmid))}'/><video><model type='vga'/></video>`,
     `  ${settings.hasTablet ? "<input type='tablet' bus='usb'/>" : ''}<memballoon model='${settings.hasBalloon ? 'virtio' : 'none'}'/>`,
+    ...(needsRandomness(settings) ? [`  ${RANDOMNESS}`] : []),
     ' </devices>',
     '</domain>',
     '',
   ].join('\n');
+}
+
+const RANDOMNESS = "<rng model='virtio'><backend model='random'>/dev/urandom</backend></rng>";
+
+/**
+ * The UEFI of Debian 13 boots from the network only with a source of random numbers (NEWS.Debian of ovmf, 2025.02-1). Windows would
+ * see a new device, so it gets one only when a card comes first.
+ */
+function needsRandomness({ bootOrder, isUefi, isWindows }: VmSettings): boolean {
+  return isUefi && (isWindows ? bootOrder.slice(0, 1) : bootOrder).some((slot) => slot.startsWith('net'));
 }
 
 function firmware(settings: VmSettings, { paths }: VmPlace): string {

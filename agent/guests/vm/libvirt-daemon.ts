@@ -1,7 +1,8 @@
 /** Starts and stops the daemon of libvirt where systemd does not. systemd starts it when a program connects. */
+import { randomUUID } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { createConnection } from 'node:net';
-import { readFileOrNull } from '../../os/durable-file.ts';
+import { readFileOrNull, replaceFile } from '../../os/durable-file.ts';
 import { processState } from '../../os/process-state.ts';
 import { runProgram } from '../../os/run-program.ts';
 import { systemctl } from '../../os/services.ts';
@@ -13,6 +14,7 @@ import { vmidOf } from './domain-xml.ts';
 import { installStartHook } from './start-hook.ts';
 
 const SOCKET = '/run/libvirt/libvirt-sock';
+const CONF_FILE = '/etc/libvirt/libvirtd.conf';
 const PID_FILE = '/run/libvirtd.pid';
 
 /** Folders with the definitions, and with the states of running machines. */
@@ -53,6 +55,19 @@ export const ensureLibvirt = (): Promise<void> =>
     await ensureHook();
     await startDaemon();
   });
+
+/**
+ * Gives libvirt an id in the place of the board's (SMBIOS), which some makers give to all their boards. Resolves to the changed file.
+ * Only a node that needs it gets this, because each upgrade of the package asks about a changed file.
+ */
+export async function replaceHostId(): Promise<string> {
+  await exclusively(async () => {
+    const kept = (readFileOrNull(CONF_FILE)?.toString('utf8') ?? '').replace(/^[ \t]*host_uuid[ \t]*=/gm, '#$&');
+    replaceFile(CONF_FILE, `${kept}\n# Ringmaster: another node had the same id.\nhost_uuid = "${randomUUID()}"\n`);
+    await endDaemon();
+  });
+  return CONF_FILE;
+}
 
 /** Without the lock, one process would end the daemon for the hook while another one starts a machine with it. */
 const exclusively = (work: () => Promise<void>): Promise<void> => withProcessLock('libvirt', 'libvirt', work);

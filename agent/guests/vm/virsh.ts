@@ -1,5 +1,7 @@
 /** Calls libvirt through virsh(1). */
+import type { VmNeeds } from '../../health/readers/vm-support.ts';
 import { DISK_JOB_MS, runProgram } from '../../os/run-program.ts';
+import { domainName } from './domain-xml.ts';
 import { ensureLibvirt } from './libvirt-daemon.ts';
 
 export const VIRSH_OPTIONS = ['-c', 'qemu:///system', '-q'] as const;
@@ -14,6 +16,19 @@ export async function longVirsh(...args: string[]): Promise<string> {
   await ensureLibvirt();
   return runProgram('virsh', [...VIRSH_OPTIONS, ...args], { timeoutMs: DISK_JOB_MS, detached: true });
 }
+
+/** Reads from libvirt what a machine runs with, or has last run with, whatever its file says by now. */
+export async function needsOfDomain(vmid: number): Promise<VmNeeds & { readonly machine: string }> {
+  const xml = await virsh('dumpxml', domainName(vmid));
+  return {
+    machine: /<type [^>]*machine='([^']+)'/.exec(xml)?.[1] ?? 'pc',
+    model: /<cpu [^>]*>\s*<model[^>]*>([^<]+)</.exec(xml)?.[1] ?? null,
+    hasSmallFirmware: /\/OVMF_CODE(?:\.secboot)?\.fd<\/loader>/.test(xml),
+  };
+}
+
+/** The id by which libvirt tells this node from others. */
+export const hostId = async (): Promise<string> => /<uuid>([^<]+)</.exec(await virsh('capabilities'))?.[1] ?? '';
 
 export interface AttachedDisk {
   /** The name by which libvirt knows it: vda. */

@@ -10,12 +10,17 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
+import { lacksOf, preventsStart } from '../../health/readers/vm-support.ts';
+import type { TreeAccess } from '../../node/node.ts';
+import { toBase64 } from '../../node/tree/tree-files.ts';
 import type { AsksNode } from '../../os/layout.ts';
-import { runProgram, runProgramSync, stderrOf } from '../../os/run-program.ts';
+import { runProgramSync, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
 import { drivePath, writeDrive, type SeedPlace } from '../cloud-init/write-drive.ts';
+import { changeGuest } from '../conf/guest-conf.ts';
 import type { Storage } from '../conf/storage-conf.ts';
 import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
+import type { GuestFile } from '../guest-files.ts';
 import { withoutEffect, type GuestRunner, type GuestUsage, type LocalGuest } from '../guest-runner.ts';
 import { canRun, whyNoPrograms } from '../needs/programs.ts';
 import { bridgesFor, putIntoVlan } from '../network.ts';
@@ -24,8 +29,10 @@ import { exists, factsOf } from '../storages/storage-files.ts';
 import { domainName, domainXml, tapName, vmidOf } from './domain-xml.ts';
 import { firmwareFile, SMALL_VARIABLES } from './firmware.ts';
 import { hasDomains } from './libvirt-daemon.ts';
+import { machineForAll, notesOfOthers, pinnedOption, refusalOf, type ClusterSupport } from './node-support.ts';
+import { canEmulate } from './processor-xml.ts';
 import { startedFile } from './started-file.ts';
-import { longVirsh, virsh } from './virsh.ts';
+import { longVirsh, needsOfDomain, virsh } from './virsh.ts';
 
 export interface GuestHost extends AsksNode {
   /** See first-cluster-name.ts. */
@@ -33,10 +40,14 @@ export interface GuestHost extends AsksNode {
   /** The folder for sockets and the like, gone after a restart of the machine. */
   readonly run: string;
   storages(): Promise<readonly Storage[]>;
+  readonly tree: TreeAccess;
+  support(isUnattended: boolean): Promise<ClusterSupport>;
 }
 
 /** Looks for hardware virtualisation. Without it a guest is slow, and its definition must say so. */
 export function hasKvm(): boolean {
+  // The machines are x86, and KVM runs only the architecture of its host.
+  if (process.arch !== 'x64') return false;
   try {
     accessSync('/dev/kvm', constants.R_OK | constants.W_OK);
     return true;
@@ -86,12 +97,18 @@ export function vmRunner(host: GuestHost): GuestRunner {
       const here = { vmid: guest.vmid, cluster, node, run, storages: await storages() };
       const paths = new Map(await pathsOf(here.storages, node, volumesOf(read.value)));
       const ofCloudInit = await addCloudInit(read.value, here, paths, isUnattended);
-      const { notes, settings } = await onThisNode(read.value, paths, node);
+      const support = await host.support(isUnattended);
+      // Saved memory has its own type.
+      const first = memory === undefined ? await firstMachine(guest.vmid, read.value, support) : null;
+      const wanted = { ...read.value, pinnedMachine: first ?? read.value.pinnedMachine };
+      const { notes, settings } = await onThisNode(wanted, paths, support);
       const bridges = await bridgesFor(settings.networks);
       const sockets = socketFolder(run);
       const place = { vmid: guest.vmid, cluster, hasKvm: hasKvm(), sockets, paths, bridges };
       const file = join(sockets, `${guest.vmid}.xml`);
-      writeFileSync(file, domainXml(settings, { ...place, startedFile: guest.text }), { mode: 0o600 });
+      const text = first === null ? guest.text : await pinMachine(host, guest, first);
+      if (text !== guest.text) notes.push(`machine: the file now has ${first}, so that Windows keeps this hardware`);
+      writeFileSync(file, domainXml(settings, { ...place, startedFile: text }), { mode: 0o600 });
       await virsh('define', file).catch(async (error: unknown) => {
         // libvirt keeps the definition of the last start, and a restore or "qm set --smbios1" may have changed the id since.
         if (!stderrOf(error).includes('already exists with uuid')) throw error;
@@ -142,22 +159,47 @@ async function addCloudInit(
 async function onThisNode(
   wanted: VmSettings,
   paths: ReadonlyMap<string, string>,
-  node: string,
+  cluster: ClusterSupport,
 ): Promise<{ settings: VmSettings; notes: string[] }> {
-  const { cpu, efiDisk, isUefi, pinnedMachine, wantsKvm } = wanted;
-  const notes: string[] = [];
-  const machines = pinnedMachine === null ? '' : await runProgram('qemu-system-x86_64', ['-machine', 'help']);
-  const lacksMachine = pinnedMachine !== null && !machines.includes(`\n${pinnedMachine} `);
-  if (lacksMachine) notes.push(`machine: QEMU on ${node} has no ${pinnedMachine}, so the guest gets its newest`);
-  if (wantsKvm && !hasKvm()) notes.push(`${node} has no /dev/kvm: the guest is emulated, and slow`);
-  if (!(wantsKvm && hasKvm()) && (cpu.model !== null || Object.keys(cpu.flags).length > 0))
-    notes.push('cpu has no effect on an emulated guest');
+  const { node, own } = cluster;
+  const { cpu, efiDisk, isQ35, isUefi, pinnedMachine, wantsKvm } = wanted;
+  const usesKvm = wantsKvm && hasKvm();
   // The firmware must fit the variables that the disk has, whatever the file says.
   const hasSmallFirmware = efiDisk !== null && (await factsOf(paths.get(efiDisk) ?? efiDisk)).size === SMALL_VARIABLES;
-  const settings = { ...wanted, hasSmallFirmware, pinnedMachine: lacksMachine ? null : pinnedMachine };
+  const needs = { machine: pinnedMachine, model: usesKvm ? cpu.model : null, hasSmallFirmware };
+  const lacks = lacksOf(needs, own, node);
+  const fatal = lacks.find(preventsStart);
+  if (fatal !== undefined) throw new Error(refusalOf(fatal));
+  const machine = (lacks.length === 0 ? pinnedMachine : null) ?? machineForAll(cluster, isQ35);
+  const notes = lacks.map(({ reason }) => `machine: ${reason}, so the guest gets ${machine ?? 'its newest'}`);
+  const missing = process.arch === 'x64' ? '/dev/kvm' : 'KVM for x86 machines';
+  if (wantsKvm && !hasKvm()) notes.push(`${node} has no ${missing}: the guest is emulated, and slow`);
+  if (!usesKvm && cpu.model !== null && !canEmulate(cpu.model)) notes.push('cpu has no effect on an emulated guest');
+  else if (!usesKvm && Object.keys(cpu.flags).length > 0) notes.push('cpu: flags have no effect on an emulated guest');
+  const settings = { ...wanted, hasSmallFirmware, pinnedMachine: machine };
   if (isUefi && !existsSync(firmwareFile(settings)))
     throw new Error(`bios: UEFI needs ${firmwareFile(settings)}, which ${node} lacks: "apt-get install ovmf"`);
-  return { settings, notes };
+  return { settings, notes: [...notes, ...notesOfOthers(cluster, { ...needs, machine })] };
+}
+
+/**
+ * The type of a Windows machine whose file pins none. libvirt has the type of its last start, also of one by an older agent. Null for
+ * other machines.
+ */
+async function firstMachine(vmid: number, settings: VmSettings, cluster: ClusterSupport): Promise<string | null> {
+  const { isQ35, isWindows, pinnedMachine } = settings;
+  if (!isWindows || pinnedMachine !== null) return null;
+  const last = (await list()).some((one) => one.vmid === vmid) ? (await needsOfDomain(vmid)).machine : '';
+  const isUsable = last.includes('q35') === isQ35 && cluster.own.machines?.includes(last) === true;
+  return isUsable ? last : machineForAll(cluster, isQ35);
+}
+
+/** Resolves to the text of the file. A locked file stays as it is, because its operation relies on that; the next start pins it. */
+async function pinMachine({ tree }: GuestHost, { conf, path, text }: GuestFile, machine: string): Promise<string> {
+  if (conf.options.has('lock')) return text;
+  const next = changeGuest(text, new Map([['machine', pinnedOption(conf.options.get('machine'), machine)]]));
+  const isWritten = await tree.changeIf([{ path, contents: toBase64(text) }], { path, contents: toBase64(next) });
+  return isWritten ? next : text;
 }
 
 const volumesOf = (settings: VmSettings): { readonly slot: string; readonly volume: string }[] => [

@@ -4,6 +4,7 @@ import { applyRules, worstFirst, type Finding } from '../finding.ts';
 import type { CheckupFacts, SilentNode, Unchecked } from './facts.ts';
 import { FENCING_RULES } from './fencing-rules.ts';
 import { FILE_RULES } from './file-rules.ts';
+import { GUEST_RULES } from './guest-rules.ts';
 import { MACHINE_RULES } from './machine-rules.ts';
 import { NAME_RULES } from './name-rules.ts';
 import { NETWORK_RULES } from './network-rules.ts';
@@ -30,6 +31,7 @@ const RULES = [
   ...NAME_RULES,
   ...VOTE_RULES,
   ...NETWORK_RULES,
+  ...GUEST_RULES,
 ];
 
 /** The findings that the live view does not have. */

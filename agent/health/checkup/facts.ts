@@ -8,6 +8,7 @@ import type { Finding, Rule } from '../finding.ts';
 import type { DiskFacts } from '../node/facts.ts';
 import type { InterfaceAddress } from '../readers/machine-questions.ts';
 import type { Pause } from '../readers/read-cmap.ts';
+import type { VmNeeds, VmSupport } from '../readers/vm-support.ts';
 
 export interface NetworkInterface {
   readonly name: string;
@@ -56,6 +57,13 @@ export interface Watchdog {
   readonly mostRingS: number;
 }
 
+export interface ExaminedVm {
+  readonly vmid: number;
+  readonly needs: VmNeeds;
+  readonly isQ35: boolean;
+  readonly isWindows: boolean;
+}
+
 export interface Unchecked {
   /** The subject of the check: `disks`. */
   readonly check: string;
@@ -96,6 +104,9 @@ export interface Examination extends Pick<LinkEnd, 'name' | 'nodeId' | 'runsForS
   readonly guests: number;
   /** The files of /etc/pve in which our services on it find a fault. `faults` are clauses. */
   readonly unreadable: readonly { readonly path: string; readonly faults: readonly string[] }[];
+  /** The virtual machines of this node, and what it offers them. Only a node with our agent is asked. */
+  readonly vms: readonly ExaminedVm[];
+  readonly vmSupport: VmSupport | null;
   /** What datacenter.cfg says of migrations, or why that is wrong. */
   readonly migration: Result<MigrationSetting, string>;
   readonly proxmox: ProxmoxFacts | null;

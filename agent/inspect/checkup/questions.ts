@@ -7,6 +7,7 @@ import { CLUSTER_FILES } from '../../guests/conf/unreadable-files.ts';
 import type { ListedNode } from '../../health/checkup/facts.ts';
 import { ADDRESSES, hangScript, KEY_DIGEST } from '../../health/readers/machine-questions.ts';
 import type { Question } from '../../health/readers/sections.ts';
+import { VM_SUPPORT_SCRIPT } from '../../health/readers/vm-support.ts';
 import { SBD_SHELL } from '../../pacemaker/fencing/sbd.ts';
 import { quoteAll } from '../../shell-word.ts';
 
@@ -160,6 +161,7 @@ export function questionsFor(subject: Subject): Question[] {
     sbd: SBD_SHELL,
     pacemaker: PACEMAKER,
     proxmox: hasAgent ? ':' : PROXMOX,
+    'vm-support': hasAgent ? VM_SUPPORT_SCRIPT : ':',
     // These come last, and in this order: a question that hangs in /etc/pve is a request that waits there.
     'tree-waits': TREE_WAITS,
     tree: TREE,

@@ -3,11 +3,14 @@ import { readMigration } from '../../conf/datacenter.ts';
 import { bundledTimers, cmapOf, effectiveTimers, model, parse } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { differingSettings, readBackBundled } from '../../engine/read-back.ts';
+import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { faultsOfFile, fileBehind } from '../../guests/conf/unreadable-files.ts';
+import { needsOfFile, vmSettings } from '../../guests/conf/vm-settings.ts';
 import type { Examination, Unchecked } from '../../health/checkup/facts.ts';
 import { readKeyDigest } from '../../health/readers/machine-questions.ts';
 import { knetLinks, missedSchedules, readCmap } from '../../health/readers/read-cmap.ts';
 import { textOf, type Answer } from '../../health/readers/sections.ts';
+import { readVmSupport } from '../../health/readers/vm-support.ts';
 import { readSbd } from '../../pacemaker/fencing/sbd.ts';
 import { messageOf } from '../../result.ts';
 import { QUESTION_S, type NodeAnswers } from './ask-node.ts';
@@ -28,6 +31,7 @@ const CHECKS: Readonly<Record<string, readonly [check: string, program: string]>
   pacemaker: ['fencing', 'cibadmin'],
   tree: ['the files in /etc/pve', 'stat'],
   files: ['faults of files in /etc/pve', 'grep'],
+  'vm-support': ['machine types, processors and firmware', 'sh'],
   'proxmox-ha': ['fencing', 'ha-manager'],
 };
 
@@ -74,6 +78,7 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
     cmap.has(key) ? { atS, count: Number(cmap.get(key)) } : [],
   );
   const runsForS = Number.parseInt(text('runs-for'), 10) || null;
+  const files = readFiles(text('files'), node.name);
   return {
     name: node.name,
     nodeId: node.nodeId,
@@ -104,7 +109,9 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
     diskWait: readDiskWait(text('disk-before'), text('disk-after'), flushes, QUESTION_S * 1000),
     treeHang: treeHangOf(answers),
     guests: Number(guests.trim()) || 0,
-    unreadable: readUnreadable(text('files'), node.name),
+    unreadable: readUnreadable(files),
+    vms: readVms(files),
+    vmSupport: readVmSupport(text('vm-support')),
     migration: readMigration(tree[2] ?? ''),
     proxmox,
     pacemaker,
@@ -115,12 +122,27 @@ export function readExamination(subject: Subject, told: NodeAnswers, status: Eng
 }
 
 /** Each line of the answer begins with the path of its file and a colon. `local` is the link to the node's folder. */
-function readUnreadable(answer: string, node: string): Examination['unreadable'] {
+function readFiles(answer: string, node: string): ReadonlyMap<string, string> {
   const texts = new Map<string, string>();
   for (const [, typed = '', line] of answer.matchAll(/(?<=^|\n)([\w./-]+):([^\n]*)/g)) {
     const path = typed.replace(/^local\//, `nodes/${node}/`);
     texts.set(path, `${texts.get(path) ?? ''}${line}\n`);
   }
+  return texts;
+}
+
+const readVms = (files: ReadonlyMap<string, string>): Examination['vms'] =>
+  [...files].flatMap(([path, text]) => {
+    const [, vmid] = /\/qemu-server\/(\d+)\.conf$/.exec(path) ?? [];
+    if (vmid === undefined) return [];
+    const conf = readGuest(text);
+    const read = vmSettings(conf);
+    if (!read.ok) return [];
+    const { isQ35, isWindows } = read.value;
+    return { vmid: Number(vmid), needs: needsOfFile(conf, read.value), isQ35, isWindows };
+  });
+
+function readUnreadable(texts: ReadonlyMap<string, string>): Examination['unreadable'] {
   return [...texts]
     .map(([path, text]) => ({ path, faults: faultsOfFile(path, text, texts.get(fileBehind(path) ?? '') ?? '') }))
     .filter(({ faults }) => faults.length > 0);

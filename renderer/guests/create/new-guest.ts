@@ -56,7 +56,6 @@ export function creation(choice: GuestChoice): Extract<GuestsRequest, { readonly
   const options = {
     ...common,
     ostype: 'l26',
-    cpu: 'x86-64-v2-AES',
     scsihw: 'virtio-scsi-pci',
     serial0: 'socket',
     scsi0: isDisc ? `${storage}:${disk}` : `${storage}:${disk},import-from=${image.volume}`,

@@ -286,3 +286,37 @@ test('a link flaps only as often as no restart and no pause explains', () => {
   assert.deepEqual([found(end(1, 3)), found(end(1, 3, { returnsOf: () => 3 }))], [['warning'], []]);
   assert.deepEqual(found(end(1, 3, { runsForS: 9e6 }), end(2, 3, { runsForS: 9e6 })), ['info']);
 });
+
+test('machines that a node cannot run are found, also before its upgrade to Debian 13', () => {
+  const machines = {
+    100: ['bios: ovmf', 'efidisk0: local:100/vm-100-disk-1.raw,size=128K'],
+    101: ['bios: ovmf', 'efidisk0: local:101/vm-101-disk-1.raw,size=528K', 'cpu: EPYC-Rome'],
+    102: ['machine: pc-i440fx-2.3'],
+    103: ['ostype: win10'],
+    104: ['cpu: EPYC-Rome-v2'],
+  };
+  const files = Object.entries(machines)
+    .flatMap(([vmid, lines]) => lines.map((line) => `local/qemu-server/${vmid}.conf:${line}\n`))
+    .join('');
+  const found = (...releases: number[]): string[] =>
+    checked(
+      (id) => ({
+        'vm-support': `${recorded(`vm-support-debian-${releases[id - 1]}.txt`)}features aes\n`,
+        files: id === 1 ? files : '',
+      }),
+      listed(),
+      {},
+      true,
+    ).findings.flatMap(({ id, message, severity }) => (/^(?:vm|debian)-/.test(id) ? `${severity}: ${message}` : []));
+  assert.deepEqual(found(12, 12, 12), [
+    'error: VM 104 cannot start, because of cpu.',
+    'warning: VM 100 will not start after an upgrade to Debian 13, because of efidisk0.',
+    'warning: VM 102 will get another machine type on Debian 13, and cannot migrate there while running.',
+    'info: Windows in VM 103 may see other hardware after an upgrade to Debian 13.',
+    'info: VM 104 cannot migrate to all nodes, because of cpu.',
+  ]);
+  assert.deepEqual(found(13, 12, 12), [
+    'error: VM 100 cannot start, because of efidisk0.',
+    'info: VM 104 cannot migrate to all nodes, because of cpu.',
+  ]);
+});

@@ -127,7 +127,7 @@ export const VM_TABLE: Table = {
   }),
   cores: carriedOut('processor cores', { value: 'number', check: whole(1, 512) }),
   sockets: carriedOut('processor sockets', { value: 'number', check: whole(1, 4) }),
-  cpu: carriedOut('model of the processor, or host', {
+  cpu: carriedOut('model of the processor, or host; a new machine gets x86-64-v2-AES if all nodes have it', {
     value: 'model',
     parts: {
       cputype: carriedOut('the model', { check: matching(CPU_MODEL, 'a known model of a processor') }),
@@ -174,7 +174,7 @@ export const VM_TABLE: Table = {
       'ms-cert': kept('which certificates it has'),
     },
   }),
-  machine: carriedOut('pc, q35, or one with its version: pc-q35-7.2', {
+  machine: carriedOut('pc or q35, in the newest version that all nodes have, or one version: pc-q35-7.2', {
     value: 'type',
     parts: {
       type: carriedOut('the chipset; +pveN and .pxe behind a version are named', {

@@ -77,7 +77,13 @@ function makingRequest(request: Making, vmid: number): GuestRequest {
   if (request.kind === 'restore')
     return { kind: 'restore', restore: { ...common, archive: request.archive, unique: request.unique } };
   const named = { [request.guest === 'vm' ? 'name' : 'hostname']: request.name };
-  return { kind: 'create', guest: { ...common, kind: request.guest, options: { ...request.options, ...named } } };
+  // An older agent chooses no processor, and RHEL 9 does not boot on the one that it would leave the machine.
+  const isCpuFallback = request.guest === 'vm' && !('cpu' in request.options);
+  const options = { ...request.options, ...named, ...(isCpuFallback && { cpu: 'x86-64-v2-AES' }) };
+  return {
+    kind: 'create',
+    guest: { ...common, kind: request.guest, options, ...(isCpuFallback && { isCpuFallback }) },
+  };
 }
 
 function afterClone({ resize, set, start }: Cloning, vmid: number): GuestRequest[] {
