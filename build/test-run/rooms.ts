@@ -16,7 +16,15 @@ export const ROOMS: Readonly<Record<string, readonly string[]>> = {
     ...['sim/witness/', 'unit/members/', 'node/node-list-', 'node/join-', 'node/broken-join', 'node/remove-node'],
     ...['node/leave-', 'node/last-survivor', 'node/witness-', 'node/pairs', 'hosts/witness', 'hosts/chapter'],
   ],
-  guests: ['node/guest', 'node/real-', 'hosts/guests', 'hosts/first-guest', 'e2e/guest', 'e2e/storage'],
+  guests: [
+    'node/guest',
+    'node/real-',
+    'hosts/guests',
+    'hosts/first-guest',
+    'hosts/bridge-',
+    'e2e/guest',
+    'e2e/storage',
+  ],
   ha: [
     'node/ha',
     'node/guest-meetings',

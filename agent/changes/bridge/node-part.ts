@@ -11,8 +11,7 @@ import { messageOf } from '../../result.ts';
 import { knock } from '../../os/knock.ts';
 import type { NodeBridgePlan } from './bridge-requests.ts';
 import { lostSettings, type Card } from './card.ts';
-import { filesByHand } from './files/by-hand.ts';
-import { isChoice, ownCards, planCard } from './plan-node.ts';
+import { isChoice, ownCards, planCard, sourceOf } from './plan-node.ts';
 import { beginTrial, endTrial, lastLog, trialFolder, trialState, type TrialState } from './trial.ts';
 
 export interface NodeSurvey {
@@ -105,8 +104,16 @@ export function bridgePart(self: Node, layout: NodeLayout): BridgeCall {
     const { program, rewritten } = await planCard(card, bridge);
     if (rewritten.ok && underSystemd(layout))
       return { ...plan, state: 'possible', card: card.name, files: rewritten.value.files };
+    // It brings a YAML parser, which other commands need not load.
+    const { filesByHand } = await import('./files/by-hand.ts');
     const reason = rewritten.ok ? 'the rollback needs systemd' : rewritten.error;
-    return { ...plan, state: 'by-hand', card: card.name, reason, files: filesByHand(program, card, bridge) };
+    return {
+      ...plan,
+      state: 'by-hand',
+      card: card.name,
+      reason,
+      files: filesByHand(sourceOf(program, card), card, bridge),
+    };
   };
 
   /** Plans once more, because the files may have changed since the survey. */

@@ -6,7 +6,7 @@ import { ProgramError, runProgram, tryProgram, type Ran } from '../../os/run-pro
 import { err } from '../../result.ts';
 import { ruleOnlyForCard } from './card-rules.ts';
 import { isFree, readCards, type Card } from './card.ts';
-import type { NetworkProgram } from './files/by-hand.ts';
+import type { CardSource, NetworkProgram } from './files/by-hand.ts';
 import { bridgeByIfupdown, configures, INTERFACES, sourcesOf } from './files/ifupdown.ts';
 import type { NetworkFile, Rewritten } from './files/network-file.ts';
 import { bridgeByNetworkd, iaidIn } from './files/networkd.ts';
@@ -48,8 +48,56 @@ function interfacesFiles(path = INTERFACES, seen = new Set<string>()): NetworkFi
   return [{ path: realpathSync(path), text }, ...included.flatMap((one) => interfacesFiles(one, seen))];
 }
 
+/** They count in the order of their names, and one in /etc hides its namesakes (systemd.network(5)). */
+function dropInsOf(path: string): string[] {
+  const all = ['usr/lib', 'run', 'etc'].flatMap((top) =>
+    globSync(`/${top}/systemd/network/${basename(path)}.d/*.conf`),
+  );
+  const byName = new Map(all.map((one) => [basename(one), one]));
+  return [...byName.keys()].sort().flatMap((name) => byName.get(name) ?? []);
+}
+
+const filesAt = (paths: readonly string[]): NetworkFile[] =>
+  paths
+    .filter((path) => statSync(path, { throwIfNoEntry: false })?.isFile())
+    .map((path) => ({ path, text: read(path) }));
+
+/** With systemd-resolved, /etc/resolv.conf names only its stub on loopback. */
+function resolverOf(networkdState: string): Pick<CardSource, 'servers' | 'domains'> {
+  const wordsIn = (text: string, pattern: RegExp): string[] =>
+    [...text.matchAll(pattern)].flatMap(([, words = '']) => words.match(/[^\s,]+/g) ?? []);
+  const found = [
+    { servers: wordsIn(networkdState, /^DNS=(.*)/gm), domains: wordsIn(networkdState, /^DOMAINS=(.*)/gm) },
+    ...['/etc/resolv.conf', '/run/systemd/resolve/resolv.conf', '/run/NetworkManager/no-stub-resolv.conf'].map(
+      (path) => ({
+        servers: wordsIn(read(path), /^nameserver[ \t]+(?!127\.|::1\s*$)(\S+)/gm),
+        domains: wordsIn(read(path), /^(?:search|domain)[ \t]+([^#;\n]*)/gm).filter((domain) => domain !== '.'),
+      }),
+    ),
+  ];
+  return found.find(({ servers }) => servers.length > 0) ?? { servers: [], domains: [] };
+}
+
+/** Reads the configuration from which the files for a person are made. */
+export function sourceOf(program: NetworkProgram, { index }: Card): CardSource {
+  const state = read(`/run/systemd/netif/links/${index}`);
+  const networkFile = /^NETWORK_FILE=(.+)$/m.exec(state)?.[1];
+  const iaid = iaidIn(read(`/run/systemd/netif/leases/${index}`));
+  const source = { program, id: null, iaid, isIfupdown2: existsSync('/usr/share/ifupdown2'), ...resolverOf(state) };
+  if (program === 'ifupdown') return { ...source, files: interfacesFiles() };
+  if (program === 'systemd-networkd')
+    return { ...source, files: networkFile === undefined ? [] : filesAt([networkFile, ...dropInsOf(networkFile)]) };
+  if (program === 'netplan') {
+    const id = /\/10-netplan-(.+)\.network$/.exec(networkFile ?? '')?.[1] ?? null;
+    return { ...source, id, files: filesAt(globSync('/etc/netplan/*.yaml').sort()) };
+  }
+  const id = /^connection-uuid=(\S+)$/m.exec(read(`/run/NetworkManager/devices/${index}`))?.[1] ?? null;
+  const profiles = filesAt(['run', 'etc'].flatMap((top) => globSync(`/${top}/NetworkManager/system-connections/*`)));
+  return { ...source, id, files: profiles.filter(({ text }) => id !== null && text.includes(`\nuuid=${id}`)) };
+}
+
 function byNetworkd(path: string, card: Card, bridge: string): Rewritten {
-  const [dropIn] = globSync(`/{etc,run,usr/lib}/systemd/network/${basename(path)}.d/*.conf`);
+  const [dropIn] = dropInsOf(path);
   if (dropIn !== undefined) return err(`${dropIn} adds to ${path}`);
   // The trial saves and restores only the contents of a file, so a rollback would replace the link with a plain file.
   if (lstatSync(path).isSymbolicLink()) return err(`${path} is a symbolic link`);

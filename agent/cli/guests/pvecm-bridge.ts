@@ -37,7 +37,7 @@ function nodeText(
   if (state === 'present') return `${node} has ${bridge}.\n`;
   if (state === 'refused') return `${node} cannot get ${bridge}: ${reason}.\n`;
   if (state === 'by-hand')
-    return `${node} is not changed: ${reason}. Write this by hand, and add the name servers and other settings of ${card}:\n${printed}\n`;
+    return `${node} is not changed: ${reason}. Compare these files with the present settings of ${card}, and write them by hand:\n${printed}\n`;
   if (withFiles) return `${node} would get ${bridge} on ${card}, with these files:\n${printed}\n`;
   const choices = cards.map(({ addresses, name }) => `  ${name.padEnd(16)}${addresses.join(', ') || 'no address'}\n`);
   return `${node} lacks ${bridge}. Its cards:\n${choices.join('')}`;

@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { describe, test } from 'node:test';
 import { ruleOnlyForCard } from '../../../agent/changes/bridge/card-rules.ts';
 import { lostSettings, readCards, type Card } from '../../../agent/changes/bridge/card.ts';
-import { filesByHand } from '../../../agent/changes/bridge/files/by-hand.ts';
+import { filesByHand, type CardSource } from '../../../agent/changes/bridge/files/by-hand.ts';
 import { bridgeByIfupdown, INTERFACES, sourcesOf } from '../../../agent/changes/bridge/files/ifupdown.ts';
 import type { Rewritten } from '../../../agent/changes/bridge/files/network-file.ts';
 import { bridgeByNetworkd, iaidIn } from '../../../agent/changes/bridge/files/networkd.ts';
@@ -193,12 +193,76 @@ describe('systemd-networkd', () => {
   });
 });
 
-test('the files to write by hand have the address, the gateway and the MAC address', () => {
-  for (const program of ['ifupdown', 'systemd-networkd', 'netplan', 'NetworkManager'] as const) {
-    const text = filesByHand(program, card, 'vmbr0').reduce((all, one) => all + one.text, '');
-    for (const part of [/192\.0\.2\.10\/24/, /192\.0\.2\.1\b/, /02:00:00:00:00:01/, /eno1/])
-      assert.match(text, part, program);
-  }
+describe('the files to write by hand', () => {
+  const NONE = {
+    files: [],
+    id: null,
+    iaid: null,
+    isIfupdown2: false,
+    servers: ['192.0.2.53'],
+    domains: ['example.org'],
+  };
+  const bond = { ...card, name: 'bond0', kind: 'bond' };
+  const printed = (source: Pick<CardSource, 'program'> & Partial<CardSource>, of = card): string =>
+    filesByHand({ ...NONE, ...source }, of, 'vmbr0').reduce((all, { path, text }) => `${all}--- ${path}\n${text}`, '');
+
+  test('without a file of the card have its address, gateway, MAC address and name servers, and call no bond a card', () => {
+    for (const program of ['ifupdown', 'systemd-networkd', 'netplan', 'NetworkManager'] as const) {
+      for (const part of [
+        /192\.0\.2\.10\/24/,
+        /192\.0\.2\.1\b/,
+        /02:00:00:00:00:01/,
+        /eno1/,
+        /192\.0\.2\.53/,
+        /example\.org/,
+      ])
+        assert.match(printed({ program }), part, program);
+      assert.doesNotMatch(printed({ program }, bond), /ethernets|type=ethernet|parameters:/, program);
+    }
+  });
+
+  test('of ifupdown leave its options to a bond, and lose no line', () => {
+    const options = ['bond-slaves eno1 eno2', 'bond-mode 802.3ad', 'pre-up /root/tune']
+      .map((one) => `  ${one}\n`)
+      .join('');
+    const moving = '  address 192.0.2.10/24\n  dns-nameservers 192.0.2.1\n';
+    const alias = 'iface bond0:1 inet static\n  address 192.0.2.11/24\n';
+    const text = `auto lo bond0 bond0:1\niface bond0 inet static\n${moving}${options}  up /root/nat bond0\n${alias}`;
+    const all = printed({ program: 'ifupdown', files: [{ path: `${INTERFACES}.d/50-cloud-init`, text }] }, bond);
+    assert.ok(all.includes(`auto lo\nauto bond0\niface bond0 inet manual\n${options}\n`), all);
+    assert.ok(all.includes(`${moving}  up /root/nat vmbr0\n${alias.replace('bond0', 'vmbr0')}auto vmbr0:1\n`), all);
+    assert.match(all, /auto vmbr0\niface vmbr0 inet static\n +bridge_ports bond0[^]*network: \{config: disabled\}/);
+  });
+
+  test('of netplan follow anchors, several files and a card with another id, and keep the lease', () => {
+    const files = [
+      {
+        path: '/etc/netplan/1.yaml',
+        text: 'network:\n  ethernets:\n    lan:\n      match: {name: eno1}\n      nameservers: &dns {addresses: [192.0.2.1]}\n    wan:\n      nameservers: *dns\n',
+      },
+      { path: '/etc/netplan/2.yaml', text: 'network:\n  ethernets:\n    lan: {dhcp4: yes}\n' },
+    ];
+    const all = printed({ program: 'netplan', files, id: 'lan', iaid: 7 });
+    assert.match(
+      all,
+      /"netplan try"\.[^]*wan:\s+nameservers:\s+addresses:\s+- 192\.0\.2\.1\s+bridges:\s+vmbr0:\s+interfaces: \[ lan \]/,
+    );
+    assert.match(all, /2\.yaml[^]*lan: \{\}\s+bridges:\s+vmbr0:\s+dhcp4: yes[^]*iaid\.conf\n\[DHCPv4\]\nIAID=7/);
+  });
+
+  test('of systemd-networkd leave its VLANs to the card, and sort before its file', () => {
+    const files = [
+      {
+        path: '/etc/systemd/network/00-eno1.network',
+        text: '[Match]\nName=en*\n[Network]\nVLAN=v7\nDNS=192.0.2.1 \\\n 192.0.2.2\n',
+      },
+    ];
+    const all = printed({ program: 'systemd-networkd', files });
+    assert.match(
+      all,
+      /\[Network\]\nDNS=192\.0\.2\.1 +192\.0\.2\.2\n--- \S+00-00-vmbr0-port\.network[^]*Bridge=vmbr0\nVLAN=v7\n$/,
+    );
+  });
 });
 
 test('the route to a gateway comes before the routes through it', () => {

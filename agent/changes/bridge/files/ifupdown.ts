@@ -141,3 +141,87 @@ export function bridgeByIfupdown(files: readonly NetworkFile[], card: Card, brid
   }
   return ok({ files: changed, aliases: [...aliases] });
 }
+
+/** These options are for the port as much as for the bridge. */
+const FOR_BOTH = /^(mtu|hwaddress)$/;
+/** These hooks run while the interface has its addresses. The others make and delete the link. */
+const WITH_ADDRESSES = /^(up|post-up|down|pre-down)$/;
+
+/**
+ * The changed files for a person, whatever they hold: no line is lost. Addresses, routes and name servers move to the bridge. Options that
+ * are not known to move, such as those of a bond or a VLAN, stay with the card. `isSecond`: the files are read by ifupdown2.
+ */
+export function ifupdownByHand(
+  files: readonly NetworkFile[],
+  card: Card,
+  bridge: string,
+  isSecond: boolean,
+): NetworkFile[] {
+  const renamed = (name: string): string => (isOf(card.name, name) ? bridge + name.slice(card.name.length) : name);
+  const all = files.map((file) => {
+    let isInCard = false;
+    const lines = parse(file).map((line) => {
+      const [keyword = '', name] = line.words;
+      if (STANZA.test(keyword)) isInCard = keyword === 'iface' && isOf(card.name, name);
+      return { ...line, isInCard, isOption: isInCard && keyword !== '' && keyword !== 'iface' };
+    });
+    return { file, lines };
+  });
+  const forBridge = (line: Line): string | null => {
+    const [key = '', ...rest] = line.words;
+    if (ETHTOOL.test(rest.join(' '))) return null;
+    const isLate = WITH_ADDRESSES.test(key);
+    return (
+      movedOption(line, card.name, bridge) ?? (isLate ? line.raw.replaceAll(namePattern(card.name), bridge) : null)
+    );
+  };
+  const everyLine = all.flatMap(({ lines }) => lines);
+  const staying = everyLine.filter(
+    (line) => line.isOption && (forBridge(line) === null || FOR_BOTH.test(line.words[0] ?? '')),
+  );
+  const hasAutostart = everyLine.some(
+    ({ words: [key = '', ...names] }) => STARTS.test(key) && names.includes(card.name),
+  );
+  const first = everyLine.find(({ isInCard, words }) => isInCard && words[0] === 'iface');
+  const own = isSecond
+    ? [`bridge-ports ${card.name}`, `hwaddress ${card.mac}`, 'bridge-stp off', 'bridge-fd 0'].map((one) => `    ${one}`)
+    : bridgeOptions(card);
+  const port = [
+    // The bridge does not run the stanza of its port.
+    ...(staying.length > 0 ? [`auto ${card.name}`] : []),
+    `iface ${card.name} inet manual`,
+    ...staying.map(({ raw }) => raw),
+    '',
+    ...(isSecond ? [] : ['# The bridge needs the package bridge-utils.']),
+    ...(hasAutostart || card.addresses.length === 0
+      ? [`auto ${bridge}`]
+      : [`# No line started ${card.name} at boot. Guests need the bridge then: "auto ${bridge}".`]),
+  ];
+  return all.flatMap(({ file, lines }) => {
+    const written = lines.flatMap((line) => {
+      const [keyword = '', name = '', ...rest] = line.words;
+      if (line.isOption) return forBridge(line) ?? [];
+      if (line.isInCard && keyword === 'iface') {
+        const head = ['iface', renamed(name), ...rest].join(' ');
+        if (line !== first) return head;
+        return name === card.name
+          ? [...port, head, ...own]
+          : [...port, `iface ${bridge} inet manual`, ...own, '', head];
+      }
+      const names = line.words.slice(1);
+      if (!STARTS.test(keyword) || !names.some((one) => isOf(card.name, one))) return line.raw;
+      const others = names.filter((one) => !isOf(card.name, one));
+      return others.length > 0 ? [keyword, ...others].join(' ') : [];
+    });
+    // An alias starts after its bridge.
+    if (first !== undefined && lines.includes(first))
+      for (const {
+        words: [key = '', ...names],
+      } of everyLine)
+        for (const alias of STARTS.test(key) ? names.filter((one) => one.startsWith(`${card.name}:`)) : [])
+          written.push(`auto ${renamed(alias)}`);
+    // A file in /run is gone at the next boot.
+    const path = file.path.startsWith('/run/') ? `${INTERFACES}.d/${posix.basename(file.path)}` : file.path;
+    return textOf(written) === textOf(linesOf(file)) ? [] : { path, text: textOf(written) };
+  });
+}
