@@ -1,5 +1,6 @@
 /** Opens a new TCP connection, to learn whether that works, and closes it again. */
 import { connect } from 'node:net';
+import { patientTimer } from './wait.ts';
 
 interface Knocked {
   /** `refused` comes from a closed port, and from a rule with REJECT. */
@@ -13,13 +14,14 @@ export const knock = async (host: string, port: number, withinMs: number): Promi
 
 export const knockInWords = (host: string, port: number, withinMs: number): Promise<Knocked> =>
   new Promise((resolve) => {
-    const socket = connect({ host, port, timeout: withinMs });
+    const socket = connect({ host, port });
     const end = (answer: Knocked['answer'], words: string): void => {
+      clearInterval(late);
       socket.destroy();
       resolve({ answer, words });
     };
     socket.on('connect', () => end('open', 'it accepts the connection'));
-    socket.on('timeout', () => end('silent', `no answer within ${withinMs / 1000} s`));
+    const late = patientTimer(() => end('silent', `no answer within ${withinMs / 1000} s`), withinMs);
     socket.on('error', ({ code, message }: NodeJS.ErrnoException) =>
       end(code === 'ECONNREFUSED' ? 'refused' : 'silent', message),
     );

@@ -95,6 +95,12 @@ export async function runRollout(
 /** The step of the procedure that shows this stage. All stages of one text of `between` share a step. */
 export const stepOf = ({ name, between }: Stage): string => (between === undefined ? name : `between-${between}`);
 
+/** Yields for each look. The last one begins after the deadline: the nodes may have finished while this process stood still. */
+async function* looks(clock: Ports['clock'], withinMs: number, signal?: AbortSignal): AsyncGenerator<void> {
+  for (const end = clock.monotonic() + withinMs; clock.monotonic() < end; await clock.sleep(POLL_MS, signal)) yield;
+  yield;
+}
+
 /** Waits until the record has left this stage, and reports the answer of each node once. */
 async function untilPast(
   node: Ports,
@@ -104,14 +110,11 @@ async function untilPast(
   say: Say,
 ): Promise<void> {
   const told = new Set<string>();
-  const end = node.clock.monotonic() + (stages[index]?.withinMs ?? 0) * nodes.length + ROLLBACK_WAIT_MS;
-  for (; ; await node.clock.sleep(POLL_MS, signal)) {
+  for await (const _ of looks(node.clock, (stages[index]?.withinMs ?? 0) * nodes.length + ROLLBACK_WAIT_MS, signal)) {
     throwIfCancelled(signal);
     // While the engine restarts the tree may not answer for a moment.
     const rollout = await findRollout(node.tree, id).catch(() => undefined);
     const facts = await allFacts(node.tree).catch(() => undefined);
-    if (node.clock.monotonic() > end)
-      throw new Error('the cluster does not go on with it; "pvecm status" shows whether it has quorum');
     if (rollout === undefined || facts === undefined) continue;
     if (rollout === null) throw new Error('its record is gone from /etc/pve');
     for (const { name, answer } of facts.values()) {
@@ -123,11 +126,12 @@ async function untilPast(
     if (rollout.undo !== null) throw new Error(rollout.undo.reason);
     if (rollout.stage > index || rollout.outcome?.kind === 'confirmed') return;
   }
+  throw new Error('the cluster does not go on with it; "pvecm status" shows whether it has quorum');
 }
 
 /** Waits until a rollout without a person's confirmation has ended. Rejects when the signal is aborted; it goes on then. */
 export async function untilEnded({ clock, tree }: Ports, id: string, signal: AbortSignal): Promise<Outcome> {
-  for (const end = clock.monotonic() + ROLLBACK_WAIT_MS; clock.monotonic() < end; await clock.sleep(POLL_MS, signal)) {
+  for await (const _ of looks(clock, ROLLBACK_WAIT_MS, signal)) {
     throwIfCancelled(signal);
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) throw new Error('its record is gone from /etc/pve');
@@ -162,7 +166,7 @@ export async function requestRollback(
  */
 export async function untilRolledBack(node: Ports, id: string): Promise<string> {
   const { clock, tree } = node;
-  for (const end = clock.monotonic() + ROLLBACK_WAIT_MS; clock.monotonic() < end; await clock.sleep(POLL_MS)) {
+  for await (const _ of looks(clock, ROLLBACK_WAIT_MS)) {
     const rollout = await findRollout(tree, id).catch(() => undefined);
     if (rollout === null) return 'The old state is back on every node.';
     if (rollout !== undefined && !isOpen(rollout)) return endWords(rollout);

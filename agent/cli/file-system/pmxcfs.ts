@@ -69,8 +69,8 @@ import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-p
 import { checkFile, restore } from './pmxcfs-store.ts';
 
 const STDERR = 2;
-/** How long the command waits for the process in the background to serve. */
-const START_MS = 10_000;
+/** How long the command waits for a living process in the background to serve: as long as systemd does. */
+const START_MS = 300_000;
 /** How long a service waits for the end of the process before it. */
 const ENDING_MS = 10_000;
 
@@ -366,7 +366,7 @@ async function started(child: ChildProcess, layout: NodeLayout): Promise<number>
     if (code !== null) return code;
     if ((await servedBy(layout)) === child.pid) return EXIT.good;
   }
-  process.stderr.write('pmxcfs does not serve yet; its log says why\n');
+  process.stderr.write(`pmxcfs runs as process ${child.pid}, and has not answered within ${START_MS / 1000} s\n`);
   return EXIT.failed;
 }
 

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LinkReading } from '../../health/link-history/reading.ts';
 import type { NodeLayout } from '../../os/layout.ts';
-import { withinOr } from '../../os/wait.ts';
+import { patientTimer, withinOr } from '../../os/wait.ts';
 import { messageOf } from '../../result.ts';
 import { nodeId, sameRing, type NodeId, type RingId } from '../../totem/ids.ts';
 import {
@@ -142,6 +142,7 @@ class CorosyncEngine implements GroupEngine {
       await sleep(RETRY_MS);
       code = await corosync.reload();
     }
+    if (code === CS.tryAgain) throw new EngineDown(`Corosync was too busy to take the file: ${csError(code)}`);
     if (code !== CS.ok) throw new Error(`Corosync did not take the file: ${csError(code)}`);
     // Corosync also reports "Done" for changes that it ignores (measured), so read back what it runs.
     if (!(await this.#reaches(wanted))) {
@@ -216,11 +217,11 @@ class CorosyncEngine implements GroupEngine {
     this.#refresh();
     return new Promise((resolve) => {
       const done = (reached: boolean): void => {
-        clearTimeout(late);
+        clearInterval(late);
         unsubscribe();
         resolve(reached);
       };
-      const late = setTimeout(() => {
+      const late = patientTimer(() => {
         this.#refresh();
         done(this.#status.configVersion === version);
       }, RELOAD_MS);

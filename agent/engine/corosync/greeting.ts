@@ -3,6 +3,7 @@
  * them. Corosync closes a connection that says nothing as soon as it has a turn.
  */
 import { connect } from 'node:net';
+import { patientTimer } from '../../os/wait.ts';
 
 /** The abstract socket of the service cmap, which every Corosync has. libqb fills the whole of sun_path (unix(7)). */
 const SOCKET = '\0cmap'.padEnd(108, '\0');
@@ -12,11 +13,11 @@ export function greetCorosync(withinMs: number, path = SOCKET): Promise<boolean>
   return new Promise((resolve) => {
     const socket = connect({ path });
     const end = (answers: boolean): void => {
-      clearTimeout(late);
+      clearInterval(late);
       socket.destroy();
       resolve(answers);
     };
-    const late = setTimeout(() => end(false), withinMs);
+    const late = patientTimer(() => end(false), withinMs);
     socket.on('error', () => end(true));
     socket.once('connect', () => socket.end());
     socket.once('end', () => end(true));

@@ -17,7 +17,8 @@ const EXPORT_NAME = 1;
 const REQUEST = 0x25609513;
 const REPLY = 0x67446698;
 const COMMANDS = { write: 1, end: 2, flush: 3 } as const;
-const START_MS = 10_000;
+/** It opens the image on its storage first. When it fails it ends, and nobody waits that long. */
+const START_MS = 120_000;
 
 /** Resolves when all is written, and flushed. */
 export async function withImage<T>(path: string, work: (write: WriteAt) => Promise<T>): Promise<T> {

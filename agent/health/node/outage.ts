@@ -89,7 +89,7 @@ function silenceOf(
       ? ['was paused by a signal', `"kill -CONT ${pid}" lets it go on`]
       : state === 'waits'
         ? ['waits for the kernel, as it does when a disk does not answer', '"dmesg" names the disk']
-        : ['runs', `restart it with "${restart}"`];
+        : ['runs', `if that lasts, restart it with "${restart}"`];
   const cause = `${name === 'pmxcfs' ? PMXCFS : name} does not answer; process ${pid} ${why}`;
   return { ...fault(part, 'silent', cause, step), sinceMs: silence?.sinceMs ?? null };
 }

@@ -3,6 +3,7 @@
  * a secret that they belong to one cluster (TLS with a pre-shared key, RFC 5489). The other node only answers, and changes nothing.
  */
 import { connect } from 'node:tls';
+import { patientTimer } from '../../os/wait.ts';
 
 /** Same number as the engines' UDP port: a firewall that allows Corosync is likely to allow this too. */
 export const PORT = 5405;
@@ -34,7 +35,7 @@ export function askByKey(host: string, identity: string, psk: Buffer, withinMs: 
     });
     let text = '';
     let failure: Heard['failure'] = 'silent';
-    const late = setTimeout(() => socket.destroy(), withinMs);
+    const late = patientTimer(() => socket.destroy(), withinMs);
     socket.setEncoding('utf8').on('data', (part: string) => {
       text += part;
       if (text.length > MAX_SIZE) socket.destroy();
@@ -44,7 +45,7 @@ export function askByKey(host: string, identity: string, psk: Buffer, withinMs: 
       else if (code === 'ECONNREFUSED') failure = 'closed';
     });
     socket.once('close', () => {
-      clearTimeout(late);
+      clearInterval(late);
       resolve({ text, failure });
     });
   });

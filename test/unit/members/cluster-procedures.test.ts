@@ -1,7 +1,7 @@
 /** The procedures that create a cluster, add a node and join, with their checks and their rollback. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { requestRollback } from '../../../agent/rollout/run-rollout.ts';
+import { requestRollback, untilRolledBack } from '../../../agent/rollout/run-rollout.ts';
 import { lastRollout } from '../../../agent/rollout/store.ts';
 import { setConfigVersion, withDevice } from '../../../agent/conf/index.ts';
 import { addNodeToCluster, undoAddNode } from '../../../agent/changes/join/add-node.ts';
@@ -229,6 +229,19 @@ describe('adding a node, on a member', () => {
     await requestRollback(node.ports, join?.id ?? '', { by: 'pve1', reason: 'pve2 did not join in time' });
     await undoAddNode(node.ports, 2, stepWatcher());
     assert.equal(modelOf(node.tree?.get('corosync.conf') ?? '').nodelist.length, 1);
+  });
+
+  test('a command that stood still past its deadline still reads how the rollout has ended', async () => {
+    const { ports } = await member();
+    await addNodeToCluster(ports, addPve2, stepWatcher());
+    await ports.engine.setExpectedVotes(1);
+    const id = (await lastRollout(ports.tree))?.id ?? '';
+    const sleep = async (): Promise<void> => {
+      await ports.clock.sleep(600_000);
+      await requestRollback(ports, id, { by: 'pve1', reason: 'pve2 did not join in time' });
+    };
+    const said = await untilRolledBack({ tree: ports.tree, clock: { ...ports.clock, sleep } }, id);
+    assert.equal(said, 'Version 1 runs again on every node.');
   });
 
   test('cannot be rolled back once the node has joined', async () => {
