@@ -2,6 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const SLICES = 10;
+/** Node fires a longer timer at once. */
+const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 /**
  * Like setTimeout, but a pause of this process uses up a tenth of the time at most. After a pause Node runs its timers first, and a plain one
@@ -16,7 +18,7 @@ export function patientTimer(onEnd: () => void, ms: number): NodeJS.Timeout {
       clearInterval(timer);
       onEnd();
     },
-    Math.ceil(ms / SLICES),
+    Math.min(Math.ceil(ms / SLICES), LONGEST_TIMER_MS),
   );
   return timer;
 }

@@ -171,7 +171,10 @@ command = NetplanTry(); command.config_file = None; print(command.is_revertable(
     await print('ifupdown', [{ path: '/tmp/interfaces', text: stanza }]);
     const query =
       'for one in $(ifquery -i /tmp/interfaces --list); do echo "$one"; ifquery -i /tmp/interfaces "$one"; done';
-    assert.match(await host.run(query), /\nbond0\nbond-slaves: a b\nbond-mode: 802\.3ad\nbr5\n[^]*address: 10\.5\.0\.2/);
+    assert.match(
+      await host.run(query),
+      /\nbond0\nbond-slaves: a b\nbond-mode: 802\.3ad\nbr5\n[^]*address: 10\.5\.0\.2/,
+    );
 
     const normalized = (name: string): Promise<string> =>
       host.run(`nmcli --offline connection modify connection.autoconnect yes < ${PROFILES}/${name}.nmconnection`);

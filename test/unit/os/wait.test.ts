@@ -12,6 +12,7 @@ test('until looks again until it is true, and at least once', async () => {
   assert.equal(looks, 3);
   assert.equal(await until(() => true, 0), true);
   assert.equal(await until(() => false, 5, 1), false);
+  assert.equal(await until(() => (looks += 1) === 9, Infinity, 10), true);
 });
 
 test('late work gives the other value or the error', async () => {
