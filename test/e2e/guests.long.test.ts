@@ -146,7 +146,9 @@ test('a guest is added to HA once the person has chosen the fencing, and a rule 
   await page.getByTestId('ha-next').click();
   // The password, and the addresses of three nodes.
   await until(async () => (await dialog.locator('[aria-invalid="true"]').count()) === 4);
-  await page.getByTestId('ha-fencing').selectOption('watchdog');
+  await page.getByTestId('ha-fencing').selectOption('softdog');
+  await dialog.getByText('whose kernel has frozen').waitFor();
+  await view.screenshot('ha-softdog');
   await page.getByTestId('ha-next').click();
   await page.getByTestId('ha-storage').getByText('All nodes have its disks').waitFor();
   await page.getByTestId('ha-next').click();
@@ -155,7 +157,7 @@ test('a guest is added to HA once the person has chosen the fencing, and a rule 
   await view.screenshot('ha-confirm');
   await page.getByTestId('ha-keep-ok').click();
   await until(() => ha.requests.length > 0);
-  assert.deepEqual(ha.requests.splice(0), [{ names: ['vm:101'], fencing: { kind: 'watchdog' } }]);
+  assert.deepEqual(ha.requests.splice(0), [{ names: ['vm:101'], fencing: { kind: 'watchdog', softdog: true } }]);
 
   ha.shown = inventedHa([inventedResource('vm:101', 'pve1'), inventedResource('ct:103', 'pve2')]);
   await page.getByTestId('view-ha').click();

@@ -58,6 +58,7 @@ export function inventedHaCalls(): InventedHa {
     const isPossible = fencing !== null || state.shown.fencing.kind !== 'none';
     return {
       isPossible,
+      offer: { agents: [], hasWatchdogs: false, hasSoftdog: true },
       checks: [
         {
           id: 'engine',

@@ -49,7 +49,7 @@ void describe('a real container under HA', { skip: whyNoContainerLab || whyNoRea
     copyFileSync(template, join(lab.directory, 'nodes/pve1/root/debian.tar.zst'));
     const volumes = '--rootfs common:0.5 --mp0 common:0.1,mp=/srv,backup=1';
     const network = `--hostname writer --net0 name=eth0,bridge=vmbr0,ip=${ADDRESS}/24`;
-    lab.run('pve1', `pct create ${VMID} /root/debian.tar.zst --unprivileged 1 ${volumes} ${network}`);
+    lab.run('pve1', `pct create ${VMID} /root/debian.tar.zst --unprivileged 1 --features nesting=1 ${volumes} ${network}`);
     lab.run('pve1', `pvecm ha add ${VMID} ${FENCE}`);
     await followWriter(place());
   });
@@ -64,6 +64,26 @@ void describe('a real container under HA', { skip: whyNoContainerLab || whyNoRea
     const state = inside('systemctl is-system-running --wait');
     assert.equal(state, 'running\n', state + inside('systemctl status --failed --no-pager'));
     assert.match(inside(`ping -c 1 -w 10 -I ${ADDRESS} ${BRIDGE_ADDRESS}`), / 1 received/);
+  });
+
+  void test('with nesting it can mount /proc anew, as a container within it would', () => {
+    const { code, err } = lab.on(place(), `pct exec ${VMID} -- unshare --pid --fork --mount-proc test -d /dev/.lxc/proc/1`);
+    assert.equal(code, 0, err);
+  });
+
+  void test('the status of HA on another node says when its storage is away', () => {
+    const node = place();
+    const other = node === 'pve1' ? 'pve2' : 'pve1';
+    assert.doesNotMatch(lab.run(other, 'pvecm ha status'), /The storage of/);
+    const bindfs = lab.run(node, 'pgrep -x bindfs').trim();
+    lab.run(node, `kill -STOP ${bindfs}`);
+    try {
+      const status = lab.run(other, 'pvecm ha status');
+      assert.match(status, new RegExp(`ct:${VMID} +runs on ${node}; its storage common is AWAY`));
+      assert.match(status, new RegExp(`FAILED +The storage of ct:${VMID}: On ${node}, .*does not answer`));
+    } finally {
+      lab.run(node, `kill -CONT ${bindfs}`);
+    }
   });
 
   void test('in a migration, there and back, the former node lets go of the images before the next one opens them', async () => {
@@ -122,5 +142,11 @@ void describe('a real container under HA', { skip: whyNoContainerLab || whyNoRea
         await recordsIn(image, inImage, lab.directory),
       );
     }
+  });
+
+  void test('the status of HA names a node of the ring without Pacemaker, on that node too', () => {
+    lab.run('pve3', 'ringmaster-agent service stop pacemaker');
+    for (const node of ['pve1', 'pve3'])
+      assert.match(lab.run(node, 'pvecm ha status'), /pve3 is not in HA: Pacemaker is stopped there/);
   });
 });

@@ -5,6 +5,7 @@ import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { rootJob, type PreparedRoot } from '../../guests/container/prepare-root.ts';
 import {
   addLoginKeys,
+  bootsSystemd,
   renewIdentity,
   setRootPassword,
   setsUpNetwork,
@@ -25,7 +26,8 @@ export async function run(args: string[]): Promise<number> {
     const notes = job === 'clone' ? renewIdentity(root, read.value) : setUpRoot(root, read.value, job === 'new');
     if (keys !== null) addLoginKeys(root, keys);
     if (password !== null) setRootPassword(root, password);
-    print(JSON.stringify({ notes, setsAddresses: setsUpNetwork(root, read.value) } satisfies PreparedRoot));
+    const setsAddresses = setsUpNetwork(root, read.value);
+    print(JSON.stringify({ notes, setsAddresses, hasSystemd: bootsSystemd(root) } satisfies PreparedRoot));
     return 0;
   } catch (error) {
     complain(`${messageOf(error)}\n`);

@@ -53,6 +53,10 @@ export interface ContainerSettings extends GuestSettings {
   readonly arch: string;
   readonly osType: string | null;
   readonly idMap: IdMap;
+  readonly allowsNesting: boolean;
+  readonly hasWritableSys: boolean;
+  /** The file names a profile of AppArmor, which replaces the generated one. */
+  readonly hasOwnProfile: boolean;
   /** Null for lxc's number. */
   readonly terminals: number | null;
   readonly nameserver: string | null;
@@ -84,12 +88,33 @@ export function containerSettings(conf: GuestConf): Result<ContainerSettings, st
     arch: reading.text('arch') ?? 'amd64',
     osType: reading.text('ostype'),
     idMap: idMap.ok ? idMap.value : [],
+    ...featuresOf(reading, conf),
     terminals: reading.number('tty'),
     nameserver: reading.text('nameserver'),
     searchDomain: reading.text('searchdomain'),
     raw: conf.raw.filter(([key]) => key !== 'lxc.idmap'),
   };
   return withGuestSettings(own, reading, conf);
+}
+
+/** Null when `features` is missing or right. */
+export function whyNoFeatures({ options }: Pick<GuestConf, 'options'>): string | null {
+  const part = new Reading(CONTAINER_TABLE, options).parts('features');
+  for (const key of Object.keys(CONTAINER_TABLE['features']?.parts ?? {})) part.text(key);
+  return part.faults[0] ?? null;
+}
+
+/** Earlier releases stored any text as `features`. A container with a wrong one still starts, and gets no rights from it. */
+function featuresOf(
+  reading: Reading,
+  conf: GuestConf,
+): Pick<ContainerSettings, 'allowsNesting' | 'hasOwnProfile' | 'hasWritableSys'> {
+  const hasOwnProfile = conf.raw.some(([key]) => key === 'lxc.apparmor.profile');
+  if (whyNoFeatures(conf) !== null) return { allowsNesting: false, hasWritableSys: false, hasOwnProfile };
+  const part = reading.parts('features');
+  const asksNesting = part.isOn('nesting');
+  if (asksNesting && hasOwnProfile) part.drop('nesting');
+  return { allowsNesting: asksNesting && !hasOwnProfile, hasWritableSys: part.isOn('force_rw_sys'), hasOwnProfile };
 }
 
 function pointOf(slot: string, part: Reading): MountPoint {

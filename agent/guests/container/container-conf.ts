@@ -13,6 +13,9 @@ export interface ContainerPlace {
   readonly cgroups: Cgroups;
   /** The processors on which it runs, and which it sees; none for all. */
   readonly processors: readonly number[];
+  /** AppArmor confines containers on this node, and lxc can generate a profile. */
+  readonly hasAppArmor?: boolean;
+  readonly hasSystemd?: boolean;
   /** The slots whose bridge keeps VLANs apart by itself. */
   readonly tagged?: ReadonlySet<string>;
   /** The container gives addresses to its cards itself, and would fail on one that has its address already. */
@@ -33,6 +36,17 @@ const NO_DEVICE_RULES = ['cgroup', 'cgroup2'].flatMap((key) => [
   `lxc.${key}.devices.allow =`,
 ]);
 
+/**
+ * Root of a user namespace has the capabilities that these units test for, and they fail all the same. Proxmox VE masks the mounts in
+ * the container's files. In a container systemd reads its arguments as the kernel's command line (systemd-debug-generator(8)).
+ */
+const SYSTEMD_LINE = [
+  'lxc.init.cmd = /sbin/init',
+  ...['sys-kernel-config.mount', 'sys-kernel-debug.mount', 'systemd-modules-load.service'].map(
+    (unit) => `systemd.mask=${unit}`,
+  ),
+].join(' ');
+
 export function containerConf(settings: ContainerSettings, place: ContainerPlace): string {
   const { idMap, mounts, networks, root, terminals } = settings;
   const architecture = ARCHITECTURES.get(settings.arch) ?? settings.arch;
@@ -40,6 +54,8 @@ export function containerConf(settings: ContainerSettings, place: ContainerPlace
     'lxc.include = /usr/share/lxc/config/common.conf',
     ...(idMap.length > 0 ? ['lxc.include = /usr/share/lxc/config/userns.conf'] : []),
     ...idMap.map(({ count, inside, kind, outside }) => `lxc.idmap = ${kind} ${inside} ${outside} ${count}`),
+    ...rightsLines(settings, place),
+    ...(idMap.length > 0 && place.hasSystemd === true ? [SYSTEMD_LINE] : []),
     `lxc.arch = ${architecture}`,
     `lxc.uts.name = ${settings.name ?? `CT${place.vmid}`}`,
     `lxc.rootfs.path = dir:${place.root}`,
@@ -53,6 +69,38 @@ export function containerConf(settings: ContainerSettings, place: ContainerPlace
     ...settings.raw.map(([key, value]) => `${key} = ${value}`),
     '',
   ].join('\n');
+}
+
+/** With a new mount of /sys, root in a container could change the owners of the node's files there. lxc's usual profile allows overlay. */
+const WITHOUT_NESTING = ['deny mount -> /proc/,', 'deny mount -> /sys/,', 'mount fstype=overlay,'];
+
+/**
+ * systemd needs these mounts for credentials, for /tmp and for the sandboxes of services. Proxmox VE allows them only with nesting.
+ * In a user namespace the kernel keeps them from reaching the node, which is why Incus allows every mount there. The flag nosymfollow
+ * cannot be named, because Debian 12's parser does not know it.
+ */
+const FOR_SYSTEMD = [
+  'mount fstype=ramfs,',
+  'mount fstype=proc -> /run/systemd/**,',
+  'mount fstype=sysfs -> /run/systemd/**,',
+  'mount options=(rw,move),',
+  'remount,',
+];
+
+/** Follows make_apparmor_config and update_lxc_config in PVE/LXC.pm. */
+function rightsLines(settings: ContainerSettings, { hasAppArmor = false }: ContainerPlace): string[] {
+  const { allowsNesting, hasOwnProfile, hasWritableSys, idMap } = settings;
+  const isUnprivileged = idMap.length > 0;
+  const rules = allowsNesting ? [] : [...WITHOUT_NESTING, ...(isUnprivileged ? FOR_SYSTEMD : [])];
+  return [
+    // systemd takes a writable /sys for a sign that udev runs, and systemd-networkd then waits for it (systemd's CONTAINER_INTERFACE).
+    ...(isUnprivileged && !hasWritableSys ? ['lxc.mount.auto = sys:mixed'] : []),
+    // Without AppArmor too, this gives the container the whole /proc and /sys that the kernel demands for a new mount of them.
+    ...(allowsNesting ? ['lxc.apparmor.allow_nesting = 1'] : []),
+    ...(hasAppArmor && !hasOwnProfile
+      ? ['lxc.apparmor.profile = generated', ...rules.map((rule) => `lxc.apparmor.raw = ${rule}`)]
+      : []),
+  ];
 }
 
 const PERIOD_US = 100_000;

@@ -122,7 +122,7 @@ export function containerRunner(host: GuestHost): GuestRunner {
       if (settings.root.isReadOnly) await mountPointIn(root, point.at);
       mounts.set(point.slot, await folderOf(point));
     }
-    const { notes, setsAddresses } = await prepareRoot({ job: 'own', root, text });
+    const { hasSystemd = false, notes, setsAddresses } = await prepareRoot({ job: 'own', root, text });
     allowIds(settings.idMap);
     const tagged = new Set(
       networks.filter(({ bridge }) => bridge !== null && keepsVlansApart(bridge)).map(({ slot }) => slot),
@@ -136,6 +136,8 @@ export function containerRunner(host: GuestHost): GuestRunner {
       bridges,
       tagged,
       cgroups,
+      hasAppArmor: hasAppArmor(),
+      hasSystemd,
       processors: cgroups.controllers.includes('cpuset') ? await processorsFor(settings.cores) : [],
       setsAddresses,
     };
@@ -149,6 +151,12 @@ export function containerRunner(host: GuestHost): GuestRunner {
     for (const { index, isDown } of networks)
       if (isDown) await runProgram('ip', ['link', 'set', vethName(vmid, index), 'down']);
     const unlimited = [withoutLimits(host.node, cgroups), withoutLxcfs].filter((sentence) => sentence !== null);
+    const { allowsNesting, hasOwnProfile, idMap } = settings;
+    if (place.hasAppArmor && hasSystemd && idMap.length === 0 && !allowsNesting && !hasOwnProfile)
+      notes.push(
+        'AppArmor denies the mounts of systemd in a privileged container, so its journal or logins may fail. An unprivileged ' +
+          `container has them. So does this one after "pct set ${vmid} --features nesting=1", with which its root can take over the node`,
+      );
     return [...settings.ignored.map(withoutEffect), ...notes, ...unlimited];
   };
 
@@ -213,6 +221,11 @@ function hasMonitor(home: string, vmid: number): boolean {
     }
   });
 }
+
+/** lxc looks at the same file, and needs the parser for a profile of its own making (lsm/apparmor.c). */
+const hasAppArmor = (): boolean =>
+  readFileOrNull('/sys/module/apparmor/parameters/enabled')?.toString().startsWith('Y') === true &&
+  ['/usr/sbin', '/sbin'].some((folder) => existsSync(`${folder}/apparmor_parser`));
 
 function withoutLimits(node: string, { controllers, version }: Cgroups): string | null {
   if (controllers.length === 0) return `${node} has no cgroups: memory, swap and cores have no effect`;

@@ -22,6 +22,7 @@ const prepared = z.object({
   notes: z.array(z.string()),
   /** The container brings up its cards itself. */
   setsAddresses: z.boolean(),
+  hasSystemd: z.optional(z.boolean()),
 });
 export type PreparedRoot = z.infer<typeof prepared>;
 

@@ -39,3 +39,6 @@ export function renewIdentity(root: string, { name, osType }: ContainerSettings)
  */
 export const setsUpNetwork = (root: string, settings: ContainerSettings): boolean =>
   settings.osType !== UNMANAGED && systemInCharge(new RootFiles(root), settings) !== null;
+
+export const bootsSystemd = (root: string): boolean =>
+  new RootFiles(root).linkAt('/sbin/init')?.endsWith('/systemd') === true;

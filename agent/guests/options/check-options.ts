@@ -1,6 +1,6 @@
 /** Checks options before they are written: what `create` and `set` accept, `start` can run. */
 import { readFileOrNull } from '../../os/durable-file.ts';
-import { containerSettings } from '../conf/container-settings.ts';
+import { containerSettings, whyNoFeatures } from '../conf/container-settings.ts';
 import { changeGuest, readGuest } from '../conf/guest-conf.ts';
 import { optionOf, whyNotSet } from '../conf/guest-options.ts';
 import { firstPart } from '../conf/named-volumes.ts';
@@ -38,6 +38,9 @@ export function checkOptions(kind: GuestKind, text: string, set: readonly string
   const conf = readGuest(changeGuest(text, new Map(later)));
   const read = kind === 'vm' ? vmSettings(conf) : containerSettings(conf);
   if (!read.ok) throw new Error(read.error);
+  const wrongFeatures = kind === 'container' && set.includes('features') ? whyNoFeatures(conf) : null;
+  if (wrongFeatures !== null) throw new Error(wrongFeatures);
+  const isOpen = 'idMap' in read.value && read.value.idMap.length === 0 && read.value.allowsNesting;
   const { ignored, memory, networks } = read.value;
   const own = ignored.filter((name) => set.includes(optionOf(name)));
   const [refusal] = own.flatMap((name) => whyNotSet(kind, name) ?? []);
@@ -49,6 +52,9 @@ export function checkOptions(kind: GuestKind, text: string, set: readonly string
     throw new Error(`${tooMuch}, so the machine could not start. Nothing was changed`);
   return [
     ...own.map(withoutEffect),
+    ...(isOpen && set.includes('features')
+      ? ['features: with nesting=1, root in a privileged container can take over the node']
+      : []),
     ...(tooMuch === null ? [] : [`${tooMuch}, so this limit has no effect`]),
     ...(noBridge === null ? [] : [`${noBridge}. The guest cannot start here until the bridge exists`]),
   ];

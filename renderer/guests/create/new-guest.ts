@@ -43,7 +43,8 @@ export function creation(choice: GuestChoice): Extract<GuestsRequest, { readonly
   const rest = { kind: 'create', node, name, storage, start } as const;
   if (image.kind === 'template') {
     const net0 = `name=eth0,bridge=${bridge ?? ''},${addressParts(login)}`;
-    const own = { ostemplate: image.volume, rootfs: `${storage}:${disk}`, unprivileged: '1' };
+    // systemd needs nesting to isolate its services. The dialog of Proxmox VE sets both options too.
+    const own = { ostemplate: image.volume, rootfs: `${storage}:${disk}`, unprivileged: '1', features: 'nesting=1' };
     const key = login?.key?.trim();
     const keys = key === undefined ? {} : { 'ssh-public-keys': key };
     return {

@@ -15,6 +15,7 @@ import { typedOptions } from '../../../agent/guests/conf/typed-options.ts';
 import { vmSettings } from '../../../agent/guests/conf/vm-settings.ts';
 import { leastUsed } from '../../../agent/guests/container/cgroups.ts';
 import { containerConf } from '../../../agent/guests/container/container-conf.ts';
+import { checkOptions } from '../../../agent/guests/options/check-options.ts';
 import { canRunOn } from '../../../agent/guests/ha/where-it-can-run.ts';
 import { mayBeInactive } from '../../../agent/guests/snapshots/disk-snapshots.ts';
 import { scsiControllers } from '../../../agent/guests/vm/disk-xml.ts';
@@ -168,4 +169,59 @@ test('a container gets its limits, and the processors that are used least', () =
     containerConf(settings, { ...place, cgroups: { version, controllers: ['memory', 'cpuset'], guardsDevices: true } });
   assert.match(lines(2), /^lxc\.cgroup2\.memory\.max = 64M\n.*\nlxc\.cgroup2\.cpuset\.cpus = 0,2$/m);
   assert.match(lines(1), /^lxc\.cgroup\.memory\.limit_in_bytes = 64M\nlxc\.cgroup\.cpuset\.cpus = 0,2$/m);
+});
+
+describe('the features of a container', () => {
+  const textOf = (lines: readonly string[]): string => ['rootfs: local:1/a.raw', ...lines, ''].join('\n');
+  const settingsOf = (...lines: string[]) => valueOf(containerSettings(readGuest(textOf(lines))));
+  const cgroups = { version: 2, controllers: [], guardsDevices: true } as const;
+  const place = { vmid: 100, root: '/a', mounts: new Map(), bridges: new Map(), processors: [], cgroups };
+  const rights = (hasAppArmor: boolean, ...lines: string[]): string[] => {
+    const all = containerConf(settingsOf(...lines), { ...place, hasAppArmor }).split('\n');
+    return all.flatMap((line) => /^lxc\.(?:apparmor|mount)\.(.*)/.exec(line)?.[1] ?? []);
+  };
+  const set = (...lines: string[]): string[] =>
+    checkOptions('container', textOf(lines), ['features'], { memory: Infinity, whyNoBridge: () => null });
+  const PLAIN = [
+    'profile = generated',
+    ...['deny mount -> /proc/,', 'deny mount -> /sys/,', 'mount fstype=overlay,'].map((rule) => `raw = ${rule}`),
+  ];
+
+  test('nesting is carried out, with and without AppArmor', () => {
+    assert.deepEqual(rights(true, 'features: nesting=1'), ['allow_nesting = 1', 'profile = generated']);
+    assert.deepEqual(rights(false, 'features: nesting=1'), ['allow_nesting = 1']);
+    assert.deepEqual(set('unprivileged: 1', 'features: nesting=1,keyctl=1'), []);
+    assert.match(set('features: nesting=1').join(), /can take over the node/);
+    assert.match(set('unprivileged: 1', 'features: nesting=1,fuse=1').join(), /features\.fuse has no effect/);
+  });
+
+  test('without nesting, only an unprivileged container gets the mounts of systemd', () => {
+    assert.deepEqual(rights(true, 'features: nesting=0'), PLAIN);
+    const own = rights(true, 'unprivileged: 1');
+    assert.deepEqual(own.slice(0, 5), ['auto = sys:mixed', ...PLAIN]);
+    assert.ok(own.includes('raw = mount fstype=ramfs,'));
+    assert.deepEqual(rights(false, 'unprivileged: 1', 'features: force_rw_sys=1'), []);
+  });
+
+  test('systemd in an unprivileged container leaves out the units that need the real root', () => {
+    const conf = (hasSystemd: boolean, ...lines: string[]): string =>
+      containerConf(settingsOf(...lines), { ...place, hasSystemd });
+    assert.match(conf(true, 'unprivileged: 1'), /^lxc\.init\.cmd = .* systemd\.mask=systemd-modules-load/m);
+    assert.doesNotMatch(conf(false, 'unprivileged: 1') + conf(true), /lxc\.init/);
+  });
+
+  test('a profile in the file stays, and nesting is named beside it', () => {
+    const lines = ['features: nesting=1', 'lxc.apparmor.profile: unconfined'];
+    assert.deepEqual(rights(true, ...lines), ['profile = unconfined']);
+    assert.deepEqual(settingsOf(...lines).ignored, ['features.nesting']);
+  });
+
+  test('a wrong value is refused by a command, and gives a container that has it no rights', () => {
+    for (const wrong of ['nesting', 'nesting=2', 'nesting=1,nesting=0', 'nesting=1,fuse=x']) {
+      assert.throws(() => set(`features: ${wrong}`), /^Error: features: /);
+      assert.deepEqual(rights(true, `features: ${wrong}`), PLAIN);
+      assert.deepEqual(settingsOf(`features: ${wrong}`).ignored, ['features']);
+    }
+    assert.throws(() => set('features: nestin=1'), /there is no part "nestin"/);
+  });
 });

@@ -51,6 +51,15 @@ const CARD: Table = {
   'host-managed': named('the node runs DHCP for it', OFF_ANYWAY),
 };
 
+const FEATURES: Table = {
+  nesting: carriedOut("it may mount freely, and run containers; it can read the node's /proc and /sys", SWITCH),
+  force_rw_sys: carriedOut('/sys is writable in an unprivileged container', SWITCH),
+  keyctl: named('0: it cannot call keyctl(2)', ON_ANYWAY),
+  fuse: named('it gets /dev/fuse', OFF_ANYWAY),
+  mknod: named('it may make device nodes', OFF_ANYWAY),
+  mount: named('the types of file systems that it may mount'),
+};
+
 export const CONTAINER_TABLE: Table = {
   hostname: carriedOut('host name', { value: 'name' }),
   memory: carriedOut('memory', { value: 'MiB', check: whole(16, 2 ** 24, 'MiB') }),
@@ -68,6 +77,7 @@ export const CONTAINER_TABLE: Table = {
     parts: CARD,
   }),
   unprivileged: carriedOut('its root is an ordinary user of the node', SWITCH),
+  features: carriedOut('more rights: nesting=1', { value: 'list', parts: FEATURES }),
   ostype: carriedOut('the distribution; with unmanaged the node changes none of its files', { value: 'name' }),
   arch: carriedOut('architecture of the processor', {
     value: 'name',
@@ -80,7 +90,6 @@ export const CONTAINER_TABLE: Table = {
   console: named('0: no console', ON_ANYWAY),
   cmode: named('what "pct console" opens', { anyway: ['console'] }),
   debug: named('more lines in the log', OFF_ANYWAY),
-  features: named('nesting, mounts and other rights'),
   timezone: named('its time zone'),
   dev: refused('a device of the node', { count: 256 }),
   entrypoint: refused('its first program', { anyway: ['/sbin/init'] }),
