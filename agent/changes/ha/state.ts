@@ -9,8 +9,16 @@ import type { Check } from '../../procedure.ts';
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
 import { proofPorts } from '../storage/check-shared.ts';
-import { askMembers, checkSoftdogs, checkStorages, fencingOn, runsPacemaker, whyNotInHa } from './ask-members.ts';
-import type { Answers, PlacedGuest } from './ask-members.ts';
+import {
+  askMembers,
+  checkSoftdogs,
+  checkStorages,
+  fencingOn,
+  runsPacemaker,
+  whyNotInHa,
+  type Answers,
+  type PlacedGuest,
+} from './ask-members.ts';
 import { followNames, untilPacemakerIsWhole } from './follow-members.ts';
 import { checkEngine, checkFencing, checkMembers, checkVotes, outsideHa } from './plan.ts';
 

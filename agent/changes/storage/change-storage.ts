@@ -10,11 +10,18 @@ import type { SharedProof } from '../../guests/storages/schemas.ts';
 import type { Node } from '../../node/node.ts';
 import { readOrNull, unless } from '../../node/tree/tree-files.ts';
 import { throwIfCancelled, type Say, type Watcher } from '../../procedure.ts';
-import { quoteAll } from '../../shell-word.ts';
+import { quote, quoteAll } from '../../shell-word.ts';
 import { oneStepTask } from './one-step-task.ts';
 import { refuseWithoutRoot } from '../../guests/needs/prepare-node.ts';
-import { checkShared, checkUnshared, clusterNodes, nodesWithMount, onlineNodes } from './check-shared.ts';
-import { prepareStorage, proofPorts } from './check-shared.ts';
+import {
+  checkShared,
+  checkUnshared,
+  clusterNodes,
+  nodesWithMount,
+  onlineNodes,
+  prepareStorage,
+  proofPorts,
+} from './check-shared.ts';
 import { planChange, type PlannedChange, type StorageChange } from './plan-change.ts';
 
 const FILE = 'storage.cfg';
@@ -95,7 +102,7 @@ async function withMounts<T>(
     if (isRemounted && kept.length > 0)
       say(
         `${path} is in use on ${kept.join(', ')}, and keeps its former options there. Stop or migrate the guests that use it, ` +
-          `and run "pvesm set ${id} ${nfs.options === null ? '--delete options' : `--options ${nfs.options}`}" again`,
+          `and run "pvesm set ${id} ${nfs.options === null ? '--delete options' : `--options ${quote(nfs.options)}`}" again`,
       );
     return result;
   } catch (error) {

@@ -4,6 +4,7 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { TreeAccess } from '../../node/node.ts';
+import { quote } from '../../shell-word.ts';
 import { namedVolumes } from '../conf/named-volumes.ts';
 import { contentOf, folderOf, locateVolume, type FolderStorage, type Storage } from '../conf/storage-conf.ts';
 import { storagesOf, type GuestFile } from '../guest-files.ts';
@@ -89,7 +90,7 @@ function accessFault({ id }: FolderStorage, all: readonly Access[]): string | nu
   const { export: folder, options, server } = first.mount;
   const nodes = all.flatMap(({ fault, node }) => (fault === first.fault ? node : [])).join(', ');
   if (first.fault === 'closed')
-    return `QEMU's user on ${nodes} may not enter the folders of the storage ${id}. On ${server}, run "chmod o+x ${folder}"`;
+    return `QEMU's user on ${nodes} may not enter the folders of the storage ${id}. On ${server}, run "chmod o+x ${quote(folder)}"`;
   if (options.includes('ro')) return `${nodes} has mounted the storage ${id} read-only. Take "ro" out of its options`;
   const cause =
     first.fault === 'read-only'
@@ -118,7 +119,7 @@ export function whyLockStays({ id, nfs }: Storage, { options }: NfsMount, node: 
   const has = (pattern: RegExp): boolean => options.some((option) => pattern.test(option));
   if (!has(/^vers=[23]$/) || has(/^(?:nolock|local_lock=(?:all|posix))$/)) return null;
   const others = (nfs?.options?.split(',') ?? []).filter((option) => !/^(?:(?:nfs)?vers=|v3$|lock$)/.test(option));
-  const set = (...more: string[]): string => `"pvesm set ${id} --options ${[...more, ...others].join(',')}"`;
+  const set = (...more: string[]): string => `"pvesm set ${id} --options ${quote([...more, ...others].join(','))}"`;
   const remedy =
     nfs === null
       ? 'Mount it on every node with vers=4, or with nolock'
