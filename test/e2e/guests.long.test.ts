@@ -61,6 +61,29 @@ test('a guest is made in three fields, and several start together', async () => 
   assert.deepEqual(invented.requests.splice(0), [{ kind: 'start', vmids: [102] }]);
 });
 
+test('a fixed address may come with name servers', async () => {
+  const { page } = view;
+  await page.getByTestId('create-guest').click();
+  const dialog = page.getByTestId('create-guest-dialog');
+  await page.getByTestId('guest-name').fill('web3');
+  await page.getByTestId('guest-image').selectOption('local:iso/ubuntu-24.04-server-cloudimg-amd64.img');
+  await dialog.getByLabel('SSH key').selectOption('none');
+  await dialog.getByLabel('Address', { exact: true }).fill('192.0.2.40/24');
+  await dialog.getByLabel('Name servers').fill('dns');
+  await page.getByTestId('create-guest-ok').click();
+  await dialog.getByText('Enter addresses, separated by spaces.').waitFor();
+  for (const colorScheme of ['light', 'dark'] as const) {
+    await page.emulateMedia({ colorScheme });
+    await view.screenshot(`name-servers-${colorScheme}`);
+    await dialog.getByLabel('Name servers').fill('192.0.2.53');
+  }
+  await page.getByTestId('create-guest-ok').click();
+  await until(() => invented.requests.length > 0);
+  const [made] = invented.requests.splice(0);
+  assert.equal(made?.kind === 'create' && made.options['nameserver'], '192.0.2.53');
+  await page.reload();
+});
+
 test('a missing bridge is offered, and made on the chosen cards of the nodes that can get it', async () => {
   const { page } = view;
   const cards = [
