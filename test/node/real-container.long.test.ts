@@ -49,7 +49,10 @@ void describe('a real container under HA', { skip: whyNoContainerLab || whyNoRea
     copyFileSync(template, join(lab.directory, 'nodes/pve1/root/debian.tar.zst'));
     const volumes = '--rootfs common:0.5 --mp0 common:0.1,mp=/srv,backup=1';
     const network = `--hostname writer --net0 name=eth0,bridge=vmbr0,ip=${ADDRESS}/24`;
-    lab.run('pve1', `pct create ${VMID} /root/debian.tar.zst --unprivileged 1 --features nesting=1 ${volumes} ${network}`);
+    lab.run(
+      'pve1',
+      `pct create ${VMID} /root/debian.tar.zst --unprivileged 1 --features nesting=1 ${volumes} ${network}`,
+    );
     lab.run('pve1', `pvecm ha add ${VMID} ${FENCE}`);
     await followWriter(place());
   });
@@ -67,7 +70,10 @@ void describe('a real container under HA', { skip: whyNoContainerLab || whyNoRea
   });
 
   void test('with nesting it can mount /proc anew, as a container within it would', () => {
-    const { code, err } = lab.on(place(), `pct exec ${VMID} -- unshare --pid --fork --mount-proc test -d /dev/.lxc/proc/1`);
+    const { code, err } = lab.on(
+      place(),
+      `pct exec ${VMID} -- unshare --pid --fork --mount-proc test -d /dev/.lxc/proc/1`,
+    );
     assert.equal(code, 0, err);
   });
 

@@ -10,7 +10,7 @@ import type { GuestFile } from '../guest-files.ts';
 import { withoutEffect, type GuestRunner, type LocalGuest } from '../guest-runner.ts';
 import { bridgesFor, keepsVlansApart } from '../network.ts';
 import { tryLock, withProcessLock } from '../gate/process-lock.ts';
-import { canRun, whyNoPrograms } from '../needs/programs.ts';
+import { appArmorState, canRun, whyNoPrograms } from '../needs/programs.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { factsOf } from '../storages/storage-files.ts';
 import type { GuestHost } from '../vm/vm-runner.ts';
@@ -136,7 +136,7 @@ export function containerRunner(host: GuestHost): GuestRunner {
       bridges,
       tagged,
       cgroups,
-      hasAppArmor: hasAppArmor(),
+      hasAppArmor: appArmorState() === 'ready',
       hasSystemd,
       processors: cgroups.controllers.includes('cpuset') ? await processorsFor(settings.cores) : [],
       setsAddresses,
@@ -221,11 +221,6 @@ function hasMonitor(home: string, vmid: number): boolean {
     }
   });
 }
-
-/** lxc looks at the same file, and needs the parser for a profile of its own making (lsm/apparmor.c). */
-const hasAppArmor = (): boolean =>
-  readFileOrNull('/sys/module/apparmor/parameters/enabled')?.toString().startsWith('Y') === true &&
-  ['/usr/sbin', '/sbin'].some((folder) => existsSync(`${folder}/apparmor_parser`));
 
 function withoutLimits(node: string, { controllers, version }: Cgroups): string | null {
   if (controllers.length === 0) return `${node} has no cgroups: memory, swap and cores have no effect`;

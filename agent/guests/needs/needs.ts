@@ -10,7 +10,7 @@ import { locateVolume, type Storage } from '../conf/storage-conf.ts';
 import { needsOfFile, vmSettings } from '../conf/vm-settings.ts';
 import type { GuestKind } from '../guest-files.ts';
 import { whyNoBridge } from '../network.ts';
-import { canMountNfs, canRun, canWriteIso, GUEST_PACKAGES } from './programs.ts';
+import { appArmorState, canMountNfs, canRun, canWriteIso, GUEST_PACKAGES } from './programs.ts';
 import { activate } from '../storages/storage.ts';
 import { exists } from '../storages/storage-files.ts';
 import { firmwareFile } from '../vm/firmware.ts';
@@ -31,6 +31,7 @@ export function missingPackages(guest: GuestNeeds, storages: readonly Storage[])
   const hasCloudInit = namedVolumes(conf, kind).some(({ volume }) => isCloudInitDrive(volume));
   return [
     ...(canRun(kind) ? [] : GUEST_PACKAGES[kind]),
+    ...(kind === 'container' && appArmorState() === 'no tools' ? ['apparmor'] : []),
     ...(hasCloudInit && canRun(kind) && !canWriteIso() ? ['genisoimage'] : []),
     ...(isUefi && !existsSync(firmwareFile({ hasSecureBoot: false, hasSmallFirmware: false })) ? ['ovmf'] : []),
     ...(storagesUsedBy(guest, storages).some(({ nfs }) => nfs !== null) && !canMountNfs() ? ['nfs-common'] : []),

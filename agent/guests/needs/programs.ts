@@ -1,5 +1,6 @@
 /** The programs that run guests, such as libvirt and lxc, and the Debian packages that contain them. */
 import { existsSync } from 'node:fs';
+import { readFileOrNull } from '../../os/durable-file.ts';
 import type { GuestKind } from '../guest-files.ts';
 
 export const GUEST_PACKAGES: Readonly<Record<GuestKind, readonly string[]>> = {
@@ -28,3 +29,9 @@ export function whyNoPrograms(kind: GuestKind, node: string): string {
 }
 
 export const canMountNfs = (): boolean => ['/sbin/mount.nfs', '/usr/sbin/mount.nfs'].some((file) => existsSync(file));
+
+/** lxc reads the same file (lsm/apparmor.c). With `no tools` no container starts, and Debian's lxc only recommends them. */
+export function appArmorState(root = ''): 'off' | 'no tools' | 'ready' {
+  if (readFileOrNull(`${root}/sys/module/apparmor/parameters/enabled`)?.toString().trim() !== 'Y') return 'off';
+  return ['/usr/sbin', '/sbin'].some((folder) => existsSync(`${root}${folder}/apparmor_parser`)) ? 'ready' : 'no tools';
+}

@@ -8,8 +8,20 @@ import { readGuest } from '../../../agent/guests/conf/guest-conf.ts';
 import { USUAL_MAP } from '../../../agent/guests/conf/id-map.ts';
 import { vmSettings } from '../../../agent/guests/conf/vm-settings.ts';
 import { withRanges } from '../../../agent/guests/container/subordinate-ids.ts';
+import { appArmorState } from '../../../agent/guests/needs/programs.ts';
 import { allowMigrations, MIGRATION_RULE, removeMigrationRule } from '../../../agent/guests/vm/apparmor.ts';
 import { processorXml } from '../../../agent/guests/vm/processor-xml.ts';
+
+test('a kernel with AppArmor needs its tools for containers', (context) => {
+  const root = mkdtempSync(join(tmpdir(), 'ringmaster-apparmor-'));
+  context.after(() => rmSync(root, { recursive: true }));
+  for (const one of ['sys/module/apparmor/parameters', 'usr/sbin']) mkdirSync(join(root, one), { recursive: true });
+  const after = (file: string, text: string): string => (writeFileSync(join(root, file), text), appArmorState(root));
+  assert.equal(appArmorState(root), 'off');
+  assert.equal(after('sys/module/apparmor/parameters/enabled', 'N\n'), 'off');
+  assert.equal(after('sys/module/apparmor/parameters/enabled', 'Y\n'), 'no tools');
+  assert.equal(after('usr/sbin/apparmor_parser', ''), 'ready');
+});
 
 test("the rule for migrations is added once, and the administrator's own rules stay", (context) => {
   const folder = mkdtempSync(join(tmpdir(), 'ringmaster-apparmor-'));
