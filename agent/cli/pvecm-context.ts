@@ -86,6 +86,10 @@ export function openContext(layout: NodeLayout, signal: AbortSignal): PvecmConte
       throw new NotInCluster(
         `this node is leaving the cluster ${left.clusterName}. If that does not end, "pvecm leave" makes it a host of its own.`,
       );
+    if (status === null && node.files.readConf() !== null)
+      throw new NotInCluster(
+        'this node belongs to no cluster: its corosync.conf is the example of the package corosync. Create one or join one.',
+      );
     if (status === null) throw new NotInCluster();
     return status;
   };

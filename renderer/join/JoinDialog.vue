@@ -50,7 +50,7 @@ const rule = computed(() => {
   if (isOne.value || preflight.value === null) return null;
   const { apart } = preflight.value;
   return apart === null
-    ? 'They join together. If one of them does not come within 30 seconds, none joins, and every host is what it was before.'
+    ? 'They join together. If one of them does not come, none joins, and every host is what it was before.'
     : `They join one after the other, because ${apart}. If one fails, those before it stay.`;
 });
 const failed = computed(() => preflight.value?.checks.filter(({ state }) => state === 'fail').length ?? 0);

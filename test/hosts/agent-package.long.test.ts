@@ -163,7 +163,7 @@ describe('the Debian package of the agent', { skip: whyNoHosts() }, () => {
     await host.run(`systemctl start ${PMXCFS} && echo own > /etc/pve/own`);
     const { code, stderr } = await host.attempt('pvecm status');
     assert.equal(code, 2);
-    assert.match(stderr, /this node belongs to no cluster/);
+    assert.match(stderr, /this node belongs to no cluster: its corosync\.conf is the example/);
     await host.run('pvecm create packaged && grep -qx own /etc/pve/own');
   });
 
