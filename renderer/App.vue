@@ -18,7 +18,7 @@ import NetworkScreen from './network/NetworkScreen.vue';
 import OverviewScreen from './overview/OverviewScreen.vue';
 import Overlays from './palette/Overlays.vue';
 import OperationsBar from './operation/OperationsBar.vue';
-import { lazyScreen } from './routing/lazy-screen.ts';
+import { lazyScreen } from './ui/lazy-screen.ts';
 import { route } from './routing/route.ts';
 import type { Screen } from './routing/route.ts';
 import { useAlarm } from './shell/alarm.ts';

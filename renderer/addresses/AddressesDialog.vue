@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Trash2 } from '@lucide/vue';
 import { computed, reactive, watch } from 'vue';
-import AddressField from '../configuration/form/AddressField.vue';
+import AddressField from './AddressField.vue';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';

@@ -3,7 +3,7 @@ import { Plus } from '@lucide/vue';
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { useDialogs } from '../stores/dialogs.ts';
-import { brokenIn } from '../topology/member-links.ts';
+import { brokenIn } from '../words/member-links.ts';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
 import { linksOf, newLink } from './choices.ts';

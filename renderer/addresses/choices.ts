@@ -1,7 +1,7 @@
 /** The addresses that the nodes of a cluster can have on a link, and the request that follows from a choice. Pure. */
 import { plainAddress } from '../../agent/conf/index.ts';
 import type { ClusterView, HostView, LiveRequest } from '../../electron/host/api.ts';
-import { machineOf, offersFor, type Offer } from '../configuration/form/address-offers.ts';
+import { machineOf, offersFor, type Offer } from './address-offers.ts';
 
 export interface Row {
   readonly nodeId: number;

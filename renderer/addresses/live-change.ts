@@ -3,7 +3,7 @@ import { shallowRef } from 'vue';
 import type { LiveRequest, LivePlan } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 
 export function useLiveChange(clusterId: string, close: () => void) {
   const drawer = useDrawer();

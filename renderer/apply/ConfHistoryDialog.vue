@@ -4,7 +4,7 @@ import { ref, shallowRef } from 'vue';
 import type { EndedApply } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
-import DiffPane from '../configuration/editor/DiffPane.vue';
+import DiffPane from '../editor/DiffPane.vue';
 import { goTo } from '../routing/route.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';

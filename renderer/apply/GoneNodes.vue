@@ -4,7 +4,7 @@ import type { ClusterMember, ClusterView, RemovalPlan } from '../../electron/hos
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import { useFleet } from '../stores/fleet.ts';
-import RemovalVotes from '../topology/RemovalVotes.vue';
+import RemovalVotes from './RemovalVotes.vue';
 import Banner from '../ui/Banner.vue';
 import { nameList } from '../words/health-words.ts';
 

@@ -2,7 +2,7 @@
 import { computed } from 'vue';
 import type { ConfPlan } from '../../electron/host/api.ts';
 import DependentAnswers from './DependentAnswers.vue';
-import ChangeList from '../configuration/ChangeList.vue';
+import ChangeList from './ChangeList.vue';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 

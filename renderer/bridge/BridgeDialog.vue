@@ -4,7 +4,7 @@ import { computed, onMounted, reactive, shallowRef } from 'vue';
 import type { BridgePlan, NodeBridgePlan } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import DependentAnswers from '../apply/DependentAnswers.vue';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';

@@ -5,7 +5,7 @@ import { plannedChanges } from '../../agent/conf/index.ts';
 import type { OpenedConf } from '../../electron/host/api.ts';
 import SelectInput from '../ui/SelectInput.vue';
 import { count } from '../words/time.ts';
-import DiffPane from './editor/DiffPane.vue';
+import DiffPane from '../editor/DiffPane.vue';
 
 /** Compares the edit with the cluster's file, or with the file on one node. */
 const { opened, edit } = defineProps<{

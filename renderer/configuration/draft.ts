@@ -223,19 +223,6 @@ export function externalChange(
   return known.some((one) => one !== undefined && settings(present) === settings(one)) ? 'renumbered' : 'edited';
 }
 
-/** The part of a text that another one replaces: from where it begins to differ to where both end alike. */
-export function changedPart(
-  before: string,
-  after: string,
-): { readonly from: number; readonly to: number; readonly text: string } {
-  const shorter = Math.min(before.length, after.length);
-  let from = 0;
-  while (from < shorter && before[from] === after[from]) from += 1;
-  let same = 0;
-  while (same < shorter - from && before.at(-1 - same) === after.at(-1 - same)) same += 1;
-  return { from, to: before.length - same, text: after.slice(from, after.length - same) };
-}
-
 /** In bytes; far more than any corosync.conf. */
 const MAX_FILE_SIZE = 1_000_000;
 

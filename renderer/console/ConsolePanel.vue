@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { ChevronDown, ChevronUp, Plus, SquareTerminal, X } from '@lucide/vue';
 import { computed, nextTick, onUnmounted, useTemplateRef } from 'vue';
-import { useShortcuts } from '../palette/shortcuts.ts';
+import { useShortcuts } from '../ui/shortcuts.ts';
 import { useFleet } from '../stores/fleet.ts';
 import IconButton from '../ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';

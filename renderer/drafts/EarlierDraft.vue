@@ -14,7 +14,7 @@ const { draft, present } = defineProps<{
 }>();
 const emit = defineEmits<{ take: []; discard: [] }>();
 
-const DiffPane = defineAsyncComponent(() => import('../configuration/editor/DiffPane.vue'));
+const DiffPane = defineAsyncComponent(() => import('../editor/DiffPane.vue'));
 const comparing = ref(false);
 
 function end(how: 'take' | 'discard'): void {

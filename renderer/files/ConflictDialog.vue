@@ -15,7 +15,7 @@ const { name, present, edit, language } = defineProps<{
 const emit = defineEmits<{ close: []; keep: []; discard: [] }>();
 
 const DiffPane = defineAsyncComponent({
-  loader: () => import('../configuration/editor/DiffPane.vue'),
+  loader: () => import('../editor/DiffPane.vue'),
   loadingComponent: Loading,
 });
 </script>

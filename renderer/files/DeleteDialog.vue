@@ -9,7 +9,7 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Loading from '../ui/Loading.vue';
 import { bytes as bytesWords, count } from '../words/time.ts';
-import { bytesOf, digestOf } from './decode.ts';
+import { bytesOf, digestOf } from '../connection/decode.ts';
 import { errnoWords, guestOf, NO_HISTORY } from '../words/file-words.ts';
 
 /** Names what would be lost before a file, or a folder with its contents, is deleted. */

@@ -18,8 +18,8 @@ import type { MenuEntry } from '../ui/Menu.vue';
 import { NO_HISTORY } from '../words/file-words.ts';
 import { bytes as bytesWords, shortDate } from '../words/time.ts';
 import ConflictDialog from './ConflictDialog.vue';
-import { modeWords } from './decode.ts';
-import { languageOf } from './languages.ts';
+import { modeWords } from '../connection/decode.ts';
+import { languageOf } from '../editor/file-languages.ts';
 import { useOpenFile } from './open-file.ts';
 import type { FilePlace } from './open-file.ts';
 
@@ -41,7 +41,7 @@ const emit = defineEmits<{ follow: [target: string]; history: []; saved: [path: 
 
 // The editor is large, and most files are opened after the first one.
 const EditorPane = defineAsyncComponent({
-  loader: () => import('../configuration/editor/EditorPane.vue'),
+  loader: () => import('../editor/EditorPane.vue'),
   loadingComponent: Loading,
 });
 

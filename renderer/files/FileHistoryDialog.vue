@@ -12,10 +12,10 @@ import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { moment } from '../words/time.ts';
-import { bytesOf, contentsOf, digestOf } from './decode.ts';
+import { bytesOf, contentsOf, digestOf } from '../connection/decode.ts';
 import { endWords, errnoOf, errnoWords, historyRows, lineWords, NO_HISTORY } from '../words/file-words.ts';
 import type { HistoryRow } from '../words/file-words.ts';
-import { languageOf } from './languages.ts';
+import { languageOf } from '../editor/file-languages.ts';
 
 /** Former versions of a file, or of the files in a folder ('' is all of them). */
 const { hostId, path, entry, writer, readOnly } = defineProps<{
@@ -29,7 +29,7 @@ const { hostId, path, entry, writer, readOnly } = defineProps<{
 const emit = defineEmits<{ close: []; restored: [path: string] }>();
 
 const DiffPane = defineAsyncComponent({
-  loader: () => import('../configuration/editor/DiffPane.vue'),
+  loader: () => import('../editor/DiffPane.vue'),
   loadingComponent: Loading,
 });
 

@@ -6,7 +6,7 @@ import { useDrafts } from '../drafts/store.ts';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet, onTreeChanged } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
-import NextStep from '../topology/NextStep.vue';
+import NextStep from '../ui/NextStep.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';

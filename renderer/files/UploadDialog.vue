@@ -7,7 +7,7 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import Loading from '../ui/Loading.vue';
 import { bytes as bytesWords, count } from '../words/time.ts';
-import { base64Of, bytesOf, digestOf } from './decode.ts';
+import { base64Of, bytesOf, digestOf } from '../connection/decode.ts';
 import { entryAt } from './listings.ts';
 import { errnoWords, MAX_FILE_SIZE } from '../words/file-words.ts';
 

@@ -1,12 +1,12 @@
 /** The actions for a file or folder of /etc/pve: its menu in the tree and above its contents. */
 import { Copy, Download, FilePlus, FolderPlus, History, Pencil, Settings2, Trash2, Upload } from '@lucide/vue';
 import { backend } from '../connection/backend.ts';
-import { copyAddressEntry } from '../routing/copy-address.ts';
+import { copyAddressEntry } from '../ui/copy-address.ts';
 import { goTo } from '../routing/route.ts';
 import { useToasts } from '../stores/toasts.ts';
 import { saveFile } from '../ui/save-file.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { bytesOf } from './decode.ts';
+import { bytesOf } from '../connection/decode.ts';
 import type { FileNode } from './listings.ts';
 
 export type FileDialog =

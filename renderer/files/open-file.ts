@@ -6,8 +6,8 @@ import { asError } from '../connection/call.ts';
 import { draftKey } from '../drafts/drafts.ts';
 import type { DraftText } from '../drafts/drafts.ts';
 import { useDrafts } from '../drafts/store.ts';
-import { base64OfText, bytesOf, contentsOf, digestOf } from './decode.ts';
-import type { Contents } from './decode.ts';
+import { base64OfText, bytesOf, contentsOf, digestOf } from '../connection/decode.ts';
+import type { Contents } from '../connection/decode.ts';
 import { errnoOf, errnoWords, readErrorWords } from '../words/file-words.ts';
 
 export interface FilePlace {

@@ -10,12 +10,12 @@ import {
   kindOfFile as kindOf,
 } from '../../agent/firewall/conf/index.ts';
 import type { ClusterView, FirewallState } from '../../electron/host/api.ts';
-import DiffPane from '../configuration/editor/DiffPane.vue';
-import EditorPane from '../configuration/editor/EditorPane.vue';
-import EditorLayout from '../configuration/EditorLayout.vue';
-import Outline from '../configuration/Outline.vue';
-import { useOwnApply } from '../configuration/own-apply.ts';
-import ProblemList from '../configuration/ProblemList.vue';
+import DiffPane from '../editor/DiffPane.vue';
+import EditorPane from '../editor/EditorPane.vue';
+import EditorLayout from '../editor/EditorLayout.vue';
+import Outline from '../editor/Outline.vue';
+import { useOwnApply } from '../apply/own-apply.ts';
+import ProblemList from '../editor/ProblemList.vue';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import ConflictDialog from '../files/ConflictDialog.vue';

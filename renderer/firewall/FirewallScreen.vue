@@ -3,7 +3,7 @@ import { BrickWallShield } from '@lucide/vue';
 import { computed } from 'vue';
 import { servesFiles } from '../files/sources.ts';
 import { useFleet } from '../stores/fleet.ts';
-import NextStep from '../topology/NextStep.vue';
+import NextStep from '../ui/NextStep.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import ScreenFrame from '../ui/ScreenFrame.vue';
 import FirewallPage from './FirewallPage.vue';

@@ -8,7 +8,7 @@ import Field from '../ui/Field.vue';
 import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { bytes } from '../words/time.ts';
-import { namesOf, runs } from './guest-facts.ts';
+import { namesOf, runs } from '../words/guest-facts.ts';
 import { storagesFor } from './images.ts';
 import { useMaterial } from './material.ts';
 import { useRequest } from './request.ts';

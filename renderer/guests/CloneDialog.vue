@@ -6,7 +6,7 @@ import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
-import { nameOf } from './guest-facts.ts';
+import { nameOf } from '../words/guest-facts.ts';
 import { roomsOf } from './place-rooms.ts';
 import { sendRequest } from './request.ts';
 import { nameProblem } from './typed.ts';

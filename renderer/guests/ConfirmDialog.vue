@@ -6,7 +6,7 @@ import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';
 import { destructionOf } from './destruction.ts';
-import { namesOf } from './guest-facts.ts';
+import { namesOf } from '../words/guest-facts.ts';
 import { useRequest } from './request.ts';
 
 /** Asks before guests end, or are destroyed. */

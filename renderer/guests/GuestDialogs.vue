@@ -10,7 +10,7 @@ import RestoreDialog from './RestoreDialog.vue';
 import RollbackDialog from './RollbackDialog.vue';
 import SnapshotDialog from './SnapshotDialog.vue';
 import CreateGuestDialog from './create/CreateGuestDialog.vue';
-import { nameOf } from './guest-facts.ts';
+import { nameOf } from '../words/guest-facts.ts';
 import type { GuestQuestion } from './questions.ts';
 import { sendRequest } from './request.ts';
 

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { GuestView } from '../../electron/host/api.ts';
-import { dragToMigrate, nameOf, runs, stateOf } from './guest-facts.ts';
+import { dragToMigrate, nameOf, runs, stateOf } from '../words/guest-facts.ts';
 
 /** The guests of a node as small marks on its card. Those that run come first. Each can be dragged to another node. */
 const { guests, most = 5 } = defineProps<{ guests: readonly GuestView[]; most?: number }>();

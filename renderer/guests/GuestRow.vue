@@ -8,7 +8,7 @@ import Name from '../ui/Name.vue';
 import RowMenuButton from '../ui/RowMenuButton.vue';
 import type { Tone } from '../words/host-words.ts';
 import { bytes, duration } from '../words/time.ts';
-import { nameOf } from './guest-facts.ts';
+import { nameOf } from '../words/guest-facts.ts';
 import { addressIn } from './place.ts';
 
 /** One guest. `guest` stays the same object while nothing changes, so that the row is left alone. */

@@ -6,7 +6,7 @@ import Name from '../ui/Name.vue';
 import SortableHead, { type Column, type Order } from '../ui/SortableHead.vue';
 import { count } from '../words/time.ts';
 import GuestRow from './GuestRow.vue';
-import { byNode, sorted, type ShownGuest, type SortKey } from './guest-facts.ts';
+import { byNode, sorted, type ShownGuest, type SortKey } from '../words/guest-facts.ts';
 import { guestEntries } from './guest-menu.ts';
 import type { GuestPlace } from './place.ts';
 

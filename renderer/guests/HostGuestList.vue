@@ -7,7 +7,7 @@ import Loading from '../ui/Loading.vue';
 import Name from '../ui/Name.vue';
 import GuestTable from './GuestTable.vue';
 import SelectionBar from './SelectionBar.vue';
-import { matching, NO_MATCHING_GUEST, type StateFilter } from './guest-facts.ts';
+import { matching, NO_MATCHING_GUEST, type StateFilter } from '../words/guest-facts.ts';
 import { useHostGuests } from './host-guests.ts';
 import type { GuestPlace } from './place.ts';
 

@@ -4,13 +4,13 @@ import type { ClusterGuests, GuestView, HostGuestsRequest } from '../../electron
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
 import { useRegularLook } from '../files/regular-look.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Badge from '../ui/Badge.vue';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
-import { nameOf, runs, stateOf } from './guest-facts.ts';
+import { nameOf, runs, stateOf } from '../words/guest-facts.ts';
 
 /** The guests of a host that is in no cluster. They must be off before it joins one. */
 const { hostId } = defineProps<{ hostId: string }>();

@@ -5,7 +5,7 @@ import { spread } from '../../agent/may-stop/spread.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';
-import { CONTAINERS_PAUSE } from './guest-facts.ts';
+import { CONTAINERS_PAUSE } from '../words/guest-facts.ts';
 import { lastSpread } from './migrating-away.ts';
 import { useRequest } from './request.ts';
 

@@ -8,7 +8,7 @@ import Dialog from '../ui/Dialog.vue';
 import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { bytes } from '../words/time.ts';
-import { CONTAINERS_PAUSE, namesOf, runs } from './guest-facts.ts';
+import { CONTAINERS_PAUSE, namesOf, runs } from '../words/guest-facts.ts';
 import { nodesByRoom } from './node-room.ts';
 import { useRequest } from './request.ts';
 

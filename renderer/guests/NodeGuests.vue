@@ -3,8 +3,8 @@ import { computed } from 'vue';
 import { goTo } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import Name from '../ui/Name.vue';
-import { dragToMigrate, nameOf, runs } from './guest-facts.ts';
-import { useGuests } from './guests.ts';
+import { dragToMigrate, nameOf, runs } from '../words/guest-facts.ts';
+import { useGuests } from '../stores/guests.ts';
 
 /** The guests of one node by name. Each can be dragged to another node. */
 const { node } = defineProps<{ node: string }>();

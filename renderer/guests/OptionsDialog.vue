@@ -7,7 +7,7 @@ import Dialog from '../ui/Dialog.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
 import { changedOptions, formOf } from './changed-options.ts';
-import { nameOf, runs } from './guest-facts.ts';
+import { nameOf, runs } from '../words/guest-facts.ts';
 import { useRequest } from './request.ts';
 import { nameProblem, numberProblem } from './typed.ts';
 

@@ -3,7 +3,7 @@ import { computed, ref } from 'vue';
 import type { GuestView } from '../../electron/host/api.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import TextField from '../ui/TextField.vue';
-import { nameOf } from './guest-facts.ts';
+import { nameOf } from '../words/guest-facts.ts';
 import { sendRequest } from './request.ts';
 import { numberProblem } from './typed.ts';
 

@@ -8,7 +8,7 @@ import Loading from '../ui/Loading.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import { bytes, shortDate } from '../words/time.ts';
-import { nameOf } from './guest-facts.ts';
+import { nameOf } from '../words/guest-facts.ts';
 import { useGuestsAt } from './guests-at.ts';
 import { fileOf, volumesOf } from './images.ts';
 import { useMaterial } from './material.ts';

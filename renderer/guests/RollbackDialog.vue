@@ -3,7 +3,7 @@ import { ref } from 'vue';
 import type { GuestDetails, GuestView } from '../../electron/host/api.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Switch from '../ui/Switch.vue';
-import { nameOf, runs } from './guest-facts.ts';
+import { nameOf, runs } from '../words/guest-facts.ts';
 import { sendRequest } from './request.ts';
 
 const { guest } = defineProps<{ clusterId: string; guest: GuestView; snapshot: GuestDetails['snapshots'][number] }>();

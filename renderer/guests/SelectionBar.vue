@@ -7,7 +7,7 @@ import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Menu from '../ui/Menu.vue';
 import { count } from '../words/time.ts';
-import { runs } from './guest-facts.ts';
+import { runs } from '../words/guest-facts.ts';
 import { canStart, guestEntries, startGuests } from './guest-menu.ts';
 import type { GuestPlace } from './place.ts';
 

@@ -4,7 +4,7 @@ import type { GuestView } from '../../electron/host/api.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Switch from '../ui/Switch.vue';
 import TextField from '../ui/TextField.vue';
-import { nameOf, runs } from './guest-facts.ts';
+import { nameOf, runs } from '../words/guest-facts.ts';
 import { sendRequest } from './request.ts';
 import { snapshotNameProblem } from './typed.ts';
 

@@ -1,6 +1,6 @@
 /** Makes the request that destroys guests, and the sentences that name the snapshots which go with them. Pure. */
 import type { GuestsRequest, GuestView } from '../../electron/host/api.ts';
-import { nameOf } from './guest-facts.ts';
+import { nameOf } from '../words/guest-facts.ts';
 
 export function destructionOf(guests: readonly Pick<GuestView, 'name' | 'snapshots' | 'vmid'>[]): {
   readonly request: GuestsRequest;

@@ -17,14 +17,14 @@ import {
 import type { GuestView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { openGuestConsole } from '../console/consoles.ts';
-import { useDrawer } from '../operation/drawer.ts';
-import { copyAddressEntry } from '../routing/copy-address.ts';
+import { useDrawer } from '../stores/drawer.ts';
+import { copyAddressEntry } from '../ui/copy-address.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { count } from '../words/time.ts';
-import { nameOf, namesOf, runs } from './guest-facts.ts';
+import { nameOf, namesOf, runs } from '../words/guest-facts.ts';
 import { addressIn, type GuestPlace } from './place.ts';
 
 export function startGuests(clusterId: string, guests: readonly GuestView[]): Promise<boolean> {

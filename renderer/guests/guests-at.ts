@@ -2,7 +2,7 @@
 import { computed, type ComputedRef } from 'vue';
 import type { GuestView } from '../../electron/host/api.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { useGuests } from './guests.ts';
+import { useGuests } from '../stores/guests.ts';
 import { useHostGuests } from './host-guests.ts';
 
 /** `id`: of the shown cluster, or of a host that is in none. */

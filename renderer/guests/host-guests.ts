@@ -6,7 +6,7 @@ import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { useRegularLook } from '../files/regular-look.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { doingNow, keepSame, stateOf, type ShownGuest } from './guest-facts.ts';
+import { doingNow, keepSame, stateOf, type ShownGuest } from '../words/guest-facts.ts';
 import { mayHaveOwnGuests, placeOfHost } from './place.ts';
 
 export const useHostGuests = defineStore('host-guests', () => {

@@ -2,7 +2,7 @@
 import type { GuestsRequest } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall, type Call } from '../connection/call.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 
 export const sendRequest = async (clusterId: string, request: GuestsRequest): Promise<void> =>
   useDrawer().follow(await backend.changeGuests(clusterId, request));

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { backend } from '../connection/backend.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import AddToHaDialog from './AddToHaDialog.vue';
 import RuleDialog from './RuleDialog.vue';

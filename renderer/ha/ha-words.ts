@@ -8,7 +8,7 @@ import type {
   ShownResource,
   ShownRule,
 } from '../../electron/host/api.ts';
-import { nameOf } from '../guests/guest-facts.ts';
+import { nameOf } from '../words/guest-facts.ts';
 import type { Tone } from '../words/host-words.ts';
 import { count } from '../words/time.ts';
 

@@ -2,7 +2,7 @@
 import { BookOpen, X } from '@lucide/vue';
 import { computed, shallowRef } from 'vue';
 import type { Place } from '../../agent/cli/manual/links.ts';
-import { showAbout, showShortcuts } from '../palette/palette.ts';
+import { showAbout, showShortcuts } from '../routing/overlays.ts';
 import { route } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';

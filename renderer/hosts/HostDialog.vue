@@ -10,7 +10,7 @@ import TextField from '../ui/TextField.vue';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { emptyForm, formOf, hostOf, hostProblems, splitAddress } from './host-form.ts';
-import type { HostForm } from './host-form.ts';
+import type { HostForm } from '../stores/dialogs.ts';
 
 const { known = {}, changedId = null } = defineProps<{
   /** Values that are known already, when a node of a known cluster is added. */

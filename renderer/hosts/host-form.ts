@@ -1,14 +1,6 @@
 /** The form to add a host, and its validation. Pure. */
 import type { HostAddress } from '../../electron/host/api.ts';
-
-export interface HostForm {
-  address: string;
-  port: string;
-  user: string;
-  identityFile: string;
-  jump: string;
-  name: string;
-}
+import type { HostForm } from '../stores/dialogs.ts';
 
 export const emptyForm = (): HostForm => ({
   address: '',

@@ -5,7 +5,7 @@ import type { BackendApi } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
 import HostGuests from '../guests/HostGuests.vue';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
@@ -16,7 +16,7 @@ import Name from '../ui/Name.vue';
 import TextField from '../ui/TextField.vue';
 import TextInput from '../ui/TextInput.vue';
 import { count } from '../words/time.ts';
-import CheckList from './CheckList.vue';
+import CheckList from '../health/CheckList.vue';
 
 const { clusterId, hostIds } = defineProps<{ clusterId: string; hostIds: readonly string[] }>();
 const emit = defineEmits<{ close: [] }>();

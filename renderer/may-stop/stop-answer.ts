@@ -5,7 +5,7 @@ import { mayStop, type StopAnswer } from '../../agent/may-stop/may-stop.ts';
 import type { StopDetails } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
-import { useGuests } from '../guests/guests.ts';
+import { useGuests } from '../stores/guests.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { factsOf } from './facts-of.ts';
 

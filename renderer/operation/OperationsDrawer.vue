@@ -4,7 +4,7 @@ import { computed } from 'vue';
 import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
-import { useDrawer } from './drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import OperationCard from './OperationCard.vue';
 
 /** Shows the steps of the operations in the bar, and of one that the user has asked for. The log has all others. */

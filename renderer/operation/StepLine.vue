@@ -2,7 +2,7 @@
 import { Check, Circle, LoaderCircle, Minus, X } from '@lucide/vue';
 import { computed, ref } from 'vue';
 import type { OperationView, Step } from '../../electron/host/api.ts';
-import CheckList from '../join/CheckList.vue';
+import CheckList from '../health/CheckList.vue';
 import FoldMark from '../ui/FoldMark.vue';
 
 const { step, said = null } = defineProps<{

@@ -4,11 +4,11 @@ import { toggleHelp } from '../help/help.ts';
 import { SCREENS } from '../routing/address.ts';
 import { goTo } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
-import { VIEWS } from '../timeline/views.ts';
+import { VIEWS } from '../routing/timeline-views.ts';
 import PaletteDialog from './PaletteDialog.vue';
 import ShortcutsDialog from './ShortcutsDialog.vue';
-import { openPalette, overlay, showShortcuts } from './palette.ts';
-import { useShortcuts } from './shortcuts.ts';
+import { openPalette, overlay, showShortcuts } from '../routing/overlays.ts';
+import { useShortcuts } from '../ui/shortcuts.ts';
 
 /** The palette, the list of shortcuts, About, and the shortcuts that work on every page. */
 

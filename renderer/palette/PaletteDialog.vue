@@ -12,7 +12,7 @@ import { inGroups } from './order.ts';
 import type { Group } from './order.ts';
 import { recentIds, rememberRecent } from './recent.ts';
 import { settingEntries } from './setting-entries.ts';
-import { keyCaps } from './shortcuts.ts';
+import { keyCaps } from '../ui/shortcuts.ts';
 import Name from '../ui/Name.vue';
 
 const { start } = defineProps<{ start: string }>();

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import Dialog from '../ui/Dialog.vue';
-import { keyCaps, shortcuts } from './shortcuts.ts';
+import { keyCaps, shortcuts } from '../ui/shortcuts.ts';
 
 const emit = defineEmits<{ close: [] }>();
 const groups = computed(() =>

@@ -2,13 +2,13 @@
 import { CircleQuestionMark, FileUp, Info, Keyboard, Link, LogOut, Plus } from '@lucide/vue';
 import { demoEntries } from '../demo/demo-menu.ts';
 import { toggleHelp } from '../help/help.ts';
-import { copyAddress } from '../routing/copy-address.ts';
+import { copyAddress } from '../ui/copy-address.ts';
 import { hasLogin, logOut } from '../shell/log-out.ts';
 import { themeEntries } from '../shell/theme-entries.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { chooseLogs } from '../timeline/dropped-logs.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { showAbout, showShortcuts } from './palette.ts';
+import { showAbout, showShortcuts } from '../routing/overlays.ts';
 
 export const appEntries = (): MenuEntry[] => [
   { kind: 'item', text: 'Add a host…', icon: Plus, run: () => useDialogs().open({ kind: 'add-host' }) },

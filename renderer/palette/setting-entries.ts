@@ -2,7 +2,7 @@
 import { SlidersHorizontal } from '@lucide/vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { dialectOf } from '../configuration/draft.ts';
-import { nameOfSetting, originOf, situationOf, unitOf } from '../words/setting-words.ts';
+import { nameOfSetting, originOf, situationOf, unitOf } from '../configuration/form/setting-words.ts';
 import { settingsOf } from '../configuration/form/settings.ts';
 import { backend } from '../connection/backend.ts';
 import { goTo } from '../routing/route.ts';

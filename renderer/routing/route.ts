@@ -1,6 +1,6 @@
 /** The present address: the URL's fragment. */
 import { computed, shallowRef } from 'vue';
-import { showAbout } from '../palette/palette.ts';
+import { showAbout } from './overlays.ts';
 import { SCREENS, fragmentOf, parseAddress } from './address.ts';
 import type { Address, Screen } from './address.ts';
 import { demoRunOf } from '../demo/demo-ids.ts';

@@ -3,7 +3,7 @@ import { computed, onBeforeUnmount, ref, shallowRef, watch, watchEffect } from '
 import type { AvailableImage, StorageRequest } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useUpload } from '../guests/create/upload.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
 import Field from '../ui/Field.vue';

@@ -4,7 +4,16 @@ import { shallowRef } from 'vue';
 import type { EngineKind } from '../../electron/host/api.ts';
 import type { GuestQuestion } from '../guests/questions.ts';
 import type { HaQuestion } from '../ha/questions.ts';
-import type { HostForm } from '../hosts/host-form.ts';
+
+/** The fields of the dialog for a host, as they are typed. */
+export interface HostForm {
+  address: string;
+  port: string;
+  user: string;
+  identityFile: string;
+  jump: string;
+  name: string;
+}
 
 type OpenDialog =
   | { readonly kind: 'add-host'; readonly known?: Partial<HostForm> }

@@ -4,7 +4,7 @@ import { computed, onScopeDispose, shallowRef } from 'vue';
 import type { CollectedReport } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
-import { bytesOf } from '../files/decode.ts';
+import { bytesOf } from '../connection/decode.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';

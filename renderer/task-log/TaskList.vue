@@ -3,7 +3,7 @@ import { ClipboardList, SearchX } from '@lucide/vue';
 import { computed, ref, watch } from 'vue';
 import { goTo, route } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { isView } from '../timeline/views.ts';
+import { isView } from '../routing/timeline-views.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';

@@ -12,7 +12,7 @@ import IncidentItem from './IncidentItem.vue';
 import LogFilters from './LogFilters.vue';
 import PastRing from './PastRing.vue';
 import ReadingNotes from './ReadingNotes.vue';
-import { setFilters } from './views.ts';
+import { setFilters } from '../routing/timeline-views.ts';
 
 /** The incidents of a cluster or of saved logs, the newest first, and the ring of the chosen one. */
 const { busy, cluster, explanation } = defineProps<{

@@ -4,16 +4,16 @@ import { computed, onBeforeUnmount, onMounted, shallowRef, useTemplateRef, watch
 import { linksOf } from '../addresses/choices.ts';
 import type { ClusterView, Incident } from '../../electron/host/api.ts';
 import { goTo, route } from '../routing/route.ts';
-import { CARD, layOut, type Size } from '../topology/geometry.ts';
-import NodeCard from '../topology/NodeCard.vue';
-import RingLines from '../topology/RingLines.vue';
+import { CARD, layOut, type Size } from '../ring/geometry.ts';
+import NodeCard from '../ring/NodeCard.vue';
+import RingLines from '../ring/RingLines.vue';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Views from '../ui/Views.vue';
 import { count, moment } from '../words/time.ts';
 import { pastRing } from './past-ring.ts';
-import { setFilters } from './views.ts';
+import { setFilters } from '../routing/timeline-views.ts';
 
 /** The ring before and during an incident. */
 const { cluster, incident, names } = defineProps<{

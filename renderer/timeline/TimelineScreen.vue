@@ -7,7 +7,7 @@ import { useEventLog } from '../stores/event-log.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { saveReport } from '../support-report/report-entry.ts';
 import TaskList from '../task-log/TaskList.vue';
-import NextStep from '../topology/NextStep.vue';
+import NextStep from '../ui/NextStep.vue';
 import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
@@ -18,7 +18,7 @@ import ClusterLines from './ClusterLines.vue';
 import { chooseLogs, dropped } from './dropped-logs.ts';
 import FileIncidents from './FileIncidents.vue';
 import { spanOf, SPANS } from './spans.ts';
-import { view, VIEWS, type View } from './views.ts';
+import { view, VIEWS, type View } from '../routing/timeline-views.ts';
 
 const [fleet, log] = [useFleet(), useEventLog()];
 

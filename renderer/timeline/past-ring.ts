@@ -1,8 +1,8 @@
 /** Turns the state of a ring in an incident into what the parts of the topology draw. Pure. */
 import type { RingState } from '../../electron/host/api.ts';
-import { linkNames, linksToBlame, type BrokenPair } from '../topology/member-links.ts';
-import type { NodeFacts } from '../topology/node-facts.ts';
-import { shortNames } from '../topology/short-names.ts';
+import { linkNames, linksToBlame, type BrokenPair } from '../words/member-links.ts';
+import type { NodeFacts } from '../ring/node-facts.ts';
+import { shortNames } from '../ring/short-names.ts';
 
 export interface PastRing {
   /** In ring order. Their ids are their places, because saved logs may lack the real ones. */

@@ -3,7 +3,7 @@ import { computed, ref } from 'vue';
 import AskedDependents from '../apply/AskedDependents.vue';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';

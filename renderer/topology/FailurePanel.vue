@@ -3,14 +3,14 @@ import { FlaskConical, X } from '@lucide/vue';
 import { computed } from 'vue';
 import { linksOf } from '../addresses/choices.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
-import { namesOf, runs } from '../guests/guest-facts.ts';
-import { useGuests } from '../guests/guests.ts';
+import { namesOf, runs } from '../words/guest-facts.ts';
+import { useGuests } from '../stores/guests.ts';
 import Badge from '../ui/Badge.vue';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Name from '../ui/Name.vue';
 import { count } from '../words/time.ts';
-import type { BrokenPair } from './member-links.ts';
+import type { BrokenPair } from '../words/member-links.ts';
 import { outcomeOf } from './outcome.ts';
 import { failLink, toggleFailed, whatIf } from './what-if.ts';
 

@@ -7,7 +7,7 @@ import { useFleet } from '../stores/fleet.ts';
 import EmptyState from '../ui/EmptyState.vue';
 import Loading from '../ui/Loading.vue';
 import { mayJoin } from '../words/cluster-words.ts';
-import NextStep from './NextStep.vue';
+import NextStep from '../ui/NextStep.vue';
 
 const fleet = useFleet();
 /** A host that has not reported yet may belong to a cluster. */

@@ -4,7 +4,7 @@ import { computed, ref } from 'vue';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { hostGuestsEntries } from '../guests/host-guests-entry.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';

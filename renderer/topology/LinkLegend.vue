@@ -3,7 +3,7 @@ import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import Menu from '../ui/Menu.vue';
 import { linkEntries } from './link-menu.ts';
-import type { BrokenPair } from './member-links.ts';
+import type { BrokenPair } from '../words/member-links.ts';
 
 /** Says which line of the ring is which link. */
 const { cluster, links, broken } = defineProps<{

@@ -2,9 +2,9 @@
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
-import NodeMark from './NodeMark.vue';
+import NodeMark from '../ring/NodeMark.vue';
 import { partsOf } from './islands.ts';
-import type { NodeFacts } from './node-facts.ts';
+import type { NodeFacts } from '../ring/node-facts.ts';
 
 /** All nodes as small marks; those of each part of a divided cluster are together. */
 const { cluster, nodes } = defineProps<{

@@ -4,15 +4,15 @@ import type { RemovalPlan } from '../../electron/host/api.ts';
 import DependentAnswers from '../apply/DependentAnswers.vue';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import MayStop from '../may-stop/MayStop.vue';
-import { useGuests } from '../guests/guests.ts';
+import { useGuests } from '../stores/guests.ts';
 import { lastSpread } from '../guests/migrating-away.ts';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
-import RemovalVotes from './RemovalVotes.vue';
+import RemovalVotes from '../apply/RemovalVotes.vue';
 
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
 const emit = defineEmits<{ close: [] }>();

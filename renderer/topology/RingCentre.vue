@@ -4,7 +4,7 @@ import type { ClusterView } from '../../electron/host/api.ts';
 import Badge from '../ui/Badge.vue';
 import { clusterTone, quorumWords, votesWords } from '../words/cluster-words.ts';
 import { count } from '../words/time.ts';
-import { voteBars } from './geometry.ts';
+import { voteBars } from '../ring/geometry.ts';
 import type { RingPart } from './islands.ts';
 
 const { cluster, part, dropping } = defineProps<{

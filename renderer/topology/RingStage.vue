@@ -2,16 +2,16 @@
 import { computed, onBeforeUnmount, onMounted, ref, shallowRef, useTemplateRef } from 'vue';
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { EllipsisVertical, Unlink } from '@lucide/vue';
-import WitnessMark from '../witness/WitnessMark.vue';
+import WitnessMark from '../ring/WitnessMark.vue';
 import LinkLegend from './LinkLegend.vue';
-import NodeCard from './NodeCard.vue';
+import NodeCard from '../ring/NodeCard.vue';
 import RingCentre from './RingCentre.vue';
-import RingLines from './RingLines.vue';
-import { CARD, STRAIT, divide, layOut } from './geometry.ts';
-import type { Place, Size } from './geometry.ts';
+import RingLines from '../ring/RingLines.vue';
+import { CARD, STRAIT, divide, layOut } from '../ring/geometry.ts';
+import type { Place, Size } from '../ring/geometry.ts';
 import { partsOf } from './islands.ts';
-import type { BrokenPair } from './member-links.ts';
-import type { NodeFacts } from './node-facts.ts';
+import type { BrokenPair } from '../words/member-links.ts';
+import type { NodeFacts } from '../ring/node-facts.ts';
 import { linksOf } from '../addresses/choices.ts';
 
 const { cluster, nodes, broken, selected, dropping, failing } = defineProps<{

@@ -3,7 +3,7 @@ import { Copy, PencilLine, Power, RotateCw, ScrollText, Skull, Unplug, Wrench } 
 import type { ClusterMember, ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { consoleEntries } from '../console/console-menu.ts';
-import { copyAddressEntry } from '../routing/copy-address.ts';
+import { copyAddressEntry } from '../ui/copy-address.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';

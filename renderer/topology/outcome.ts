@@ -3,7 +3,7 @@ import { decidingOn } from '../../agent/quorum/failures.ts';
 import { partAfter } from '../../agent/quorum/part-after.ts';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { count } from '../words/time.ts';
-import type { BrokenPair } from './member-links.ts';
+import type { BrokenPair } from '../words/member-links.ts';
 
 export interface Failure {
   readonly nodeIds: readonly number[];

@@ -6,7 +6,7 @@ import AskedDependents from '../apply/AskedDependents.vue';
 import { backend } from '../connection/backend.ts';
 import MayStop from '../may-stop/MayStop.vue';
 import { factsOf } from '../may-stop/facts-of.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Button from '../ui/Button.vue';

@@ -1,6 +1,6 @@
 /** Says in words what is wrong with a cluster. Pure. */
 import type { ClusterHealth, ClusterMember, ClusterView, HostView } from '../../electron/host/api.ts';
-import { brokenIn, linkNames } from '../topology/member-links.ts';
+import { brokenIn, linkNames } from './member-links.ts';
 import type { Tone } from './host-words.ts';
 import { count, momentWords } from './time.ts';
 

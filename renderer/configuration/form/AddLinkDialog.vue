@@ -4,8 +4,8 @@ import { addLink } from '../../../agent/conf/index.ts';
 import Banner from '../../ui/Banner.vue';
 import Button from '../../ui/Button.vue';
 import Dialog from '../../ui/Dialog.vue';
-import AddressField from './AddressField.vue';
-import { offersFor, onlyCommonNetwork, type Machine } from './address-offers.ts';
+import AddressField from '../../addresses/AddressField.vue';
+import { offersFor, onlyCommonNetwork, type Machine } from '../../addresses/address-offers.ts';
 
 /** Asks for the address of every node on the new link. */
 const { text, link, machines } = defineProps<{

@@ -19,12 +19,12 @@ import Button from '../../ui/Button.vue';
 import IconButton from '../../ui/IconButton.vue';
 import SelectInput from '../../ui/SelectInput.vue';
 import TextInput from '../../ui/TextInput.vue';
-import ProblemList from '../ProblemList.vue';
-import { machinesOf, type Machine } from './address-offers.ts';
+import ProblemList from '../../editor/ProblemList.vue';
+import { machinesOf, type Machine } from '../../addresses/address-offers.ts';
 import AddLinkDialog from './AddLinkDialog.vue';
 import FormRow from './FormRow.vue';
 import NodeTable from './NodeTable.vue';
-import { linksWords, nameOfSetting, situationOf, votesWords } from '../../words/setting-words.ts';
+import { linksWords, nameOfSetting, situationOf, votesWords } from './setting-words.ts';
 import SettingRow from './SettingRow.vue';
 import { placeProblems, searchSettings, settingsOf, withSetting, type Setting } from './settings.ts';
 

@@ -6,9 +6,9 @@ import { removeSection } from '../../../agent/conf/edits.ts';
 import { sectionsAt } from '../../../agent/conf/syntax.ts';
 import IconButton from '../../ui/IconButton.vue';
 import TextInput from '../../ui/TextInput.vue';
-import ProblemList from '../ProblemList.vue';
-import { offersFor, type Machine } from './address-offers.ts';
-import AddressField from './AddressField.vue';
+import ProblemList from '../../editor/ProblemList.vue';
+import { offersFor, type Machine } from '../../addresses/address-offers.ts';
+import AddressField from '../../addresses/AddressField.vue';
 import { withSetting } from './settings.ts';
 
 /** The nodelist as a table with a row per node and a column per link. */

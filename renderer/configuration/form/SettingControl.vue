@@ -4,7 +4,7 @@ import { isFlag } from '../../../agent/conf/index.ts';
 import SelectInput from '../../ui/SelectInput.vue';
 import Switch from '../../ui/Switch.vue';
 import TextInput from '../../ui/TextInput.vue';
-import { unitOf } from '../../words/setting-words.ts';
+import { unitOf } from './setting-words.ts';
 import type { Setting } from './settings.ts';
 
 /** Changes the value of one setting: a switch, a list, or a text field that changes the file while one types. */

@@ -3,9 +3,9 @@ import { RotateCcw } from '@lucide/vue';
 import { computed, useId } from 'vue';
 import type { Diagnostic } from '../../../agent/conf/index.ts';
 import IconButton from '../../ui/IconButton.vue';
-import ProblemList from '../ProblemList.vue';
+import ProblemList from '../../editor/ProblemList.vue';
 import FormRow from './FormRow.vue';
-import { effectWords, nameOfSetting, originOf, type Situation } from '../../words/setting-words.ts';
+import { effectWords, nameOfSetting, originOf, type Situation } from './setting-words.ts';
 import SettingControl from './SettingControl.vue';
 import type { Setting } from './settings.ts';
 

@@ -5,7 +5,7 @@ import { computed, reactive, ref, shallowRef, useTemplateRef, watch, watchEffect
 import type { GuestsRequest, PublicKey } from '../../../electron/host/api.ts';
 import { backend } from '../../connection/backend.ts';
 import { useCall } from '../../connection/call.ts';
-import { useDrawer } from '../../operation/drawer.ts';
+import { useDrawer } from '../../stores/drawer.ts';
 import { useFleet } from '../../stores/fleet.ts';
 import Banner from '../../ui/Banner.vue';
 import Button from '../../ui/Button.vue';
@@ -16,7 +16,7 @@ import Loading from '../../ui/Loading.vue';
 import SelectInput from '../../ui/SelectInput.vue';
 import TextField from '../../ui/TextField.vue';
 import { bytes, count } from '../../words/time.ts';
-import { nameOf } from '../guest-facts.ts';
+import { nameOf } from '../../words/guest-facts.ts';
 import { useGuestsAt } from '../guests-at.ts';
 import { fileOf, storagesFor, volumesOf } from '../images.ts';
 import { useMaterial } from '../material.ts';

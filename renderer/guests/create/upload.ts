@@ -2,7 +2,7 @@
 import { computed, shallowRef, type ComputedRef } from 'vue';
 import type { ImageUpload } from '../../../electron/host/api.ts';
 import { backend } from '../../connection/backend.ts';
-import { base64Of } from '../../files/decode.ts';
+import { base64Of } from '../../connection/decode.ts';
 
 /** Bytes of one part. */
 const PART = 1024 * 1024;

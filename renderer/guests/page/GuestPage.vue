@@ -19,7 +19,7 @@ import Loading from '../../ui/Loading.vue';
 import Menu from '../../ui/Menu.vue';
 import ScreenFrame from '../../ui/ScreenFrame.vue';
 import { duration } from '../../words/time.ts';
-import { nameOf, runs, type ShownGuest } from '../guest-facts.ts';
+import { nameOf, runs, type ShownGuest } from '../../words/guest-facts.ts';
 import { canStart, guestEntries, startGuests } from '../guest-menu.ts';
 import type { GuestPlace } from '../place.ts';
 import GuestParts from './GuestParts.vue';

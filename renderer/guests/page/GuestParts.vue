@@ -10,7 +10,7 @@ import Button from '../../ui/Button.vue';
 import IconButton from '../../ui/IconButton.vue';
 import Loading from '../../ui/Loading.vue';
 import { bytes, count } from '../../words/time.ts';
-import { doingNow, runs, type GuestState } from '../guest-facts.ts';
+import { doingNow, runs, type GuestState } from '../../words/guest-facts.ts';
 import type { GuestPlace } from '../place.ts';
 import type { GuestQuestion } from '../questions.ts';
 import BackupsPart from './BackupsPart.vue';

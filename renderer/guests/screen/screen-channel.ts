@@ -2,7 +2,7 @@
 import type { Channel } from '@novnc/novnc';
 import { backend } from '../../connection/backend.ts';
 import { asError } from '../../connection/call.ts';
-import { base64Of, bytesOf } from '../../files/decode.ts';
+import { base64Of, bytesOf } from '../../connection/decode.ts';
 
 /** `ended` is called once with the reason, unless the page has closed it. */
 export function screenChannel(id: string, ended: (reason: string) => void): Channel {

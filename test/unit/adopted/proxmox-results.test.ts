@@ -17,7 +17,7 @@ import { maintenanceModeProgress } from '../../../electron/host/drivers/adopted/
 import { readState, type ProxmoxState } from '../../../electron/host/drivers/adopted/proxmox/state.ts';
 import { proxmoxHaView } from '../../../electron/host/drivers/adopted/proxmox/ha-view.ts';
 import { limitsOf } from '../../../electron/host/drivers/adopted/proxmox/migration-limits.ts';
-import { stateOf } from '../../../renderer/guests/guest-facts.ts';
+import { stateOf } from '../../../renderer/words/guest-facts.ts';
 import { resourceWords, ruleWords } from '../../../renderer/ha/ha-words.ts';
 import { listedGuest, stateAt, statesOf, type Play } from './recorded-proxmox.ts';
 

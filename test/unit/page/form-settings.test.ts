@@ -9,7 +9,7 @@ import {
   originOf,
   situationOf,
   votesWords,
-} from '../../../renderer/words/setting-words.ts';
+} from '../../../renderer/configuration/form/setting-words.ts';
 import {
   placeProblems,
   searchSettings,

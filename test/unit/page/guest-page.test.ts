@@ -8,7 +8,7 @@ import { typedOptions } from '../../../agent/guests/conf/typed-options.ts';
 import type { ClusterMember, GuestView, OperationView } from '../../../electron/host/api.ts';
 import { changedOptions, formOf } from '../../../renderer/guests/changed-options.ts';
 import { creation, SIZES, usualSize, type GuestChoice } from '../../../renderer/guests/create/new-guest.ts';
-import { byNode, doingNow, keepSame, matching, sorted, stateOf } from '../../../renderer/guests/guest-facts.ts';
+import { byNode, doingNow, keepSame, matching, sorted, stateOf } from '../../../renderer/words/guest-facts.ts';
 import { volumesOf } from '../../../renderer/guests/images.ts';
 import { nodesByRoom } from '../../../renderer/guests/node-room.ts';
 import { inventedGuest } from '../../e2e/invented-guests.ts';

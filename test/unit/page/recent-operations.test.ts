@@ -1,7 +1,7 @@
 /** The operations that the bar below the page shows. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { recent } from '../../../renderer/operation/recent.ts';
+import { recent } from '../../../renderer/stores/recent-operations.ts';
 import { stepLine } from '../../../renderer/operation/step-line.ts';
 
 const MINUTE = 60_000;

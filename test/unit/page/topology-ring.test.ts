@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterView } from '../../../electron/host/api.ts';
-import { CARD, hops, layOut } from '../../../renderer/topology/geometry.ts';
+import { CARD, hops, layOut } from '../../../renderer/ring/geometry.ts';
 import { partsOf } from '../../../renderer/topology/islands.ts';
-import { linksToBlame } from '../../../renderer/topology/member-links.ts';
+import { linksToBlame } from '../../../renderer/words/member-links.ts';
 import { outcomeOf } from '../../../renderer/topology/outcome.ts';
 import { inventedSnapshot, type InventedCluster } from '../../e2e/invented-clusters.ts';
 

@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { Eye } from '@lucide/vue';
 import GuestMarks from '../guests/GuestMarks.vue';
-import { useGuests } from '../guests/guests.ts';
+import { useGuests } from '../stores/guests.ts';
 import Name from '../ui/Name.vue';
 import { count, latency } from '../words/time.ts';
 import DownWords from './DownWords.vue';

@@ -3,7 +3,7 @@ import { Scale } from '@lucide/vue';
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { useFleet } from '../stores/fleet.ts';
-import type { RingLayout, Size } from '../topology/geometry.ts';
+import type { RingLayout, Size } from './geometry.ts';
 import Name from '../ui/Name.vue';
 import { count } from '../words/time.ts';
 import { witnessWords } from '../words/witness-words.ts';

@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { onBeforeUnmount, onMounted, useTemplateRef, watch } from 'vue';
-import { useTheme } from '../../stores/theme.ts';
+import { useTheme } from '../stores/theme.ts';
 import { hoversOutliveEditors, COMMON, COROSYNC, monaco, newModel, themeName } from './monaco.ts';
 
 /** Two versions of a file side by side. */

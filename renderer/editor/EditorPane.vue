@@ -1,11 +1,10 @@
 <script setup lang="ts">
 import { onBeforeUnmount, onMounted, ref, useTemplateRef, watch } from 'vue';
-import type { Diagnostic, Machine } from '../../../agent/conf/index.ts';
-import { copyAddress } from '../../routing/copy-address.ts';
-import type { Target } from '../../routing/route.ts';
-import { useTheme } from '../../stores/theme.ts';
+import type { Diagnostic, Machine } from '../../agent/conf/index.ts';
+import { copyAddress } from '../ui/copy-address.ts';
+import type { Target } from '../routing/route.ts';
+import { useTheme } from '../stores/theme.ts';
 import { markersOf, openTexts } from './text-help.ts';
-import { changedPart } from '../draft.ts';
 import { hoversOutliveEditors, COMMON, COROSYNC, monaco, newModel, themeName } from './monaco.ts';
 
 /** The text editor, for corosync.conf unless told otherwise. Only opening another file resets the undo history. */
@@ -154,6 +153,19 @@ const steps = (): Steps | null => model as (monaco.editor.ITextModel & Steps) | 
 const undo = (): void => steps()?.undo();
 const redo = (): void => steps()?.redo();
 defineExpose({ reveal, undo, redo, undoable, focus: () => editor?.focus() });
+
+/** The part of a text that another one replaces: from where it begins to differ to where both end alike. */
+function changedPart(
+  before: string,
+  after: string,
+): { readonly from: number; readonly to: number; readonly text: string } {
+  const shorter = Math.min(before.length, after.length);
+  let from = 0;
+  while (from < shorter && before[from] === after[from]) from += 1;
+  let same = 0;
+  while (same < shorter - from && before.at(-1 - same) === after.at(-1 - same)) same += 1;
+  return { from, to: before.length - same, text: after.slice(from, after.length - same) };
+}
 </script>
 
 <template>

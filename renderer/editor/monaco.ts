@@ -26,9 +26,9 @@ import 'monaco-editor/editor/contrib/toggleTabFocusMode/browser/toggleTabFocusMo
 import 'monaco-editor/editor/contrib/wordOperations/browser/wordOperations.js';
 import * as monaco from 'monaco-editor/editor/editor.api.js';
 import EditorWorker from 'monaco-editor/editor/editor.worker.js?worker';
-import { registerFileLanguages } from '../../files/languages.ts';
-import { registerFirewallLanguages } from '../../firewall/language.ts';
-import { registerLanguage } from './language.ts';
+import { registerFileLanguages } from './file-languages.ts';
+import { registerFirewallLanguages } from './firewall-language.ts';
+import { registerLanguage } from './conf-language.ts';
 import { setHoverDelegateFactory } from 'monaco-editor/base/browser/ui/hover/hoverDelegateFactory.js';
 import { StandaloneServices } from 'monaco-editor/editor/standalone/browser/standaloneServices.js';
 import { WorkbenchHoverDelegate } from 'monaco-editor/platform/hover/browser/hover.js';

@@ -1,7 +1,7 @@
 /** The views of the timeline, and their filters, which are part of the address: `#/timeline/lines?node=pve3`. */
 import { ClipboardList, Logs, ScrollText, Siren } from '@lucide/vue';
 import { computed, type WritableComputedRef } from 'vue';
-import { goTo, route } from '../routing/route.ts';
+import { goTo, route } from './route.ts';
 
 /** `key` follows `g` in a shortcut. */
 export const VIEWS = [

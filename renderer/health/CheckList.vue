@@ -3,7 +3,7 @@ import { CircleCheck } from '@lucide/vue';
 import { computed } from 'vue';
 import { findingOfCheck } from '../../agent/health/check.ts';
 import type { Check } from '../../electron/host/api.ts';
-import FindingList from '../health/FindingList.vue';
+import FindingList from './FindingList.vue';
 import Fold from '../ui/Fold.vue';
 import { count } from '../words/time.ts';
 

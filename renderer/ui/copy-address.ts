@@ -1,12 +1,12 @@
 /** Copies the address of something in the app, for a colleague or a note. */
 import { Link } from '@lucide/vue';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
-import type { MenuEntry } from '../ui/Menu.vue';
-import { fragmentOf, linkOf } from './address.ts';
-import { route } from './route.ts';
-import type { Target } from './route.ts';
+import type { MenuEntry } from './Menu.vue';
+import { fragmentOf, linkOf } from '../routing/address.ts';
+import { route } from '../routing/route.ts';
+import type { Target } from '../routing/route.ts';
 
 /** Without a target, the address of what is shown now, with the operation beside it. */
 export function copyAddress(target: Target | null = null): void {

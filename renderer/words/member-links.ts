@@ -1,6 +1,6 @@
 /** The links between members: which are down, whose fault that is, and words for them. Pure. */
 import type { ClusterMember, ClusterView, MemberLink, PeerLink } from '../../electron/host/api.ts';
-import { clockTime, latency } from '../words/time.ts';
+import { clockTime, latency } from './time.ts';
 
 /** Two members, and the links between them that are down. */
 export interface BrokenPair {

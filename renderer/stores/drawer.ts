@@ -3,8 +3,8 @@ import { defineStore } from 'pinia';
 import { computed, ref, shallowReactive, watch } from 'vue';
 import type { OperationView } from '../../electron/host/api.ts';
 import { goTo, route } from '../routing/route.ts';
-import { useFleet } from '../stores/fleet.ts';
-import { leavesAtMs, recent } from './recent.ts';
+import { useFleet } from './fleet.ts';
+import { leavesAtMs, recent } from './recent-operations.ts';
 
 /** How long a new node stays selected on the ring, in milliseconds. */
 const WELCOME_MS = 8_000;

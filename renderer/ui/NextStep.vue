@@ -4,7 +4,7 @@ import { computed } from 'vue';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
-import Button from '../ui/Button.vue';
+import Button from './Button.vue';
 import { mayJoin } from '../words/cluster-words.ts';
 
 /** The buttons of an empty page: to a first cluster, or to the hosts when their cluster is unreachable. */

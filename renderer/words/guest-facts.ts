@@ -1,6 +1,6 @@
 /** Guests as the page shows them: words, order, groups, search. Pure. */
 import type { GuestsRequest, GuestView, OperationView } from '../../electron/host/api.ts';
-import type { Tone } from '../words/host-words.ts';
+import type { Tone } from './host-words.ts';
 
 export interface GuestState {
   readonly tone: Tone;

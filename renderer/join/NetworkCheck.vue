@@ -3,7 +3,7 @@ import { onMounted, shallowRef } from 'vue';
 import type { Check } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
-import CheckList from '../join/CheckList.vue';
+import CheckList from '../health/CheckList.vue';
 import Loading from '../ui/Loading.vue';
 
 /** A second of packets between this host and the other free ones, before it founds a cluster. */

@@ -3,8 +3,8 @@ import { computed, onBeforeUnmount, useTemplateRef, watch } from 'vue';
 import { reducedMotion } from '../design/environment.ts';
 import { BETWEEN_LINES, around, chord, hops, pathOf, round } from './geometry.ts';
 import type { RingLayout, Size } from './geometry.ts';
-import { linkNames, wholeBreaks } from './member-links.ts';
-import type { BrokenPair } from './member-links.ts';
+import { linkNames, wholeBreaks } from '../words/member-links.ts';
+import type { BrokenPair } from '../words/member-links.ts';
 
 const { layout, nodeIds, live, links, broken, size, tone, turning, failing } = defineProps<{
   layout: RingLayout;

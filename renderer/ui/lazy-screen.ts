@@ -1,6 +1,6 @@
 /** Loads the code of a screen when it is first opened. */
 import { defineAsyncComponent, type Component } from 'vue';
-import Loading from '../ui/Loading.vue';
+import Loading from './Loading.vue';
 
 const RELOADS = 'ringmaster.reloads-for-a-screen';
 const MAX_RELOADS = 3;

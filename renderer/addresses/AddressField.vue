@@ -1,6 +1,6 @@
 <script setup lang="ts">
 import { computed, nextTick, ref, useTemplateRef, watch } from 'vue';
-import SelectInput from '../../ui/SelectInput.vue';
+import SelectInput from '../ui/SelectInput.vue';
 import type { Offer } from './address-offers.ts';
 
 /** A node's address on a link: chosen from its interfaces, or typed. */

@@ -2,12 +2,12 @@
 import { computed, ref, shallowRef, watch, type ComputedRef, type Ref } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
-import { useDrawer } from '../operation/drawer.ts';
+import { useDrawer } from '../stores/drawer.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useToasts } from '../stores/toasts.ts';
-import { useHostDrag } from '../topology/drag-host.ts';
-import { nameOf, runs } from './guest-facts.ts';
-import { useGuests } from './guests.ts';
+import { useHostDrag } from './drag-host.ts';
+import { nameOf, runs } from '../words/guest-facts.ts';
+import { useGuests } from '../stores/guests.ts';
 
 interface GuestDrag {
   readonly name: string;

@@ -1,8 +1,8 @@
 /** corosync.conf for Monaco: colours, folding, format and renaming, all from agent/conf. */
 import type * as Monaco from 'monaco-editor/editor/editor.api.js';
-import { completions, foldings, format, hover, nameAt, outline, renameNode } from '../../../agent/conf/index.ts';
-import { valueRange } from '../../../agent/conf/syntax.ts';
-import { useToasts } from '../../stores/toasts.ts';
+import { completions, foldings, format, hover, nameAt, outline, renameNode } from '../../agent/conf/index.ts';
+import { valueRange } from '../../agent/conf/syntax.ts';
+import { useToasts } from '../stores/toasts.ts';
 import { rangeOf, registerHelp } from './text-help.ts';
 
 const ONLY_NODE_CAN_BE_RENAMED = 'Only a node can be renamed: go to its name.';

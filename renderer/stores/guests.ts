@@ -5,8 +5,8 @@ import type { ClusterGuests, GuestView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { isHidden } from '../design/environment.ts';
-import { useFleet } from '../stores/fleet.ts';
-import { doingNow, keepSame, lastKnown, stateOf, type GuestState } from './guest-facts.ts';
+import { useFleet } from './fleet.ts';
+import { doingNow, keepSame, lastKnown, stateOf, type GuestState } from '../words/guest-facts.ts';
 
 const USUALLY_EVERY_MS = 2_000;
 /** Proxmox VE is asked less often: each answer takes its tool a second of a processor. */

@@ -14,10 +14,10 @@ import {
   type CorosyncConf,
   type DerivedValue,
   type Dialect,
-} from '../../agent/conf/index.ts';
-import { afterFailures, survivableFailures } from '../../agent/quorum/failures.ts';
-import { count } from './time.ts';
-import type { Setting } from '../configuration/form/settings.ts';
+} from '../../../agent/conf/index.ts';
+import { afterFailures, survivableFailures } from '../../../agent/quorum/failures.ts';
+import { count } from '../../words/time.ts';
+import type { Setting } from './settings.ts';
 
 const NAMES: Readonly<Record<string, string>> = {
   'totem.version': 'File format',

@@ -1,8 +1,8 @@
 /** The facts about a node that cards, rows and marks show. Pure. */
 import type { ClusterMember, ClusterView, LinkStatus, MemberDown, ShownReport } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
-import { linkNames, linksToBlame } from './member-links.ts';
-import type { BrokenPair } from './member-links.ts';
+import { linkNames, linksToBlame } from '../words/member-links.ts';
+import type { BrokenPair } from '../words/member-links.ts';
 import { shortNames } from './short-names.ts';
 
 /** Only plain values, so that two can be compared: what has not changed is not drawn again. */
