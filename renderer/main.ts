@@ -1,10 +1,42 @@
 import { createPinia } from 'pinia';
-import { createApp } from 'vue';
+import { createApp, watch } from 'vue';
 import App from './App.vue';
+import { backend, keepConnected } from './connection/backend.ts';
+import { heard, watchFreshness } from './connection/freshness.ts';
 import './design/tokens.css';
 import './design/base.css';
 import './design/classes.css';
-import { startStores } from './stores/start.ts';
+import { isHidden } from './design/environment.ts';
+import { useEventLog } from './stores/event-log.ts';
+import { tellTreeChanged, useFleet } from './stores/fleet.ts';
+
+/** Feeds the stores from the back end. Call once, after Pinia is installed. */
+function startStores(): void {
+  const fleet = useFleet();
+  const log = useEventLog();
+  const subscribe = async (): Promise<void> => {
+    fleet.take(await backend.watch(isHidden.value ? 'hidden' : 'visible'));
+    heard();
+  };
+  // Without a connection this fails, and the next connection subscribes by itself.
+  watch(isHidden, () => subscribe().catch(() => undefined));
+  watchFreshness();
+  keepConnected(
+    {
+      beat: heard,
+      snapshot: (snapshot) => {
+        heard();
+        fleet.take(snapshot);
+      },
+      event: (event) => log.add(event),
+      treeChanged: tellTreeChanged,
+    },
+    async () => {
+      await subscribe();
+      log.take(await backend.eventLog());
+    },
+  );
+}
 
 const app = createApp(App);
 app.use(createPinia());

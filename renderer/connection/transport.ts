@@ -89,3 +89,8 @@ async function leaveWhenLoggedOut(): Promise<void> {
   const answer = await fetch('/', { method: 'HEAD' }).catch(() => null);
   if (answer?.status === 401) window.location.reload();
 }
+
+/** Only the service on a management host has a login, and only it serves the page over HTTPS (electron/browser.ts). */
+export const hasLogin = location.protocol === 'https:';
+
+export const logOut = (): void => location.assign('/logout');

@@ -1,17 +1,39 @@
 <script setup lang="ts">
 import { FitAddon } from '@xterm/addon-fit';
-import { Terminal } from '@xterm/xterm';
+import { Terminal, type ITheme } from '@xterm/xterm';
 import '@xterm/xterm/css/xterm.css';
 import { RotateCw } from '@lucide/vue';
 import { nextTick, onBeforeUnmount, onMounted, ref, useTemplateRef, watch, watchEffect } from 'vue';
 import type { ConsoleOutput } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
+import { tokenColour } from '../design/environment.ts';
 import { useTheme } from '../stores/theme.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Button from '../ui/Button.vue';
-import { terminalTheme } from './terminal-theme.ts';
 import { type ConsoleTab, hostNameOf } from './consoles.ts';
+
+const ANSI = ['black', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'white'] as const;
+
+/** The colours of a terminal, from the tokens of the page. Reads the tokens as they are now. */
+function terminalTheme(): ITheme {
+  const theme: ITheme = {
+    background: tokenColour('ground'),
+    foreground: tokenColour('text'),
+    cursor: tokenColour('accent'),
+    cursorAccent: tokenColour('ground'),
+    selectionBackground: tokenColour('accent-line'),
+    scrollbarSliderBackground: tokenColour('line-strong'),
+    scrollbarSliderHoverBackground: tokenColour('line-control'),
+    scrollbarSliderActiveBackground: tokenColour('line-control'),
+  };
+  for (const name of ANSI) {
+    const bright = `bright${name.charAt(0).toUpperCase()}${name.slice(1)}` as `bright${Capitalize<typeof name>}`;
+    theme[name] = tokenColour(`ansi-${name}`);
+    theme[bright] = tokenColour(`ansi-bright-${name}`);
+  }
+  return theme;
+}
 
 const { tab, active } = defineProps<{ tab: ConsoleTab; active: boolean }>();
 const emit = defineEmits<{ opened: [consoleId: string | null]; leave: [] }>();

@@ -1,6 +1,5 @@
-/** The clock and the user's media settings as refs. */
-import { onScopeDispose, ref, watch } from 'vue';
-import type { Ref } from 'vue';
+/** Follows the browser: its clock, the media settings of the user, what is in sight, and the colours of the theme. */
+import { computed, onScopeDispose, ref, watch, type ComputedRef, type Ref } from 'vue';
 
 function follow(query: string): Ref<boolean> {
   const list = window.matchMedia(query);
@@ -37,4 +36,57 @@ export function useNow(): Ref<number> {
     if (users === 0) windClock();
   });
   return now;
+}
+
+/**
+ * Reads a colour of tokens.css as it is now. Neither a canvas nor xterm parses `light-dark()`, so the browser computes
+ * it.
+ */
+export function tokenColour(token: string): string {
+  const probe = document.createElement('span');
+  probe.hidden = true;
+  probe.style.color = `var(--${token})`;
+  document.body.append(probe);
+  const { color } = getComputedStyle(probe);
+  probe.remove();
+  return color;
+}
+
+/** Tells whether an element can be seen: it is in the visible part of a window that is not hidden. */
+export function useInSight(element: Readonly<Ref<HTMLElement | null>>): ComputedRef<boolean> {
+  const [isInView, isShown] = [ref(false), ref(!document.hidden)];
+  const observer = new IntersectionObserver((entries) => (isInView.value = entries.at(-1)?.isIntersecting === true));
+  const look = (): void => void (isShown.value = !document.hidden);
+  document.addEventListener('visibilitychange', look);
+  watch(element, (present) => {
+    observer.disconnect();
+    if (present !== null) observer.observe(present);
+  });
+  onScopeDispose(() => {
+    observer.disconnect();
+    document.removeEventListener('visibilitychange', look);
+  });
+  return computed(() => isInView.value && isShown.value);
+}
+
+const LOOK_EVERY_MS = 4000;
+
+/**
+ * Looks at the files again and again, where nobody tells of their changes. `look` is called while the window is
+ * visible, and again only after it has ended.
+ */
+export function useRegularLook(look: () => Promise<void>): void {
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  let ended = false;
+  const again = (): void => {
+    timer = setTimeout(async () => {
+      if (document.visibilityState === 'visible') await look();
+      if (!ended) again();
+    }, LOOK_EVERY_MS);
+  };
+  again();
+  onScopeDispose(() => {
+    ended = true;
+    clearTimeout(timer);
+  });
 }

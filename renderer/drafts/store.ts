@@ -1,11 +1,31 @@
 /** The drafts of this browser or desktop, as a store that the screens and the sidebar follow. */
 import { defineStore } from 'pinia';
 import { shallowRef, watch } from 'vue';
-import { demoRunOf } from '../demo/demo-ids.ts';
-import { draftStorage } from '../demo/draft-storage.ts';
+import { demoRunOf } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { openDrafts } from './drafts.ts';
+import { openDrafts, type Stored } from './drafts.ts';
 import type { Draft, DraftText } from './drafts.ts';
+
+/** The name of a draft ends with its key, which begins with the encoded id of its cluster. */
+const isOfDemo = (name: string): boolean =>
+  demoRunOf(name.replace(/^ringmaster\.draft\./, '').replace('%3A', ':')) !== null;
+
+/**
+ * Keeps the drafts of the demo for this window only: they survive a reload, and never lie among the user's real
+ * drafts.
+ */
+function draftStorage(lasting: Stored, ofWindow: Stored): Stored {
+  const placeOf = (name: string): Stored => (isOfDemo(name) ? ofWindow : lasting);
+  return {
+    get length() {
+      return lasting.length + ofWindow.length;
+    },
+    key: (index) => (index < lasting.length ? lasting.key(index) : ofWindow.key(index - lasting.length)),
+    getItem: (name) => placeOf(name).getItem(name),
+    setItem: (name, value) => placeOf(name).setItem(name, value),
+    removeItem: (name) => placeOf(name).removeItem(name),
+  };
+}
 
 export const useDrafts = defineStore('drafts', () => {
   const drafts = openDrafts(draftStorage(localStorage, sessionStorage), Date.now);

@@ -4,7 +4,6 @@ import { computed, defineAsyncComponent, ref, useTemplateRef, watch } from 'vue'
 import { isSecretPath } from '../../agent/secret-path.ts';
 import type { TreeEntry } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
-import { isFirewallFile, ownerOfFile } from '../firewall/paths.ts';
 import { goTo, type Target } from '../routing/route.ts';
 import { useToasts } from '../stores/toasts.ts';
 import Badge from '../ui/Badge.vue';
@@ -20,6 +19,7 @@ import { bytes as bytesWords, shortDate } from '../words/time.ts';
 import ConflictDialog from './ConflictDialog.vue';
 import { modeWords } from '../connection/decode.ts';
 import { languageOf } from '../editor/file-languages.ts';
+import { isFirewallFile, ownerOfFile } from '../words/firewall-words.ts';
 import { useOpenFile } from './open-file.ts';
 import type { FilePlace } from './open-file.ts';
 

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { FilePlus, FileText, FolderPlus, FolderTree, History, RefreshCw, Upload } from '@lucide/vue';
 import { computed, onBeforeUnmount, ref, shallowRef, useTemplateRef, watch } from 'vue';
+import { useRegularLook } from '../design/environment.ts';
 import { draftKey } from '../drafts/drafts.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { goTo, route } from '../routing/route.ts';
@@ -22,11 +23,9 @@ import type { FileDialog, FileMenuContext } from './file-menu.ts';
 import FileEditor from './FileEditor.vue';
 import FileTree from './FileTree.vue';
 import FileHistoryDialog from './FileHistoryDialog.vue';
-import { useListings } from './listings.ts';
+import { servesFiles, useListings } from './listings.ts';
 import type { FileNode } from './listings.ts';
 import NameDialog from './NameDialog.vue';
-import { useRegularLook } from './regular-look.ts';
-import { servesFiles } from './sources.ts';
 import UploadDialog from './UploadDialog.vue';
 
 const fleet = useFleet();

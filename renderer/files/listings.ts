@@ -1,7 +1,7 @@
 /** The opened folders of /etc/pve, read from one host and kept current: only the pages that are on the screen. */
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { ComputedRef, Ref } from 'vue';
-import type { PageQuery, TreeEntry } from '../../electron/host/api.ts';
+import type { HostView, PageQuery, TreeEntry } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
 import { entryIn, PAGE, parentOf, Rows } from './rows.ts';
@@ -210,4 +210,11 @@ export function useListings(hostId: Readonly<Ref<string | null>>): Listings {
     reload,
     look,
   };
+}
+
+/** The hosts whose files the page can show. Is the host connected, and does its /etc/pve work? */
+export function servesFiles(host: HostView): boolean {
+  if (host.connection.kind !== 'connected') return false;
+  if (host.filesOverSsh === true) return host.report?.trouble?.part !== 'files';
+  return host.agent.kind === 'running' && (host.report?.fileSystem ?? null) !== null;
 }

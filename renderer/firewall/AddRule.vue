@@ -6,7 +6,7 @@ import Button from '../ui/Button.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
 import { aboutMacro, nameOf } from '../words/firewall-words.ts';
-import { isPort, ruleLine, type NewRule } from './new-rule.ts';
+import { isPort, ruleLine, type NewRule } from './edit-text.ts';
 
 /** A rule in words, which becomes a line of the file. */
 const { cluster, disabled } = defineProps<{

@@ -10,8 +10,7 @@ import { useDrawer } from '../stores/drawer.ts';
 import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
-import { ALWAYS_LET_THROUGH } from '../words/firewall-words.ts';
-import { nodeOfFile } from './paths.ts';
+import { ALWAYS_LET_THROUGH, nodeOfFile } from '../words/firewall-words.ts';
 
 /** Shows what changes, and then has all nodes try it. */
 const { cluster, edits, onProxmox } = defineProps<{

@@ -18,8 +18,8 @@ import { useOwnApply } from '../apply/own-apply.ts';
 import ProblemList from '../editor/ProblemList.vue';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
+import { useRegularLook } from '../design/environment.ts';
 import ConflictDialog from '../files/ConflictDialog.vue';
-import { useRegularLook } from '../files/regular-look.ts';
 import { goTo, route, type Target } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
@@ -31,7 +31,14 @@ import ScreenFrame from '../ui/ScreenFrame.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import Tabs from '../ui/Tabs.vue';
 import { readOnlyWords } from '../words/cluster-words.ts';
-import { ALWAYS_LET_THROUGH, guestWords } from '../words/firewall-words.ts';
+import {
+  ALWAYS_LET_THROUGH,
+  CLUSTER_FILE,
+  fileOfNode,
+  guestWords,
+  nodeOfFile,
+  ownerOfFile,
+} from '../words/firewall-words.ts';
 import ApplyFirewall from './ApplyFirewall.vue';
 import AskLine from './AskLine.vue';
 import { firstFile } from './edit-text.ts';
@@ -39,7 +46,6 @@ import FirewallWarnings from './FirewallWarnings.vue';
 import { givenRules, givenWarnings, tellingNode } from './given-rules.ts';
 import NodeStates from './NodeStates.vue';
 import { useFirewallFiles } from './open-files.ts';
-import { CLUSTER_FILE, fileOfNode, nodeOfFile, ownerOfFile } from './paths.ts';
 import RulesPane from './RulesPane.vue';
 
 /** The firewall of one cluster: the question, the file of all nodes and those of single ones. */

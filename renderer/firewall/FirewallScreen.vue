@@ -1,7 +1,7 @@
 <script setup lang="ts">
 import { BrickWallShield } from '@lucide/vue';
 import { computed } from 'vue';
-import { servesFiles } from '../files/sources.ts';
+import { servesFiles } from '../files/listings.ts';
 import { useFleet } from '../stores/fleet.ts';
 import NextStep from '../ui/NextStep.vue';
 import EmptyState from '../ui/EmptyState.vue';

@@ -2,7 +2,7 @@
 import { LockOpen } from '@lucide/vue';
 import { computed } from 'vue';
 import type { Diagnostic } from '../../agent/conf/index.ts';
-import { optionIn, parseFirewall, type Action } from '../../agent/firewall/conf/index.ts';
+import { optionIn, parseFirewall, type FirewallFile, type Action } from '../../agent/firewall/conf/index.ts';
 import type { GuestFirewall } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
 import Fold from '../ui/Fold.vue';
@@ -12,8 +12,22 @@ import { guestWords } from '../words/firewall-words.ts';
 import AddRule from './AddRule.vue';
 import { addRule, setOption } from './edit-text.ts';
 import type { GivenRules } from './given-rules.ts';
-import { isOn, policyOf, type Policy } from './options.ts';
 import RuleList from './RuleList.vue';
+
+// Reads the options of the firewall files. The last one counts.
+
+const optionOf = ({ options }: FirewallFile, name: string): string | undefined =>
+  options.findLast(({ key }) => key.text === name)?.value.text;
+
+/** The cluster's firewall is off, and that of a node on, until the file says otherwise. */
+const isOn = (file: FirewallFile, isOfNode: boolean): boolean =>
+  Number(optionOf(file, 'enable') ?? (isOfNode ? 1 : 0)) > 0;
+
+type Policy = 'policy_in' | 'policy_out';
+
+const policyOf = (cluster: FirewallFile, name: Policy): Action =>
+  (['ACCEPT', 'DROP', 'REJECT'] as const).find((one) => one === optionOf(cluster, name)?.toUpperCase()) ??
+  (name === 'policy_in' ? 'DROP' : 'ACCEPT');
 
 /** A firewall file as sentences, from what is asked first to what holds for the rest. */
 const { cluster, disabled, given, guest, node, onProxmox, problems } = defineProps<{

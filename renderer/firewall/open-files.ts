@@ -5,7 +5,7 @@ import type { FirewallText } from '../../electron/host/api.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { useOpenFile, type OpenFile } from '../files/open-file.ts';
 import { onTreeChanged } from '../stores/fleet.ts';
-import { isFirewallFile } from './paths.ts';
+import { isFirewallFile } from '../words/firewall-words.ts';
 
 export interface FirewallFiles {
   open(path: string): OpenFile;

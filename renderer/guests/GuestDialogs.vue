@@ -1,4 +1,5 @@
 <script setup lang="ts">
+import type { GuestQuestion } from '../stores/dialogs.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import BackupDialog from './BackupDialog.vue';
 import CloneDialog from './CloneDialog.vue';
@@ -11,7 +12,6 @@ import RollbackDialog from './RollbackDialog.vue';
 import SnapshotDialog from './SnapshotDialog.vue';
 import CreateGuestDialog from './create/CreateGuestDialog.vue';
 import { nameOf } from '../words/guest-facts.ts';
-import type { GuestQuestion } from './questions.ts';
 import { sendRequest } from './request.ts';
 
 /** `clusterId` may be the id of a host that is in no cluster. */

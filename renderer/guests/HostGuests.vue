@@ -3,7 +3,7 @@ import { computed, ref, shallowRef, watch } from 'vue';
 import type { ClusterGuests, GuestView, HostGuestsRequest } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';
-import { useRegularLook } from '../files/regular-look.ts';
+import { useRegularLook } from '../design/environment.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Badge from '../ui/Badge.vue';

@@ -6,8 +6,7 @@ import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import { count } from '../words/time.ts';
 import { CONTAINERS_PAUSE } from '../words/guest-facts.ts';
-import { lastSpread } from './migrating-away.ts';
-import { useRequest } from './request.ts';
+import { lastSpread, useRequest } from './request.ts';
 
 /** Migrates the guests of a node to the others, before it leaves or is switched off. Nothing when there is no guest to migrate. */
 const { clusterId, facts } = defineProps<{ clusterId: string; facts: StopFacts }>();

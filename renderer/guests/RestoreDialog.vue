@@ -9,7 +9,7 @@ import SelectInput from '../ui/SelectInput.vue';
 import Switch from '../ui/Switch.vue';
 import { bytes, shortDate } from '../words/time.ts';
 import { nameOf } from '../words/guest-facts.ts';
-import { useGuestsAt } from './guests-at.ts';
+import { useGuestsAt } from './host-guests.ts';
 import { fileOf, volumesOf } from './images.ts';
 import { useMaterial } from './material.ts';
 import { roomsOf } from './place-rooms.ts';

@@ -1,13 +1,17 @@
 /** The guests of the hosts that are in no cluster. */
+import { MonitorPlay } from '@lucide/vue';
 import { defineStore } from 'pinia';
-import { computed, shallowReactive, watch } from 'vue';
-import type { ClusterGuests } from '../../electron/host/api.ts';
+import { computed, shallowReactive, watch, type ComputedRef } from 'vue';
+import type { ClusterGuests, GuestView, HostView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
-import { useRegularLook } from '../files/regular-look.ts';
+import { useRegularLook } from '../design/environment.ts';
+import { goTo } from '../routing/route.ts';
 import { useFleet } from '../stores/fleet.ts';
+import { useGuests } from '../stores/guests.ts';
+import type { MenuEntry } from '../ui/Menu.vue';
 import { doingNow, keepSame, stateOf, type ShownGuest } from '../words/guest-facts.ts';
-import { mayHaveOwnGuests, placeOfHost } from './place.ts';
+import { addressIn, mayHaveOwnGuests, placeOfHost } from './place.ts';
 
 export const useHostGuests = defineStore('host-guests', () => {
   const fleet = useFleet();
@@ -44,3 +48,18 @@ export const useHostGuests = defineStore('host-guests', () => {
 
   return { places, on, missing, follow };
 });
+
+/** The known guests of one place. `id`: of the shown cluster, or of a host that is in none. */
+export function useGuestsAt(id: string): ComputedRef<readonly GuestView[]> {
+  const [fleet, ofCluster, ofHosts] = [useFleet(), useGuests(), useHostGuests()];
+  return computed(
+    () => (fleet.cluster?.id === id ? ofCluster.guests : ofHosts.on(id)?.map(({ guest }) => guest)) ?? [],
+  );
+}
+
+/** The entry for its guests in the menu of a host. Empty for a node of a cluster. */
+export function hostGuestsEntries(host: HostView): MenuEntry[] {
+  if (!mayHaveOwnGuests(host)) return [];
+  const run = (): void => goTo(addressIn(placeOfHost(host), null));
+  return [{ kind: 'item', text: 'Show its guests', icon: MonitorPlay, testId: 'show-host-guests', run }];
+}

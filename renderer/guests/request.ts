@@ -1,5 +1,5 @@
 /** Sends a request for guests, and shows its operation. */
-import type { GuestsRequest } from '../../electron/host/api.ts';
+import type { GuestsRequest, OperationView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall, type Call } from '../connection/call.ts';
 import { useDrawer } from '../stores/drawer.ts';
@@ -20,3 +20,17 @@ export function useRequest(
     });
   return { busy, error, send };
 }
+
+/**
+ * The operation that migrates the guests of a node to the others. The last one that was begun after this time; null
+ * without one.
+ */
+export const lastSpread = (
+  operations: readonly OperationView[],
+  clusterId: string,
+  sinceMs: number,
+): OperationView | null =>
+  operations
+    .filter((one) => one.clusterId === clusterId && one.guests?.doing === 'spread')
+    .filter(({ startedMs, state }) => state === 'running' || startedMs >= sinceMs)
+    .toSorted((a, b) => b.startedMs - a.startedMs)[0] ?? null;

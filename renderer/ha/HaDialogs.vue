@@ -1,10 +1,10 @@
 <script setup lang="ts">
 import { backend } from '../connection/backend.ts';
+import type { HaQuestion } from '../stores/dialogs.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import AddToHaDialog from './AddToHaDialog.vue';
 import RuleDialog from './RuleDialog.vue';
-import type { HaQuestion } from './questions.ts';
 
 const { clusterId } = defineProps<{ clusterId: string; ask: HaQuestion }>();
 const emit = defineEmits<{ close: [] }>();

@@ -1,11 +1,11 @@
 <script setup lang="ts">
 import { computed, ref, watch } from 'vue';
 import { backend } from '../connection/backend.ts';
+import type { NamedResource } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Field from '../ui/Field.vue';
 import SelectInput from '../ui/SelectInput.vue';
-import type { NamedResource } from './questions.ts';
 
 /** Keeps a guest or a service together with another one, apart from it, or on a node. */
 const { about, clusterId, done, others } = defineProps<{

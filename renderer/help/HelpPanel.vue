@@ -2,13 +2,12 @@
 import { BookOpen, X } from '@lucide/vue';
 import { computed, shallowRef } from 'vue';
 import type { Place } from '../../agent/cli/manual/links.ts';
-import { showAbout, showShortcuts } from '../routing/overlays.ts';
+import { helpOpen, showAbout, showShortcuts } from '../routing/overlays.ts';
 import { route } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
-import { helpOpen } from './help.ts';
 import { CONTENTS, PAGES, SCREENS_PAGE } from './manual-pages.ts';
 import ManualDialog from './ManualDialog.vue';
 import ManualText from './ManualText.vue';

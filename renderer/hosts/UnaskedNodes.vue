@@ -1,11 +1,20 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import { listed } from '../../agent/conf/named-node.ts';
+import type { ClusterMember, ClusterView, HostView } from '../../electron/host/api.ts';
 import { route, type Screen } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import Button from '../ui/Button.vue';
-import { unaskedNodes } from './unasked-nodes.ts';
+
+/**
+ * The nodes of a cluster that the app has not asked, because they are not in its list of hosts. A host that waits for
+ * its key or its password has not told its cluster yet, and is known by its name alone.
+ */
+const unaskedNodes = ({ members }: Pick<ClusterView, 'members'>, hosts: readonly HostView[]): ClusterMember[] =>
+  members.filter(
+    ({ hostId, name }) => hostId === null && !hosts.some(({ host, report }) => report === null && host.name === name),
+  );
 
 /** Says on every screen which nodes the app has not asked, and offers to add them. */
 const fleet = useFleet();

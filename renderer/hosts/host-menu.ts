@@ -3,7 +3,7 @@ import { Download, KeyRound, LogIn, Pencil, RefreshCw, Rotate3d, Trash2, Unplug 
 import type { HostView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { consoleEntries } from '../console/console-menu.ts';
-import { hostGuestsEntries } from '../guests/host-guests-entry.ts';
+import { hostGuestsEntries } from '../guests/host-guests.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';

@@ -4,9 +4,9 @@ import { messageOf } from '../../agent/result.ts';
 import type { LinkHistory } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
+import { useInSight } from '../design/environment.ts';
 import { clockTime } from '../words/time.ts';
 import { graphsOf, SPANS, type Mark, type Span } from './graphs.ts';
-import { useInSight } from './in-sight.ts';
 import { useIncidentMarks } from './incident-marks.ts';
 import TimeGraph from './TimeGraph.vue';
 

@@ -1,7 +1,7 @@
 /** Draws one graph with uPlot. This file is loaded with the first graph that comes into sight. */
 import UPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
-import { tokenColour } from '../design/token-colour.ts';
+import { tokenColour } from '../design/environment.ts';
 import { minuteTime } from '../words/time.ts';
 import type { Graph, Mark } from './graphs.ts';
 

@@ -16,10 +16,9 @@ import Loading from '../ui/Loading.vue';
 import WitnessOffer from './WitnessOffer.vue';
 import { clockTime, count, duration } from '../words/time.ts';
 import { useDrawer } from '../stores/drawer.ts';
-import { remediesOf } from './remedies.ts';
 import OperationIcon from './OperationIcon.vue';
 import { runbook } from './runbook.ts';
-import { shownSteps } from './steps.ts';
+import { remediesOf, shownSteps } from './steps.ts';
 import StepLine from './StepLine.vue';
 
 /** One operation: its live steps, its result, and ways to fix a failure. */

@@ -1,6 +1,14 @@
 <script setup lang="ts">
+import { CircleAlert, CircleCheck, CircleSlash, LoaderCircle } from '@lucide/vue';
 import type { OperationView } from '../../electron/host/api.ts';
-import { STATE_ICONS } from './state-icons.ts';
+
+/** The icon of an operation, by its state. */
+const STATE_ICONS = {
+  running: LoaderCircle,
+  done: CircleCheck,
+  failed: CircleAlert,
+  cancelled: CircleSlash,
+} as const;
 
 const { state } = defineProps<{ state: OperationView['state'] }>();
 </script>

@@ -8,7 +8,7 @@ import { count } from '../words/time.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import OperationIcon from './OperationIcon.vue';
 import OperationsDrawer from './OperationsDrawer.vue';
-import { stepLine } from './step-line.ts';
+import { stepLine } from './steps.ts';
 
 /** The one place for operations. It is always there and never grows, so that no operation moves or covers the page. */
 const drawer = useDrawer();

@@ -1,13 +1,12 @@
 <script setup lang="ts">
 import AboutDialog from '../help/AboutDialog.vue';
-import { toggleHelp } from '../help/help.ts';
 import { SCREENS } from '../routing/address.ts';
 import { goTo } from '../routing/route.ts';
 import { SCREEN_LABELS } from '../routing/screens.ts';
 import { VIEWS } from '../routing/timeline-views.ts';
 import PaletteDialog from './PaletteDialog.vue';
 import ShortcutsDialog from './ShortcutsDialog.vue';
-import { openPalette, overlay, showShortcuts } from '../routing/overlays.ts';
+import { openPalette, overlay, showShortcuts, toggleHelp } from '../routing/overlays.ts';
 import { useShortcuts } from '../ui/shortcuts.ts';
 
 /** The palette, the list of shortcuts, About, and the shortcuts that work on every page. */

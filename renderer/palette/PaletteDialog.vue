@@ -10,10 +10,27 @@ import type { Entry } from './entries.ts';
 import { find } from './match.ts';
 import { inGroups } from './order.ts';
 import type { Group } from './order.ts';
-import { recentIds, rememberRecent } from './recent.ts';
 import { settingEntries } from './setting-entries.ts';
 import { keyCaps } from '../ui/shortcuts.ts';
 import Name from '../ui/Name.vue';
+
+// Remembers the entries that were chosen in the palette lately, the newest first.
+
+const RECENT = 'ringmaster.recent';
+const MAX_RECENT = 12;
+
+function recentIds(): readonly string[] {
+  try {
+    const ids: unknown = JSON.parse(localStorage.getItem(RECENT) ?? '[]');
+    return Array.isArray(ids) ? ids.filter((id) => typeof id === 'string') : [];
+  } catch {
+    return [];
+  }
+}
+
+function rememberRecent(id: string): void {
+  localStorage.setItem(RECENT, JSON.stringify([id, ...recentIds().filter((one) => one !== id)].slice(0, MAX_RECENT)));
+}
 
 const { start } = defineProps<{ start: string }>();
 const emit = defineEmits<{ close: [] }>();

@@ -1,14 +1,30 @@
 /** The actions of the app itself, for the palette and its shortcuts. */
-import { CircleQuestionMark, FileUp, Info, Keyboard, Link, LogOut, Plus } from '@lucide/vue';
+import { CircleQuestionMark, FileUp, Info, Keyboard, Link, LogOut, Monitor, Moon, Plus, Sun } from '@lucide/vue';
+import { hasLogin, logOut } from '../connection/transport.ts';
 import { demoEntries } from '../demo/demo-menu.ts';
-import { toggleHelp } from '../help/help.ts';
 import { copyAddress } from '../ui/copy-address.ts';
-import { hasLogin, logOut } from '../shell/log-out.ts';
-import { themeEntries } from '../shell/theme-entries.ts';
 import { useDialogs } from '../stores/dialogs.ts';
 import { chooseLogs } from '../timeline/dropped-logs.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { showAbout, showShortcuts } from '../routing/overlays.ts';
+import { showAbout, showShortcuts, toggleHelp } from '../routing/overlays.ts';
+import { useTheme } from '../stores/theme.ts';
+
+/** The menu of themes, also found by the palette. */
+export function themeEntries(): MenuEntry[] {
+  const theme = useTheme();
+  const choices = [
+    { choice: 'system', text: 'System', icon: Monitor },
+    { choice: 'light', text: 'Light', icon: Sun },
+    { choice: 'dark', text: 'Dark', icon: Moon },
+  ] as const;
+  return choices.map(({ choice, text, icon }) => ({
+    kind: 'item',
+    text,
+    icon,
+    chosen: theme.choice === choice,
+    run: () => theme.choose(choice),
+  }));
+}
 
 export const appEntries = (): MenuEntry[] => [
   { kind: 'item', text: 'Add a host…', icon: Plus, run: () => useDialogs().open({ kind: 'add-host' }) },

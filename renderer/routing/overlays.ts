@@ -1,5 +1,5 @@
-/** Whether the palette, the list of shortcuts or About is open. */
-import { shallowRef } from 'vue';
+/** Says what is open over or beside the screen: the palette, the list of shortcuts, About, and the help. */
+import { ref, shallowRef, watch } from 'vue';
 
 /** `query`: what is in its field at first. */
 export const overlay = shallowRef<
@@ -9,3 +9,11 @@ export const overlay = shallowRef<
 export const openPalette = (query = ''): void => void (overlay.value = { kind: 'palette', query });
 export const showShortcuts = (): void => void (overlay.value = { kind: 'shortcuts' });
 export const showAbout = (): void => void (overlay.value = { kind: 'about' });
+
+const OPEN = 'ringmaster.help';
+
+/** It stays so at the next start. */
+export const helpOpen = ref(localStorage.getItem(OPEN) === 'yes');
+watch(helpOpen, (open) => (open ? localStorage.setItem(OPEN, 'yes') : localStorage.removeItem(OPEN)));
+
+export const toggleHelp = (): void => void (helpOpen.value = !helpOpen.value);

@@ -1,9 +1,8 @@
 /** The present address: the URL's fragment. */
 import { computed, shallowRef } from 'vue';
 import { showAbout } from './overlays.ts';
-import { SCREENS, fragmentOf, parseAddress } from './address.ts';
+import { demoRunOf, SCREENS, fragmentOf, parseAddress } from './address.ts';
 import type { Address, Screen } from './address.ts';
-import { demoRunOf } from '../demo/demo-ids.ts';
 
 export type { Screen } from './address.ts';
 

@@ -1,11 +1,10 @@
 <script setup lang="ts">
 import { CircleQuestionMark, LogOut, Search } from '@lucide/vue';
 import { computed } from 'vue';
+import { hasLogin, logOut } from '../connection/transport.ts';
 import { narrow } from '../design/environment.ts';
-import { isFirewallFile } from '../firewall/paths.ts';
-import { helpOpen, toggleHelp } from '../help/help.ts';
 import MarkFrame from '../marks/MarkFrame.vue';
-import { openPalette } from '../routing/overlays.ts';
+import { helpOpen, openPalette, toggleHelp } from '../routing/overlays.ts';
 import { keyCaps } from '../ui/shortcuts.ts';
 import { SCREENS } from '../routing/address.ts';
 import { route, screenLinks } from '../routing/route.ts';
@@ -16,10 +15,10 @@ import { useDrafts } from '../drafts/store.ts';
 import { useFleet } from '../stores/fleet.ts';
 import IconButton from '../ui/IconButton.vue';
 import Tooltip from '../ui/Tooltip.vue';
+import { isFirewallFile } from '../words/firewall-words.ts';
 import ClusterChoice from './ClusterChoice.vue';
 import LiveMark from './LiveMark.vue';
 import NotificationSwitch from './NotificationSwitch.vue';
-import { hasLogin, logOut } from './log-out.ts';
 import ThemeMenu from './ThemeMenu.vue';
 
 const fleet = useFleet();

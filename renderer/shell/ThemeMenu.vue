@@ -1,9 +1,9 @@
 <script setup lang="ts">
 import { Moon, Sun } from '@lucide/vue';
 import { computed } from 'vue';
+import { themeEntries } from '../palette/app-menu.ts';
 import { useTheme } from '../stores/theme.ts';
 import Menu from '../ui/Menu.vue';
-import { themeEntries } from './theme-entries.ts';
 
 const theme = useTheme();
 const entries = computed(themeEntries);

@@ -1,9 +1,44 @@
 /** The open dialog. There is at most one. */
 import { defineStore } from 'pinia';
 import { shallowRef } from 'vue';
-import type { EngineKind } from '../../electron/host/api.ts';
-import type { GuestQuestion } from '../guests/questions.ts';
-import type { HaQuestion } from '../ha/questions.ts';
+import type { EngineKind, GuestDetails, GuestView } from '../../electron/host/api.ts';
+
+/** The page asks these questions before it changes guests. Each has a dialog. */
+export type GuestQuestion =
+  | { readonly kind: 'shut-down' | 'stop' | 'destroy' | 'back-up'; readonly guests: readonly GuestView[] }
+  /** `target`: the name of the node that is proposed. */
+  | { readonly kind: 'move'; readonly guests: readonly GuestView[]; readonly target: string | null }
+  | { readonly kind: 'options' | 'snapshot' | 'clone' | 'template'; readonly guest: GuestView }
+  | {
+      readonly kind: 'rollback' | 'delete-snapshot';
+      readonly guest: GuestView;
+      readonly snapshot: GuestDetails['snapshots'][number];
+    }
+  | { readonly kind: 'resize'; readonly guest: GuestView; readonly slot: string }
+  | { readonly kind: 'create' }
+  /** `archive`: the backup that is proposed. */
+  | { readonly kind: 'restore'; readonly archive?: string };
+
+export interface NamedResource {
+  /** The name in requests: vm:100, service:nginx. */
+  readonly name: string;
+  /** The name that people read. */
+  readonly title: string;
+}
+
+/** The page asks these questions before it changes high availability. Each has a dialog. */
+export type HaQuestion =
+  /** `guest`: null to choose one. */
+  | { readonly kind: 'add'; readonly guest: GuestView | null }
+  | { readonly kind: 'pause' | 'fencing'; readonly guest: null }
+  | { readonly kind: 'remove'; readonly about: NamedResource }
+  | {
+      readonly kind: 'rule';
+      readonly about: NamedResource;
+      readonly others: readonly { readonly value: string; readonly text: string }[];
+      /** Called when the rule is there. */
+      readonly done: () => Promise<void>;
+    };
 
 /** The fields of the dialog for a host, as they are typed. */
 export interface HostForm {

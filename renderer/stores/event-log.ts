@@ -2,7 +2,7 @@
 import { defineStore } from 'pinia';
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { HostEvent } from '../../electron/host/api.ts';
-import { demoRunOf } from '../demo/demo-ids.ts';
+import { demoRunOf } from '../routing/address.ts';
 import { useFleet } from './fleet.ts';
 
 /** Events kept in the page. */

@@ -9,7 +9,7 @@ import type {
   ShownReport,
   Snapshot,
 } from '../../electron/host/api.ts';
-import { demoRunOf } from '../demo/demo-ids.ts';
+import { demoRunOf } from '../routing/address.ts';
 import { goTo, route } from '../routing/route.ts';
 
 const CHOSEN = 'ringmaster.cluster';

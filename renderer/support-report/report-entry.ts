@@ -1,7 +1,7 @@
 /** Begins a report to send. */
 import { Download } from '@lucide/vue';
+import { SPANS, USUAL_SPAN } from '../routing/timeline-views.ts';
 import { useDialogs } from '../stores/dialogs.ts';
-import { SPANS, USUAL_SPAN } from '../timeline/spans.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 
 export const saveReport = (clusterId: string, sinceMs = Date.now() - SPANS[USUAL_SPAN]): void =>

@@ -3,11 +3,10 @@ import { computed, useTemplateRef } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { route } from '../routing/route.ts';
-import { timeOfId } from './chosen-incident.ts';
+import { spanOf, SPANS } from '../routing/timeline-views.ts';
 import IncidentList from './IncidentList.vue';
 import NoAnswer from './NoAnswer.vue';
-import { useLogAnswer } from './node-logs.ts';
-import { spanOf, SPANS } from './spans.ts';
+import { timeOfId, useLogAnswer } from './node-logs.ts';
 
 const { cluster } = defineProps<{ cluster: ClusterView }>();
 

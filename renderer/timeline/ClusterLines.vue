@@ -13,8 +13,7 @@ import LogLine from './LogLine.vue';
 import NoAnswer from './NoAnswer.vue';
 import { useLogAnswer } from './node-logs.ts';
 import ReadingNotes from './ReadingNotes.vue';
-import { spanOf, SPANS } from './spans.ts';
-import { setFilters } from '../routing/timeline-views.ts';
+import { setFilters, spanOf, SPANS } from '../routing/timeline-views.ts';
 
 /** The raw lines of all nodes. The back end searches them, and the page holds only those that it shows. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();

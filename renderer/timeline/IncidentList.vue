@@ -7,12 +7,12 @@ import Button from '../ui/Button.vue';
 import EmptyState from '../ui/EmptyState.vue';
 import FilteredList from '../ui/FilteredList.vue';
 import { count, dayOf, isSameDay } from '../words/time.ts';
-import { incidentOf } from './chosen-incident.ts';
 import IncidentItem from './IncidentItem.vue';
 import LogFilters from './LogFilters.vue';
 import PastRing from './PastRing.vue';
 import ReadingNotes from './ReadingNotes.vue';
 import { setFilters } from '../routing/timeline-views.ts';
+import { incidentOf } from './node-logs.ts';
 
 /** The incidents of a cluster or of saved logs, the newest first, and the ring of the chosen one. */
 const { busy, cluster, explanation } = defineProps<{

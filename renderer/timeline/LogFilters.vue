@@ -4,8 +4,7 @@ import { route } from '../routing/route.ts';
 import Button from '../ui/Button.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import TextInput from '../ui/TextInput.vue';
-import { spanOf, SPANS, USUAL_SPAN, type Span } from './spans.ts';
-import { setFilters, useFilter } from '../routing/timeline-views.ts';
+import { setFilters, spanOf, SPANS, useFilter, USUAL_SPAN, type Span } from '../routing/timeline-views.ts';
 
 /** The filters that incidents and lines share. */
 const { names } = defineProps<{ names: readonly string[]; withSpan: boolean }>();

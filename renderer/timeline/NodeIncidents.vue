@@ -2,9 +2,9 @@
 import { computed, useTemplateRef } from 'vue';
 import { backend } from '../connection/backend.ts';
 import { fragmentOf } from '../routing/address.ts';
+import { SPANS, USUAL_SPAN } from '../routing/timeline-views.ts';
 import { moment } from '../words/time.ts';
 import { useLogAnswer } from './node-logs.ts';
-import { SPANS, USUAL_SPAN } from './spans.ts';
 
 /** The newest incidents of a node, in its panel. */
 const { clusterId, node } = defineProps<{ clusterId: string; node: string }>();

@@ -17,8 +17,7 @@ import ClusterIncidents from './ClusterIncidents.vue';
 import ClusterLines from './ClusterLines.vue';
 import { chooseLogs, dropped } from './dropped-logs.ts';
 import FileIncidents from './FileIncidents.vue';
-import { spanOf, SPANS } from './spans.ts';
-import { view, VIEWS, type View } from '../routing/timeline-views.ts';
+import { spanOf, SPANS, view, VIEWS, type View } from '../routing/timeline-views.ts';
 
 const [fleet, log] = [useFleet(), useEventLog()];
 

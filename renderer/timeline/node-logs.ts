@@ -1,7 +1,8 @@
 /** Keeps an answer from the logs of a cluster's nodes fresh, and asks nothing while it cannot be seen. */
 import { computed, onScopeDispose, ref, shallowRef, watch, type Ref, type ShallowRef } from 'vue';
+import type { Incident } from '../../electron/host/api.ts';
 import { asError } from '../connection/call.ts';
-import { useInSight } from '../link-history/in-sight.ts';
+import { useInSight } from '../design/environment.ts';
 import { useEventLog } from '../stores/event-log.ts';
 import { useFleet } from '../stores/fleet.ts';
 
@@ -98,4 +99,28 @@ export function useLogAnswer<Answer>({ ask, clusterId, element, isLive, key }: Q
     plan(0);
   };
   return { answer, error, busy, askNow };
+}
+
+// Finds the incident of an address.
+
+/** A log that is read later can correct the clocks and the cause, which are both part of an id. */
+const NEAR_MS = 30_000;
+
+/** An id begins with the time. Null for any other text. */
+export function timeOfId(id: string): number | null {
+  const time = /^(\d{1,14})-/.exec(id)?.[1];
+  return time === undefined ? null : Number(time);
+}
+
+export function incidentOf(incidents: readonly Incident[], id: string): Incident | null {
+  const atMs = timeOfId(id);
+  if (atMs === null) return null;
+  const distance = ({ begin }: Incident): number => Math.abs(Date.parse(begin) - atMs);
+  const isAlike = (one: Incident): boolean =>
+    distance(one) <= NEAR_MS && (one.nodes.length === 0 || one.nodes.some((node) => id.includes(node)));
+  return (
+    incidents.find((one) => one.id === id) ??
+    incidents.filter(isAlike).sort((a, b) => distance(a) - distance(b))[0] ??
+    null
+  );
 }

@@ -3,7 +3,7 @@ import { GripVertical, HousePlug, LoaderCircle, LogIn, Plus, Rotate3d, Wrench } 
 import { computed, ref } from 'vue';
 import type { ClusterView, HostView } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
-import { hostGuestsEntries } from '../guests/host-guests-entry.ts';
+import { hostGuestsEntries } from '../guests/host-guests.ts';
 import { useDrawer } from '../stores/drawer.ts';
 import { goTo } from '../routing/route.ts';
 import { useDialogs } from '../stores/dialogs.ts';

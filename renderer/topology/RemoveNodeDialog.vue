@@ -9,10 +9,10 @@ import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import MayStop from '../may-stop/MayStop.vue';
 import { useGuests } from '../stores/guests.ts';
-import { lastSpread } from '../guests/migrating-away.ts';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
 import RemovalVotes from '../apply/RemovalVotes.vue';
+import { lastSpread } from '../guests/request.ts';
 
 const { clusterId, nodeId } = defineProps<{ clusterId: string; nodeId: number }>();
 const emit = defineEmits<{ close: [] }>();

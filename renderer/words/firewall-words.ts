@@ -1,5 +1,13 @@
-/** The rules of the firewall as sentences. Pure. */
-import { MACROS, macroTraffic, protocolName, readProtocol, type Rule } from '../../agent/firewall/conf/index.ts';
+/** The rules of the firewall as sentences, and the paths of its files. Pure. */
+import {
+  CLUSTER_FILE,
+  guestOfFile,
+  MACROS,
+  macroTraffic,
+  protocolName,
+  readProtocol,
+  type Rule,
+} from '../../agent/firewall/conf/index.ts';
 import type { RuleInForce } from '../../agent/firewall/rules/in-force.ts';
 
 interface RuleWords {
@@ -76,3 +84,16 @@ export const ALWAYS_LET_THROUGH =
 
 export const guestWords = (vmid: number | string, name: string | null = null): string =>
   `guest ${vmid}${name === null ? '' : ` (${name})`}`;
+
+// The paths of the firewall's files in /etc/pve.
+
+export { CLUSTER_FILE };
+export const fileOfNode = (node: string): string => `nodes/${node}/host.fw`;
+
+export const isFirewallFile = (path: string): boolean => path === CLUSTER_FILE || ownerOfFile(path) !== '';
+
+/** The name of the node or the number of the guest whose file it is, as in the address of the page; '' for that of all nodes. */
+export const ownerOfFile = (path: string): string => nodeOfFile(path) ?? String(guestOfFile(path) ?? '');
+
+/** The name of the node whose file it is; null for that of all nodes. */
+export const nodeOfFile = (path: string): string | null => /^nodes\/([^/]+)\/host\.fw$/.exec(path)?.[1] ?? null;

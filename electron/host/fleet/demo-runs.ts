@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { Demo } from '../../demo/demo.ts';
 import type { ClusterState } from '../api.ts';
 
-/** renderer/demo/demo-ids.ts knows this form too. */
+/** renderer/routing/address.ts knows this form too. */
 const RUN = /^demo-[0-9a-f]{6}(?=:)/;
 
 export const isOfDemo = (id: string): boolean => RUN.test(id);

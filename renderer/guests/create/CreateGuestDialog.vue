@@ -17,7 +17,7 @@ import SelectInput from '../../ui/SelectInput.vue';
 import TextField from '../../ui/TextField.vue';
 import { bytes, count } from '../../words/time.ts';
 import { nameOf } from '../../words/guest-facts.ts';
-import { useGuestsAt } from '../guests-at.ts';
+import { useGuestsAt } from '../host-guests.ts';
 import { fileOf, storagesFor, volumesOf } from '../images.ts';
 import { useMaterial } from '../material.ts';
 import { roomsOf } from '../place-rooms.ts';

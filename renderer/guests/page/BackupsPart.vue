@@ -4,12 +4,11 @@ import type { GuestBackups, GuestDetails, GuestView } from '../../../electron/ho
 import { backend } from '../../connection/backend.ts';
 import { useCall } from '../../connection/call.ts';
 import { goTo } from '../../routing/route.ts';
-import { useDialogs } from '../../stores/dialogs.ts';
+import { useDialogs, type GuestQuestion } from '../../stores/dialogs.ts';
 import Button from '../../ui/Button.vue';
 import Loading from '../../ui/Loading.vue';
 import { bytes, shortDate } from '../../words/time.ts';
 import type { GuestPlace } from '../place.ts';
-import type { GuestQuestion } from '../questions.ts';
 import Item from './Item.vue';
 import Part from './Part.vue';
 import { jobWords } from './detail-words.ts';

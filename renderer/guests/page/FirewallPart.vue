@@ -2,7 +2,7 @@
 import { computed, shallowRef } from 'vue';
 import type { GuestDetails, GuestFirewall } from '../../../electron/host/api.ts';
 import { backend } from '../../connection/backend.ts';
-import { useRegularLook } from '../../files/regular-look.ts';
+import { useRegularLook } from '../../design/environment.ts';
 import { goTo } from '../../routing/route.ts';
 import Badge from '../../ui/Badge.vue';
 import Button from '../../ui/Button.vue';

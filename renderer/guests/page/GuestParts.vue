@@ -2,7 +2,7 @@
 import { Trash2 } from '@lucide/vue';
 import { computed } from 'vue';
 import type { GuestView } from '../../../electron/host/api.ts';
-import { useDialogs } from '../../stores/dialogs.ts';
+import { useDialogs, type GuestQuestion } from '../../stores/dialogs.ts';
 import { useFleet } from '../../stores/fleet.ts';
 import Badge from '../../ui/Badge.vue';
 import Banner from '../../ui/Banner.vue';
@@ -12,7 +12,6 @@ import Loading from '../../ui/Loading.vue';
 import { bytes, count } from '../../words/time.ts';
 import { doingNow, runs, type GuestState } from '../../words/guest-facts.ts';
 import type { GuestPlace } from '../place.ts';
-import type { GuestQuestion } from '../questions.ts';
 import BackupsPart from './BackupsPart.vue';
 import FirewallPart from './FirewallPart.vue';
 import HaPart from './HaPart.vue';

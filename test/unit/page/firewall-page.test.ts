@@ -8,11 +8,11 @@ import {
   addRule,
   firstFile,
   removeLine,
+  ruleLine,
   setOption,
   swapLines,
   switchRule,
 } from '../../../renderer/firewall/edit-text.ts';
-import { ruleLine } from '../../../renderer/firewall/new-rule.ts';
 import { ruleWords } from '../../../renderer/words/firewall-words.ts';
 
 const CLUSTER = `[OPTIONS]
