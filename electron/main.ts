@@ -4,15 +4,15 @@
  */
 import { writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { BrowserWindow, Menu, app, ipcMain, nativeTheme, protocol, session, shell } from 'electron';
+import { BrowserWindow, Menu, app, ipcMain, nativeTheme, protocol, safeStorage, session, shell } from 'electron';
 import { isManualPage } from '../agent/conf/manual.ts';
 import { runProgram } from '../agent/os/run-program.ts';
 import type { FetchRuntime } from './host/agent/bootstrap.ts';
 import type { Snapshot } from './host/api.ts';
 import { HostApp } from './host/app.ts';
+import type { Keychain } from './host/ssh/remembered-secrets.ts';
 import { headersOfFile, SECURITY_HEADERS } from './host/web/security.ts';
 import { staticFile } from './host/web/static-files.ts';
-import { systemKeychain } from './keychain.ts';
 import { openLab } from './lab/open.ts';
 import { LINK_SCHEME, linkAmong, pageOf } from './links.ts';
 import {
@@ -34,6 +34,18 @@ import {
   schemePrivileges,
   webPreferences,
 } from './window-settings.ts';
+
+/** The keychain of the system, as Electron reaches it. */
+const systemKeychain: Keychain = {
+  available: async () => {
+    // On a Linux desktop without a keychain, Electron would encrypt with a key that everybody knows.
+    const isReal =
+      process.platform !== 'linux' || !['basic_text', 'unknown'].includes(safeStorage.getSelectedStorageBackend());
+    return isReal && (await safeStorage.isAsyncEncryptionAvailable());
+  },
+  encrypt: (text) => safeStorage.encryptStringAsync(text),
+  decrypt: async (sealed) => (await safeStorage.decryptStringAsync(sealed)).result,
+};
 
 /** dist/: this file is bundled to dist/electron/main.cjs. */
 const dist = join(import.meta.dirname, '..');

@@ -41,18 +41,24 @@ import type { NetworkFinding } from '../../agent/health/network/rules.ts';
 import type { TreeEntry } from '../../agent/pmxcfs/control.ts';
 import type { ForeignSoftware } from '../../agent/os/foreign-software.ts';
 import type { EngineKind } from '../../agent/os/engine-preference.ts';
-import type { LinkHistory, LinkHistoryQuery } from './api/link-history.ts';
-import type { HostAddress, ConfiguredHost, SecretQuestion, HostView } from './api/hosts.ts';
-import type { ClusterView } from './api/clusters.ts';
-import type { FirewallChange, FirewallState, ReachAnswer, ReachQuestion } from './api/firewall.ts';
-import type { ClusterCheckup } from './api/checkup.ts';
-import type { BridgeCalls } from './api/bridge.ts';
-import type { LeftoverCalls } from './api/leftovers.ts';
+import type {
+  BridgeCalls,
+  HostAddress,
+  ConfiguredHost,
+  OtherNodesCalls,
+  SecretQuestion,
+  HostView,
+} from './api/hosts.ts';
+import type {
+  ClusterView,
+  FirewallChange,
+  FirewallState,
+  LeftoverCalls,
+  ReachAnswer,
+  ReachQuestion,
+} from './api/clusters.ts';
 import type { HaCalls } from './api/ha.ts';
-import type { OtherNodesCalls } from './api/other-nodes.ts';
-import type { IncidentCalls } from './api/incidents.ts';
-import type { StorageCalls } from './api/storage.ts';
-import type { StopDetails } from './api/may-stop.ts';
+import type { ClusterCheckup, IncidentCalls, LinkHistory, LinkHistoryQuery, StopDetails } from './api/health.ts';
 import type {
   ClusterGuests,
   GuestMaterial,
@@ -62,21 +68,15 @@ import type {
   ImageUpload,
   ScreenOutput,
   HostGuestsRequest,
+  StorageCalls,
 } from './api/guests.ts';
 
 export type * from './api/hosts.ts';
 export type * from './api/capabilities.ts';
-export type * from './api/checkup.ts';
+export type * from './api/health.ts';
 export type * from './api/clusters.ts';
-export type * from './api/firewall.ts';
 export type * from './api/guests.ts';
-export type * from './api/bridge.ts';
 export type * from './api/ha.ts';
-export type * from './api/leftovers.ts';
-export type * from './api/incidents.ts';
-export type * from './api/may-stop.ts';
-export type * from './api/other-nodes.ts';
-export type * from './api/storage.ts';
 export type { GuestRequest } from '../../agent/rpc/api.ts';
 export type { ApplyMethod, ApplyPlan, Check, ConfFile, EndedApply, EventEntry, LinkStatus, NodeReport, OpenApply };
 export type { FileOutcome, HistoryEntry, StoredVersion, Page, PageQuery, SeenFile, Task, TaskOutcome, TaskQuery };

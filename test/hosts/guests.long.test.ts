@@ -5,8 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { until } from '../../agent/os/wait.ts';
-import { diskOf, vmScript } from '../../electron/lab/guests/tiny-guests.ts';
-import { readPulse } from '../../electron/lab/guests/tiny-vm.ts';
+import { diskOf, readPulse, vmScript } from '../../electron/lab/guests/tiny-guests.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';

@@ -2,8 +2,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { tinyDisk } from '../../electron/lab/guests/tiny-vm.ts';
-import { readPulse, type Pulse } from '../../electron/lab/guests/tiny-vm.ts';
+import { readPulse, tinyDisk, type Pulse } from '../../electron/lab/guests/tiny-guests.ts';
 import { switchFiles } from '../../electron/lab/ha/equipment.ts';
 import { equipLab } from '../../electron/lab/open.ts';
 import { labPaths } from '../../electron/lab/state.ts';

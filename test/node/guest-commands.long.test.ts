@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import { TINY_ROOT } from '../../electron/lab/guests/tiny-container.ts';
-import { tinyDisk } from '../../electron/lab/guests/tiny-vm.ts';
+import { TINY_ROOT, tinyDisk } from '../../electron/lab/guests/tiny-guests.ts';
 import { GuestNodes, whyNoGuests } from './guest-nodes.ts';
 import { until } from './lab-nodes.ts';
 

@@ -8,7 +8,7 @@ import { mkdirSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { tinyDisk, type Pulse } from '../../electron/lab/guests/tiny-vm.ts';
+import { tinyDisk, type Pulse } from '../../electron/lab/guests/tiny-guests.ts';
 import { GuestNodes, whyNoGuests } from './guest-nodes.ts';
 import { until, type Outcome } from './lab-nodes.ts';
 import { MigrationCuts, type MigratedGuest, type Moment } from './migration-cuts.ts';

@@ -1,8 +1,14 @@
 /** A lab whose nodes run virtual machines and containers that start in a second, for the tests of guests. */
 import { closeSync, existsSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
-import { confScript, containerScript, diskOf, vmScript } from '../../electron/lab/guests/tiny-guests.ts';
-import { readPulse, type Pulse } from '../../electron/lab/guests/tiny-vm.ts';
+import {
+  confScript,
+  containerScript,
+  diskOf,
+  readPulse,
+  vmScript,
+  type Pulse,
+} from '../../electron/lab/guests/tiny-guests.ts';
 import { GUEST_PROGRAMS } from '../../electron/lab/namespace/requirements.ts';
 import { LabNodes, whyNoLab } from './lab-nodes.ts';
 

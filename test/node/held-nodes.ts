@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readPulse, tinyDisk } from '../../electron/lab/guests/tiny-vm.ts';
+import { readPulse, tinyDisk } from '../../electron/lab/guests/tiny-guests.ts';
 import { labPaths } from '../../electron/lab/state.ts';
 import { FENCE, FencedNodes } from './fenced-nodes.ts';
 import { until, type Outcome } from './lab-nodes.ts';

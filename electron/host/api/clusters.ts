@@ -1,7 +1,7 @@
-/** Types for clusters on the page: members, links, health. */
+/** Types for clusters on the page: members, links, the firewall, and what a removed node leaves behind. */
 import type { ClusterFacts } from '../../../agent/health/cluster/facts.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
-import type { OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
+import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
 import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import type { Capabilities } from './capabilities.ts';
@@ -133,3 +133,46 @@ export interface ClusterState {
 export interface ClusterView extends ClusterState {
   readonly capabilities: Capabilities;
 }
+
+// What stays behind when a node is removed from a cluster of Proxmox VE.
+
+export interface Leftover {
+  /** The same as long as the thing is there. That of a key has its fingerprint, so that no other key goes in its place. */
+  readonly id: string;
+  /** Sentences: what is left, and why that matters. */
+  readonly text: string;
+  /** What the app would do about it; null when a person must decide. */
+  readonly cleaning: string | null;
+  /** The lines or files that the cleaning deletes, each as it is. */
+  readonly goes: readonly string[];
+  /** It is certain that the thing belongs to that node. Only then is its cleaning ticked in advance. */
+  readonly isCertain: boolean;
+  /** The command that the app would run, or that a person could. */
+  readonly command: string | null;
+}
+
+export interface RemovedNode {
+  readonly name: string;
+  readonly leftovers: readonly Leftover[];
+}
+
+export interface LeftoverCalls {
+  /** The former nodes of which something is left, whoever has removed them. Changes nothing. */
+  leftovers(clusterId: string): Promise<RemovedNode[]>;
+  /** Cleans up the chosen leftovers of a former node. Never deletes a guest's file or disk. */
+  cleanUp(clusterId: string, node: string, ids: readonly string[]): Promise<{ operation: string }>;
+}
+
+export type {
+  FirewallRefusal,
+  FirewallState,
+  FirewallText,
+  GuestFirewall,
+  NodeFirewall,
+  OpenFirewallChange,
+  ReachAnswer,
+  ReachQuestion,
+} from '../../../agent/rpc/api.ts';
+
+/** Types for the firewall on the page. The firewall files as the user has written them. */
+export type FirewallChange = Omit<FirewallRequest, 'author'>;

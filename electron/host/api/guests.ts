@@ -1,5 +1,13 @@
-/** Types for virtual machines and containers on the page. */
-import type { GuestDetails, GuestReport } from '../../../agent/rpc/api.ts';
+/** Types for virtual machines, containers and their storages on the page. */
+import type {
+  AvailableImage,
+  GuestDetails,
+  GuestReport,
+  SharedProof,
+  StorageReport,
+  StorageRequest,
+  StoredVolume,
+} from '../../../agent/rpc/api.ts';
 
 export type { FoundStorage, FoundVolume, GuestDetails, GuestMaterial } from '../../../agent/rpc/api.ts';
 
@@ -147,4 +155,25 @@ export interface ImageUpload {
   readonly size: number;
   /** `iso` when not given. */
   readonly content?: 'import' | 'iso' | 'vztmpl' | undefined;
+}
+
+// The storages of a cluster, as the page sees them.
+
+export type { AvailableImage, SharedProof, StorageReport, StorageRequest, StoredVolume };
+
+export interface ClusterStorages {
+  /** The nodes that have answered. */
+  readonly nodes: readonly { readonly node: string; readonly storages: readonly StorageReport[] }[];
+  readonly available: readonly AvailableImage[];
+  /** Sentences about nodes that have not answered, and about lines of storage.cfg. */
+  readonly notes: readonly string[];
+}
+
+export interface StorageCalls {
+  storages(clusterId: string): Promise<ClusterStorages>;
+  storageContent(clusterId: string, node: string, storage: string): Promise<readonly StoredVolume[]>;
+  /** The node writes a file to the storage, and the other nodes look for it. */
+  proveShared(clusterId: string, node: string, storage: string): Promise<SharedProof>;
+  /** `node` carries the request out. A download goes to its own storage. */
+  changeStorage(clusterId: string, node: string, request: StorageRequest): Promise<{ operation: string }>;
 }

@@ -1,5 +1,5 @@
 /** Types for hosts on the page: connection, agent, and clusters that run without our agent. */
-import type { NodeReport } from '../../../agent/rpc/api.ts';
+import type { BridgePlan, BridgeRequest, NodeReport } from '../../../agent/rpc/api.ts';
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
 
 /** How to reach a host. Stored in the settings file, so it never holds a secret. */
@@ -159,4 +159,50 @@ export interface HostView {
   readonly simulated?: true;
   /** The system's keychain holds secrets of this host. */
   readonly remembers?: boolean;
+}
+
+// Types for the nodes of a cluster that are not in the list of hosts.
+
+/** The host key that a node presents, held against the keys that its cluster knows. */
+export type OfferedKey =
+  /** `source`: the file on the first node, with the line. */
+  | { readonly kind: 'confirmed'; readonly fingerprint: string; readonly source: string }
+  /** The cluster knows another key. Such a node is not added. */
+  | { readonly kind: 'differs'; readonly fingerprint: string; readonly source: string }
+  /** The cluster knows no key of this node, so the user's own known_hosts or the user decides. */
+  | { readonly kind: 'unknown'; readonly fingerprint: string }
+  | { readonly kind: 'unreachable'; readonly reason: string };
+
+export interface OfferedNode {
+  readonly nodeId: number;
+  readonly name: string;
+  readonly address: string;
+  /** The account and the address, as `root@10.0.0.2`. */
+  readonly login: string;
+  /** The first node is its jump host. */
+  readonly isThroughFirst: boolean;
+  readonly key: OfferedKey;
+}
+
+export interface OtherNodes {
+  /** The host whose login the others get. */
+  readonly first: { readonly hostId: string; readonly name: string };
+  readonly nodes: readonly OfferedNode[];
+}
+
+export interface OtherNodesCalls {
+  /** Finds a way to each node of the cluster that is no host yet, and reads its host key. Logs in to none of them. */
+  offerOtherNodes(clusterId: string): Promise<OtherNodes>;
+  /** Adds these nodes as they were last offered. Adds none when the key of one differs from the cluster's. */
+  addOtherNodes(clusterId: string, nodeIds: readonly number[]): Promise<void>;
+}
+
+export type { BridgePlan, BridgeRequest, NodeBridgePlan } from '../../../agent/rpc/api.ts';
+
+/** The bridge for guests. */
+export interface BridgeCalls {
+  /** Says for each node what the bridge would take, and changes nothing. */
+  planBridge(clusterId: string, request: BridgeRequest): Promise<BridgePlan>;
+  /** Makes the bridge on one node after the other. A node that is not reached afterwards rolls back. */
+  createBridge(clusterId: string, request: BridgeRequest): Promise<{ operation: string }>;
 }

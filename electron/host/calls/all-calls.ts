@@ -1,22 +1,17 @@
 /** Every call of the page. The compiler refuses a call of api.ts that no feature has. */
-import { bridgeCalls } from './bridge.ts';
 import type { Calls } from './call.ts';
-import { checkupCalls } from './checkup.ts';
 import { confCalls } from './conf.ts';
 import { consoleCalls } from './consoles.ts';
-import { demoCalls } from './demo.ts';
 import { fileCalls } from './files.ts';
 import { firewallCalls } from './firewall.ts';
 import { guestCalls } from './guests.ts';
 import { haCalls } from './ha.ts';
 import { hostCalls } from './hosts.ts';
-import { incidentCalls } from './incidents.ts';
-import { labCalls } from './lab.ts';
-import { standbyCalls } from './standby.ts';
-import { membershipCalls } from './membership.ts';
-import { networkCalls } from './network.ts';
-import { operationCalls } from './operations.ts';
-import { stateCalls } from './state.ts';
+import { checkupCalls, incidentCalls } from './incidents.ts';
+import { demoCalls, labCalls } from './lab.ts';
+import { membershipCalls, standbyCalls } from './membership.ts';
+import { bridgeCalls, networkCalls } from './network.ts';
+import { operationCalls, stateCalls } from './state.ts';
 import { storageCalls } from './storage.ts';
 
 export const calls: Calls = {

@@ -1,6 +1,7 @@
-/** The calls that explain incidents and collect a report. They only read, and are the same for all kinds of clusters. */
+/** The calls that examine a cluster: incidents, the check-up and a report. They only read. */
 import { z } from 'zod';
 import { driverOf } from '../drivers/pick-driver.ts';
+import { checkCluster } from '../fleet/check-cluster.ts';
 import { clusterIncidents, clusterLines } from '../incidents/cluster-incidents.ts';
 import { reportPiece, supportReport } from '../incidents/support-report.ts';
 import type { Calls } from './call.ts';
@@ -43,5 +44,14 @@ export const incidentCalls = {
     input: z.tuple([id, z.number().int().min(0)]),
     permission: 'always',
     run: (_context, reportId, piece) => reportPiece(reportId, piece),
+  },
+} satisfies Partial<Calls>;
+
+/** The call for the check-up of a cluster. */
+export const checkupCalls = {
+  checkUp: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ fleet }, clusterId) => checkCluster(fleet, clusterId),
   },
 } satisfies Partial<Calls>;

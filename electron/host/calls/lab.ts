@@ -1,7 +1,7 @@
-/** The calls about the lab: the failures that a user plays. */
+/** The calls about the lab and the demo. */
 import { z } from 'zod';
 import type { Calls } from './call.ts';
-import { nodeName } from './schemas.ts';
+import { link, nodeName } from './schemas.ts';
 
 /** Read-only mode allows them, because it does not prevent real failures either. */
 export const labCalls = {
@@ -24,5 +24,25 @@ export const labCalls = {
     input: z.tuple([]),
     permission: 'always',
     run: ({ fleet }) => fleet.withLab((lab) => lab.heal()),
+  },
+} satisfies Partial<Calls>;
+
+/** The calls that start and end the demo. Those of the lab play failures on it. */
+export const demoCalls = {
+  startDemo: {
+    input: z.tuple([]),
+    permission: 'always',
+    run: ({ fleet }) => fleet.startDemo(),
+  },
+  leaveDemo: {
+    input: z.tuple([]),
+    permission: 'always',
+    run: ({ fleet }) => fleet.leaveDemo(),
+  },
+  labCutLink: {
+    input: z.tuple([nodeName, link]),
+    permission: 'always',
+    run: ({ fleet }, name, number) =>
+      fleet.withLab((lab) => lab.cutLink?.(name, number) ?? Promise.reject(new Error('The demo does not run.'))),
   },
 } satisfies Partial<Calls>;

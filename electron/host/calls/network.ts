@@ -1,11 +1,11 @@
-/** The calls that test the network. */
+/** The calls that test the network, and that create a bridge. */
 import { z } from 'zod';
 import { MAX_POINTS } from '../../../agent/health/link-history/series.ts';
 import { clusterIsSimulated, hostIsSimulated } from '../../demo/plan.ts';
 import { isOfDemo } from '../fleet/demo-runs.ts';
 import { checkNetworkBeforeCreate } from '../network/before-changes.ts';
-import type { Calls } from './call.ts';
-import { id } from './schemas.ts';
+import { byDriver, starts, type Calls } from './call.ts';
+import { id, presentName } from './schemas.ts';
 
 const numberOrAll = z.union([z.null(), z.number().int().min(0)]);
 
@@ -48,5 +48,22 @@ export const networkCalls = {
       if (simulated !== undefined) throw new Error(hostIsSimulated(fleet.host(simulated).entry.name));
       return { operation: networkTests.start(request) };
     },
+  },
+} satisfies Partial<Calls>;
+
+const interfaceName = z.string().min(1).max(15);
+const request = z.object({ bridge: interfaceName, cards: z.record(presentName, interfaceName) });
+
+/** The calls about the bridge for guests. */
+export const bridgeCalls = {
+  planBridge: {
+    input: z.tuple([id, request]),
+    permission: 'always',
+    run: byDriver((driver) => driver.planBridge),
+  },
+  createBridge: {
+    input: z.tuple([id, request]),
+    permission: 'changes',
+    run: starts(byDriver((driver) => driver.createBridge)),
   },
 } satisfies Partial<Calls>;

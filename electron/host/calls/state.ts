@@ -1,4 +1,4 @@
-/** The calls that read the state of the app, its events and the log of tasks. */
+/** The calls about the app itself: its state, its operations, its events and the log of tasks. */
 import { z } from 'zod';
 import { findTasks } from '../task-log/find-tasks.ts';
 import type { Calls } from './call.ts';
@@ -28,5 +28,24 @@ export const stateCalls = {
     permission: 'always',
     run: ({ fleet, ownTasks }, query, clusterId) =>
       findTasks(fleet, ownTasks, query, clusterId === undefined ? null : fleet.cluster(clusterId)),
+  },
+} satisfies Partial<Calls>;
+
+/** The calls about operations that have been started. */
+export const operationCalls = {
+  cancel: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ operations }, operation) => operations.cancel(operation),
+  },
+  retry: {
+    input: z.tuple([id]),
+    permission: 'changes',
+    run: ({ operations }, operation) => ({ operation: operations.retry(operation) }),
+  },
+  dismiss: {
+    input: z.tuple([id]),
+    permission: 'always',
+    run: ({ operations }, operation) => operations.dismiss(operation),
   },
 } satisfies Partial<Calls>;

@@ -6,13 +6,42 @@ import { clusterFindings, ownFindings } from '../../../agent/health/cluster/rule
 import type { Finding } from '../../../agent/health/finding.ts';
 import { findingsIn } from '../../../agent/health/node/reported.ts';
 import { formatRingId } from '../../../agent/totem/ids.ts';
-import type { Departure, MemberStatus } from '../../../agent/engine/engine.ts';
+import type { Departure, EngineStatus, MemberStatus } from '../../../agent/engine/engine.ts';
+import { decidingOn } from '../../../agent/quorum/failures.ts';
+import { partAfter } from '../../../agent/quorum/part-after.ts';
 import type { NodeReport, HealthProblem, Standby } from '../../../agent/rpc/api.ts';
 import type { ClusterIsland, ClusterMember, ClusterState, ConnectionState, ShownReport } from '../api.ts';
-import { failuresOnBrokenPaths } from './broken-paths.ts';
 import { healthOf, whyDown } from './health.ts';
 import { memberLinks } from './member-links.ts';
 import { mostCredibleFirst } from './report-ranking.ts';
+
+type PathFacts = Pick<EngineStatus, 'detours' | 'engine' | 'links' | 'localNode' | 'quorum'>;
+type Voter = Pick<EngineStatus['members'][number], 'nodeId' | 'votes'>;
+
+/**
+ * Finds what a failure costs while some members reach each other only through a third one: when that one fails, the
+ * others lose each other. `engines`: the reports of all reachable nodes; `ring`: its members; `hasFiles`: they have
+ * our /etc/pve. The returned function tells what is left without one of them.
+ */
+function failuresOnBrokenPaths(
+  engines: readonly PathFacts[],
+  ring: readonly Voter[],
+  hasFiles: boolean,
+): (failed: number, of: PathFacts) => { readonly votes: number; readonly quorate: boolean } {
+  const apart = new Set<string>();
+  if (engines.some(({ detours = [] }) => detours.length > 0)) {
+    for (const { links, localNode } of engines)
+      for (const [peer, all] of Map.groupBy(links, (one) => one.peer))
+        if (all.every(({ state }) => state === 'down')) apart.add(pair(localNode, peer));
+  }
+  const isJoined = (a: number, b: number): boolean => !apart.has(pair(a, b));
+  return (failed, { engine, quorum }) => {
+    const { quorate, votes } = partAfter(ring, quorum, decidingOn(engine, hasFiles), { gone: [failed], isJoined });
+    return { votes, quorate };
+  };
+}
+
+const pair = (a: number, b: number): string => (a < b ? `${a} ${b}` : `${b} ${a}`);
 
 /** The last report of a host, and whether the host is still reachable. */
 export interface HostReport {

@@ -1,4 +1,5 @@
 /** How often hosts are asked. An idle app costs by how often it wakes, so a hidden window asks less. All times are milliseconds. */
+import type { NodeReport } from '../../../agent/rpc/api.ts';
 import type { AgentClient } from '../agent/client.ts';
 
 interface Pace {
@@ -66,4 +67,14 @@ export class AgentPulse {
   stop(): void {
     clearTimeout(this.#timer);
   }
+}
+
+/**
+ * Tells the news in a report from its measurements, which differ every time. Two reports give the same text when only
+ * clock, load, round trips and the counters of /etc/pve differ.
+ */
+export function newsIn({ clockMs: _, load: __, engine, fileSystem, ...rest }: NodeReport): string {
+  const links = engine?.links.map(({ connected, link, peer, state }) => [link, peer, state, connected]);
+  const files = fileSystem && [fileSystem.mode, fileSystem.mount, fileSystem.writability, fileSystem.synced];
+  return JSON.stringify([rest, engine && { ...engine, links }, files]);
 }

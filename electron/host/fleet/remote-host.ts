@@ -25,8 +25,7 @@ import type { ConnectFailure, ConnectOptions, SshConnection } from '../ssh/conne
 import type { RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { Secrets, sameQuestion } from '../ssh/credentials.ts';
 import { EventLimiter } from '../event-log.ts';
-import { AgentPulse, paceOf } from './pace.ts';
-import { newsIn } from './report-news.ts';
+import { AgentPulse, newsIn, paceOf } from './pace.ts';
 import { shownName } from './host-names.ts';
 import { saveLine } from '../saving.ts';
 import { CONNECTION_CLOSED } from '../ssh/login-failures.ts';

@@ -27,11 +27,38 @@ import {
   withNotes,
   type ConnectFailure,
 } from './login-failures.ts';
-import { loginPatience } from './login-patience.ts';
 import { runProxyCommand } from './proxy-command.ts';
 import { resolveWithSsh } from './ssh-program.ts';
 import { nameUnsafeForShells, type ResolvedTarget, type SshTarget } from './target.ts';
 import { resolveTarget } from './user-config.ts';
+
+/** sshd closes a login after two minutes (sshd_config(5), LoginGraceTime). */
+const SIGNS_WITHIN_MS = 110_000;
+
+/**
+ * Limits the time of a login, and does not count the time in which the user allows the use of a key. The limit of ssh2
+ * itself would count it. Ends a login that takes longer than `mostMs`. The clock stops while the SSH agent signs,
+ * because password managers then ask for a fingerprint.
+ */
+function loginPatience(client: Client, mostMs: number): { readonly signing: (isSigning: boolean) => void } {
+  let timer: NodeJS.Timeout | undefined;
+  let isOver = false;
+  const wait = (ms: number): void => {
+    clearTimeout(timer);
+    if (isOver) return;
+    timer = setTimeout(() => {
+      client.emit('error', Object.assign(new Error(CONNECTION_CLOSED), { level: 'client-timeout' }));
+      client.destroy();
+    }, ms);
+  };
+  const stop = (): void => {
+    isOver = true;
+    clearTimeout(timer);
+  };
+  client.once('ready', stop).once('close', stop);
+  wait(mostMs);
+  return { signing: (isSigning) => wait(isSigning ? SIGNS_WITHIN_MS : mostMs) };
+}
 
 export interface ListedLogin {
   readonly target: SshTarget;

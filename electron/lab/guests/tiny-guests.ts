@@ -1,8 +1,93 @@
 /** Scripts that make tiny guests on nodes of the lab, with the same files that `qm` and `pct` write. */
 import { dirname } from 'node:path';
 import { SHARED_STORAGE } from '../ha/equipment.ts';
-import { TINY_ROOT } from './tiny-container.ts';
-import { tinyDisk } from './tiny-vm.ts';
+
+// Makes the disk of a virtual machine that is one boot sector long and needs no kernel, so that it starts in a second
+// without hardware virtualisation. It counts its boots and, four times a second, its beats. It shows both on its
+// screen, on its serial port and in the second sector of its disk: "boot 00000002 beat 00000031". The count of beats
+// is only in memory, so it begins anew at each boot. The power button switches the machine off.
+
+/** Machine code of the 8086 at 0x7c00, where a BIOS loads it. */
+const CODE: readonly (readonly [code: string, assembly: string])[] = [
+  ['31c0 8ed8 8ec0 8ed0', 'xor ax, ax; mov ds, ax; mov es, ax; mov ss, ax'],
+  ['bc007c fc', 'mov sp, 0x7c00; cld'],
+  ['8816967c', 'mov [drive], dl'],
+  // The line with both counts: its digits end at 0x800c and 0x801a.
+  ['b442 e86500', 'mov ah, 0x42; call disk    ; read the line to 0x8000'],
+  ['bf0c80 e85100', 'mov di, 0x800c; call count ; one more boot'],
+  ['bf1380 b90800 b030 f3aa', 'mov di, 0x8013; mov cx, 8; mov al, "0"; rep stosb'],
+  // ACPI's registers of QEMU begin at 0x600: status, enable, control.
+  ['ba0206 b80001 ef', 'mov dx, 0x602; mov ax, 0x100; out dx, ax ; report the power button'],
+  ['bf1a80 e83a00', 'beat: mov di, 0x801a; call count'],
+  ['b443 e84300', 'mov ah, 0x43; call disk    ; write the line'],
+  ['be0080', 'mov si, 0x8000'],
+  ['ac 84c0 740d', 'print: lodsb; test al, al; jz sleep'],
+  ['b40e bb0700 cd10', 'mov ah, 0x0e; mov bx, 7; int 0x10 ; to the screen'],
+  ['baf803 ee ebee', 'mov dx, 0x3f8; out dx, al; jmp print ; to the serial port'],
+  ['8b1e6c04 83c305', 'sleep: mov bx, [0x46c]; add bx, 5 ; the clock of the BIOS ticks 18 times a second'],
+  ['f4 ba0006 ed f6c401 7407', 'doze: hlt; mov dx, 0x600; in ax, dx; test ah, 1; jz awake'],
+  ['ba0406 b80020 ef', 'mov dx, 0x604; mov ax, 0x2000; out dx, ax ; switch off'],
+  ['391e6c04 78e9 ebc0', 'awake: cmp [0x46c], bx; js doze; jmp beat'],
+  ['fe05 803d39 7606', 'count: inc byte [di]; cmp byte [di], "9"; jbe counted'],
+  ['c60530 4f ebf3 c3', 'mov byte [di], "0"; dec di; jmp count; counted: ret'],
+  ['be867c 8a16967c 30c0 cd13 c3', 'disk: mov si, packet; mov dl, [drive]; xor al, al; int 0x13; ret'],
+  ['1000 0100 0080 0000 0100000000000000', 'packet: 1 sector, memory at 0x8000, sector 1'],
+  ['00', 'drive: the number that the BIOS gave'],
+];
+
+const SECTOR = 512;
+const SIZE = 1024 * 1024;
+const LINE = 'boot 00000000 beat 00000000\r\0';
+
+/** A raw image. */
+export function tinyDisk(): Buffer {
+  const disk = Buffer.alloc(SIZE);
+  Buffer.from(CODE.map(([code]) => code.replaceAll(' ', '')).join(''), 'hex').copy(disk);
+  disk.writeUInt16LE(0xaa55, SECTOR - 2);
+  disk.write(LINE, SECTOR, 'latin1');
+  return disk;
+}
+
+export interface Pulse {
+  readonly boots: number;
+  readonly beats: number;
+}
+
+/** `text`: the disk's second sector. Null when it has no such line. */
+export function readPulse(text: string): Pulse | null {
+  const [, boots, beats] = /^boot (\d{8}) beat (\d{8})/.exec(text) ?? [];
+  return boots === undefined ? null : { boots: Number(boots), beats: Number(beats) };
+}
+
+/** lxc-stop(1) asks the container to stop by sending SIGPWR to its first process. */
+const INIT = `#!/bin/sh
+trap 'exit 0' PWR TERM
+seconds=0
+while :; do
+  seconds=$((seconds + 1))
+  echo "$seconds" > /seconds
+  sleep 1 &
+  wait $!
+done
+`;
+
+/**
+ * Makes the root of a container that needs no download: a shell that counts seconds until it is asked to stop. A shell
+ * script that makes the folder $1 on a node.
+ */
+export const TINY_ROOT = `set -eu
+mkdir -p "$1"
+cd "$1"
+mkdir -p bin sbin dev etc proc sys run tmp
+for program in sh sleep; do
+  file=$(command -v "$program")
+  cp -L "$file" bin/
+  for library in $(ldd "$file" | grep -o '/[^ )]*'); do mkdir -p ".\${library%/*}"; cp -Ln "$library" ".$library"; done
+done
+cat > sbin/init <<'END'
+${INIT}END
+chmod 755 sbin/init
+`;
 
 /** The disk has data only in its first sectors; the rest is zeros. */
 const USED = 1024;

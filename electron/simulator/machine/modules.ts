@@ -6,11 +6,13 @@ import * as asyncHooks from 'node:async_hooks';
 import * as buffer from 'node:buffer';
 import * as crypto from 'node:crypto';
 import * as events from 'node:events';
+import { EventEmitter } from 'node:events';
 import { isIP } from 'node:net';
 import { constants } from 'node:os';
 import { posix } from 'node:path';
 import * as readline from 'node:readline';
 import * as stream from 'node:stream';
+import { PassThrough } from 'node:stream';
 import * as streamConsumers from 'node:stream/consumers';
 import * as streamPromises from 'node:stream/promises';
 import * as stringDecoder from 'node:string_decoder';
@@ -20,11 +22,86 @@ import { deserialize, serialize } from 'node:v8';
 import * as zlib from 'node:zlib';
 import { PREFIX } from '../cabling.ts';
 import { dgramModule } from './datagrams.ts';
-import { fsModule, fsPromisesModule } from './files.ts';
 import type { Place } from './place.ts';
 import { systemError } from './process.ts';
-import { childProcessModule } from './programs.ts';
 import { netModule, tlsModule } from './streams.ts';
+
+// node:fs of a simulated process: the files of its machine, which are in memory. A process that has ended reaches
+// none.
+
+type Call = (...args: unknown[]) => unknown;
+
+const UPTIME = '/proc/uptime';
+const OWNER_WRITES = 0o200;
+
+function fsModule({ files, process, uptime }: Place): object {
+  const calls = wrapped(files, /Sync$/, (call) => (...args) => {
+    if (!process.isAlive) throw systemError('EIO', 'the process has ended:');
+    if (args[0] === UPTIME) files.writeFileSync(UPTIME, `${uptime().toFixed(2)} 0\n`);
+    return call(...args);
+  });
+  const watch = (path: string, changed: () => void): object => {
+    const watcher = files.watch(path, () => process.timers.setImmediate(changed));
+    const forget = process.hold(() => watcher.close());
+    return watcher.on('close', forget);
+  };
+  // memfs holds even root to the permissions of a file, and could not write a new one that is read-only, such as the cluster key.
+  const writeFileSync: Call = (path, data, options) => {
+    const mode = typeof options === 'object' && options !== null && 'mode' in options ? options.mode : undefined;
+    if (typeof mode !== 'number' || (mode & OWNER_WRITES) !== 0) return calls['writeFileSync']?.(path, data, options);
+    calls['writeFileSync']?.(path, data, { ...(options as object), mode: mode | OWNER_WRITES });
+    return calls['chmodSync']?.(path, mode);
+  };
+  return { ...calls, writeFileSync, constants: files.constants, watch };
+}
+
+const fsPromisesModule = ({ files, process }: Place): object => ({
+  ...wrapped(
+    files.promises,
+    /^[a-z]/,
+    (call) =>
+      (...args) =>
+        process.whileAlive(async () => call(...args)),
+  ),
+  constants: files.constants,
+});
+
+const wrapped = (calls: object, names: RegExp, wrap: (call: Call) => Call): Record<string, Call> =>
+  Object.fromEntries(
+    Object.entries(calls).flatMap(([name, call]: [string, unknown]) =>
+      typeof call === 'function' && names.test(name) ? [[name, wrap(call.bind(calls) as Call)]] : [],
+    ),
+  );
+
+/** node:child_process of a simulated process. Its machine has the agent and no other program. */
+const childProcessModule = (place: Place): object => ({
+  spawn: (program: string, args: readonly string[] = []) => spawn(place, program, args),
+  spawnSync: (program: string) => ({ error: missing(program), status: null, stdout: '', stderr: '' }),
+});
+
+const missing = (program: string): Error => systemError('ENOENT', `spawn ${program}`);
+
+function spawn({ process, start }: Place, program: string, args: readonly string[]): object {
+  const started = process.isAlive ? start(program, args) : null;
+  const child = Object.assign(new EventEmitter(), {
+    pid: started?.pid,
+    spawnfile: program,
+    stdin: started?.stdin ?? new PassThrough(),
+    stdout: started?.stdout ?? new PassThrough().end(),
+    stderr: started?.stderr ?? new PassThrough().end(),
+    unref: () => undefined,
+    kill: (signal = 'SIGTERM'): boolean => {
+      const isThere = process.isAlive && started?.isAlive === true;
+      if (isThere) started.signal(signal);
+      return isThere;
+    },
+  });
+  if (started === null) process.timers.setImmediate(() => child.emit('error', missing(program)));
+  void started?.ended.then(({ code, signal }) => {
+    for (const event of ['exit', 'close']) process.timers.setImmediate(() => child.emit(event, code, signal));
+  });
+  return child;
+}
 
 const GIB = 1024 ** 3;
 

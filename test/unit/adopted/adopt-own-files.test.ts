@@ -10,7 +10,7 @@ import {
   nameOwnFiles,
   newMark,
   restoreOwnFiles,
-} from '../../../electron/host/drivers/adopted/pacemaker/own-files.ts';
+} from '../../../electron/host/drivers/adopted/pacemaker/add-node.ts';
 
 /** Runs these scripts in a folder that has a corosync.conf. Returns the texts of all files in it. */
 function after(...scripts: readonly string[]): Record<string, string> {

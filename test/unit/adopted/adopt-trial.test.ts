@@ -13,9 +13,9 @@ import { fencingOfProxmox } from '../../../electron/host/drivers/adopted/proxmox
 import { AdoptedHistory } from '../../../electron/host/task-log/adopted-history.ts';
 import { NODE_SHELL } from '../../../electron/host/inspect/node-shell.ts';
 import { noteEnded } from '../../../electron/host/drivers/adopted/note-ended.ts';
-import { patienceS } from '../../../electron/host/drivers/adopted/trial/patience.ts';
 import { TRACES_MAY_GO, VERDICT } from '../../../electron/host/drivers/adopted/trial/rollback-timer.ts';
 import { fileState } from '../../../electron/host/drivers/adopted/trial/file-state.ts';
+import { patienceS } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
 import { offeredForm } from '../../../renderer/hosts/host-form.ts';
 import { externalChange } from '../../../renderer/configuration/draft.ts';
 

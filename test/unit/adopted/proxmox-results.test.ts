@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { spread } from '../../../agent/may-stop/spread.ts';
 import { askMembers, type Member } from '../../../electron/host/inspect/ask-members.ts';
 import { readResources, reasonIn, type ProxmoxRequest } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
-import { proxmoxBegins, proxmoxEnds } from '../../../electron/host/drivers/adopted/proxmox/standby-progress.ts';
 import {
   queued,
   SEEN,
@@ -16,7 +15,8 @@ import { progressOf, taskError, whyRefused } from '../../../electron/host/driver
 import { maintenanceModeProgress } from '../../../electron/host/drivers/adopted/maintenance-mode.ts';
 import { readState, type ProxmoxState } from '../../../electron/host/drivers/adopted/proxmox/state.ts';
 import { proxmoxHaView } from '../../../electron/host/drivers/adopted/proxmox/ha-view.ts';
-import { limitsOf } from '../../../electron/host/drivers/adopted/proxmox/migration-limits.ts';
+import { limitsOf } from '../../../electron/host/drivers/adopted/proxmox/may-stop.ts';
+import { proxmoxBegins, proxmoxEnds } from '../../../electron/host/drivers/adopted/proxmox/standby.ts';
 import { stateOf } from '../../../renderer/words/guest-facts.ts';
 import { resourceWords, ruleWords } from '../../../renderer/ha/ha-words.ts';
 import { listedGuest, stateAt, statesOf, type Play } from './recorded-proxmox.ts';

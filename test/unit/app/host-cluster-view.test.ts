@@ -7,7 +7,7 @@ import type { QuorumFlag } from '../../../agent/quorum/quorum.ts';
 import { clusterView } from '../../../electron/host/fleet/cluster-view.ts';
 import type { HostReport } from '../../../electron/host/fleet/cluster-view.ts';
 import { emptyClusters, wasRemoved } from '../../../electron/host/fleet/clusters.ts';
-import { newsIn } from '../../../electron/host/fleet/report-news.ts';
+import { newsIn } from '../../../electron/host/fleet/pace.ts';
 
 interface Scene {
   readonly local: number;

@@ -25,8 +25,8 @@ import { plugsIn } from '../../../agent/pacemaker/fencing/ask-device.ts';
 import { judgeDevice, sharedDevice, type TriedDevice } from '../../../agent/pacemaker/fencing/judge-device.ts';
 import { deviceXml, guestXml } from '../../../agent/pacemaker/written.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
-import { forTheWindow } from '../../../electron/host/drivers/agent/ha-checks.ts';
 import { withoutSecrets } from '../../../agent/pacemaker/fencing/agent-parameters.ts';
+import { forTheWindow } from '../../../electron/host/drivers/agent/ha.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
 const THREE = confOf(3);

@@ -28,7 +28,7 @@ import { nodeId } from '../../../agent/totem/ids.ts';
 import { withSbd } from '../../../electron/host/drivers/adopted/fencing.ts';
 import { fencingOfPacemaker } from '../../../electron/host/drivers/adopted/pacemaker/fencing.ts';
 import { whyNotWhileArmed } from '../../../electron/host/drivers/adopted/self-fencing.ts';
-import { patienceS } from '../../../electron/host/drivers/adopted/trial/patience.ts';
+import { patienceS } from '../../../electron/host/drivers/adopted/trial/trial-host.ts';
 import { confOf, sbd } from './sbd-cluster.ts';
 
 const [ONE, TWO, THREE] = [confOf(1), confOf(2), confOf(3)];

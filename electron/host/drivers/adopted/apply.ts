@@ -11,8 +11,7 @@ import { machinesOf } from '../../fleet/machines.ts';
 import type { TrialMeta } from '../../inspect/trial-state.ts';
 import type { PlacedStep } from '../../operations.ts';
 import type { AdoptedHistory, BegunApply } from '../../task-log/adopted-history.ts';
-import { askCorosync, askOtherTrials } from './ask-corosync.ts';
-import type { Fencing } from './fencing-state.ts';
+import type { Fencing } from './fencing-shell.ts';
 import { askFencing, withSbd } from './fencing.ts';
 import { planAdopted } from './plan.ts';
 import { holdAgainstFirewall } from './proxmox/firewall-flows.ts';
@@ -20,6 +19,7 @@ import { askSbd, judgeFencing, stepOf, whyNotWhileArmed } from './self-fencing.t
 import { digestOf, surveyCluster, whyNotChanged, type Survey, type SurveyedNode } from './survey.ts';
 import type { TrialTexts } from './trial/file-state.ts';
 import { confirmTrial, rollBackTrial } from './trial/trial-end.ts';
+import { corosyncCheck, OTHER_TRIAL_CHECK } from './trial/trial-host.ts';
 import {
   ANOTHER_TRIAL_IS_OPEN,
   awaitConfirmation,
@@ -29,6 +29,31 @@ import {
   wouldRollBackAlone,
 } from './trial/trial.ts';
 import { until } from './wait.ts';
+
+// Asks the nodes what the first step of a trial would refuse. Writes nothing on them.
+
+const ASK_MS = 20_000;
+
+/** Rejects with the sentence with which the first step of a trial would end. */
+async function askCorosync({ nodes }: Pick<Survey, 'nodes'>, text: string): Promise<void> {
+  // `cat` makes a pipe: the input of a command over SSH may be a socket, which cannot be opened by its name.
+  const script = `give_up() { echo "$2"; exit "$1"; }\ncat | {\n${corosyncCheck('/dev/stdin')}\n}`;
+  const running = nodes.filter(({ facts }) => facts.running.corosync);
+  await Promise.all(running.map(({ host }) => host.shell(script, ASK_MS, text)));
+}
+
+/** Rejects while another change is on trial on a node. Resolves to a warning for each trial that has lost its rollback timer. */
+async function askOtherTrials({ nodes }: Pick<Survey, 'nodes'>): Promise<string[]> {
+  const running = nodes.filter(({ facts }) => facts.running.corosync);
+  const answers = await Promise.all(running.map(({ host }) => host.shell(OTHER_TRIAL_CHECK, ASK_MS)));
+  return running.flatMap(({ name }, at) =>
+    answers[at]?.endsWith('left') === true
+      ? [
+          `${name} has an earlier trial without a rollback timer. Apply starts that timer again, and refuses this change.`,
+        ]
+      : [],
+  );
+}
 
 const fileOf = (text: string): ConfFile => ({ text, digest: digestOf(text), configVersion: versionOf(text) });
 

@@ -5,6 +5,7 @@
  * Pacemaker manages no resource in maintenance mode, and fences no node then (schedule_fencing_and_shutdowns in
  * lib/pacemaker/pcmk_scheduler.c). That does not disarm sbd: self-fencing.ts refuses the trials in which sbd may reset a node.
  */
+import type { ActiveHa } from '../../api.ts';
 
 /**
  * Prints what a tool of Pacemaker answers, which is nothing for a value that is not set. Fails when it gives no answer: the tools end
@@ -45,3 +46,15 @@ arm_ha() {
   esac
 }
 `;
+
+/** High availability that was disarmed for the trial, and the value of maintenance-mode before ('' for none). */
+export type Disarmed = { readonly by: 'proxmox' } | { readonly by: 'pacemaker'; readonly before: string };
+
+/** A plan knows this of the HA that is active on an adopted cluster. */
+export interface Fencing extends ActiveHa {
+  /** The way to disarm it; null where this version has none. */
+  readonly disarm: Disarmed | null;
+}
+
+/** The time that a node has to tell it. */
+export const ASK_FENCING_MS = 50_000;

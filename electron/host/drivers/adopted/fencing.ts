@@ -4,7 +4,7 @@
  */
 import { cannotBeDisarmed, isArmed, type NodeSbd } from '../../../../agent/pacemaker/fencing/self-fencing.ts';
 import { messageOf } from '../../../../agent/result.ts';
-import type { Fencing } from './fencing-state.ts';
+import type { Fencing } from './fencing-shell.ts';
 import { askPacemakerFencing } from './pacemaker/fencing.ts';
 import { askProxmoxFencing } from './proxmox/fencing.ts';
 import type { Survey, SurveyedNode } from './survey.ts';

@@ -10,7 +10,7 @@ import { isConfigured, type AdoptedFacts } from '../../inspect/facts.ts';
 import { expectedAt, reachCheck } from './reach-members.ts';
 import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
 import { TrialHost } from './trial/trial-host.ts';
-import type { Watch } from './watch.ts';
+import type { Watch } from './wait.ts';
 
 export interface NewNode {
   readonly survey: Survey;

@@ -9,7 +9,7 @@ import { applyAdopted, planAdoptedConf } from './apply.ts';
 import type { PreparedJoin } from './new-node.ts';
 import { stepOf, whyNotWhileArmed } from './self-fencing.ts';
 import { surveyCluster, whyNotChanged, type Survey } from './survey.ts';
-import type { Watch } from './watch.ts';
+import { until, type Watch } from './wait.ts';
 
 export async function planConf(
   { fleet, history }: DriverContext,
@@ -121,4 +121,23 @@ export const removalThrough =
         await remove(fleet, survey, leaving, { onStep: step, signal, author: author() });
       },
     );
+  };
+
+/**
+ * Sets votequorum's `expected`, on one node and with it in its part of the cluster. `command` takes the votes as its
+ * last argument.
+ */
+export const expectVotesThrough =
+  (command: string): ClusterDriver['expectVotes'] =>
+  async ({ fleet }, clusterId, hostId, votes) => {
+    const node = (await surveyCluster(fleet, clusterId)).nodes.find(({ link }) => link.id === hostId);
+    if (node === undefined) throw new Error('This node is unreachable.');
+    await node.host.shell(`limited 10 ${command} ${votes} 2>&1`, 20_000);
+    await until(5_000, async () => {
+      const expected = (await node.link.inspect())?.quorum?.votes?.expected;
+      if (expected === undefined) return `${node.name} does not answer`;
+      return expected === votes
+        ? null
+        : `Corosync on ${node.name} expects ${expected} ${expected === 1 ? 'vote' : 'votes'}.`;
+    });
   };

@@ -13,8 +13,7 @@ import type { ApplyPlan, Check } from '../../api.ts';
 import { ASK_PACEMAKER_SHELL } from './fencing-shell.ts';
 import { askFencing } from './fencing.ts';
 import type { Survey } from './survey.ts';
-import { patienceS } from './trial/patience.ts';
-import type { TrialHost } from './trial/trial-host.ts';
+import { patienceS, type TrialHost } from './trial/trial-host.ts';
 
 const ASK_MS = 30_000;
 

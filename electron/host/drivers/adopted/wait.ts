@@ -4,6 +4,7 @@ import { until as poll } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import { asReport } from '../../inspect/as-report.ts';
 import type { AdoptedFacts } from '../../inspect/facts.ts';
+import type { PlacedStep } from '../../operations.ts';
 import type { SurveyedNode } from './survey.ts';
 
 const POLL_MS = 400;
@@ -47,4 +48,11 @@ export async function until(withinMs: number, look: () => Promise<string | null>
   };
   await poll(isThere, withinMs, POLL_MS);
   if (missing !== null) throw new Error(`${missing} (waited ${Math.round(withinMs / 1000)} s)`);
+}
+
+/** The caller of a procedure on an adopted cluster passes this. */
+export interface Watch {
+  readonly onStep: (step: PlacedStep) => void;
+  readonly signal: AbortSignal;
+  readonly author: string;
 }

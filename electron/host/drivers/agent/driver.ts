@@ -1,10 +1,12 @@
 /** The driver of clusters with our agent. */
 import { measuredByPmxcfs } from '../../../../agent/may-stop/measured.ts';
+import { inOrder, pageOf } from '../../../../agent/tree/folder-order.ts';
 import { sanitized } from '../../agent/received.ts';
 import { author } from '../../author.ts';
 import { noMemberReachable } from '../../fleet/clusters.ts';
+import type { Fleet } from '../../fleet/fleet.ts';
 import { askForecast } from '../../inspect/ask-forecast.ts';
-import { NOT_STRANDED, nothingToCleanUp, refused, type ClusterDriver } from '../driver.ts';
+import { NOT_STRANDED, nothingToCleanUp, refused, type HostFiles, type ClusterDriver } from '../driver.ts';
 import { hostOfNode } from '../guest-operation.ts';
 import { join, preflightJoin } from './add-nodes.ts';
 import { changeGuests } from './change-guests.ts';
@@ -12,12 +14,12 @@ import { applyConf, openConf, planConf, startEmergencyConf } from './conf.ts';
 import { moveEngine, planMove, restartEngine } from './engine.ts';
 import { applyFirewall, confirmFirewall, firewallOf, reaches, rollBackFirewall } from './firewall.ts';
 import { createBridge, planBridge } from './bridge.ts';
-import { guestBackups, guestDetails } from './guest-details.ts';
+import { fileHistory } from './file-history.ts';
+import { guestBackups, guestDetails, openGuestConsole, openGuestScreen } from './guest-details.ts';
 import { addToHa, fenceParameters, haState, planHa, removeFromHa, standby } from './ha.ts';
 import { listGuests } from './list-guests.ts';
 import { changeLive, planLiveChange } from './live-change.ts';
 import { agentOn, memberOf } from './members.ts';
-import { openGuestConsole, openGuestScreen } from './open-guest.ts';
 import { dissolve, planRemoval, removeNodes } from './removal.ts';
 import { expectVotesOn } from './single-host.ts';
 import { changeStorage, listStorages, storageAgent } from './storages.ts';
@@ -128,3 +130,21 @@ export const agentDriver: ClusterDriver = {
     void (await memberOf(fleet, clusterId).pauseHa({ isPaused, author: author() })),
   standby,
 };
+
+/**
+ * Reads and changes the files of /etc/pve on one host, through its agent. Throws an Error for the user when the host
+ * cannot be reached.
+ */
+export function agentFiles(fleet: Fleet, hostId: string): HostFiles {
+  const agent = agentOn(fleet, hostId);
+  return {
+    listPage: async (path, query) =>
+      agent.can('listPage') ? agent.listPage(path, query) : pageOf((await agent.list(path)).sort(inOrder), query),
+    read: (path) => agent.read(path),
+    writeFile: (path, contents, seen) => agent.writeFile(path, contents, seen),
+    removeFile: (path, seen) => agent.removeFile(path, seen),
+    renameFile: (from, to) => agent.renameFile(from, to),
+    makeFolder: (path) => agent.makeFolder(path),
+    fileHistory: (path) => fileHistory(fleet, hostId, path),
+  };
+}

@@ -1,10 +1,11 @@
-/** Asks the agents for the details and the backups of one guest. */
+/** Reaches one guest through its node: its details, its backups, its console and its screen. */
 import { messageOf } from '../../../../agent/result.ts';
+import { AGENT_HOME } from '../../agent/bootstrap.ts';
 import type { GuestBackup } from '../../api.ts';
 import type { Fleet } from '../../fleet/fleet.ts';
 import type { RemoteHost } from '../../fleet/remote-host.ts';
 import type { ClusterDriver } from '../driver.ts';
-import { isHost } from '../guest-operation.ts';
+import { isHost, labelOf, sshOfNode } from '../guest-operation.ts';
 import { nodeOf } from './list-guests.ts';
 import { agentUnreachable } from './members.ts';
 
@@ -43,4 +44,16 @@ export const guestBackups: ClusterDriver['guestBackups'] = async ({ fleet }, id,
   );
   // Every node lists the backups of a shared storage.
   return { backups: [...new Map(found.flat().map((one) => [`${one.volume} ${one.size}`, one])).values()], missing };
+};
+
+const AGENT = `${AGENT_HOME}/current/ringmaster-agent`;
+
+export const openGuestConsole: ClusterDriver['openGuestConsole'] = async ({ fleet }, clusterId, guest, size) => {
+  const command = `${AGENT} ${guest.kind === 'vm' ? 'guest console' : 'pct enter'} ${guest.vmid}`;
+  return sshOfNode(fleet, clusterId, guest.node, labelOf(guest)).terminal(size, true, command);
+};
+
+export const openGuestScreen: ClusterDriver['openGuestScreen'] = async ({ fleet }, clusterId, guest) => {
+  const ssh = sshOfNode(fleet, clusterId, guest.node, labelOf(guest));
+  return { command: await ssh.open(`exec ${AGENT} guest screen ${guest.vmid}`), password: null };
 };

@@ -3,11 +3,23 @@ import { until } from '../../../../agent/os/wait.ts';
 import { messageOf } from '../../../../agent/result.ts';
 import type { AgentClient } from '../../agent/client.ts';
 import { sanitized } from '../../agent/received.ts';
-import type { HaView } from '../../api.ts';
+import type { HaPlan, HaView } from '../../api.ts';
 import { author } from '../../author.ts';
 import type { ClusterDriver, DriverContext } from '../driver.ts';
-import { forTheWindow, withoutFlags } from './ha-checks.ts';
 import { cancellable, memberOf } from './members.ts';
+
+// Agents of all releases word their checks for the command line. The window has fields in place of its flags.
+
+export const forTheWindow = (checks: HaPlan['checks']): HaPlan['checks'] =>
+  checks.map((check) => ({ ...check, detail: withoutFlags(check.detail) }));
+
+const withoutFlags = (detail: string): string =>
+  detail
+    .replace(/Add --fence watchdog, which sets it\./, 'Choose the watchdog as the fencing, which sets it.')
+    .replace(/ ?Add --fence .*$/s, '')
+    .replace(/: pvecm qdevice setup ADDRESS$/, '.')
+    // Earlier agents said this of the nodes that lack it.
+    .replace(/^(It|fence_\w+) is installed on /, '$1 will be installed on ');
 
 export async function haState({ fleet }: DriverContext, clusterId: string): Promise<HaView> {
   const member = memberOf(fleet, clusterId);

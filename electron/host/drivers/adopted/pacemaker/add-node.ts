@@ -2,6 +2,7 @@
  * Takes a host into an adopted cluster, with Corosync's own means: the members load a file that names it, on trial;
  * then it gets the same file and the key, and starts.
  */
+import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { addNode, model, parse, removeKey } from '../../../../../agent/conf/index.ts';
 import { checkPlainName } from '../../../../../agent/conf/valid-names.ts';
@@ -18,11 +19,31 @@ import { digestOf, type Survey } from '../survey.ts';
 import { confirmTrial, takeBack } from '../trial/trial-end.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
 import { holdTrial, runTrial, trialSteps } from '../trial/trial.ts';
-import { notSeen, until } from '../wait.ts';
-import type { Watch } from '../watch.ts';
+import { notSeen, until, type Watch } from '../wait.ts';
 import { pacemakerHa } from './ha.ts';
-import { keepOwnFiles, nameOwnFiles, newMark, restoreOwnFiles } from './own-files.ts';
 import { PACEMAKER_STOP_S } from './stop-shell.ts';
+
+// Keeps the files of Corosync that a host had before it joined, each under a name that only this join uses. So a
+// rollback never takes away a file that this join did not write, nor restores one of an earlier join. Shell, for
+// /etc/corosync.
+
+const EACH = 'for one in corosync.conf authkey; do';
+
+export const newMark = (): string => `before-join-${randomBytes(4).toString('hex')}`;
+
+export const keepOwnFiles = (mark: string): string =>
+  `${EACH} if [ -e "$one" ]; then cp -p "$one" "$one.${mark}"; else : > "$one.${mark}-none"; fi; done`;
+
+export const restoreOwnFiles = (mark: string): string => `${EACH}
+  if [ -e "$one.${mark}" ]; then mv -f "$one.${mark}" "$one"
+  elif [ -e "$one.${mark}-none" ]; then rm -f "$one" "$one.${mark}-none"; fi || break
+done`;
+
+/** Renames the host's own files after the join, so that they stay as those of the last join. */
+export const nameOwnFiles = (mark: string): string => `${EACH}
+  [ ! -e "$one.${mark}" ] || mv -f "$one.${mark}" "$one.before-join"
+  rm -f "$one.${mark}-none"
+done`;
 
 /** How long a new node may take to be seen by all: Corosync needs up to 8 s for a ring of nine (measured). */
 const SEEN_MS = 45_000;

@@ -2,9 +2,8 @@
 import { askForecast } from '../../../inspect/ask-forecast.ts';
 import { refused, type ClusterDriver } from '../../driver.ts';
 import { adoptedDriver } from '../driver.ts';
-import { expectVotesThrough } from '../expect-votes.ts';
 import { membersOf } from '../members.ts';
-import { joinThrough, removalThrough } from '../operations.ts';
+import { expectVotesThrough, joinThrough, removalThrough } from '../operations.ts';
 import { NO_HA_RUNS, pauseHa } from '../maintenance-mode.ts';
 import { standbyThrough } from '../standby.ts';
 import { prepareCorosyncJoin } from './add-node.ts';

@@ -1,7 +1,6 @@
 /** Asks whether Pacemaker would fence a node that loses its quorum, or stop its resources. */
 import { counted } from '../../../../../agent/counted.ts';
-import { ASK_PACEMAKER_SHELL } from '../fencing-shell.ts';
-import { ASK_FENCING_MS, type Fencing } from '../fencing-state.ts';
+import { ASK_FENCING_MS, ASK_PACEMAKER_SHELL, type Fencing } from '../fencing-shell.ts';
 import type { SurveyedNode } from '../survey.ts';
 
 export async function askPacemakerFencing(node: SurveyedNode): Promise<Fencing | null> {

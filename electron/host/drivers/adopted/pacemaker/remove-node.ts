@@ -16,8 +16,7 @@ import { judgeFencing, stepOf } from '../self-fencing.ts';
 import { digestOf, surveyCluster, type Survey, type SurveyedNode } from '../survey.ts';
 import { confirmTrial } from '../trial/trial-end.ts';
 import { runTrial, trialSteps } from '../trial/trial.ts';
-import { firstMissing, until } from '../wait.ts';
-import type { Watch } from '../watch.ts';
+import { firstMissing, until, type Watch } from '../wait.ts';
 import { PACEMAKER_STOP_S, STOP_SHELL } from './stop-shell.ts';
 
 /** Corosync takes a clean leave note of within a second; a dead node up to 17 s (measured on nine). */

@@ -1,13 +1,39 @@
 /** Puts a node of Pacemaker into standby. */
 import { quote } from '../../../../../agent/shell-word.ts';
+import type { HaView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { StandbyNode } from '../../driver.ts';
 import { ASK_PACEMAKER_SHELL } from '../fencing-shell.ts';
-import { HA_IN_MAINTENANCE_MODE, NO_HA_RUNS } from '../maintenance-mode.ts';
-import { ABSENT, ALONE, NOT_OURS, requestOnAnyNode, SILENT, type Look } from '../standby.ts';
+import { HA_IN_MAINTENANCE_MODE, HA_QUEUED, NO_HA_RUNS } from '../maintenance-mode.ts';
+import { ABSENT, ALONE, haLeftOn, haMigratesAway, NOT_OURS, requestOnAnyNode, SILENT, type Look } from '../standby.ts';
 import type { Survey } from '../survey.ts';
+import { failed, IDLE_MS, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progress } from '../until-seen.ts';
 import { pacemakerHa } from './ha.ts';
-import { pacemakerBegins, pacemakerEnds } from './standby-progress.ts';
+
+// Tells from the state of Pacemaker how far the standby of a node has come.
+
+/** `before`: the state before the node was put into standby. */
+function pacemakerBegins(before: HaView, { nodes, resources }: HaView, node: string): Progress {
+  const state = nodes.find(({ name }) => name === node)?.state;
+  if (state === 'online') return queued(HA_QUEUED);
+  const moved = resources.filter(({ id }) => before.resources.some((one) => one.id === id && one.nodes.includes(node)));
+  const left = resources.filter((one) => one.nodes.includes(node));
+  const ids = (some: typeof resources): string[] => some.map(({ id }) => id);
+  const busy = moved.filter((one) => ['starting', 'stopping', 'moving'].includes(one.state));
+  if (busy.length > 0) {
+    const withinMs = busy.some((one) => one.state === 'moving') ? MIGRATION_MS : START_STOP_MS;
+    return working(haMigratesAway(ids(busy), node), withinMs);
+  }
+  const stuck = left.filter((one) => !one.isManaged || one.state === 'blocked');
+  if (stuck.length > 0)
+    return failed(`${node} still runs ${ids(stuck).join(', ')}, which Pacemaker does not manage, or cannot stop.`);
+  if (left.length > 0) return working(haLeftOn(ids(left), node), START_STOP_MS);
+  const lost = moved.filter((one) => one.isWanted && one.state !== 'running');
+  return lost.length === 0 ? SEEN : working(`No other node has started ${ids(lost).join(', ')}.`, IDLE_MS);
+}
+
+const pacemakerEnds = ({ nodes }: HaView, node: string): Progress =>
+  nodes.some(({ name, state }) => name === node && state === 'standby') ? queued(HA_QUEUED) : SEEN;
 
 export async function requestPacemakerStandby(
   fleet: Fleet,

@@ -7,8 +7,7 @@ import type { Fleet } from '../../../fleet/fleet.ts';
 import { LOCAL_CONF } from '../../../inspect/questions.ts';
 import { NOT_STRANDED, type DriverContext } from '../../driver.ts';
 import { digestOf, surveyCluster, type SurveyedNode } from '../survey.ts';
-import { firstMissing, until } from '../wait.ts';
-import type { Watch } from '../watch.ts';
+import { firstMissing, until, type Watch } from '../wait.ts';
 
 const SEEN_MS = 45_000;
 

@@ -1,12 +1,13 @@
 /** Changes a guest of Proxmox VE with its own tools, and follows the change until the cluster shows it. */
+import { randomBytes } from 'node:crypto';
 import { messageOf } from '../../../../../agent/result.ts';
 import type { GuestsRequest, GuestView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { notConnected } from '../../../fleet/remote-host.ts';
 import { askMembers } from '../../../inspect/ask-members.ts';
 import type { Running } from '../../../operations.ts';
-import type { DriverContext } from '../../driver.ts';
-import { hostOfNode, labelOf, startGuestOperation } from '../../guest-operation.ts';
+import type { ClusterDriver, DriverContext } from '../../driver.ts';
+import { hostOfNode, labelOf, sshOfNode, startGuestOperation } from '../../guest-operation.ts';
 import { membersOf } from '../members.ts';
 import { untilSeen, type Waiting } from '../until-seen.ts';
 import { progressOf, taskError, whyRefused } from './guest-progress.ts';
@@ -103,3 +104,20 @@ async function runCommand(fleet: Fleet, { step }: Running, { guest, hostId, requ
     throw error;
   }
 }
+
+// Opens the console and the screen of a guest of Proxmox VE: qm(1) and pct(1).
+
+export const openGuestConsole: ClusterDriver['openGuestConsole'] = async ({ fleet }, clusterId, guest, size) => {
+  const command = guest.kind === 'vm' ? `/usr/sbin/qm terminal ${guest.vmid}` : `/usr/sbin/pct enter ${guest.vmid}`;
+  return sshOfNode(fleet, clusterId, guest.node, labelOf(guest)).terminal(size, true, command);
+};
+
+export const openGuestScreen: ClusterDriver['openGuestScreen'] = async ({ fleet }, clusterId, guest) => {
+  const { node, vmid } = guest;
+  const ssh = sshOfNode(fleet, clusterId, node, labelOf(guest));
+  // VNC takes eight characters. Proxmox VE sets the password for this connection, and forgets it after half a minute.
+  const password = randomBytes(4).toString('hex');
+  const command = await ssh.open(`read -r LC_PVE_TICKET; export LC_PVE_TICKET; exec /usr/sbin/qm vncproxy ${vmid}`);
+  command.stdin.write(`${password}\n`);
+  return { command, password };
+};

@@ -10,7 +10,7 @@ import { runOn } from '../../../inspect/ask-members.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import type { DriverContext } from '../../driver.ts';
 import { digestOf, NO_QUORUM_FOR_TREE, surveyCluster, treeUnread, type SurveyedNode } from '../survey.ts';
-import type { Watch } from '../watch.ts';
+import type { Watch } from '../wait.ts';
 import { BACKUPS, keepCopy } from './file-script.ts';
 import { hasConfOf, hostKeysOf, keysIn, nodesNamedIn, proxmoxMembers, withoutDomain } from './former-nodes.ts';
 import { namesIn, proxmoxFiles, readText } from './host-files.ts';

@@ -28,13 +28,11 @@ import {
   type Survey,
   type SurveyedNode,
 } from '../survey.ts';
-import { patienceS } from '../trial/patience.ts';
 import { onAll } from '../trial/trial-end.ts';
-import { TrialOver } from '../trial/trial-host.ts';
+import { patienceS, TrialOver } from '../trial/trial-host.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { ANOTHER_TRIAL_IS_OPEN, NOT_EVERY_NODE_TOOK_PART } from '../trial/trial.ts';
-import { until, RolledBack } from '../wait.ts';
-import type { Watch } from '../watch.ts';
+import { until, RolledBack, type Watch } from '../wait.ts';
 
 /** pve-firewall loads the files every 10 s, and needs some seconds more for many guests. Milliseconds. */
 const LOAD_MS = 45_000;

@@ -1,17 +1,23 @@
 /** Joins a host to a cluster of Proxmox VE: runs its own pvecm on the host, which logs in at a member over SSH. */
 import { Procedure } from '../../../../../agent/procedure.ts';
-import { model, parse } from '../../../../../agent/conf/index.ts';
+import { addNode, model, parse } from '../../../../../agent/conf/index.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { LinkAddress } from '../../../../../agent/changes/join/new-node.ts';
+import { checkPlainName } from '../../../../../agent/conf/valid-names.ts';
 import type { Check } from '../../../api.ts';
-import type { Watch } from '../watch.ts';
-import { treeUnread, type Survey, type SurveyedNode } from '../survey.ts';
+import { absentOf, treeUnread, type Survey, type SurveyedNode } from '../survey.ts';
 import type { TrialHost } from '../trial/trial-host.ts';
-import { until, firstMissing, notSeen } from '../wait.ts';
+import { until, firstMissing, notSeen, type Watch } from '../wait.ts';
 import { messageOf } from '../../../../../agent/result.ts';
+import type { Fleet } from '../../../fleet/fleet.ts';
+import type { RemoteHost } from '../../../fleet/remote-host.ts';
 import { TREE_CONF } from '../../../inspect/questions.ts';
 import { nameUnknown } from '../../../ssh/login-failures.ts';
+import { describeNewNode, reachesMembers, type PreparedJoin } from '../new-node.ts';
+import { couldNotReturn } from '../plan.ts';
 import { nobodyAt, refusesSsh } from '../reach-members.ts';
+import { selfFencingChecks } from '../self-fencing.ts';
+import { checkNewcomer, lookAtNewcomer } from './join-rules.ts';
 
 const PVECM_MS = 180_000;
 /** /etc/pve lists the new node, and the ring has it, at most this long after pvecm has ended. Milliseconds. */
@@ -137,4 +143,32 @@ const notListed = (ring: readonly SurveyedNode[], name: string): Promise<string 
 async function notInTree(host: TrialHost): Promise<string | null> {
   const said = await host.shell(`limited 5 test -s ${TREE_CONF} && echo there; exit 0`, 15_000);
   return said === 'there' ? null : treeUnread(host.name);
+}
+
+/** Takes a host into a cluster of Proxmox VE, whose own pvecm writes corosync.conf (join.ts). */
+export async function prepareProxmoxJoin(fleet: Fleet, clusterId: string, link: RemoteHost): Promise<PreparedJoin> {
+  const node = await describeNewNode(fleet, clusterId, link, whyNotWithAbsent);
+  const { addresses, facts, survey, host, name, nodeId } = node;
+  const version = facts?.versions.proxmox ?? null;
+  const runsCorosync = facts?.running.corosync ?? false;
+  const checks = [
+    ...node.checks,
+    ...checkNewcomer(survey.present, { name, version, runsCorosync, ...(await lookAtNewcomer(host)) }),
+    await reachesMembers(node),
+    await loginCheck(survey, host),
+  ];
+  // The file that pvecm will write, as far as the timeouts go.
+  const added = checkPlainName(name).ok ? addNode(survey.present, { nodeId, name, votes: 1, addresses }) : null;
+  if (added?.ok === true) {
+    const step = { before: survey.present, after: added.value, restarts: false };
+    checks.push(...(await selfFencingChecks(survey, step, { host, startsPacemaker: false })));
+  }
+  const run = (watch: Watch): Promise<void> => joinProxmox({ survey, name, nodeId, addresses, version }, host, watch);
+  return { nodeId, addresses, checks, run };
+}
+
+/** pvecm raises config_version, and asks nobody who is off. */
+function whyNotWithAbsent(survey: Survey): string | null {
+  const away = absentOf(survey).map(({ name }) => name);
+  return away.length > 0 ? couldNotReturn(away.join(', '), away.length) : null;
 }

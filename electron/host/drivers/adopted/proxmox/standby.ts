@@ -2,13 +2,63 @@
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import type { StandbyNode } from '../../driver.ts';
-import { HA_IN_MAINTENANCE_MODE } from '../maintenance-mode.ts';
+import { HA_IN_MAINTENANCE_MODE, HA_QUEUED } from '../maintenance-mode.ts';
 import { silentNodes } from '../members.ts';
-import { ABSENT, requestOnAnyNode, type Look } from '../standby.ts';
+import { ABSENT, haLeftOn, haMigratesAway, requestOnAnyNode, type Look } from '../standby.ts';
 import type { Survey } from '../survey.ts';
-import { haSilentOn } from './ha-view.ts';
+import { failed, IDLE_MS, MIGRATION_MS, queued, SEEN, START_STOP_MS, working, type Progress } from '../until-seen.ts';
+import { whyBarred } from './ha-rules.ts';
+import { isMigrating, type Service } from './ha-status.ts';
+import { haGaveUp, haSilentOn } from './ha-view.ts';
 import { proxmoxState } from './ha.ts';
-import { proxmoxBegins, proxmoxEnds } from './standby-progress.ts';
+import type { ProxmoxState } from './state.ts';
+
+// Tells from the state of Proxmox VE's HA how far the standby of a node has come.
+
+/** The manager tries a migration that fails again and again. */
+const MAX_TRIES = 3;
+
+/** Give the returned function each state after the request, in order. */
+export function proxmoxBegins(node: string): (state: ProxmoxState) => Progress {
+  let stalls = 0;
+  let wasMigrating = false;
+  let count = Infinity;
+  const ran = new Set<string>();
+  return ({ ha }) => {
+    if (ha.isDisarmed) return failed(HA_IN_MAINTENANCE_MODE);
+    for (const one of ha.services) if (one.node === node && one.state !== 'error') ran.add(one.sid);
+    if (!ha.nodes.some(({ name, state }) => name === node && state === 'standby')) return queued(HA_QUEUED);
+    // Services that are stopped, or in error, stay on the node: next_state_stopped in src/PVE/HA/Manager.pm.
+    const left = ha.services.filter(
+      (one) => one.node === node && !one.isIgnored && (isMigrating(one) || one.state === 'started'),
+    );
+    if (left.length === 0) return arrival(ha.services.filter(({ sid }) => ran.has(sid)));
+    const names = left.map(({ sid }) => sid);
+    const migrates = left.some(isMigrating);
+    stalls = left.length < count ? 0 : stalls + Number(wasMigrating && !migrates);
+    [wasMigrating, count] = [migrates, left.length];
+    if (stalls >= MAX_TRIES) return failed(haLeftOn(names, node));
+    if (migrates) return working(haMigratesAway(names, node), MIGRATION_MS);
+    const others = ha.nodes.filter(({ name }) => name !== node);
+    const isTied = (one: Service): boolean => others.every(({ name }) => whyBarred(ha, one, name) !== null);
+    return left.every(isTied)
+      ? failed(`${node} still runs ${names.join(', ')}: HA has no other node that its rules allow.`)
+      : working(haLeftOn(names, node), IDLE_MS);
+  };
+}
+
+function arrival(moved: readonly Service[]): Progress {
+  const lost = moved.find(({ state }) => state === 'error');
+  if (lost !== undefined) return failed(`${lost.sid}: ${haGaveUp(lost.sid)}`);
+  const starting = moved.filter((one) => one.verbose === 'starting' || isMigrating(one)).map(({ sid }) => sid);
+  return starting.length === 0 ? SEEN : working(`HA starts ${starting.join(', ')}.`, START_STOP_MS);
+}
+
+/** A node that is off keeps the mode "maintenance" until it is back; the manager has dropped the request by then. */
+export const proxmoxEnds = ({ ha, maintained }: ProxmoxState, node: string): Progress =>
+  maintained.includes(node) || ha.nodes.some(({ name, state }) => name === node && state === 'standby')
+    ? queued(HA_QUEUED)
+    : SEEN;
 
 export async function requestProxmoxStandby(
   fleet: Fleet,

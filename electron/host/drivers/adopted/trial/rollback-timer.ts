@@ -8,7 +8,7 @@
  * `read` (an app knows the outcome), and `decided`, which link(2) makes once and whole: a confirmation at the last moment and
  * the clock cannot both win.
  */
-import { FENCING_SHELL } from '../fencing-shell.ts';
+import { FENCING_SHELL, type Disarmed } from '../fencing-shell.ts';
 import { FIREWALL_SHELL } from '../proxmox/firewall-shell.ts';
 import { NODE_SHELL, TRIAL_PID } from '../../../inspect/node-shell.ts';
 import { LOCAL_CONF, TREE_CONF } from '../../../inspect/questions.ts';
@@ -16,9 +16,6 @@ import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { SERVICE_SHELL } from './rollback-timer-service.ts';
 
 export type Method = TrialMeta['method'];
-
-/** High availability that was disarmed for the trial, and the value of maintenance-mode before ('' for none). */
-export type Disarmed = { readonly by: 'proxmox' } | { readonly by: 'pacemaker'; readonly before: string };
 
 export interface RollbackTimerSettings {
   readonly id: string;

@@ -1,5 +1,6 @@
 /** One node's part of a trial, over SSH: its rollback timer is armed before anything is changed there. */
 import { createHash } from 'node:crypto';
+import { effectiveTimers, parse } from '../../../../../agent/conf/index.ts';
 import { within } from '../../../../../agent/os/wait.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
@@ -297,3 +298,15 @@ rollback_timer_runs || leave_no_trace`;
     return { code: done.code, text: `${done.stdout}${done.code === 0 ? '' : done.stderr}`.trim() };
   }
 }
+
+/** For the restart of a service on a busy machine, in seconds. */
+const RESTART_S = 12;
+
+/**
+ * How long a trial's rollback timer lets a ring be without a node or without quorum. In seconds. Corosync forms a ring
+ * within one token timeout (2.7 s of 3.7 with three nodes, 7.5 of 7.6 with nine, measured). With the rollback, another
+ * restart and another ring, a cluster of nine is whole within 35 s: Proxmox VE resets a node 60 s after it lost
+ * quorum.
+ */
+export const patienceS = (before: string, after: string): number =>
+  Math.ceil(Math.max(...[before, after].map((text) => effectiveTimers(parse(text)).token)) / 1000) + RESTART_S;

@@ -14,11 +14,12 @@ import type { ApplyPlan } from '../../../api.ts';
 import type { AdoptedFacts } from '../../../inspect/facts.ts';
 import { digestOf, type Survey, type SurveyedNode } from '../survey.ts';
 import { onNodeWithHa } from '../fencing.ts';
-import { patienceS } from './patience.ts';
 import { onAll, type RunningTrial, takeBack } from './trial-end.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { firstMissing, until, RolledBack } from '../wait.ts';
-import type { Disarmed, Method, RollbackTimerSettings } from './rollback-timer.ts';
+import type { Disarmed } from '../fencing-shell.ts';
+import type { Method, RollbackTimerSettings } from './rollback-timer.ts';
+import { patienceS } from './trial-host.ts';
 
 /** How long a node may take until it runs the file and the ring is whole (measured on nine nodes), in seconds. */
 const EFFECT_S: Readonly<Record<Method, number>> = { reload: 15, 'rolling-restart': 60, 'whole-restart': 60 };

@@ -1,0 +1,65 @@
+/** Types for the health of a cluster: incidents and logs, the check-up, whether a node may stop, and the graphs of links. */
+import type { Checkup } from '../../../agent/health/checkup/checkup.ts';
+import type { Finding } from '../../../agent/health/finding.ts';
+import type { LinkSeries } from '../../../agent/health/link-history/series.ts';
+import type { Explanation } from '../../../agent/incidents/incident.ts';
+import type { FoundLines, LineQuery } from '../../../agent/incidents/nodes/raw-lines.ts';
+import type { ReportContents } from '../../../agent/support-report/collect.ts';
+
+export type { Explanation, FoundLines, LineQuery };
+export type { EvidenceLine, Incident, IncidentCause, RingState } from '../../../agent/incidents/incident.ts';
+
+export interface CollectedReport {
+  readonly id: string;
+  readonly fileName: string;
+  readonly contents: ReportContents;
+  /** The number of pieces of its archive. */
+  readonly pieces: number;
+}
+
+export interface IncidentCalls {
+  /** Reads the logs of all nodes, also of an adopted cluster. A later call reads only what is new. */
+  incidents(clusterId: string, sinceMs: number): Promise<Explanation>;
+  logLines(clusterId: string, query: LineQuery): Promise<FoundLines & Pick<Explanation, 'notes'>>;
+  /** Collects a report to send. Its archive is kept for ten minutes, or until its last piece is read. */
+  supportReport(clusterId: string, sinceMs: number): Promise<CollectedReport>;
+  /** In base64. The first piece is 0. */
+  reportPiece(reportId: string, piece: number): Promise<string>;
+}
+
+/** The check-up of a cluster on the page. */
+export interface ClusterCheckup extends Checkup {
+  /** Those of its findings that the live view does not show. */
+  readonly news: readonly Finding[];
+  /** When it ended, in milliseconds since 1970. */
+  readonly atMs: number;
+}
+
+// Types for the answer to "may this node stop now?". The page knows the rest from the cluster and its guests.
+
+export type { GuestLimits, StopDetails } from '../../../agent/may-stop/facts.ts';
+
+// Types for the graphs of links.
+
+/** Null stands for all nodes, or all links. */
+export interface LinkHistoryQuery {
+  /** The node that has measured. */
+  readonly node: number | null;
+  readonly peer: number | null;
+  readonly link: number | null;
+  readonly points: number;
+  readonly pointMs: number;
+}
+
+export interface LinkHistory {
+  /** The end of the last point, in milliseconds since 1970 by this computer's clock. */
+  readonly endMs: number;
+  readonly pointMs: number;
+  readonly series: LinkSeries;
+  /** The node does not answer, so this is what the others have measured to it. */
+  readonly isFromPeers: boolean;
+  /** The app has recorded some of it, and only while it ran. */
+  readonly isOfApp: boolean;
+  /** The names of the nodes whose part is missing. */
+  readonly silent: readonly string[];
+}
