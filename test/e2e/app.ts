@@ -126,6 +126,16 @@ export async function openPage(address: string, colorScheme: 'dark' | 'light' = 
       '--disable-component-update',
     ],
   });
+  try {
+    return await loadPage(browser, address, colorScheme);
+  } catch (error) {
+    // The caller gets nothing to close, and an open Chromium would keep its process alive.
+    await browser.close();
+    throw error;
+  }
+}
+
+async function loadPage(browser: Browser, address: string, colorScheme: 'dark' | 'light'): Promise<OpenPage> {
   const page = await browser.newPage({ viewport: { width: 1440, height: 900 }, colorScheme });
   const complaints: string[] = [];
   let brokenOff = 0;

@@ -21,8 +21,8 @@ before(async () => {
   view = await openPage(served.address());
 });
 after(async () => {
-  await view.close();
-  await served.close();
+  await view?.close();
+  await served?.close();
 });
 
 test('a person gives a guest its rules, and asks who reaches it', async () => {

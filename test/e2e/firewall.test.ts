@@ -16,8 +16,8 @@ before(async () => {
   view = await openPage(served.address());
 });
 after(async () => {
-  await view.close();
-  await served.close();
+  await view?.close();
+  await served?.close();
 });
 
 const stored = async (): Promise<string> => Buffer.from(await served.files.readFile('', FILE), 'base64').toString();

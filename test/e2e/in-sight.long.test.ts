@@ -75,8 +75,8 @@ before(async () => {
   await view.page.getByRole('navigation').waitFor();
 });
 after(async () => {
-  await view.close();
-  await served.close();
+  await view?.close();
+  await served?.close();
 });
 
 test('the help explains every screen from the manual, and its links lead to their headings', async () => {

@@ -33,8 +33,8 @@ before(async () => {
   await view.page.getByTestId('host-spare1').waitFor();
 });
 after(async () => {
-  await view.close();
-  await served.close();
+  await view?.close();
+  await served?.close();
 });
 
 test('all free hosts join with one press, and the dialog says that all come or none', async () => {

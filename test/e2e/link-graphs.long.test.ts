@@ -36,8 +36,8 @@ before(async () => {
   await view.page.getByRole('navigation').waitFor();
 });
 after(async () => {
-  await view.close();
-  await served.close();
+  await view?.close();
+  await served?.close();
 });
 
 test('the page Network has the graphs of any two nodes, which a keyboard reads', async () => {

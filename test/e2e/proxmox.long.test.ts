@@ -89,8 +89,8 @@ before(async () => {
   view = await openPage(served.address());
 });
 after(async () => {
-  await view.close();
-  await served.close();
+  await view?.close();
+  await served?.close();
 });
 
 test('a stranded node has a button that brings it back', { timeout: 60_000 }, async () => {

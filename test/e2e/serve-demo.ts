@@ -28,9 +28,15 @@ export class DemoApp {
   /** An app whose demo is ready. */
   static async start(): Promise<DemoApp> {
     const demo = await DemoApp.open();
-    await demo.api.startDemo();
-    await demo.ready();
-    return demo;
+    try {
+      await demo.api.startDemo();
+      await demo.ready();
+      return demo;
+    } catch (error) {
+      // The caller gets nothing to close, and the demo's thread would keep its process alive.
+      await demo.close();
+      throw error;
+    }
   }
 
   private constructor(demoDirectory: string) {

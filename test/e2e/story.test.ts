@@ -3,13 +3,25 @@
  * Everything is real: SSH, the agent, the ring, the mount.
  */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
 import { after, before, describe, test } from 'node:test';
 import type { Page } from 'playwright-core';
+import { until } from '../../agent/os/wait.ts';
 import { lab, openPage, runOnNode, startApp, type OpenPage, type RunningApp } from './app.ts';
 
 const seconds = (count: number): { timeout: number } => ({ timeout: count * 1000 });
 
 const runsAsRoot = process.platform === 'linux' && process.getuid?.() === 0;
+
+test('a page that cannot be loaded leaves no browser behind, which would keep the test from ending', async () => {
+  const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const children = (): number => process.getActiveResourcesInfo().filter((one) => one === 'ProcessWrap').length;
+  const address = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
+  await assert.rejects(openPage(address), /net::ERR_/).finally(() => server.close());
+  assert.ok(await until(() => children() === 0, 5000, 50), 'Chromium still runs');
+});
 
 describe('the main job', () => {
   let app: RunningApp;

@@ -62,8 +62,8 @@ describe('every page shows every state', () => {
     await view.page.getByRole('navigation').waitFor();
   });
   after(async () => {
-    await view.close();
-    await served.close();
+    await view?.close();
+    await served?.close();
   });
 
   for (const [name, state] of Object.entries(STATES))
