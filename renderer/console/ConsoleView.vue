@@ -15,7 +15,7 @@ import { type ConsoleTab, hostNameOf } from './consoles.ts';
 
 const ANSI = ['black', 'red', 'green', 'yellow', 'blue', 'magenta', 'cyan', 'white'] as const;
 
-/** The colours of a terminal, from the tokens of the page. Reads the tokens as they are now. */
+/** Makes the colours of a terminal from the tokens of the page, as they are now. */
 function terminalTheme(): ITheme {
   const theme: ITheme = {
     background: tokenColour('ground'),

@@ -38,10 +38,7 @@ export function useNow(): Ref<number> {
   return now;
 }
 
-/**
- * Reads a colour of tokens.css as it is now. Neither a canvas nor xterm parses `light-dark()`, so the browser computes
- * it.
- */
+/** Lets the browser compute a colour of tokens.css, because neither a canvas nor xterm parses `light-dark()`. */
 export function tokenColour(token: string): string {
   const probe = document.createElement('span');
   probe.hidden = true;
@@ -71,10 +68,7 @@ export function useInSight(element: Readonly<Ref<HTMLElement | null>>): Computed
 
 const LOOK_EVERY_MS = 4000;
 
-/**
- * Looks at the files again and again, where nobody tells of their changes. `look` is called while the window is
- * visible, and again only after it has ended.
- */
+/** Polls what announces no changes. `look` is called while the window is visible, and again only after it has ended. */
 export function useRegularLook(look: () => Promise<void>): void {
   let timer: ReturnType<typeof setTimeout> | undefined;
   let ended = false;

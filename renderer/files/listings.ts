@@ -212,7 +212,7 @@ export function useListings(hostId: Readonly<Ref<string | null>>): Listings {
   };
 }
 
-/** The hosts whose files the page can show. Is the host connected, and does its /etc/pve work? */
+/** Is the host connected, and does its /etc/pve work? */
 export function servesFiles(host: HostView): boolean {
   if (host.connection.kind !== 'connected') return false;
   if (host.filesOverSsh === true) return host.report?.trouble?.part !== 'files';

@@ -21,10 +21,7 @@ export function useRequest(
   return { busy, error, send };
 }
 
-/**
- * The operation that migrates the guests of a node to the others. The last one that was begun after this time; null
- * without one.
- */
+/** Finds the last operation since `sinceMs` that migrates the guests of a node to the others. */
 export const lastSpread = (
   operations: readonly OperationView[],
   clusterId: string,

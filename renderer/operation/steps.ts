@@ -29,9 +29,7 @@ type Shown = Pick<OperationView, 'kind' | 'title'> & {
   readonly steps: readonly Pick<OperationView['steps'][number], 'state' | 'title' | 'where'>[];
 };
 
-/**
- * Says in the bar what a running operation does now. Empty when the step would only repeat the title of its operation.
- */
+/** Says what a running operation does now. Empty when the step would only repeat the operation's title. */
 export function stepLine({ kind, steps, title }: Shown): string {
   const step = steps.findLast(({ state }) => state === 'running');
   if (step === undefined) return 'Starting';

@@ -174,5 +174,5 @@ export type {
   ReachQuestion,
 } from '../../../agent/rpc/api.ts';
 
-/** Types for the firewall on the page. The firewall files as the user has written them. */
+/** The firewall files as the user has written them. */
 export type FirewallChange = Omit<FirewallRequest, 'author'>;

@@ -36,9 +36,8 @@ import { resolveTarget } from './user-config.ts';
 const SIGNS_WITHIN_MS = 110_000;
 
 /**
- * Limits the time of a login, and does not count the time in which the user allows the use of a key. The limit of ssh2
- * itself would count it. Ends a login that takes longer than `mostMs`. The clock stops while the SSH agent signs,
- * because password managers then ask for a fingerprint.
+ * Ends a login that takes longer than `mostMs`. Unlike with the limit of ssh2, the clock stops while the SSH agent
+ * signs, because password managers then ask for a fingerprint.
  */
 function loginPatience(client: Client, mostMs: number): { readonly signing: (isSigning: boolean) => void } {
   let timer: NodeJS.Timeout | undefined;

@@ -72,8 +72,8 @@ done
 `;
 
 /**
- * Makes the root of a container that needs no download: a shell that counts seconds until it is asked to stop. A shell
- * script that makes the folder $1 on a node.
+ * This script makes, in the folder $1, the root of a container that needs no download: a shell that counts seconds
+ * until it is asked to stop.
  */
 export const TINY_ROOT = `set -eu
 mkdir -p "$1"
