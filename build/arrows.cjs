@@ -21,6 +21,26 @@ const floors = [
 /** The folders of the desktop's back end. Each may import those after it. */
 const hostFloors = ['calls', 'drivers', 'network|incidents|task-log|guests', 'fleet', 'inspect', 'agent', 'ssh'];
 
+/** The folders of the page. Each may import those after it, and none beside it. */
+const pageFloors = [
+  'shell',
+  'palette',
+  'topology',
+  'overview|timeline|upgrade',
+  'hosts|join|may-stop|ring|storage',
+  'guests',
+  'configuration|firewall|ha|network|witness',
+  'files|link-history|operation',
+  'health',
+  'addresses|bridge',
+  'apply|drafts',
+  'console|demo|editor|events|help|marks|support-report|task-log',
+  'ui',
+  'stores',
+  'connection',
+  'design|routing|words',
+];
+
 /** @param {string} name @param {string} comment @param {object} from @param {object} to */
 const forbid = (name, comment, from, to) => ({ name, comment, severity: 'error', from, to });
 
@@ -59,6 +79,20 @@ module.exports = {
           { path: `^electron/host/(${hostFloors.slice(0, above + 1).join('|')})/` },
         ),
       ),
+    ...pageFloors.map((room, floor) =>
+      forbid(
+        `page-${room.replaceAll('|', '-')}-knows-only-rooms-below-it`,
+        'Each folder of the page imports only folders below it.',
+        { path: `^renderer/(${room})/` },
+        { path: '^renderer/', pathNot: `^renderer/(${['$1', ...pageFloors.slice(floor + 1)].join('|')})/` },
+      ),
+    ),
+    forbid(
+      'page-room-has-a-floor',
+      'A new folder of the page needs a place in pageFloors.',
+      { path: '^renderer/' },
+      { path: '^renderer/[^/]+/', pathNot: `^renderer/(${pageFloors.join('|')})/` },
+    ),
     forbid(
       'drivers-do-not-know-each-other',
       'What both drivers need stands beside them in drivers/, or below them.',

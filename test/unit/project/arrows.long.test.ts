@@ -101,3 +101,15 @@ fails('a call may not choose a driver by itself', 'one-switch-picks-the-driver',
   'electron/host/drivers/agent/driver.ts': 'export const driver = 1;\n',
   'electron/host/calls/conf.ts': "import '../drivers/agent/driver.ts';\n",
 });
+fails('a store of the page may not know a screen', 'page-stores-knows-only-rooms-below-it', {
+  'renderer/guests/place.ts': 'export const place = 1;\n',
+  'renderer/stores/fleet.ts': "import '../guests/place.ts';\n",
+});
+fails('folders of the page on one floor may not know each other', 'page-apply-drafts-knows-only-rooms-below-it', {
+  'renderer/drafts/store.ts': 'export const store = 1;\n',
+  'renderer/apply/plan.ts': "import '../drafts/store.ts';\n",
+});
+fails('a new folder of the page needs a floor', 'page-room-has-a-floor', {
+  'renderer/backups/list.ts': 'export const list = 1;\n',
+  'renderer/main.ts': "import './backups/list.ts';\n",
+});
