@@ -101,7 +101,14 @@ export class Describer {
     const during = this.#states.during(episode, before, untilMs);
     const isHarmless = causes.every((cause) => cause === 'restart' || cause === 'planned');
     const jobs = isHarmless ? null : this.#jobs(episode);
-    const headlines = chain.map((one) => this.#headline(one));
+    // Lines without a time are put a millisecond apart.
+    const headlines = chain
+      .map((one) => this.#headline(one))
+      .map((one) =>
+        timeline.lacks === 'time'
+          ? { ...one, text: one.text.replace(/ (?:for|in) (?:at \w+ )?(?:less than 1|\d+) s\b/, '') }
+          : one,
+      );
     const told = chain.map((one, at) => {
       const why = one.reasons.map(
         ({ plural, text, isAside }, index) =>
@@ -109,7 +116,9 @@ export class Describer {
       );
       const headline = headlines[at]?.text ?? '';
       const start =
-        at === 0 ? headline : `Then ${headline.replace(/^(?:The|Link|All) /, (word) => word.toLowerCase())}`;
+        at === 0
+          ? headline.replace(/^this node/, capital)
+          : `Then ${headline.replace(/^(?:The|Link|All) /, (word) => word.toLowerCase())}`;
       return `${start}: ${why.join('')}${one === episode && jobs !== null ? `, ${jobs.text}` : ''}.`;
     });
     const quorum = causes.includes('planned') ? null : this.#quorum(episode, during, untilMs);
@@ -252,7 +261,10 @@ export class Describer {
       !during.members.some((node) => losers.includes(node)) &&
       episode.isHang !== true;
     const kept =
-      isUnharmed && (effect === null || episode.isOfLink === true || episode.dropOuts !== undefined)
+      isUnharmed &&
+      (effect === null ||
+        (episode.isOfLink === true && !causesOf(episode).includes('unknown')) ||
+        episode.dropOuts !== undefined)
         ? this.#states.keptQuorum(during.members, beginMs, untilMs, effect === null ? null : seen)
         : null;
     if (kept !== null || !hasLines(losses) || effect?.endsWith('lost quorum') === true) return kept;
@@ -279,7 +291,7 @@ export class Describer {
     const isFenced = reasons.some(({ causes }) => causes.includes('fenced'));
     if (effect !== null && !isFenced) return null;
     const moved = timeline
-      .find('guest', null, beginMs, untilMs + (effect === null ? 0 : 30_000))
+      .find('guest', null, beginMs, untilMs + (effect === null ? 0 : 180_000))
       .filter(({ sign }) => nodes.includes(timeline.nameOf(sign.from)));
     if (hasLines(moved)) {
       const moves = [...new Set(moved.map(({ sign }) => `${sign.name} to ${sign.to}`))];
@@ -358,22 +370,24 @@ export class Describer {
 
   /** The command that fetches the lines that are missing, and where to run it. */
   #command(chain: readonly Episode[], beginMs: number, untilMs: number): string | null {
-    const { coverage, logs, roster } = this.#timeline;
+    const { coverage, lacks, logs, roster } = this.#timeline;
     const wanted = chain.flatMap(({ nodes, reasons }) => [...nodes, ...reasons.flatMap(({ needs }) => needs ?? [])]);
     const lacking = [...new Set(wanted)].filter(
       (node) => logs.get(node)?.isRead !== true && coverage.silence(node, 'system', beginMs - 60_000, untilMs) === null,
     );
     if (lacking.length === 0) return null;
+    const names =
+      lacking.some((node) => roster.unnamed.includes(node)) || lacking.length > 4
+        ? 'each node'
+        : listed(this.#inOrder(lacking));
+    if (lacks !== null)
+      return `On ${names}, this saves the lines with their times: journalctl -o short-iso-precise > $(hostname).log`;
     // A time without a zone was read as this machine's, so it is printed as the log has it.
     const isExact = [...logs.values()].every((log) => log.isExact);
     const time = (ms: number): string =>
       `${iso(isExact ? ms : ms - new Date(ms).getTimezoneOffset() * 60_000)
         .slice(0, 16)
         .replace('T', ' ')}${isExact ? ' UTC' : ''}`;
-    const names =
-      lacking.some((node) => roster.unnamed.includes(node)) || lacking.length > 4
-        ? 'each node'
-        : listed(this.#inOrder(lacking));
     return `On ${names}, this saves the lines: journalctl -o short-iso-precise --since "${time(beginMs - AROUND_MS)}" --until "${time(untilMs + AROUND_MS)}" > $(hostname).log`;
   }
 }

@@ -74,7 +74,10 @@ function episodesOf(timeline: Timeline, rings: Rings): Episode[] {
 export function explain(files: readonly LogFile[], { nodelist, sinceMs = -Infinity }: ExplainOptions): Explanation {
   const roster = rosterOf(files, nodelist);
   const ahead = correctClocks(roster.logs);
-  const timeline = new Timeline(roster);
+  const timeline = new Timeline(
+    roster,
+    files.map(({ parser }) => parser.lacks).find((lacks) => lacks !== null) ?? null,
+  );
   const rings = followRings(timeline);
   const episodes = episodesOf(timeline, rings).filter(({ endMs }) => endMs >= sinceMs);
   const describer = new Describer(timeline, rings);

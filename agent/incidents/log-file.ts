@@ -60,6 +60,7 @@ const FLOODING: ReadonlySet<SignKind> = new Set([
   'hung',
   'no-mtu',
   'no-ring',
+  'no-engine',
   'trigger',
 ] as const);
 const FLOOD_MS = 5_000;
@@ -191,7 +192,11 @@ export class LogFile {
   #take(track: OpenTrack, { timeMs, pid, message }: LogLine, meaning: Meaning): void {
     const { sign } = meaning;
     track.hasRings ||= sign.kind === 'ring';
+    // The ring repeats who has left.
+    const last = track.entries.at(-1)?.sign;
+    if (sign.kind === 'ring' && last?.kind === 'left' && last.how === 'untold') track.entries.pop();
     if (sign.kind === 'mark') track.marks.add(sign.mark);
+    else if (sign.kind === 'sync' && sign.isOver && this.#forgetSync(track, timeMs)) return;
     else if (sign.kind === 'second-copy') {
       const at = track.entries.findLastIndex((one) => one.sign.kind === 'start' && one.sign.daemon === sign.daemon);
       if (at >= 0 && timeMs - (track.entries[at]?.timeMs ?? 0) < 15_000) track.entries.splice(at, 1);
@@ -205,6 +210,15 @@ export class LogFile {
     } else if (FLOODING.has(sign.kind) || (sign.kind === 'writes' && !sign.work)) {
       this.#flood(track, timeMs, meaning);
     } else this.#keep(track, timeMs, meaning);
+  }
+
+  /** pmxcfs compares its data after each new ring. That is of interest only when it takes long. */
+  #forgetSync({ entries }: OpenTrack, timeMs: number): boolean {
+    const recent = entries.slice(-12).filter((entry) => Math.abs(timeMs - entry.timeMs) < 5_000);
+    const begin = recent.findLast(({ sign }) => sign.kind === 'sync' && !sign.isOver);
+    if (begin === undefined || !recent.some(({ sign }) => sign.kind === 'ring')) return false;
+    entries.splice(entries.lastIndexOf(begin), 1);
+    return true;
   }
 
   #flood(track: OpenTrack, timeMs: number, meaning: Meaning): void {

@@ -33,7 +33,9 @@ export class RingStates {
         ...timeline.find('boot', node, fromMs, toMs),
       ];
       // Corosync logs a change of the quorum after a ring, and before the members of that ring.
-      const ring = timeline.find('ring', node, fromMs, toMs).findLast(({ program }) => program === 'corosync');
+      const rings = timeline.find('ring', node, fromMs, toMs);
+      if (seen === null && rings[0]?.program === 'corosync' && rings[0].sign.left.length === 0) continue;
+      const ring = rings.findLast(({ program }) => program === 'corosync');
       const settled =
         ring &&
         timeline.find('members', node, ring.timeMs, ring.timeMs + 60_000).find(({ sign }) => sign.of === 'quorum');
@@ -48,7 +50,7 @@ export class RingStates {
       const silence = timeline.coverage.silence(
         node,
         'engine',
-        isMajority ? (ring?.timeMs ?? fromMs) : (told?.timeMs ?? fromMs),
+        isMajority ? (rings[0]?.timeMs ?? fromMs) : (told?.timeMs ?? fromMs),
         settled?.timeMs ?? toMs,
         ends,
       );

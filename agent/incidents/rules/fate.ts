@@ -108,7 +108,7 @@ export function deathOf(
   lines: Lines<'died' | 'out-of-memory' | 'bad-config'>,
 ): Reason {
   const refusals = lines.filter((line): line is Entry<'bad-config'> => line.sign.kind === 'bad-config');
-  if (hasLines(refusals)) return reasons.badConfig(refusals);
+  if (hasLines(refusals)) return reasons.badConfig(daemon, refusals);
   const [{ sign, node, program, timeMs }] = lines;
   if (sign.kind !== 'died' || lines.some((line) => line.sign.kind === 'out-of-memory'))
     return reasons.starved(daemon, lines);
@@ -213,7 +213,9 @@ function vanished(
   const isByDevice =
     orders.some(({ sign }) => sign.state === 'done') && !orders.some(({ sign }) => sign.state === 'assumed');
   if (boot.length > 0 && !wentOn && !isByDevice && timeline.hasProgram('sbd')) return reasons.cutOrDead([start, seen]);
-  const silence = withoutStop(timeline, node, onsetMs - (isSeenInRing ? 500 : 0), start.timeMs);
+  // Where nobody saw the engine go, it may have gone at any time since its last ring.
+  const goneMs = isSeenInRing ? onsetMs - 500 : seen.sign.kind === 'start' && sinceMs > -Infinity ? sinceMs : onsetMs;
+  const silence = withoutStop(timeline, node, goneMs, start.timeMs);
   if (silence === null) {
     const what = boot[0]?.sign.kind === 'boot' ? 'booted' : 'started';
     const failures = timeline
@@ -235,7 +237,7 @@ function vanished(
   if (isFenced) return reasons.wentSilent([start], silence);
   if (boot.length > 0 && !wentOn) return reasons.lostPower([start, ...boot], silence);
   // A boot would have been logged by systemd, or by a new pmxcfs.
-  const sameBoot = wentOn ? silence : withoutEnd(timeline, node, onsetMs, start.timeMs + 1_000);
+  const sameBoot = wentOn ? silence : withoutEnd(timeline, node, goneMs, start.timeMs + 1_000);
   return sameBoot !== null && (wentOn || sameBoot.source === 'system' || engine === 'Corosync')
     ? reasons.endedWithoutStop(engine, [start], sameBoot)
     : reasons.crashedOrLostPower(engine, [start], silence);
@@ -247,7 +249,7 @@ function seenFromOutside(timeline: Timeline, { node, onsetMs, splitMs, seen }: A
   const isOfNode = (peer: number | string): boolean => timeline.nameOf(peer) === node;
   const told = timeline
     .find('left', null, fromMs - SAME_MOMENT_MS, toMs)
-    .filter(({ sign }) => sign.peers.some(isOfNode));
+    .filter(({ sign }) => sign.how !== 'untold' && sign.peers.some(isOfNode));
   const goodbye = told.find(({ sign }) => sign.how === 'stopped');
   if (goodbye !== undefined) return reasons.saidGoodbye([seen], goodbye);
   // Between a ring and its members, Corosync logs the nodes that have left without a goodbye. A failed link or token comes before.

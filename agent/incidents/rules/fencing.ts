@@ -239,7 +239,13 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
       const effect =
         reason.isReset === true
           ? `${node} was reset`
-          : `${listed(nodes)} ${nodes.length > 1 ? 'were' : 'was'} to be fenced`;
+          : lines.some(({ sign }) => sign.state === 'assumed')
+            ? `${node} was declared dead`
+            : `${listed(nodes)} ${nodes.length > 1 ? 'were' : 'was'} to be fenced`;
+      const isOpen =
+        reason.decide === undefined &&
+        !lines.some(({ sign }) => sign.kind === 'fence' && (sign.why ?? sign.client) !== undefined);
+      if (isOpen) reason = { ...reason, decide: 'The lines before these would show what led to it.' };
       result.push({ nodes, beginMs: fromMs, endMs: toMs, effect, reasons: [reason], evidence: [] });
       return;
     }
@@ -301,15 +307,17 @@ export function withFencingCauses(episodes: readonly Episode[]): Episode[] {
       result.push(episode);
       continue;
     }
+    // The fault answers what a fencing by itself leaves open.
+    const own = episode.reasons.map(({ decide: _open, ...reason }) => reason);
     const isOfOthers = fault.prelude !== undefined || fault.nodes.some((node) => !episode.nodes.includes(node));
     result[result.lastIndexOf(fault)] = isOfOthers
-      ? { ...episode, prelude: fault }
+      ? { ...episode, reasons: own, prelude: fault }
       : {
           ...episode,
           beginMs: fault.beginMs,
           endMs: episode.effect === null ? episode.endMs : Math.max(fault.endMs, episode.endMs),
           ...(episode.effect === null && { dropOuts: 1 + (fault.dropOuts ?? 0) }),
-          reasons: [...fault.reasons, ...episode.reasons],
+          reasons: [...fault.reasons, ...own],
           evidence: [...fault.evidence, ...episode.evidence],
         };
   }

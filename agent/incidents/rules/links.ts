@@ -32,12 +32,15 @@ export const GAP_MS = 15_000;
 /** A link that loses packets is back after a few pings. */
 export const FLAP_MS = 8_000;
 
-/** Whether the other end of the path has logged the same change at about the same time. It has, for all we know, if it has no log. */
+/** Whether the other end of the path has logged the same change at about the same time. It has, for all we know, if its log does not cover that time. */
 export function isMutual(timeline: Timeline, { node, sign, timeMs }: Entry<'link'>): boolean {
   const peer = timeline.nameOf(sign.peer);
   const isSame = (other: Entry<'link'>): boolean =>
     other.sign.isUp === sign.isUp && other.sign.link === sign.link && timeline.nameOf(other.sign.peer) === node;
-  return !timeline.logs.has(peer) || timeline.find('link', peer, timeMs - 2_500, timeMs + 2_500).some(isSame);
+  return (
+    timeline.coverage.silence(peer, 'engine', timeMs, timeMs) === null ||
+    timeline.find('link', peer, timeMs - 2_500, timeMs + 2_500).some(isSame)
+  );
 }
 
 /** knet logs the same when the peer has stopped. The network is to blame if both ends log it, or the ring holds over another link. */

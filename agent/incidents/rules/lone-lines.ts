@@ -91,10 +91,15 @@ function resourceFailures(timeline: Timeline, isFree: (line: Entry) => boolean):
     ({ node, beginMs, endMs, lines: own }) => {
       const { action, name, result } = (own.find(({ sign }) => sign.action === 'stop') ?? own[0]).sign;
       const names = [...new Set(own.map(({ sign }) => sign.name))];
+      const isOfProxmox = own[0].program.startsWith('pve-ha');
       const reason: Reason = {
         causes: ['resource-failure'],
-        text: `Pacemaker ${own.every(({ sign }) => sign.isRecalled) ? 'had on record' : 'logged'} that the ${action} of ${name} ended with "${result}"`,
-        remedy: `The lines of the resource agent on ${node} show why.${action === 'stop' ? ' Pacemaker answers a failed stop with fencing, or blocks the resource.' : ''} Clear the failure afterwards with crm_resource --cleanup.`,
+        text: isOfProxmox
+          ? `HA could not ${action} it`
+          : `Pacemaker ${own.every(({ sign }) => sign.isRecalled) ? 'had on record' : 'logged'} that the ${action} of ${name} ended with "${result}"`,
+        remedy: isOfProxmox
+          ? `The log of that task on ${node} shows why. If HA has put the guest into the state error, disable it there and enable it again.`
+          : `The lines of the resource agent on ${node} show why.${action === 'stop' ? ' Pacemaker answers a failed stop with fencing, or blocks the resource.' : ''} Clear the failure afterwards with crm_resource --cleanup.`,
         evidence: own,
       };
       return {
@@ -109,6 +114,35 @@ function resourceFailures(timeline: Timeline, isFree: (line: Entry) => boolean):
   );
 }
 
+/** An excerpt may have the line on who has left, and not the ring. */
+function departures(timeline: Timeline, isFree: (line: Entry) => boolean): Episode[] {
+  const hasRing = ({ node, timeMs }: Entry): boolean =>
+    timeline.find('ring', node, timeMs - 10_000, timeMs + 10_000).length > 0;
+  const lines = timeline
+    .all('left')
+    .filter(
+      (line) =>
+        line.program === 'corosync' &&
+        !line.sign.peers.some((peer) => timeline.nameOf(peer) === line.node) &&
+        !hasRing(line) &&
+        isFree(line),
+    );
+  return runsOf(lines, 10_000).map(({ node, beginMs, endMs, lines: own }) => {
+    const nodes = [...new Set(own.flatMap(({ sign }) => sign.peers.map((peer) => timeline.nameOf(peer))))];
+    const goodbye = own.find(({ sign }) => sign.how === 'stopped');
+    const reason =
+      goodbye === undefined ? reasons.unknown('the lines do not show why', own) : reasons.saidGoodbye(own, goodbye);
+    return {
+      nodes,
+      beginMs,
+      endMs,
+      effect: `${listed(nodes)} left the ring of ${node}`,
+      reasons: [reason],
+      evidence: [],
+    };
+  });
+}
+
 function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [string, Reason] | null {
   const [{ timeMs }] = lines;
   const lastMs = timeline.lastLineMs(node, timeMs - 2 * BOOT_LINES_MS);
@@ -121,7 +155,9 @@ function unseenBoot(node: string, lines: Lines<'boot'>, timeline: Timeline): [st
   const wasMember = timeline.find('ring', node, lastMs - 600_000, lastMs).some(({ sign }) => sign.left.length > 0);
   if (shutdown.length > 0)
     return wasMember ? [`${node} went down`, reasons.shutDown(true, [lines[0], ...shutdown])] : null;
-  const silence = timeline.coverage.silence(node, 'system', lastMs, timeMs);
+  // A few old lines at the top of a log do not show how the last boot ended.
+  const silence = timeline.coverage.silence(node, 'system', lastMs - 1_000, timeMs);
+  if (silence === null && timeMs - lastMs > 3_600_000) return null;
   return [
     `${node} booted`,
     silence === null
@@ -140,6 +176,7 @@ const LESSER_TRIGGERS: readonly Trigger[] = [
   'bond-no-partner',
   'address-lost',
   'slow-ha-loop',
+  'waits-for-all',
 ];
 
 function ofTrigger(node: string, lines: Lines<'trigger'>): [string, Reason] {
@@ -155,7 +192,7 @@ const DECISIVE: readonly Rule[] = [
   rule(
     'ownNode',
     ['out-of-memory', 'died', 'bad-config'],
-    ({ sign }) => sign.kind === 'bad-config' || sign.daemon === 'engine',
+    ({ sign }) => sign.daemon === 'engine',
     (node, lines, timeline) => {
       const engine = timeline.engineOf(node, lines[0].timeMs);
       return [`${engine === 'engine' ? 'The engine' : engine} failed on ${node}`, deathOf(timeline, engine, lines)];
@@ -200,10 +237,35 @@ const DECISIVE: readonly Rule[] = [
     (line, timeline) => !line.sign.has && !isAtStartOrStop(line, timeline),
     (node, lines) => [`${node} lost quorum`, reasons.unknown('the lines do not show why', lines)],
   ),
+  rule(
+    'anyNode',
+    ['token'],
+    ({ sign }) => sign.isLost,
+    (node, lines, { roster }) => [
+      `${node} lost the token`,
+      {
+        ...reasons.unknown('a node stopped or stood still, or the network failed', lines),
+        needs: roster.names.filter((name) => name !== node).slice(0, 1),
+      },
+    ],
+  ),
+  { scope: 'anyNode', episodes: departures },
   rule('ownNode', ['boot'], always, unseenBoot),
 ];
 
 const LESSER: readonly Rule[] = [
+  rule(
+    'anyNode',
+    ['no-engine'],
+    (line, timeline) => !isAtStartOrStop(line, timeline),
+    (node, lines) => [
+      `pmxcfs did not reach Corosync on ${node}`,
+      {
+        ...reasons.unknown('Corosync did not run, which is normal for some seconds after a boot', lines),
+        decide: 'The lines of Corosync would show why.',
+      },
+    ],
+  ),
   rule('anyNode', ['token'], always, (node, lines) => [
     `The token was late on ${node}`,
     { ...reasons.unknown('a node or the network held it up', lines), causes: ['packet-loss', 'stall', 'unknown'] },
@@ -212,7 +274,7 @@ const LESSER: readonly Rule[] = [
     countOf(lines) < 3
       ? null
       : [
-          `${node} logged ${countOf(lines)} retransmits`,
+          `${node} logged retransmits`,
           open({ ...reasons.lostPackets(true, lines), text: 'some messages did not reach a node at the first try' }),
         ],
   ),
@@ -275,6 +337,26 @@ const LESSER: readonly Rule[] = [
   ),
 ];
 
+/** Whether none of the episodes accounts for a line. */
+function freedomFrom(episodes: readonly Episode[], marginMs: number): (line: Entry, scope: Rule['scope']) => boolean {
+  const all = episodes.flatMap(chainOf);
+  const cited = new Set<Entry>();
+  for (const { evidence } of all.flatMap((one) => one.reasons)) for (const line of evidence) cited.add(line);
+  const isOwn = coveredBy(all, marginMs);
+  // A node that has been away for long does not account for what happens among the others.
+  const edges = all.flatMap(({ beginMs, endMs }) => [
+    { nodes: [''], beginMs: beginMs - marginMs, endMs: Math.min(endMs, beginMs + GAP_MS) },
+    { nodes: [''], beginMs: endMs, endMs },
+  ]);
+  const isOfAny = coveredBy(edges, marginMs);
+  return (line, scope) => {
+    const { node, sign, timeMs } = line;
+    if (cited.has(line) || isOwn(node, timeMs)) return false;
+    const sinceMs = timeMs - (sign.kind === 'token' ? (sign.ms ?? 0) : 0);
+    return scope === 'ownNode' || !(isOfAny('', timeMs) || isOfAny('', sinceMs));
+  };
+}
+
 function applied(
   rules: readonly Rule[],
   timeline: Timeline,
@@ -283,20 +365,11 @@ function applied(
   counts: (line: Entry) => boolean,
 ): Episode[] {
   const found: Episode[] = [];
+  let isFreeIn = freedomFrom(known, marginMs);
   for (const { scope, episodes } of rules) {
-    const all = [...known, ...found].flatMap(chainOf);
-    const cited = new Set<Entry>(all.flatMap((one) => one.reasons.flatMap(({ evidence }) => evidence)));
-    const covered = coveredBy(
-      all.map((one) => ({
-        ...one,
-        nodes: scope === 'anyNode' ? [''] : one.nodes,
-        beginMs: one.beginMs - (scope === 'anyNode' ? marginMs : 0),
-      })),
-      marginMs,
-    );
-    const isFree = (line: Entry): boolean =>
-      !cited.has(line) && !covered(scope === 'anyNode' ? '' : line.node, line.timeMs) && counts(line);
-    for (const episode of episodes(timeline, isFree)) found.push(episode);
+    const own = episodes(timeline, (line) => isFreeIn(line, scope) && counts(line));
+    for (const episode of own) found.push(episode);
+    if (own.length > 0) isFreeIn = freedomFrom([...known, ...found], marginMs);
   }
   return found;
 }

@@ -1,5 +1,4 @@
 /** Finds faults of the network that need not change the ring: lost packets, packets that are too large, and links that are down. */
-import { EVENT_LOG } from '../lines/parse-lines.ts';
 import type { Entry } from '../log-file.ts';
 import type { Rings } from '../timeline/splits.ts';
 import { lastBefore, lastMsOf, placeOf, type Timeline } from '../timeline/timeline.ts';
@@ -99,17 +98,6 @@ function lackingNodes(timeline: Timeline, rings: Rings, retransmits: readonly Sy
   return lacking.length === ring.length - 1 ? ring.filter((name) => !lacking.includes(name)) : lacking;
 }
 
-/** A log without any line counts, because a quiet node has none. */
-function hasLogOf(timeline: Timeline, node: string, fromMs: number, toMs: number): boolean {
-  const log = timeline.logs.get(node);
-  if (log === undefined || log.isRead || log.lines === 0) return log !== undefined;
-  const tracks = timeline.roster.logs.find(({ name }) => name === node)?.tracks ?? [];
-  return tracks.some(
-    ({ activity, programs }) =>
-      !programs.has(EVENT_LOG) && (activity[0] ?? 0) <= toMs && (activity.at(-1) ?? 0) >= fromMs,
-  );
-}
-
 function faultyPath(nodes: readonly string[], ms: number): string {
   const where =
     nodes.length > 2 ? 'The ring’s network' : `The path ${nodes.length === 2 ? 'between' : 'to'} ${listed(nodes)}`;
@@ -160,7 +148,7 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
   let reason: Reason;
   if (stuck.length > 0 && !isFlapping) {
     const isOfCorosync2 =
-      timeline.hasMark('multicast') || timeline.all('ring').some(({ sign }) => sign.id.includes(':'));
+      timeline.hasMark('multicast') || lastBefore(timeline.all('ring'), beginMs)?.sign.id.includes(':') === true;
     const isKnet = !isOfCorosync2 && (timeline.all('link').length > 0 || timeline.roster.listed.length > 0);
     reason = isKnet || sizes.length > 0 ? reasons.tooLarge(bytes, shown) : reasons.neverArrived(shown);
   } else if (!isLossy) {
@@ -189,7 +177,11 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
   }
   // Retransmits show who lacks a message. Only the logs of all nodes show whether the others lack it too.
   const lacks =
-    pairs.length > 0 ? [] : timeline.roster.names.filter((name) => !hasLogOf(timeline, name, beginMs, endMs));
+    pairs.length > 0
+      ? []
+      : timeline.roster.names.filter(
+          (name) => timeline.coverage.silence(name, 'engine', beginMs, Math.min(endMs, timeline.endMs)) === null,
+        );
   if (lacks.length > 0 && reason.decide === undefined)
     reason = {
       ...reason,
@@ -367,19 +359,23 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
     if (!hasLines(lines)) return [];
     const [{ node, timeMs }] = lines;
     const [ring] = timeline.find('ring', node, timeMs, lastEnd(run) + 60_000);
-    const isSame = ring !== undefined && ring.sign.left.length + ring.sign.joined.length === 0;
-    const nodes = [...new Set(lines.map((line) => line.node))];
-    const open: Reason = {
-      ...reasons.unknown('a node stopped or stood still, or the network failed', lines),
-      needs: timeline.roster.names.filter((name) => !nodes.includes(name)).slice(0, 1),
-    };
+    if (ring === undefined || ring.sign.left.length + ring.sign.joined.length > 0) return [];
+    // An old Corosync does not log who has left with the ring, but with a list of members.
+    const [before, after] = [
+      lastBefore(rings.views.get(node) ?? [], timeMs),
+      lastBefore(rings.views.get(node) ?? [], ring.timeMs + 1),
+    ];
+    const isSame =
+      /Members$/.test(ring.text) ||
+      ring.program === 'engine' ||
+      (before !== undefined && before.members.join() === after?.members.join());
     return {
-      nodes,
+      nodes: [...new Set(lines.map((line) => line.node))],
       beginMs: timeMs,
       endMs: lastEnd(run),
-      effect: isSame ? 'The ring formed anew with the same nodes' : `${listed(nodes)} lost the token`,
-      reasons: [isSame ? reasons.tokenLost(lines) : open],
-      evidence: isSame ? [ring] : [],
+      effect: `The ring formed anew${isSame ? ' with the same nodes' : ''}`,
+      reasons: [reasons.tokenLost(lines)],
+      evidence: [ring],
     };
   });
   return [

@@ -208,7 +208,7 @@ class SplitJudge {
     hasRunningPeer: boolean,
   ): Episode {
     const timeline = this.#timeline;
-    const { node, others, backMs } = absence;
+    const { node, others, onsetMs, backMs } = absence;
     const mismatch = this.#mismatch(absence);
     const [cause] = reason.causes;
     // Nobody needs to hear of the restart that brought the wrong file into use, nor of Corosync's exit because of it.
@@ -228,8 +228,14 @@ class SplitJudge {
         timeline.find('stop', other, beginMs, backMs).length === 0,
     );
     const isKeptOut = hasRunningPeer && arePeersUp && mismatch.length === 0 && reset === null && stillOutMs > REJOIN_MS;
-    const [alone] = within(absence.views, runsMs, backMs - 1);
-    const silence = isKeptOut ? timeline.coverage.silence(node, 'engine', runsMs, runsMs + REJOIN_MS) : null;
+    const views = within(absence.views, runsMs, backMs - 1);
+    const [alone] = views.every(({ members }) => members.length === 1) ? views : [];
+    // The other nodes may have been off themselves.
+    const hasRun = (other: string): boolean =>
+      (timeline.lastLineMs(other, Math.min(backMs, timeline.endMs + 1)) ?? 0) > onsetMs &&
+      timeline.find('boot', other, beginMs, backMs).length === 0;
+    const silence =
+      isKeptOut && others.some(hasRun) ? timeline.coverage.silence(node, 'engine', runsMs, runsMs + REJOIN_MS) : null;
     const cut: Reason[] =
       silence === null || alone === undefined
         ? []

@@ -91,7 +91,9 @@ export function lossReason(timeline: Timeline, cut: Cut, seen: Lines, peer?: str
   const isMutual = first !== undefined && theirs.some(({ timeMs }) => Math.abs(timeMs - first.timeMs) <= 1_500);
   const silence = timeline.coverage.silence(node, 'engine', onsetMs, seenMs);
   const evidence: Lines = [...seen, ...own.slice(0, 1), ...theirs.slice(0, 1)];
-  if (!isSpread && !isMutual && silence === null) return reasons.cutOrPaused(evidence);
+  // A restart with another key also gives rings without the others, but no lost token before them.
+  const hasNoticed = own.some(({ sign }) => sign.kind !== 'ring' && sign.kind !== 'members');
+  if (!(hasNoticed && (isSpread || isMutual)) && silence === null) return reasons.cutOrPaused(evidence);
   const hasRun = (other: string): boolean =>
     timeline.findAny(['ring', 'members', 'peer', 'link', 'token'], other, onsetMs, seenMs + 5_000).length > 0;
   return others.some(hasRun) ? reasons.cutSomehow(evidence, peer) : reasons.lostTheOthers(others, evidence);

@@ -75,10 +75,20 @@ export const endedWithoutStop = (daemon: string, evidence: Lines, silence: Silen
   silences: [silence],
 });
 
-export const badConfig = (evidence: Lines<'bad-config'>): Reason => ({
-  causes: ['bad-config'],
-  text: `its Corosync refused its configuration (${evidence[0].sign.why})`,
-  remedy: 'Run pvecm conf check on /etc/corosync/corosync.conf of that node, and check that its authkey exists.',
+function startRemedy(why: string): string {
+  if (/IP address|node name/.test(why))
+    return 'Give the node’s name its network address in /etc/hosts, and no loopback address.';
+  if (why.includes('fuse_mount'))
+    return 'Move the files out of /etc/pve while pmxcfs is stopped, and check that nothing is mounted there.';
+  if (why.includes('memdb'))
+    return 'Check the disk and its free space, and keep a copy of /var/lib/pve-cluster before you repair config.db.';
+  return 'Run pvecm conf check on /etc/corosync/corosync.conf of that node, and check that its authkey exists.';
+}
+
+export const badConfig = (daemon: string, evidence: Lines<'bad-config'>): Reason => ({
+  causes: [evidence[0].sign.why.includes('memdb') ? 'disk' : 'bad-config'],
+  text: `its ${daemon} refused to start (${evidence[0].sign.why})`,
+  remedy: startRemedy(evidence[0].sign.why),
   evidence,
 });
 
@@ -268,9 +278,9 @@ export const lostTheOthers = (others: readonly string[], evidence: Lines): Reaso
 
 export const cutOrPaused = (evidence: Lines): Reason => ({
   ...unknown(
-    'it lost the other nodes, because the network failed or it stood still',
+    'it lost the other nodes, and its lines do not show whether the network failed or it stood still',
     evidence,
-    'they lost the other nodes, because the network failed or they stood still',
+    'they lost the other nodes, and their lines do not show whether the network failed or they stood still',
   ),
   causes: ['link-down', 'stall', 'unknown'],
 });

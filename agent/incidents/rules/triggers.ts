@@ -7,7 +7,7 @@ import { hasLines, type Episode, type Lines, type Reason } from './episode.ts';
 
 interface Known {
   /** The kind of episode that it can explain. */
-  readonly explains: 'cut' | 'stall' | 'reset' | 'stop';
+  readonly explains: 'cut' | 'stall' | 'reset' | 'stop' | 'nothing';
   /** `proof`: it is the cause. `lead`: it came at that time, and may be chance. */
   readonly weight: 'proof' | 'lead';
   readonly causes: readonly IncidentCause[];
@@ -170,14 +170,6 @@ const TRIGGERS: Readonly<Record<Trigger, Known>> = {
     (load) => `under a load of ${load}`,
     'Find the source of that load with sar or atop.',
   ),
-  'no-realtime': known(
-    'stall',
-    'lead',
-    [],
-    30 * 86_400,
-    () => 'and Corosync ran without real-time priority',
-    'Let Corosync have real-time priority: a control group without a real-time budget denies it.',
-  ),
   'storage-away': known(
     'stall',
     'lead',
@@ -218,6 +210,14 @@ const TRIGGERS: Readonly<Record<Trigger, Known>> = {
     () => 'after its power key was pressed',
     'A hypervisor, a BMC or a fence agent can press that key too. On a node with a fence device, set HandlePowerKey=ignore in logind.conf.',
   ),
+  'waits-for-all': known(
+    'nothing',
+    'lead',
+    [],
+    0,
+    () => 'it took no quorum before it had seen all nodes (wait_for_all)',
+    'Start the other nodes. A pair with two_node waits so after each start; a witness ends that.',
+  ),
   'package-upgrade': known(
     'stop',
     'lead',
@@ -233,6 +233,7 @@ const EXPLAINED: Readonly<Record<Known['explains'], readonly IncidentCause[]>> =
   stall: ['stall'],
   reset: ['power-loss', 'fenced', 'crash', 'unknown', 'restart'],
   stop: ['restart'],
+  nothing: [],
 };
 
 export const isProofOfCut = ({ sign }: Entry<'trigger'>): boolean =>

@@ -130,6 +130,7 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
   const ends = [
     ...timeline.all('died'),
     ...timeline.all('out-of-memory'),
+    ...timeline.all('bad-config'),
     ...timeline.all('stop'),
     ...timeline.all('start'),
   ].filter(
@@ -146,7 +147,9 @@ function pmxcfsEnds(timeline: Timeline, rings: Rings, covered: Covered): Episode
       const [first] = lines;
       const beginMs = (first ?? start)?.timeMs ?? 0;
       const all = [...lines, ...(start === undefined ? [] : [start])];
-      const deaths = lines.filter((line): line is Entry<'died' | 'out-of-memory'> => line.sign.kind !== 'stop');
+      const deaths = lines.filter(
+        (line): line is Entry<'died' | 'out-of-memory' | 'bad-config'> => line.sign.kind !== 'stop',
+      );
       // At a boot or a shutdown Corosync starts or stops too.
       const isWithEngine = [
         ...timeline.find('start', node, beginMs - 30_000, beginMs + 30_000),

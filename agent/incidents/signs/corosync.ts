@@ -28,6 +28,8 @@ export const COROSYNC: readonly Pattern[] = [
     /Failed to receive the leave message\. failed:([\d ]+)/,
     (ids) => ({ kind: 'left', peers: idsIn(ids), how: 'failed' }),
   ],
+  [/Sync left\[\d+\]:([\d ]+)/, (ids) => ({ kind: 'left', peers: idsIn(ids), how: 'untold' })],
+  [/Waiting for all cluster members/, trigger('waits-for-all')],
   [/Node (\d+) was shut down by sysadmin/, (id) => ({ kind: 'left', peers: [Number(id)], how: 'stopped' })],
   [
     /Marking (?:seqid \d+ )?ringid (\d+) interface \S+ FAULTY/,
@@ -66,7 +68,7 @@ export const COROSYNC: readonly Pattern[] = [
   ],
   [
     /((?:parse error in config|parser error|Can't read file|Could not open \S*authkey|configuration error|No valid name found for local host|Nodes? for link \d+ have different IP families).{0,120})/,
-    (why) => ({ kind: 'bad-config', why: why.replace(/[.'\s]+$/, '') }),
+    (why) => ({ kind: 'bad-config', daemon: 'engine', why: why.replace(/[.'\s]+$/, '') }),
   ],
   [/No space left on device/, { kind: 'disk', fault: 'full', hits: true }],
   [/Couldn't (?:write|create|store).* ring ?id/, { kind: 'disk', fault: 'failing', hits: true }],
@@ -98,7 +100,6 @@ export const COROSYNC: readonly Pattern[] = [
   [/Aborting PMTUD process|Invalid MTU detected/, { kind: 'no-mtu' }],
   [/Packet rejected from \[?([\da-fA-F.:]+?)\]?:\d+/, trigger('unknown-sender')],
   [/sendm?msg.* failed.*(Operation not permitted|Network is unreachable)/, trigger('cannot-send')],
-  [/Could not set SCHED_RR/, trigger('no-realtime')],
   [/Initializing transport \(UDP\/IP Multicast\)/, mark('multicast')],
   [/The network interface is down/, { kind: 'card', name: 'of Corosync', isUp: false }],
   [/(?:local addr: |The network interface \[)([\da-fA-F.:]+)[,\]]/, (address) => ({ kind: 'identity', address })],

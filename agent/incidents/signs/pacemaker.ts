@@ -14,7 +14,7 @@ function ordered(peer: string, why: string): Sign {
   if (/no longer part|unexpectedly down|is unclean|^$/.test(why)) return order;
   if (/process is no longer available/.test(why)) return { ...order, why: 'its Pacemaker no longer answered' };
   if (/has not been seen/.test(why)) return { ...order, why: 'the cluster had not seen it since its start' };
-  return { ...order, why: /was requested/.test(why) ? 'that was requested' : `of this: ${why.slice(0, 100)}` };
+  return { ...order, why: /was requested/.test(why) ? 'somebody had asked for that' : `of this: ${why.slice(0, 100)}` };
 }
 
 function fenceResult(peer: string, result: string): Sign {
@@ -65,7 +65,7 @@ export const PACEMAKER: readonly Pattern[] = [
   [/Too many failures (?:\(\d+\) )?to fence ([^\s,]+)/, (name) => fenceResult(name, 'too many failures')],
   [/We were alleged?ly just fenced/, { kind: 'fence', peer: null, state: 'told' }],
   [
-    /(?:\*|Actions:|notice:) +(?:Move|Recover) +(?!\S*(?:fence|stonith))(\S+)\s+\( *(?:[A-Z]\w+ )?(\S+) -> (\S+?) *\)/,
+    /(?:\*|Actions:|notice:) +(?:Move|Recover) +(?!\S*(?:fence|stonith))([^\s#]+)(?:\s|#011)+\( *(?:[A-Z]\w+ )?(\S+) -> (\S+?) *\)/,
     (name, from, to) => ({ kind: 'guest', name: guestName(name), from, to }),
   ],
   [

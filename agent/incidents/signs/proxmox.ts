@@ -13,6 +13,11 @@ export const PMXCFS: readonly Pattern[] = [
   [/notice: (?:received sync request|received log)/, mark('files-routine')],
   [/notice: node (lost|has) quorum/, (state) => ({ kind: 'quorum', has: state === 'has' })],
   [/crit: (?:cpg|quorum|cmap)_dispatch failed: (?:2|CS_ERR_LIBRARY)/, { kind: 'orphan' }],
+  [/crit: (?:cpg|quorum|cmap)_initialize failed/, { kind: 'no-engine' }],
+  [
+    /crit: (Unable to (?:get local IP address|resolve node name \S+)|fuse_mount error: .*|memdb_open failed)/,
+    (why) => ({ kind: 'bad-config', daemon: 'pmxcfs', why }),
+  ],
   [/cpg_(?:send_message|join) retry \d+/, { kind: 'writes', work: false }],
   [/notice: resolved node name/, { kind: 'start', daemon: 'pmxcfs' }],
   [/unable to acquire pmxcfs lock/, { kind: 'second-copy', daemon: 'pmxcfs' }],
@@ -44,6 +49,10 @@ export const HA: readonly Pattern[] = [
   ],
   [/deleting gone node '([^']+)'/, (node) => ({ kind: 'change', change: 'remove', name: '', node })],
   [/^loop took too long \((\d+) seconds/, trigger('slow-ha-loop')],
+  [
+    /^unable to (start|stop) service (\S+)/,
+    (action, id) => ({ kind: 'resource', name: guestName(id), on: null, action, result: 'error', isRecalled: false }),
+  ],
   [/^stopping service (?:vm|ct):/, { kind: 'guest-stop' }],
   [/fencing: acknowledged - got agent lock for node '([^']+)'/, (peer) => ({ kind: 'fence', peer, state: 'assumed' })],
   [

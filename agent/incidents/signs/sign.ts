@@ -24,12 +24,12 @@ export type Trigger =
   | 'machine-paused'
   | 'suspended'
   | 'high-load'
-  | 'no-realtime'
   | 'slow-ha-loop'
   | 'storage-away'
   | 'overheated'
   | 'machine-check'
   | 'power-key'
+  | 'waits-for-all'
   | 'package-upgrade';
 
 /**
@@ -60,7 +60,12 @@ export type Sign =
   /** `sync` comes before the line of its ring, `quorum` after it. `files` is the view of pmxcfs. */
   | { kind: 'members'; members: readonly Peer[]; of: 'sync' | 'quorum' | 'files'; self?: number }
   /** Why nodes have left. `failed`: without a goodbye. */
-  | { kind: 'left'; peers: readonly Peer[]; how: 'failed' | 'stopped' | 'removed' | 'deaf'; silentMs?: number }
+  | {
+      kind: 'left';
+      peers: readonly Peer[];
+      how: 'failed' | 'stopped' | 'removed' | 'deaf' | 'untold';
+      silentMs?: number;
+    }
   /** Pacemaker, or the HA of Proxmox VE, has lost a node or has it again. */
   | { kind: 'peer'; name: string; id?: number; isMember: boolean; by: 'pacemaker' | 'ha' }
   | { kind: 'quorum'; has: boolean }
@@ -95,8 +100,10 @@ export type Sign =
   | { kind: 'boot' }
   /** `isHint`: the line also occurs without a shutdown, so it counts only at the end of a boot. */
   | { kind: 'shutdown'; isHint?: boolean }
-  /** Corosync does not start. `why` is its own message. */
-  | { kind: 'bad-config'; why: string }
+  /** A daemon does not start. `why` is its own message. */
+  | { kind: 'bad-config'; daemon: Daemon; why: string }
+  /** pmxcfs cannot connect to Corosync. */
+  | { kind: 'no-engine' }
   | { kind: 'panic' }
   /** The whole machine has run out of memory, and another process was killed. */
   | { kind: 'no-memory' }

@@ -116,6 +116,10 @@ export const SYSTEMD: readonly Pattern[] = [
       };
     }),
   ],
+  [
+    /^(\S+):? start operation timed out/,
+    ofDaemon((daemon) => ({ kind: 'died', daemon, how: 'did not finish its start in time' })),
+  ],
   [/^(\S+): Watchdog timeout/, ofDaemon((daemon) => ({ kind: 'died', daemon, how: 'hung, and systemd killed it' }))],
   [
     /^Process \d+ \((\S+)\) of user \d+ (?:dumped core|terminated abnormally)/,

@@ -112,13 +112,28 @@ function shift(track: Track, anchors: readonly Anchor[]): void {
 
 /** Zones differ by quarters of an hour. */
 const ZONE_STEP_MS = 900_000;
+const NEARLY_A_YEAR_MS = 330 * 86_400_000;
 
 /** A file without zone or year, such as pacemaker.log, gets them from the lines that it shares with the node's journal. */
 function completeTimes(tracks: readonly Track[]): void {
   const open = tracks.filter(({ isExact }) => !isExact);
-  if (open.length === 0 || open.length === tracks.length) return;
+  if (open.length < tracks.length)
+    return alignWith(
+      tracks.filter(({ isExact }) => isExact),
+      open,
+    );
+  // Only some files of a report tell their year. The others count back from the time of the file, which may be years later.
+  const beginOf = ({ activity }: Track): number => activity[0] ?? Infinity;
+  for (const track of tracks) {
+    const earlier = tracks.filter((one) => beginOf(one) < beginOf(track) - NEARLY_A_YEAR_MS);
+    if (earlier.length > 0) alignWith(earlier, [track]);
+  }
+}
+
+function alignWith(known: readonly Track[], open: readonly Track[]): void {
+  if (open.length === 0) return;
   const exact = Map.groupBy(
-    tracks.flatMap(({ entries, isExact }) => (isExact ? entries : [])),
+    known.flatMap(({ entries }) => entries),
     ({ text }) => text,
   );
   const votes = new Map<number, number>();
@@ -129,10 +144,10 @@ function completeTimes(tracks: readonly Track[]): void {
     }
   const [aheadMs, count = 0] = [...votes].sort((a, b) => b[1] - a[1])[0] ?? [];
   // A single like line may be the work of a timer.
-  if (aheadMs === undefined || count < 2) return;
+  if (aheadMs === undefined || (count < 2 && Math.abs(aheadMs) < NEARLY_A_YEAR_MS)) return;
   for (const track of open) {
     shift(track, [{ at: 0, aheadMs }]);
-    track.isExact = true;
+    track.isExact = known.every(({ isExact }) => isExact);
   }
 }
 

@@ -36,8 +36,7 @@ function sourcesOf({ marks, programs, entries }: Track, isRead: boolean): Source
   const has = (kind: string): boolean => entries.some(({ sign }) => sign.kind === kind);
   const hasSystem = (marks.has('unit-started') && marks.has('unit-ended')) || (isRead && programs.has('systemd'));
   const isWhole = hasSystem || isRead;
-  const isOwn =
-    programs.has('engine') && (isRead || (has('ring') && ['pmxcfs', 'supervisor'].some((name) => programs.has(name))));
+  const isOwn = programs.has('engine') && (isRead || (has('ring') && has('quorum') && has('writes')));
   const hasEngine =
     (marks.has('ring-routine') && has('ring') && has('members')) || (isWhole && programs.has('corosync'));
   const hasFiles =
@@ -53,10 +52,16 @@ function sourcesOf({ marks, programs, entries }: Track, isRead: boolean): Source
 
 /** From the first line to the last one, less the places at which the text shows that lines were left out. */
 function spansOf({ activity, entries }: Track, isRead: boolean): Span[] {
-  const gaps = entries
-    .filter(({ sign }) => sign.kind === 'gap')
-    .map(({ timeMs }) => timeMs)
-    .sort((a, b) => a - b);
+  const gaps: number[] = [];
+  let [firstMs, lastMs] = [Infinity, -Infinity];
+  const see = (timeMs: number): void => {
+    firstMs = Math.min(firstMs, timeMs);
+    lastMs = Math.max(lastMs, timeMs);
+  };
+  activity.forEach(see);
+  for (const { sign, timeMs } of entries) void (sign.kind === 'gap' ? gaps.push(timeMs) : see(timeMs));
+  if (gaps.length === 0) return [{ fromMs: firstMs, toMs: isRead ? Infinity : lastMs }];
+  gaps.sort((a, b) => a - b);
   const times = Float64Array.from([
     ...activity,
     ...entries.flatMap(({ sign, timeMs }) => (sign.kind === 'gap' ? [] : timeMs)),

@@ -44,6 +44,13 @@ export function peersIn(sign: Sign): readonly Peer[] {
     : [];
 }
 
+/** Like lines share one sign, so there are far fewer signs than entries. */
+export function signsOf(tracks: readonly Track[]): Set<Sign> {
+  const signs = new Set<Sign>();
+  for (const { entries } of tracks) for (const { sign } of entries) if (sign.kind !== 'retransmit') signs.add(sign);
+  return signs;
+}
+
 function withPeers(sign: Sign, change: (peer: Peer) => Peer): Sign {
   if (sign.kind === 'ring') return { ...sign, joined: sign.joined.map(change), left: sign.left.map(change) };
   if (sign.kind === 'members') return { ...sign, members: sign.members.map(change) };
@@ -123,8 +130,10 @@ export class NodeIds {
     listedIds: readonly number[],
     lookups: Lookups,
   ) {
-    const lists = [...logs].map(([name, own]) => [name, own.flatMap(({ entries }) => entries).sort(byTime)] as const);
-    const signs = new Set(lists.flatMap(([, entries]) => entries.map(({ sign }) => sign)));
+    const lists = [...logs].map(
+      ([name, own]) => [name, new Array<Entry>().concat(...own.map(({ entries }) => entries)).sort(byTime)] as const,
+    );
+    const signs = signsOf([...logs.values()].flat());
     this.#seen = new Set([...listedIds, ...[...signs].flatMap((sign) => numbers(peersIn(sign)))]);
     for (const { name, nodeId } of listed)
       if (nodeId !== null) this.#claim(nodeId, { name, fromMs: Infinity, toMs: Infinity });
@@ -132,11 +141,12 @@ export class NodeIds {
     const tenures = lists.flatMap(([name, entries]) => tenuresOf(name, entries, lookups));
     const ownIds = new Map<Tenure, number>();
     const open = tenures.filter((tenure) => !this.#settle(tenure, tenures, ownIds));
-    for (const [, entries] of lists) this.#matchLosses(entries, lookups);
-    this.#eliminate(
-      open,
-      lists.flatMap(([, entries]) => entries),
-    );
+    for (const [name, entries] of lists) this.#matchChanges(name, entries, lookups);
+    if (open.length > 0)
+      this.#eliminate(
+        open,
+        lists.flatMap(([, entries]) => entries),
+      );
     for (const tenure of tenures) this.#rename(tenure, ownIds.get(tenure));
   }
 
@@ -194,25 +204,27 @@ export class NodeIds {
     return true;
   }
 
-  /** Where Corosync loses one id, and Pacemaker or HA then one name, they belong together. */
-  #matchLosses(entries: readonly Entry[], { spelled }: Lookups): void {
-    const lossOf = ({ sign }: Entry): { name: string; delayMs: number } | null => {
-      if (sign.kind === 'peer') return sign.isMember ? null : { name: sign.name, delayMs: DELAY_MS[sign.by] };
+  /** Where Corosync loses or gains one id, and Pacemaker or HA then one name, they belong together. */
+  #matchChanges(writer: string, entries: readonly Entry[], { spelled }: Lookups): void {
+    const changeOf = ({ sign }: Entry): { name: string; isMember: boolean; delayMs: number } | null => {
+      if (sign.kind === 'peer')
+        return { name: spelled(sign.name), isMember: sign.isMember, delayMs: DELAY_MS[sign.by] };
       const isOfLoss = sign.kind === 'fence' && sign.why === undefined && sign.client === undefined;
-      return isOfLoss && typeof sign.peer === 'string'
-        ? { name: sign.peer, delayMs: sign.state === 'ordered' ? 10_000 : 90_000 }
-        : null;
+      if (!isOfLoss || typeof sign.peer !== 'string') return null;
+      return { name: spelled(sign.peer), isMember: false, delayMs: sign.state === 'ordered' ? 10_000 : 90_000 };
     };
     const tries = new Map<string, number>();
     for (const entry of entries) {
-      const loss = lossOf(entry);
-      if (loss === null) continue;
-      const name = spelled(loss.name);
+      const change = changeOf(entry);
+      if (change === null || change.name === writer) continue;
+      const { name, isMember, delayMs } = change;
       tries.set(name, (tries.get(name) ?? 0) + 1);
       if ((tries.get(name) ?? 0) > 100 || this.#idsOf(name).length > 0) continue;
-      const around = within(entries, entry.timeMs - loss.delayMs, entry.timeMs + 1_000);
-      const [id, ...more] = new Set(around.flatMap(({ sign }) => lostIn(sign)));
-      const isOnly = around.every((one) => spelled(lossOf(one)?.name ?? name) === name);
+      const around = within(entries, entry.timeMs - delayMs, entry.timeMs + (isMember ? 3_000 : 1_000));
+      const [id, ...more] = new Set(
+        around.flatMap(({ sign }) => (!isMember ? lostIn(sign) : sign.kind === 'ring' ? numbers(sign.joined) : [])),
+      );
+      const isOnly = around.every((one) => (changeOf(one)?.name ?? name) === name);
       if (id !== undefined && more.length === 0 && isOnly && !this.#claims.has(id))
         this.#claim(id, { name, fromMs: entry.timeMs, toMs: entry.timeMs });
     }

@@ -45,26 +45,34 @@ export interface NodeLog {
 }
 
 /** Corosync begins with a ring that only it has joined. That shows a start whose own line was filtered out. */
-function withUnloggedStarts(entries: readonly Entry[]): Entry[] {
+function withUnloggedStarts(entries: Entry[]): Entry[] {
   let startMs = -Infinity;
-  return entries.flatMap((entry, at) => {
+  const starts: Entry[] = [];
+  entries.forEach((entry, at) => {
     const { sign, timeMs } = entry;
     if (sign.kind === 'start' && sign.daemon === 'engine') startMs = timeMs;
-    if (sign.kind !== 'ring' || sign.joined.length !== 1 || sign.left.length > 0 || timeMs - startMs < 30_000)
-      return entry;
+    if (sign.kind !== 'ring' || sign.joined.length !== 1 || sign.left.length > 0 || timeMs - startMs < 30_000) return;
     const list = entries.slice(at + 1, at + 4).find((one) => one.sign.kind === 'members')?.sign;
     const isAlone = list?.kind === 'members' && list.of === 'quorum' && list.members.join() === sign.joined.join();
-    return isAlone ? [{ ...entry, timeMs: timeMs - 1, sign: { kind: 'start', daemon: 'engine' } }, entry] : entry;
+    if (isAlone) starts.push({ ...entry, timeMs: timeMs - 1, sign: { kind: 'start', daemon: 'engine' } });
   });
+  return starts.length === 0 ? entries : [...entries, ...starts].sort(byTime);
 }
 
 /** The journal and a program's own file have the same lines. */
 function merged({ name, tracks }: NodeTracks): Entry[] {
   const lists: Entry[][] = [];
-  for (const { entries } of tracks) {
+  const boots = tracks.flatMap(({ entries }) => entries.filter(({ sign }) => sign.kind === 'boot'));
+  for (const { entries, activity } of tracks) {
+    // The journal of one unit marks a boot only at that unit's next line, and another file may have the boot itself.
+    const isLateMark = (entry: Entry): boolean => {
+      if (entry.sign.kind !== 'boot' || entry.program !== 'journal') return false;
+      const lastMs = activity.findLast((ms) => ms < entry.timeMs - 500) ?? Infinity;
+      return boots.some(({ timeMs }) => timeMs > lastMs + 500 && timeMs < entry.timeMs);
+    };
     const isKnown = ({ text, timeMs }: Entry): boolean =>
       lists.some((list) => within(list, timeMs - 1_100, timeMs + 1_100).some((other) => other.text === text));
-    lists.push(entries.filter((entry) => !isKnown(entry)).sort(byTime));
+    lists.push(entries.filter((entry) => !isKnown(entry) && (tracks.length === 1 || !isLateMark(entry))).sort(byTime));
   }
   const all = withUnloggedStarts(lists.flat().sort(byTime));
   for (const entry of all) entry.node = name;
@@ -77,12 +85,15 @@ export class Timeline {
   /** The time of the last line of all logs. */
   readonly endMs: number;
   readonly coverage: Coverage;
+  /** What the lines of some file do not have. */
+  readonly lacks: 'date' | 'time' | null;
   readonly #programs: ReadonlySet<string>;
   #links: number | undefined;
   readonly #lists = new Map<string | null, Map<SignKind, Entry[]>>();
 
-  constructor(roster: Roster) {
+  constructor(roster: Roster, lacks: Timeline['lacks']) {
     this.roster = roster;
+    this.lacks = lacks;
     for (const log of roster.logs) {
       const activity = Float64Array.from(log.tracks.flatMap((track) => track.activity)).sort();
       this.logs.set(log.name, {

@@ -81,6 +81,7 @@ function cutOnce(texts: Texts, pick: Pick): [string, Texts] {
   const lines = (texts[node] ?? '').split('\n');
   const at = pick([...lines.keys()]);
   const program = /^\S+ \S+ ([\w-]+)/.exec(lines[at] ?? '')?.[1] ?? 'corosync';
+  const count = pick([2, 5, 10, 30]);
   const search = new RegExp(pick(SEARCHES), 'i');
   const kept = (keep: (line: string, index: number, name: string) => boolean): Texts =>
     Object.fromEntries(
@@ -89,7 +90,7 @@ function cutOnce(texts: Texts, pick: Pick): [string, Texts] {
         logs.includes(name)
           ? text
               .split('\n')
-              .filter((line, index) => keep(line, index, name))
+              .filter((line, index) => line === '...' || keep(line, index, name))
               .join('\n')
           : text,
       ]),
@@ -106,6 +107,10 @@ function cutOnce(texts: Texts, pick: Pick): [string, Texts] {
     ],
     [`the first ${at} lines of ${node}`, () => kept((_, index, name) => name !== node || index < at)],
     [`${node} from line ${at}`, () => kept((_, index, name) => name !== node || index >= at)],
+    [
+      `${node} with ... for ${count} lines from ${at}`,
+      () => ({ ...texts, [node]: lines.toSpliced(at, count, '...').join('\n') }),
+    ],
     [`grep -iE '${search.source}'`, () => kept((line) => search.test(line))],
   ];
   const [name, cut] = pick(cuts);
@@ -140,6 +145,7 @@ function faultsOf(incident: Incident, whole: readonly Incident[]): string[] {
 /** The whole answer has the same fact in other words. */
 const isImplied = (claim: string, { causes, during }: Incident): boolean =>
   (claim === 'kept quorum' && during.quorate === true) ||
+  (claim === 'same nodes' && causes.includes('packet-loss')) ||
   (claim === 'without a stop' && !causes.includes('restart')) ||
   (['without a shutdown', 'guests on'].includes(claim) &&
     causes.some((cause) => BEHIND['power-loss']?.includes(cause)));

@@ -34,6 +34,9 @@ test('a decisive line is an incident by itself', async () => {
     'crmd[1]: error: Result of stop operation for db on ash: Timed Out | call=9 key=db_stop_0 timeout=20000ms':
       'ash: resource-failure',
     'pengine[1]: warning: stage6: Scheduling Node birch for STONITH': 'birch: fenced',
+    'corosync[1]: [TOTEM ] Failed to receive the leave message. failed: 2': 'node 2: unknown',
+    'pmxcfs[1]: [main] crit: Unable to get local IP address': 'ash: bad-config',
+    'pve-ha-lrm[1]: unable to start service vm:100': 'ash: resource-failure',
     'pmxcfs[1]: [status] notice: node lost quorum': 'ash: unknown',
     'kernel: e1000e 0000:00:1f.6 eno1: Detected Hardware Unit Hang:': 'ash: card-hang',
     'kernel: Kernel panic - not syncing: Fatal exception': 'ash: crash',
@@ -171,6 +174,22 @@ test('a change of the engine is one incident, and no fault', async () => {
     incidents.map(({ headline, severity }) => [headline, severity]),
     [['Ringmaster changed the engine to Corosync', 'info']],
   );
+});
+
+test('a boot that the journal of one unit marks late is no second boot', async () => {
+  const texts = new Logs().whole(0).leave(100, 3).boot(3, 200).rejoin(213, [3]).texts();
+  const unit = new Logs().say(3, 50, 'cron', 'one').say(3, 230, 'cron', 'two').texts()['pve3.log'] ?? '';
+  const marked = unit.replace('\n', '\n-- Reboot --\n').replaceAll('cron[77]', 'pve-ha-lrm[77]');
+  assert.deepEqual(verdicts(await explained({ ...texts, 'unit.log': marked })), ['pve3: restart']);
+});
+
+test('lines without a time give no duration', async () => {
+  const text = ['link: host: 2 link: 0 is down', 'rx: host: 2 link: 0 is up']
+    .map((line) => `corosync[1]: [KNET  ] ${line}\n`)
+    .join('');
+  const [incident] = (await explained({ 'paste.txt': text })).incidents;
+  assert.equal(incident?.headline, 'Link 0 between node 2 and this node failed');
+  assert.doesNotMatch(incident.decide ?? '', /--since/);
 });
 
 test('a second cut names the node that left, although the first one returns to its side', async () => {
