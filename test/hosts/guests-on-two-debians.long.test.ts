@@ -15,7 +15,8 @@ const skip = whyNoHosts() || (process.env[BY_TURNS] !== undefined && `${LEFT_OUT
 /** A host is itself a container, so libvirt cannot use its cgroups. Both get one id, as boards with the same SMBIOS UUID do. */
 const PREPARE = `echo 'cgroup_controllers = []' >> /etc/libvirt/qemu.conf
 echo 'host_uuid = "03000200-0400-0500-0006-000700080009"' >> /etc/libvirt/libvirtd.conf
-systemctl restart libvirtd`;
+systemctl restart libvirtd
+mkdir -p /var/lib/vz/template/iso && truncate -s 1M /var/lib/vz/template/iso/empty.iso`;
 
 describe('a cluster with Debian 12 and 13', { skip }, () => {
   let lab: HostLab;
@@ -54,7 +55,8 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
   });
 
   test('a machine that has started on 13 migrates to 12 and back, although both have the same id', async () => {
-    await next.run(`${vmScript('hp2', 100, ['net0: virtio'])}qm start 100`);
+    // A migration does not copy the disc, so its image arrives inactive, as every shared disk does.
+    await next.run(`${vmScript('hp2', 100, ['net0: virtio', 'ide2: local:iso/empty.iso,media=cdrom'])}qm start 100`);
     assert.equal(await machineOf(next, 100), 'pc-i440fx-7.2');
     await beats(next, 100, 1);
     await next.run('qm migrate 100 hp1 --online');

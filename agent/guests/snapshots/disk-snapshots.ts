@@ -37,15 +37,17 @@ async function mayBeInactiveNow(vmid: number): Promise<boolean> {
   return mayBeInactive(await statusOf('query-status'), await statusOf('query-migrate'));
 }
 
-const graph = z.object({ edges: z.array(z.object({ perm: z.array(z.string()) })) });
+const graph = z.object({ edges: z.array(z.object({ name: z.string(), perm: z.array(z.string()) })) });
 
 /**
- * Tells a machine that is still paused from one that has run since and was paused again: nothing may write to inactive images. The
- * command is unstable, so call this only for a QEMU before 10.0, which has no `active` in query-named-block-nodes.
+ * Tells a machine that is still paused from one that has run since and was paused again: a drive has no permission on an inactive
+ * image (disable_perm in block/block-backend.c). The command is unstable, so call this only for a QEMU before 10.0.
  */
-export const hasInactiveImages = async (vmid: number): Promise<boolean> =>
-  (await mayBeInactiveNow(vmid)) &&
-  !graph.parse(await monitor(vmid, 'x-debug-query-block-graph')).edges.some(({ perm }) => perm.includes('write'));
+export async function hasInactiveImages(vmid: number): Promise<boolean> {
+  if (!(await mayBeInactiveNow(vmid))) return false;
+  const { edges } = graph.parse(await monitor(vmid, 'x-debug-query-block-graph'));
+  return edges.some(({ name, perm }) => name === 'root' && perm.length === 0);
+}
 
 /** Rejects while their snapshots cannot be changed. */
 export async function openImages(vmid: number): Promise<OpenImages> {
