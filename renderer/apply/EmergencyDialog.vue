@@ -106,11 +106,14 @@ async function act(): Promise<void> {
             <span>
               <strong>Expect fewer votes</strong>
               <span class="muted">
-                {{
-                  apart.length > 0
-                    ? `Not possible now: the engine runs on ${names(apart)}, outside this ring, and both parts could get quorum. Repair the network, or switch one part off.`
-                    : `Runs "pvecm expected ${votes}" on ${names(reachable)}. Quorum returns, and /etc/pve becomes writable. Nothing restarts, and absent nodes stay in the cluster.`
-                }}
+                <template v-if="apart.length > 0">
+                  Not possible now: the engine runs on {{ names(apart) }}, outside this ring, and both parts could get
+                  quorum. Repair the network, or switch one part off.
+                </template>
+                <template v-else>
+                  Runs "pvecm expected {{ votes }}" on {{ names(reachable) }}. Quorum returns, and /etc/pve becomes
+                  writable. Nothing restarts, and absent nodes stay in the cluster.
+                </template>
               </span>
             </span>
           </label>

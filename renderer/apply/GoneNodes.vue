@@ -67,11 +67,10 @@ watch(
       {{ member.name }} is switched on: this app reaches it. Do not remove it; repair the network between the nodes.
     </Banner>
     <Banner v-if="planning.error.value !== null" tone="warn" data-testid="gone-refused">
-      {{
-        isTooFew
-          ? `Without ${names} the cluster still has no quorum. Tick every node that never comes back.`
-          : planning.error.value
-      }}
+      <template v-if="isTooFew">
+        Without {{ names }} the cluster still has no quorum. Tick every node that never comes back.
+      </template>
+      <template v-else>{{ planning.error.value }}</template>
     </Banner>
     <template v-else-if="plan !== null">
       <RemovalVotes :plan="plan" :names="names" />

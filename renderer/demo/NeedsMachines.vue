@@ -24,11 +24,10 @@ const dialogs = useDialogs();
       :title="rootless ? 'This page needs a lab with root' : 'This page needs real machines'"
       data-testid="needs-machines"
     >
-      {{
-        rootless
-          ? 'This lab was started without root, so its nodes have no guests, storage or firewall.'
-          : WHY_MACHINES[screen]
-      }}
+      <template v-if="rootless">
+        This lab was started without root, so its nodes have no guests, storage or firewall.
+      </template>
+      <template v-else>{{ WHY_MACHINES[screen] }}</template>
       <template #action>
         <Button :icon="Plus" @click="dialogs.open({ kind: 'add-host' })">Add a host of your own…</Button>
       </template>

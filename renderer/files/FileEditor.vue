@@ -155,11 +155,10 @@ function end(how: 'keep' | 'discard'): void {
         </template>
       </Banner>
       <Banner v-if="ownPage !== null" tone="accent">
-        {{
-          ownPage.screen === 'firewall'
-            ? 'The page Firewall edits this file. It says who gets in, and new rules are tried before they stay.'
-            : 'This file has an editor of its own, which checks it and rolls back what goes wrong.'
-        }}
+        <template v-if="ownPage.screen === 'firewall'">
+          The page Firewall edits this file. It says who gets in, and new rules are tried before they stay.
+        </template>
+        <template v-else>This file has an editor of its own, which checks it and rolls back what goes wrong.</template>
         <template #action>
           <Button size="s" data-testid="open-conf-editor" @click="goTo(ownPage)">Open the editor</Button>
         </template>

@@ -50,11 +50,11 @@ const nameOf = (path: string): string => {
   >
     <div class="stack">
       <Banner tone="accent">
-        {{
-          onProxmox
-            ? 'Proxmox VE loads the rules within about ten seconds. Then this computer logs in to every node anew, and the nodes begin new flows to each other and to their storages. If one of them fails, the old rules return at once.'
-            : ALWAYS_LET_THROUGH
-        }}
+        <template v-if="onProxmox">
+          Proxmox VE loads the rules within about ten seconds. Then this computer logs in to every node anew, and the
+          nodes begin new flows to each other and to their storages. If one of them fails, the old rules return at once.
+        </template>
+        <template v-else>{{ ALWAYS_LET_THROUGH }}</template>
       </Banner>
       <slot />
       <section v-for="{ before, path, text } in edits" :key="path">

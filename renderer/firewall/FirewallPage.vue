@@ -365,7 +365,7 @@ function compareTheirs(): void {
         The rules of {{ held.map((vmid) => guestWords(vmid)).join(', ') }} are not in force. They are from before an
         upgrade, and the earlier agent ignored them. Check them, then apply them.
         <template v-if="guest === null || !held.includes(guest)" #action>
-          <Button size="s" @click="shownNode = String(held[0])">Show guest {{ String(held[0]) }}</Button>
+          <Button size="s" @click="shownNode = String(held[0])">Show guest {{ held[0] }}</Button>
         </template>
       </Banner>
       <Banner v-if="files.overtaken.value !== null" tone="warn" class="banner" data-testid="firewall-overtaken">

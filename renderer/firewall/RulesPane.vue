@@ -103,11 +103,10 @@ const givenToGuest = (dhcp: boolean, ndp: boolean): string =>
         data-testid="given-first"
       >
         <p class="whose">
-          {{
-            given.node === null
-              ? 'No node tells its addresses and ports now. These are the usual ones, without networks and logins.'
-              : `The addresses and ports are those of ${given.node}.`
-          }}
+          <template v-if="given.node === null">
+            No node tells its addresses and ports now. These are the usual ones, without networks and logins.
+          </template>
+          <template v-else>The addresses and ports are those of {{ given.node }}.</template>
         </p>
         <RuleList :given="given.first" data-testid="given-list" />
       </Fold>

@@ -45,11 +45,12 @@ const clone = (): Promise<void> =>
     </Field>
     <label v-if="canLink" class="row-2"><Switch v-model="full" />Make a full clone</label>
     <p class="muted">
-      {{
-        full
-          ? 'The clone gets a copy of each disk, and its own MAC addresses. It does not start yet.'
-          : 'A linked clone stores only what differs from the template, and needs it. It does not start yet.'
-      }}
+      <template v-if="full">
+        The clone gets a copy of each disk, and its own MAC addresses. It does not start yet.
+      </template>
+      <template v-else>
+        A linked clone stores only what differs from the template, and needs it. It does not start yet.
+      </template>
     </p>
   </ActionDialog>
 </template>

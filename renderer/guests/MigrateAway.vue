@@ -31,11 +31,8 @@ const hasContainer = computed(() => migrating.value.some(({ kind, runs }) => kin
     <p v-if="failure !== null" role="alert">{{ failure }}</p>
     <div>
       <Button size="s" :busy="busy || isMigrating" data-testid="move-away-ok" @click="send({ kind: 'spread', moves })">
-        {{
-          isMigrating
-            ? 'Migrating to the other nodes'
-            : `Migrate ${count(moves.length, 'guest')} to the other nodes first`
-        }}
+        <template v-if="isMigrating">Migrating to the other nodes</template>
+        <template v-else>Migrate {{ count(moves.length, 'guest') }} to the other nodes first</template>
       </Button>
     </div>
   </div>

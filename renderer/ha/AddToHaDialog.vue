@@ -134,11 +134,8 @@ const STEP_TITLES = { fencing: 'Fencing', storage: 'Storage', confirm: 'Confirm'
             <template v-if="storage !== null">
               <dt>{{ STEP_TITLES.storage }}</dt>
               <dd>
-                {{
-                  storage.state === 'pass'
-                    ? 'Shared: any node can take over'
-                    : 'Not on all nodes: only those with its disks can run it'
-                }}
+                <template v-if="storage.state === 'pass'">Shared: any node can take over</template>
+                <template v-else>Not on all nodes: only those with its disks can run it</template>
               </dd>
             </template>
           </dl>

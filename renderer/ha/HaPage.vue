@@ -158,11 +158,11 @@ const RESET_WORDS = {
       <Banner v-if="error !== null" tone="warn">What this page shows is old. {{ error }}</Banner>
       <Banner v-if="verdict !== null" :tone="verdict.tone" data-testid="ha-verdict">{{ verdict.text }}</Banner>
       <Banner v-if="state.isPaused" tone="warn" data-testid="ha-paused">
-        {{
-          state.by === 'pacemaker' && state.fencing.kind === 'watchdog'
-            ? 'HA is in maintenance mode: nothing is started or stopped until you end it. sbd ignores this mode, and still resets a node that loses quorum.'
-            : 'HA is in maintenance mode: nothing is started, stopped or fenced until you end it.'
-        }}
+        <template v-if="state.by === 'pacemaker' && state.fencing.kind === 'watchdog'">
+          HA is in maintenance mode: nothing is started or stopped until you end it. sbd ignores this mode, and still
+          resets a node that loses quorum.
+        </template>
+        <template v-else>HA is in maintenance mode: nothing is started, stopped or fenced until you end it.</template>
         <template #action>
           <Button size="s" :busy="isResuming" data-testid="ha-resume" @click="resume()">End maintenance mode</Button>
         </template>

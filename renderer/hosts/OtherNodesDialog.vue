@@ -90,11 +90,12 @@ const byHand = (node: OfferedNode): void =>
             <Button size="s" @click="byHand(node)">Enter its address…</Button>
           </p>
           <p v-else class="below muted breaks small">
-            {{
-              node.key.kind === 'confirmed'
-                ? `${node.key.fingerprint}, as in ${node.key.source}`
-                : 'Unless you have verified its key before, you compare it under Hosts. No password is sent until then.'
-            }}
+            <template v-if="node.key.kind === 'confirmed'">
+              {{ node.key.fingerprint }}, as in {{ node.key.source }}
+            </template>
+            <template v-else>
+              Unless you have verified its key before, you compare it under Hosts. No password is sent until then.
+            </template>
           </p>
         </li>
       </ul>

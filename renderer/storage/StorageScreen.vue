@@ -15,11 +15,8 @@ const fleet = useFleet();
       :icon="HardDrive"
       :title="fleet.cluster === null ? 'There is no cluster yet' : 'This cluster has no list of storages'"
     >
-      {{
-        fleet.cluster === null
-          ? 'The nodes of a cluster share one list of storages.'
-          : 'The app shows the storages of its own clusters and of Proxmox VE.'
-      }}
+      <template v-if="fleet.cluster === null">The nodes of a cluster share one list of storages.</template>
+      <template v-else>The app shows the storages of its own clusters and of Proxmox VE.</template>
     </EmptyState>
   </ScreenFrame>
 </template>

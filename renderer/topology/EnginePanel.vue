@@ -6,7 +6,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import Button from '../ui/Button.vue';
 import IconButton from '../ui/IconButton.vue';
 import Menu, { type MenuEntry } from '../ui/Menu.vue';
-import { ENGINE_WORDS, otherEngine } from '../words/cluster-words.ts';
+import { ENGINE_WORDS, otherEngine, theEngine } from '../words/cluster-words.ts';
 
 /** The engine of the cluster, and a button to change it. */
 const { cluster } = defineProps<{ cluster: ClusterView }>();
@@ -44,7 +44,7 @@ const entries = computed<MenuEntry[]>(() => [
         data-testid="move-engine"
         @click="dialogs.open({ kind: 'move-engine', clusterId: cluster.id, to: other })"
       >
-        Move to {{ other === 'totem' ? 'the ' : '' }}{{ ENGINE_WORDS[other] }}
+        Move to {{ theEngine(other) }}
       </Button>
     </p>
   </section>

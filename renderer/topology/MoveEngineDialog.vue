@@ -9,7 +9,7 @@ import { useFleet } from '../stores/fleet.ts';
 import ActionDialog from '../ui/ActionDialog.vue';
 import Banner from '../ui/Banner.vue';
 import Loading from '../ui/Loading.vue';
-import { ENGINE_WORDS } from '../words/cluster-words.ts';
+import { theEngine } from '../words/cluster-words.ts';
 
 const { clusterId, to } = defineProps<{ clusterId: string; to: EngineKind }>();
 const emit = defineEmits<{ close: [] }>();
@@ -27,7 +27,7 @@ const move = async (): Promise<void> => drawer.follow(await backend.moveEngine(c
 
 <template>
   <ActionDialog
-    :title="`Move ${name} to ${to === 'totem' ? 'the ' : ''}${ENGINE_WORDS[to]}?`"
+    :title="`Move ${name} to ${theEngine(to)}?`"
     :width="560"
     data-testid="move-dialog"
     action="Move now"

@@ -7,7 +7,7 @@ import { useDialogs } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { reportEntry } from '../support-report/report-entry.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
-import { ENGINE_WORDS, mayJoin, otherEngine } from '../words/cluster-words.ts';
+import { mayJoin, otherEngine, theEngine } from '../words/cluster-words.ts';
 
 export const canJoin = (host: HostView, cluster: ClusterView): boolean =>
   host.connection.kind === 'connected' && host.agent.kind !== 'installing' && mayJoin(host, cluster);
@@ -82,7 +82,7 @@ export function clusterEntries(cluster: ClusterView): MenuEntry[] {
       kind: 'item',
       icon: Rotate3d,
       disabled,
-      text: `Move to ${other === 'totem' ? 'the ' : ''}${ENGINE_WORDS[other]}…`,
+      text: `Move to ${theEngine(other)}…`,
       run: () => dialogs.open({ kind: 'move-engine', clusterId, to: other }),
     }),
     ...when(

@@ -13,6 +13,9 @@ import { shortDate } from './time.ts';
 
 export const ENGINE_WORDS: Readonly<Record<EngineKind, string>> = { totem: 'bundled engine', corosync: 'Corosync' };
 
+/** The name of an engine after a preposition. */
+export const theEngine = (engine: EngineKind): string => `${engine === 'totem' ? 'the ' : ''}${ENGINE_WORDS[engine]}`;
+
 export const otherEngine = (engine: EngineKind): EngineKind => (engine === 'totem' ? 'corosync' : 'totem');
 
 export function clusterTone({ quorum, reportedBy, engineState }: ClusterView): Tone {

@@ -31,8 +31,8 @@ before(async () => {
   await view.page.getByTestId('guest-101').waitFor();
 });
 after(async () => {
-  await view.close();
-  await served.close();
+  await view?.close();
+  await served?.close();
 });
 
 /** Waits until the condition is true. Fails after five seconds. */

@@ -143,16 +143,10 @@ const size = ref<SizeName | 'own'>(usualSize(rooms[0]?.free ?? null));
 const MIB = 1024 * 1024;
 const SIZE_WORDS = { small: 'Small', medium: 'Medium', large: 'Large', own: 'As set below' };
 
-const sizeWords = (size: string, cores: string, memory: string, disk: string): string =>
-  `${size}: ${cores}, ${memory} of memory, ${disk} of disk`;
-
 const sizeOptions = computed(() => [
   ...Object.entries(SIZES).map(([key, { cores, disk, memory }]) => ({
     value: key as SizeName,
-    text: sizeWords(
-      SIZE_WORDS[key as SizeName],
-      ...([count(cores, 'processor'), bytes(memory * MIB), bytes(disk * 1024 * MIB)] as const),
-    ),
+    text: `${SIZE_WORDS[key as SizeName]}: ${count(cores, 'processor')}, ${bytes(memory * MIB)} of memory, ${bytes(disk * 1024 * MIB)} of disk`,
   })),
   ...(size.value === 'own' ? [{ value: 'own' as const, text: SIZE_WORDS.own }] : []),
 ]);

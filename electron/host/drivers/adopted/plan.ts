@@ -103,7 +103,7 @@ function whyNotOnProxmox({ present }: PlanSurvey, { nodes, text }: ApplyPlan): s
   );
   return renamed === undefined
     ? null
-    : `${before.get(renamed.nodeId) ?? `${renamed.nodeId}`} cannot get another name here: Proxmox VE looks for each node by the name of its host.`;
+    : `${before.get(renamed.nodeId) ?? renamed.nodeId} cannot get another name here: Proxmox VE looks for each node by the name of its host.`;
 }
 
 /** Why a reload would fail to make this change now; null when it would work. */
