@@ -79,7 +79,9 @@ export class LineParser {
   #undated: string[] = [];
   #isEdited = false;
   #hasJournalMarks = false;
+  #lastName = '';
   #lastProgram = '';
+  #lastHost = '';
   /** A record of several lines: the formats export, verbose and json-pretty. */
   #record: Fields | null = null;
   #bootId: unknown;
@@ -270,13 +272,20 @@ export class LineParser {
   }
 
   #emit(host: string, name: string, pid: string, text: string): void {
-    const program = name.includes('.') ? (UNITS.get(name) ?? name.replace(/\.service$/, '')) : name;
+    // One string for a run of lines is hashed once, not for each line.
+    if (name !== this.#lastName) {
+      this.#lastName = name;
+      this.#lastProgram = name.includes('.') ? (UNITS.get(name) ?? name.replace(/\.service$/, '')) : name;
+      if (this.programs.size < MOST_PROGRAMS) this.programs.add(this.#lastProgram);
+    }
+    if (host !== this.#lastHost) this.#lastHost = host;
+    const program = this.#lastProgram;
     let message = text.startsWith('message repeated') ? (REPEATED.exec(text)?.[1] ?? text) : text;
-    if (program === 'corosync') message = message.replace(SOURCE_PLACE, '$1');
-    if (program !== this.#lastProgram && this.programs.size < MOST_PROGRAMS) this.programs.add(program);
-    this.#lastProgram = program;
+    // The tag has nine characters with its blank, and few messages begin in lower case.
+    if (program === 'corosync' && message.charCodeAt(9) > 96 && SOURCE_PLACE.test(message))
+      message = message.replace(SOURCE_PLACE, '$1');
     this.logLines += 1;
-    this.#to.line({ timeMs: this.stamps.timeMs, host, program, pid, message });
+    this.#to.line({ timeMs: this.stamps.timeMs, host: this.#lastHost, program, pid, message });
   }
 }
 

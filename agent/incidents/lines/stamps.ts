@@ -48,6 +48,8 @@ export class Stamps {
   #minute = '';
   #zone: string | undefined;
   #minuteMs = NaN;
+  /** The last time, without its seconds, which end at `end`. */
+  #last: { readonly front: string; readonly end: number; readonly back: string } | null = null;
 
   constructor(latestMs: number) {
     this.latestMs = latestMs;
@@ -55,6 +57,15 @@ export class Stamps {
 
   /** Returns the length of the time and the blanks after it, or 0 when the line begins with no time. */
   read(line: string): number {
+    // Most lines are of the same minute as the one before, and those need no match of the whole pattern.
+    const last = this.#last;
+    if (last !== null && line.startsWith(last.front) && line.startsWith(last.back, last.end)) {
+      const seconds = secondsIn(line, last.front.length, last.end);
+      if (seconds >= 0 && line[last.end + last.back.length] !== ' ') {
+        this.timeMs = this.#minuteMs + seconds * 1000;
+        return last.end + last.back.length;
+      }
+    }
     const dated = ISO.exec(line) ?? FULL.exec(line);
     const match = dated ?? SHORT.exec(line);
     if (match === null) {
@@ -70,6 +81,11 @@ export class Stamps {
     }
     this.isPrecise = seconds.length > 2;
     this.timeMs = this.#minuteMs + Number(seconds[2] === ',' ? seconds.replace(',', '.') : seconds) * 1000;
+    const from = all.indexOf(minute) + minute.length + 1;
+    const end = from + seconds.length;
+    // Without a zone, the next word could be one.
+    const isPlain = dated === null || zone !== undefined;
+    this.#last = isPlain ? { front: all.slice(0, from), end, back: all.slice(end) } : null;
     return all.length;
   }
 
@@ -77,6 +93,7 @@ export class Stamps {
     this.timeMs = timeMs;
     this.isExact = this.isPrecise = true;
     this.#minute = '';
+    this.#last = null;
   }
 
   #dated(minute: string, zone: string | undefined): number {
@@ -121,6 +138,20 @@ export class Stamps {
     const isTwice = new Date(first + HOUR_MS).getHours() === hour;
     return isTwice && this.timeMs > first + 60_000 ? first + HOUR_MS : first;
   }
+}
+
+/** Reads 07 or 07.250. NaN for anything else. */
+function secondsIn(line: string, from: number, to: number): number {
+  let digits = 0;
+  let scale = 1;
+  for (let at = from; at < to; at += 1) {
+    const digit = line.charCodeAt(at) - 48;
+    if (at === from + 2 && digit === -2) continue;
+    if (at === from + 2 || !(digit >= 0 && digit <= 9)) return NaN;
+    digits = digits * 10 + digit;
+    if (at > from + 2) scale *= 10;
+  }
+  return digits / scale;
 }
 
 function hoursEast(zone: string): number | undefined {
