@@ -18,7 +18,7 @@ function close(): void {
 const withRest = (names: string, more: number): string => (more > 0 ? `${names} and ${more} more` : `${names}`);
 
 const HOW_TO_SAVE_LOGS =
-  'Drop files NODE.log as journalctl prints them, a folder with them, or a report. They stay on this computer.';
+  'Drop log files, a folder, an archive or a report, or paste lines of a log. They stay on this computer.';
 </script>
 
 <template>

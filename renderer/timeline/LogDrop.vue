@@ -2,16 +2,18 @@
 import { FileUp } from '@lucide/vue';
 import { onScopeDispose, ref } from 'vue';
 import { route } from '../routing/route.ts';
-import { takeDrop } from './dropped-logs.ts';
+import { isPasting, openText, takeDrop } from './dropped-logs.ts';
+import PasteLogs from './PasteLogs.vue';
 
-/** Takes log files that are dropped anywhere on the window. */
+/** Takes log files that are dropped anywhere on the window, and text that is pasted on the Timeline. */
 const over = ref(false);
 
+const hasDialog = (): boolean => document.querySelector('[role="dialog"][data-state="open"]') !== null;
 /** Two pages and some dialogs take files for themselves. */
 const isMine = ({ dataTransfer }: DragEvent): boolean =>
   dataTransfer?.types.includes('Files') === true &&
   !['configuration', 'files'].includes(route.value.screen) &&
-  document.querySelector('[role="dialog"][data-state="open"]') === null;
+  !hasDialog();
 
 function drag(event: DragEvent): void {
   over.value = isMine(event);
@@ -25,12 +27,19 @@ function drop(event: DragEvent): void {
   takeDrop(event.dataTransfer);
 }
 
+function paste({ clipboardData, target }: ClipboardEvent): void {
+  const text = clipboardData?.getData('text/plain') ?? '';
+  const isField = target instanceof Element && target.closest('input, textarea') !== null;
+  if (route.value.screen === 'timeline' && !isField && !hasDialog() && text.trim() !== '') openText(text);
+}
+
 const listening = new AbortController();
 const options = { signal: listening.signal };
 window.addEventListener('dragenter', drag, options);
 window.addEventListener('dragover', drag, options);
 window.addEventListener('dragleave', ({ relatedTarget }) => (over.value &&= relatedTarget !== null), options);
 window.addEventListener('drop', drop, options);
+window.addEventListener('paste', paste, options);
 onScopeDispose(() => listening.abort());
 </script>
 
@@ -38,6 +47,7 @@ onScopeDispose(() => listening.abort());
   <p v-if="over" class="hint title-l" data-testid="log-drop">
     <FileUp class="icon" aria-hidden="true" />Drop log files, a folder or a report to have them explained
   </p>
+  <PasteLogs v-if="isPasting" @close="isPasting = false" />
 </template>
 
 <style scoped>

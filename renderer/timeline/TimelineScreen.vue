@@ -1,5 +1,5 @@
 <script setup lang="ts">
-import { Download, FileText, FileUp, Folder, History } from '@lucide/vue';
+import { ClipboardPaste, Download, FileText, FileUp, Folder, History } from '@lucide/vue';
 import { computed, ref, watch } from 'vue';
 import EventList from '../events/EventList.vue';
 import { goTo, route } from '../routing/route.ts';
@@ -15,7 +15,7 @@ import ScreenFrame from '../ui/ScreenFrame.vue';
 import Views from '../ui/Views.vue';
 import ClusterIncidents from './ClusterIncidents.vue';
 import ClusterLines from './ClusterLines.vue';
-import { chooseLogs, dropped } from './dropped-logs.ts';
+import { chooseLogs, dropped, isPasting } from './dropped-logs.ts';
 import FileIncidents from './FileIncidents.vue';
 import { spanOf, SPANS, view, VIEWS, type View } from '../routing/timeline-views.ts';
 
@@ -53,6 +53,7 @@ function show(next: View): void {
 const fileEntries = (): MenuEntry[] => [
   { kind: 'item', text: 'Log files or a report…', icon: FileText, run: () => chooseLogs(false) },
   { kind: 'item', text: 'A folder…', icon: Folder, run: () => chooseLogs(true) },
+  { kind: 'item', text: 'Pasted text…', icon: ClipboardPaste, run: () => (isPasting.value = true) },
 ];
 
 /** A report has the time that the page shows. */

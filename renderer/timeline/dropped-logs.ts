@@ -89,6 +89,10 @@ function openFiles(files: readonly File[]): void {
   if (found.length > 0) void open([...names], Promise.resolve(found));
 }
 
+export const isPasting = shallowRef(false);
+
+export const openText = (text: string): void => openFiles([new File([text], 'pasted text')]);
+
 /** Call it in the handler of the drop: afterwards the browser empties the transfer. */
 export function takeDrop({ files, items }: DataTransfer): void {
   const entries = [...items].flatMap((item) => item.webkitGetAsEntry() ?? []);

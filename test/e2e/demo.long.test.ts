@@ -1,6 +1,8 @@
 /** The README's steps on the demo, as a user takes them: see, edit with trial and rollback, drag to add, break and heal. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
+import { execFileSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import type { Page } from 'playwright-core';
 import { accessibilityProblems } from './accessibility.ts';
@@ -223,7 +225,30 @@ test('without a cluster, dropped files, a chosen folder and the report are expla
     .waitFor();
   await choose(/^A folder/, folder);
   await page.locator('[data-causes="stall"]').first().waitFor();
+  // The page's policy must let the library for xz run.
+  const packed = join(dirname(report), 'upload');
+  execFileSync('tar', ['-cJf', packed, '-C', folder, '.']);
+  await drop(packed);
+  await page.getByTestId('from-files').getByText('upload').waitFor();
+  await page.locator('[data-causes="stall"]').first().waitFor();
+  const quoted = readFileSync(join(folder, 'pve3.log'), 'utf8').replace(/^/gm, '> ');
+  await page.getByTestId('explain-files').click();
+  await page.getByRole('menuitem', { name: /^Pasted text/ }).click();
+  await page.getByRole('textbox', { name: 'Lines of a log' }).fill(quoted);
+  await view.screenshot('timeline-8-paste');
+  await page.getByRole('button', { name: 'Explain', exact: true }).click();
+  await page.getByTestId('from-files').getByText('pasted text').waitFor();
+  await incidents().first().waitFor();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await page.evaluate(`{
+    const clipboardData = new DataTransfer();
+    clipboardData.setData('text/plain', 'no log');
+    document.body.dispatchEvent(new ClipboardEvent('paste', { clipboardData, bubbles: true }));
+  }`);
+  await page.getByText('pasted text has no line of').waitFor();
+  await view.screenshot('timeline-9-no-log');
   await choose(/^Log files/, join(folder, 'corosync.conf'));
+  await page.getByTestId('from-files').getByText('corosync.conf').waitFor();
   await page.getByText('There is no log to explain.').waitFor();
   await page.getByRole('button', { name: 'Close the files' }).click();
   await page.getByText('No cluster is connected').waitFor();
