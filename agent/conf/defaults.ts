@@ -169,7 +169,9 @@ export function effectiveTimers(document: ConfDocument, dialect: Dialect = 'coro
 
 /** The transport that the program which reads the file will use. */
 export const transportOf = ({ document, dialect }: Pick<Subject, 'document' | 'dialect'>): string =>
-  (dialect === 'ringmaster' ? bundledTransport(document) : null) ?? model(document).totem.transport ?? 'knet';
+  (dialect === 'ringmaster' ? bundledTransport(document) : null) ??
+  model(document).totem.transport ??
+  (dialect === 'corosync2' ? 'udp' : 'knet');
 
 /** Defaults that differ from those of Corosync 3, which `KeyFact.standard` has. */
 const OTHER_STANDARDS: Readonly<Partial<Record<Dialect, Readonly<Record<string, string>>>>> = {

@@ -2,6 +2,7 @@
 import { visibleText } from '../visible-text.ts';
 import { parse } from './syntax.ts';
 import { checkCharacters } from './rules/characters.ts';
+import { checkRings, forCorosync2 } from './rules/corosync2.ts';
 import { checkAddresses } from './rules/addresses.ts';
 import { checkBraces, checkLines, checkNames, checkTrailing } from './rules/lines.ts';
 import { checkRareKeys, checkDotted, checkSections } from './rules/rare-keys.ts';
@@ -41,7 +42,7 @@ const LINE_RULES = [checkCharacters, checkLines, checkBraces, checkNames, checkT
 /** Rules that need all sections in their places. */
 const FILE_RULES = [
   ...[checkRequired, checkNodes, checkAddresses, checkTotem, checkForming, checkDotted, checkQuorum, checkRareKeys],
-  ...[checkEnvironment, checkProxmox],
+  ...[checkRings, checkEnvironment, checkProxmox],
 ];
 
 /** A report for rules, and the list that it fills. */
@@ -62,11 +63,22 @@ export function collector(): { readonly found: Diagnostic[]; readonly report: Re
 /** All findings, in the order of their places. Never throws. */
 export function diagnose(
   text: string,
-  options: { readonly dialect?: Dialect; readonly environment?: Environment; readonly proxmox?: boolean } = {},
+  options: {
+    readonly dialect?: Dialect;
+    readonly environment?: Environment;
+    readonly proxmox?: boolean;
+    readonly hasTree?: boolean;
+  } = {},
 ): Diagnostic[] {
-  const { dialect = 'corosync3', environment = null, proxmox = false } = options;
-  const subject = { document: parse(text), dialect, environment, proxmox };
-  const { found, report } = collector();
+  const {
+    dialect = 'corosync3',
+    environment = null,
+    proxmox = false,
+    hasTree = !proxmox && dialect !== 'corosync2',
+  } = options;
+  const subject = { document: parse(text), dialect, environment, proxmox, hasTree };
+  const { found, report: plain } = collector();
+  const report = dialect === 'corosync2' ? forCorosync2(plain) : plain;
   const limit = exceeded(subject.document);
   if (limit !== null) {
     report.error(limit);

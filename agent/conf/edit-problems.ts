@@ -13,11 +13,14 @@ export const besideReload = (found: readonly Diagnostic[], ofReload: readonly Di
   );
 
 /** All problems of an edit of the file that runs. A line with an error gets no word on what applying it would take. */
-export function editProblems(text: string, cluster: KnownCluster & { readonly proxmox: boolean }): Diagnostic[] {
-  const { running, dialect, proxmox } = cluster;
+export function editProblems(
+  text: string,
+  cluster: KnownCluster & { readonly proxmox: boolean; readonly hasTree?: boolean },
+): Diagnostic[] {
+  const { running, dialect, proxmox, hasTree = !proxmox } = cluster;
   const ofReload = text === running ? [] : reloadFindings(running, text, dialect);
   const layers = [diagnoseMachines(text, cluster), ofReload];
-  const all = besideReload(diagnose(text, { dialect, proxmox }), ofReload);
+  const all = besideReload(diagnose(text, { dialect, proxmox, hasTree }), ofReload);
   for (const layer of layers) {
     // A finding with a fix is kept, because it names the right value.
     const wrong = new Set(all.filter(({ severity }) => severity === 'error').map(({ line }) => line));

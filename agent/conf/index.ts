@@ -66,3 +66,4 @@ export { LIMITS } from './rules/limits.ts';
 export type { Diagnostic, Dialect, Environment, PathFact } from './rules/report.ts';
 export { remembered } from './remembered.ts';
 export { parse, print, type ConfDocument } from './syntax.ts';
+export { recogniseDialect } from './dialect.ts';

@@ -51,6 +51,7 @@ const draft = useDraft(
   useDrafts(),
   () => (cluster.value === null ? 'ringmaster' : dialectOf(cluster.value)),
   () => cluster.value?.capabilities.proxmoxConfRules === true,
+  () => (cluster.value?.adopted ?? null) === null,
 );
 const { applied, changed, dialect, differences, earlier, edition, errors, opened, problems, raised, text } = draft;
 followMachines(draft.machines, () => ({

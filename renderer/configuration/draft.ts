@@ -64,6 +64,8 @@ export function useDraft(
   reader: () => Dialect,
   /** On Proxmox VE its own tools must be able to read the file too. */
   proxmox: () => boolean = () => false,
+  /** A cluster without our agent has no /etc/pve of ours. */
+  hasTree: () => boolean = () => !proxmox(),
 ): Draft {
   const opened = shallowRef<OpenedConf | null>(null);
   const text = ref('');
@@ -79,6 +81,7 @@ export function useDraft(
       running: original.value,
       dialect: dialect.value,
       proxmox: proxmox(),
+      hasTree: hasTree(),
       machines: machines.value,
     }),
   );

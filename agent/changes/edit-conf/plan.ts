@@ -88,6 +88,8 @@ export interface Known {
   readonly proxmox?: boolean;
   /** False where there is no replicated tree: then only quorum is lost for a moment. */
   readonly hasTree?: boolean;
+  /** A node runs Corosync 2, which takes files that Corosync 3 refuses. */
+  readonly isCorosync2?: boolean;
 }
 
 export interface Wanted extends PlanRequest {
@@ -103,7 +105,11 @@ export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, strin
   if (!merged.ok) return merged;
   const version = Math.max(highestVersion(known), versionOf(merged.value.text) ?? 0);
   const raised = raiseConfigVersion(merged.value.text, highestVersion(known));
-  const found = diagnose(raised.text, { dialect, proxmox });
+  const found = diagnose(raised.text, {
+    dialect: known.isCorosync2 === true ? 'corosync2' : dialect,
+    proxmox,
+    hasTree: !proxmox && known.hasTree !== false,
+  });
   const errors = found.filter(({ severity }) => severity === 'error');
   if (errors.length > 0) return err(errorWords(errors));
   const earlier = [present, running, ...known.history.flatMap(({ before, after }) => [before, after])];

@@ -9,6 +9,7 @@ import {
   plannedChanges,
   reloadFindings,
   type Diagnostic,
+  recogniseDialect,
   type Dialect,
   type Environment,
 } from '../../conf/index.ts';
@@ -237,7 +238,7 @@ function addCheck(conf: Command, context: PvecmContext): void {
     .addOption(
       new Option(
         '--dialect <dialect>',
-        'program that is to read the file; ringmaster is the bundled engine. Without it: the engine of this node for its own files, else corosync3',
+        'program that is to read the file; ringmaster is the bundled engine. Without it: the engine of this node for its own files, else the one that the file is written for',
       ).choices(['corosync3', 'corosync2', 'ringmaster'] satisfies Dialect[]),
     )
     .option('--env <file>', 'JSON of the machine: hostname, ips, hosts, authkey')
@@ -246,10 +247,19 @@ function addCheck(conf: Command, context: PvecmContext): void {
     .action((files: string[], options: CheckOptions) => void (context.exitCode = check(files, options, context.node)));
 }
 
-/** Checks the file of this node's own cluster for the engine that runs here, and any other file for Corosync 3. */
-function dialectOf(file: string, { engine, paths }: Node): Dialect {
-  const isOwn = [paths.conf, join(paths.mount, 'corosync.conf')].some((own) => isSameFile(file, own));
-  return isOwn && engine.choice() === 'totem' ? 'ringmaster' : 'corosync3';
+const PROGRAMS: Readonly<Record<Dialect, string>> = {
+  corosync3: 'Corosync 3',
+  corosync2: 'Corosync 2',
+  ringmaster: 'the bundled engine',
+};
+
+/** `text`: the file that runs, where one is given, because a reload does not change the program. */
+function dialectOf(file: string, text: string, { engine, files, paths }: Node): { dialect: Dialect; why: string } {
+  // The nodes of Proxmox VE and Pacemaker have their file at the same path.
+  const isOwn =
+    files.hasTree() && [paths.conf, join(paths.mount, 'corosync.conf')].some((own) => isSameFile(file, own));
+  if (!isOwn) return recogniseDialect(text);
+  return { dialect: engine.choice() === 'totem' ? 'ringmaster' : 'corosync3', why: 'which this node runs' };
 }
 
 function isSameFile(one: string, other: string): boolean {
@@ -284,8 +294,12 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
       else complain(`${file}: cannot be read: ${messageOf(error)}\n`);
       continue;
     }
-    const dialect = options.dialect ?? dialectOf(file, node);
-    const ofText = diagnose(text, { dialect, ...(environment === undefined ? {} : { environment }) });
+    const { dialect, why } =
+      options.dialect === undefined
+        ? dialectOf(file, running ?? text, node)
+        : { dialect: options.dialect, why: 'as --dialect says' };
+    const hasTree = dialect === 'ringmaster' || (dialect === 'corosync3' && node.files.hasTree());
+    const ofText = diagnose(text, { dialect, hasTree, ...(environment === undefined ? {} : { environment }) });
     const ofReload = running === null ? [] : reloadFindings(running, text, dialect);
     const found = [...besideReload(ofText, ofReload), ...ofReload];
     const errors = found.filter(({ severity }) => severity === 'error');
@@ -293,7 +307,12 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
     // `live`: would a reload bring the whole file into effect? It accepts errors that only prevent the next start.
     const held = found.some(({ rule }) => ['needs-restart', 'reload-refused', 'reload-destroys'].includes(rule));
     const live = errors.every(({ timeBomb }) => timeBomb) && !held;
-    answer(options, { file, errors: errors.map(asJson), warnings: warnings.map(asJson), live }, asText(file, found));
+    const taken = `${file}: checked for ${PROGRAMS[dialect]}, ${why}\n`;
+    answer(
+      options,
+      { file, errors: errors.map(asJson), warnings: warnings.map(asJson), live, dialect },
+      asText(file, found) + taken,
+    );
     if (errors.length > 0) worst = Math.max(worst, EXIT_ERRORS);
   }
   return worst;

@@ -10,7 +10,7 @@ export function checkNodes(subject: Subject, report: Report): void {
   const { document, dialect } = subject;
   const lists = sectionsAt(document, 'nodelist');
   const listed = storedNodes(document);
-  if (dialect === 'corosync2' && lists.length === 0) return;
+  if (dialect === 'corosync2' && listed.length === 0) return;
   // Corosync's own check is satisfied by an interface section in place of addresses (seen). address-missing reports those.
   const interfaces = sectionsAt(document, 'totem.interface').some(({ entries }) => entries.length > 0);
   const addressed = listed.some(({ node }) => node.addresses.length > 0) || (interfaces && listed.length > 0);
@@ -64,7 +64,7 @@ const at = (section: Section, name: string): Range => {
 export const whoIs = ({ section, node }: StoredNode): string =>
   node.name ?? (node.nodeId === null ? `the node on line ${section.line}` : `node ${node.nodeId}`);
 
-function checkNode(one: StoredNode, transport: string, { dialect }: Subject, report: Report): void {
+function checkNode(one: StoredNode, transport: string, { dialect, hasTree }: Subject, report: Report): void {
   const { section, node } = one;
   const given = entryOf(section, 'nodeid');
   if (section.entries.length === 0) {
@@ -106,15 +106,14 @@ function checkNode(one: StoredNode, transport: string, { dialect }: Subject, rep
       message: `${capital(whoIs(one))} has no ring0_addr.`,
       why: 'Its votes are counted, and it can never become a member. Corosync says nothing.',
     };
-    if (dialect === 'corosync2') report.warn(finding);
-    else report.error(finding);
+    report.error(dialect === 'corosync2' ? { ...finding, why: 'Corosync 2 refuses the file.' } : finding);
   }
   if (node.name === null && dialect !== 'corosync2') {
     report.warn({
       rule: 'node-name-missing',
       at: nameRange(section),
       message: `${capital(whoIs(one))} has no name.`,
-      why: 'A name is needed as soon as there is a second link, and the configuration tree knows nodes by name.',
+      why: `A name is needed as soon as there is a second link${hasTree ? ', and the configuration tree knows nodes by name' : ''}.`,
     });
   }
   for (const entry of section.entries) {
@@ -194,8 +193,8 @@ function checkLinks(
   report: Report,
 ): void {
   const all = [...new Set(listed.flatMap(({ node }) => node.addresses.map(({ link }) => link)))].sort((a, b) => a - b);
-  // The bundled engine also has the redundant rings of Corosync 2, with their own rules.
-  if (all.length > 1 && transport !== 'knet' && dialect !== 'ringmaster') {
+  // The redundant rings of Corosync 2 and of the bundled engine have their own rules.
+  if (all.length > 1 && transport !== 'knet' && dialect === 'corosync3') {
     const section = listed.find(({ node }) => node.addresses.length > 1)?.section ?? listed[0]?.section;
     report.error({
       rule: 'links-need-knet',
@@ -206,7 +205,7 @@ function checkLinks(
   }
   if (all.length > 1) {
     for (const one of listed) {
-      if (one.node.name === null) {
+      if (one.node.name === null && dialect !== 'corosync2') {
         report.error({
           rule: 'links-need-names',
           at: nameRange(one.section),

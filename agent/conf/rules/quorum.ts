@@ -15,7 +15,11 @@ export function checkQuorum(subject: Subject, report: Report): void {
       at: at('provider'),
       message: 'No quorum provider is named.',
       why: 'Every part of a divided cluster would go on by itself.',
-      fix: { title: 'Count votes', edits: [providerEdit(document)] },
+      // Without a nodelist or expected_votes, Corosync does not start with the provider.
+      fix:
+        nodelist.length === 0 && quorum.expectedVotes === null
+          ? null
+          : { title: 'Count votes', edits: [providerEdit(document)] },
     });
     return;
   }
@@ -60,7 +64,8 @@ export function checkQuorum(subject: Subject, report: Report): void {
   }
   if (quorum.device !== null && dialect === 'ringmaster') checkBundledWitness(subject, quorum.device, report);
   checkReachable(subject, device, votes, report);
-  if (quorum.twoNode && (nodelist.length !== 2 || nodelist.some((node) => node.votes !== 1))) {
+  const count = nodelist.length === 0 && dialect === 'corosync2' ? (quorum.expectedVotes ?? 2) : nodelist.length;
+  if (quorum.twoNode && (count !== 2 || nodelist.some((node) => node.votes !== 1))) {
     const entry = entryAt(document, 'quorum', 'two_node');
     // A single node may be the first of two. Three or more nodes with two_node are a mistake.
     const refused = dialect === 'ringmaster' && nodelist.length > 1;
@@ -68,7 +73,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
     say({
       rule: 'two-node-count',
       at: at('two_node'),
-      message: `two_node is for exactly two nodes with one vote each; the nodelist has ${nodelist.length}.`,
+      message: `two_node is for exactly two nodes with one vote each; ${count === nodelist.length ? 'the nodelist has' : 'expected_votes is'} ${count}.`,
       why:
         dialect !== 'ringmaster'
           ? 'One vote would then be enough for quorum: two parts of a divided cluster could both go on.'
@@ -132,11 +137,11 @@ export function checkQuorum(subject: Subject, report: Report): void {
  * Proxmox VE has its own file system.
  */
 function checkTreeVotes(
-  { document, dialect, proxmox }: Subject,
+  { document, dialect, hasTree }: Subject,
   { allowDownscale, lastManStanding, twoNode }: CorosyncConf['quorum'],
   report: Report,
 ): void {
-  if (dialect !== 'corosync3' || proxmox) return;
+  if (dialect !== 'corosync3' || !hasTree) return;
   for (const [key, on] of [
     ['last_man_standing', lastManStanding],
     ['allow_downscale', allowDownscale],

@@ -66,7 +66,8 @@ function checkMulticast(
 ): void {
   const [section] = sectionsAt(document, 'totem');
   const address = entryAt(document, 'totem.interface', 'mcastaddr');
-  if (address === null && totem.clusterName === null && section !== undefined) {
+  const isBroadcast = entryAt(document, 'totem.interface', 'broadcast')?.value === 'yes';
+  if (address === null && !isBroadcast && totem.clusterName === null && section !== undefined) {
     report.error({
       rule: 'multicast-missing',
       at: nameRange(section),

@@ -68,6 +68,8 @@ export interface Subject {
   readonly environment: Environment | null;
   /** Is this a cluster of Proxmox VE, whose own tools read the file too? */
   readonly proxmox: boolean;
+  /** Does Ringmaster's own /etc/pve follow this file? */
+  readonly hasTree: boolean;
 }
 
 /** A fix that replaces a range. */

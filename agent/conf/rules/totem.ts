@@ -35,7 +35,10 @@ export function checkTotem(subject: Subject, report: Report): void {
   const { totem } = model(document);
   const at = (name: string): Range => placeOfKey(document, 'totem', name);
   const secauth = totem.secauth === 'on';
-  const { cipher, hash } = encryptionOf(totem);
+  // Corosync 2 encrypts unless secauth is off.
+  const { cipher, hash } = encryptionOf(
+    dialect === 'corosync2' && totem.secauth !== 'off' ? { ...totem, secauth: 'on' } : totem,
+  );
   const transport = transportOf(subject);
   if (cipher !== 'none' && hash === 'none') {
     report.error({
@@ -60,7 +63,7 @@ export function checkTotem(subject: Subject, report: Report): void {
       rule: 'no-crypto',
       at: { ...placeOfSection(sectionsAt(document, 'totem')[0]), key: 'totem.secauth' },
       message: 'Packets are neither encrypted nor authenticated.',
-      why: 'Whoever reaches the ring network can read and forge them. "secauth: on" needs a key on every node.',
+      why: `Whoever reaches the ring network can read and forge them. "secauth: on" needs ${transport === 'knet' ? '' : 'transport knet, and '}a key on every node.`,
     });
   }
   if (totem.rrpMode !== null && dialect === 'corosync3') {
@@ -144,7 +147,7 @@ function checkInterfaces({ document, dialect }: Subject, transport: string, repo
   const used = linksOf(document);
   for (const section of sectionsAt(document, 'totem.interface')) {
     const find = (name: string): Entry | undefined => section.entries.findLast((entry) => entry.name === name);
-    const link = find('linknumber');
+    const link = dialect === 'corosync2' ? undefined : find('linknumber');
     const ring = dialect === 'ringmaster' ? (find('ringnumber')?.value ?? null) : null;
     const number = wholeNumber(link?.value ?? null) ?? wholeNumber(ring) ?? 0;
     if (number > 7 && link !== undefined && section.entries.some((entry) => entry !== link)) {
@@ -186,6 +189,7 @@ function checkInterfaces({ document, dialect }: Subject, transport: string, repo
       });
     }
     if (
+      dialect !== 'corosync2' &&
       number <= 7 &&
       used.length > 0 &&
       !used.includes(number) &&

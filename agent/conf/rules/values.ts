@@ -4,17 +4,25 @@ import { SECTIONS, isOpenSection, keyFact, keysOf } from '../keys.ts';
 import { linkOfKey, wholeNumber } from '../model.ts';
 import { type StoredEntry, storedEntries } from '../cmap.ts';
 import { type Entry, type Section, allSections, entryAt, lineRange, nameRange, valueRange } from '../syntax.ts';
+import { isNewKey, isOldValue, OLD_SECTIONS } from './corosync2.ts';
 import { type Report, type Subject, nearest, removingLines, replacing } from './report.ts';
 
 export function checkValues(subject: Subject, report: Report): void {
   for (const section of allSections(subject.document.root)) {
-    checkPlace(section, report);
+    if (subject.dialect !== 'corosync2' || !OLD_SECTIONS.has(section.path)) checkPlace(section, report);
     if (!isOpenSection(section.path)) checkRepeats(subject, section, report);
   }
   for (const stored of storedEntries(subject.document)) {
     const { entry, section, path } = stored;
     const fact = keyFact(path, entry.name);
-    if (fact !== null) checkType(stored, fact, subject, report);
+    if (fact !== null && subject.dialect === 'corosync2' && isNewKey(path, entry.name))
+      report.warn({
+        rule: 'unknown-key',
+        at: nameRange(entry),
+        message: `${entry.name} is a key of Corosync 3.`,
+        why: 'Corosync 2 ignores it without a message.',
+      });
+    else if (fact !== null) checkType(stored, fact, subject, report);
     else if (Object.hasOwn(SECTIONS, section.path) && !isOpenSection(section.path)) unknownKey(section, entry, report);
   }
   for (const entry of subject.document.root.entries) {
@@ -70,7 +78,8 @@ function unknownKey(section: Section, entry: Entry, report: Report): void {
   });
 }
 
-function checkType({ entry, wins }: StoredEntry, fact: KeyFact, { dialect }: Subject, report: Report): void {
+function checkType({ entry, wins }: StoredEntry, fact: KeyFact, { dialect, hasTree }: Subject, report: Report): void {
+  if (dialect === 'corosync2' && isOldValue(entry.name, entry.value)) return;
   const at = valueRange(entry);
   const { type } = fact;
   if (fact.section === 'totem' && fact.name === 'config_version') {
@@ -89,7 +98,9 @@ function checkType({ entry, wins }: StoredEntry, fact: KeyFact, { dialect }: Sub
         rule: 'config-version-positive',
         at,
         message: 'config_version should be 1 or higher.',
-        why: 'The configuration tree takes a new file over only when its config_version is higher than the old one.',
+        why: hasTree
+          ? 'The configuration tree takes a new file over only when its config_version is higher than the old one.'
+          : 'Corosync takes 0 for no version.',
       });
     }
     return;
@@ -199,9 +210,22 @@ function checkChoice(
   const message = `${fact.name} is ${values.length === 1 ? '' : 'one of '}${list}, not "${entry.value}".`;
   if (fact.name === 'secauth') {
     const on = replacing('Change to "on"', at, 'on');
-    const why = 'Any word but exactly "on" means off, without a message: packets travel in the clear.';
-    report.warn({ rule: 'secauth-word', at, message, why, fix: /^(yes|true|1|on)$/i.test(entry.value) ? on : fix });
-  } else if (isUnchecked(fact) || (fact.name === 'knet_compression_model' && dialect !== 'corosync3')) {
+    const isOld = dialect === 'corosync2';
+    const why = isOld
+      ? 'Any word but exactly "off" means on, without a message.'
+      : 'Any word but exactly "on" means off, without a message: packets travel in the clear.';
+    report.warn({
+      rule: 'secauth-word',
+      at,
+      message,
+      why,
+      fix: isOld || /^(yes|true|1|on)$/i.test(entry.value) ? on : fix,
+    });
+  } else if (
+    (isUnchecked(fact) && (fact.name !== 'rrp_mode' || dialect !== 'corosync2')) ||
+    (fact.name === 'knet_compression_model' && dialect !== 'corosync3') ||
+    (fact.name === 'transport' && dialect === 'corosync2')
+  ) {
     report.warn({
       rule: 'choice-ignored',
       at,
@@ -244,7 +268,7 @@ function checkRepeats({ document }: Subject, section: Section, report: Report): 
   }
 }
 
-export function checkRequired({ document, dialect }: Subject, report: Report): void {
+export function checkRequired({ document, dialect, hasTree }: Subject, report: Report): void {
   const totem = document.root.sections.find((section) => section.name === 'totem');
   const at = totem === undefined ? lineRange(document, 1) : nameRange(totem);
   const version = entryAt(document, 'totem', 'version');
@@ -278,7 +302,7 @@ export function checkRequired({ document, dialect }: Subject, report: Report): v
       rule: 'config-version-missing',
       at,
       message: 'config_version is missing.',
-      why: 'Nodes cannot tell an old file from a new one, and the configuration tree does not take the file over.',
+      why: `Nodes cannot tell an old file from a new one${hasTree ? ', and the configuration tree does not take the file over' : ''}.`,
       fix: insert('config_version: 1'),
     });
   }

@@ -300,6 +300,12 @@ describe('a change of an adopted cluster', () => {
     assert.ok(!plan.ok);
     assert.match(plan.error, /does not support knet/);
   });
+  test('on Corosync 2 may keep its encryption without knet', () => {
+    const old = setValue(setValue(conf, 'totem', 'transport', 'udpu'), 'totem', 'secauth', 'on');
+    const own = facts('db1', { 'corosync-version': said("Corosync Cluster Engine, version '2.4.5'") });
+    const plan = planAdopted(survey(own), wanted(old), [], digest);
+    assert.equal(plan.ok ? '' : plan.error, '');
+  });
 });
 
 describe('the redundant rings of the chapter', () => {

@@ -49,7 +49,11 @@ const good = file('good.conf', GOOD);
 
 describe('pvecm conf check', () => {
   test('exits with 0 for a good file, and for one with warnings only', () => {
-    assert.deepEqual(check(good), { status: 0, stdout: `${good}: no problems found\n`, stderr: '' });
+    assert.deepEqual(check(good), {
+      status: 0,
+      stdout: `${good}: no problems found\n${good}: checked for Corosync 3, because it has linknumber\n`,
+      stderr: '',
+    });
     const odd = file('odd.conf', GOOD.replace('link_mode', 'link_node'));
     const { status, stdout } = check(odd);
     assert.equal(status, 0);
@@ -130,6 +134,21 @@ describe('pvecm conf check', () => {
       ),
       ['local-missing'],
     );
+  });
+
+  test('a file of Corosync 2 is recognised, and one of Pacemaker gets no word on /etc/pve', () => {
+    const rings = GOOD.replace(/ *(?:link_mode|ip_version).*\n| *interface \{[^}]*\}\n/g, '')
+      .replace('transport: knet', 'transport: udpu\n  rrp_mode: passive')
+      .replace(/ring0_addr: 10.0.0.(\d)/g, '$&\n    ring1_addr: 10.0.1.$1');
+    const old = file('old.conf', rings);
+    const { status, stdout } = check(old);
+    assert.equal(status, 0);
+    assert.match(
+      stdout,
+      /no problems found\n.*checked for Corosync 2, because it has rrp_mode: passive; Corosync 3 would refuse/,
+    );
+    assert.match(check('--json', '--dialect', 'corosync3', old).stdout, /crypto-needs-knet.*"dialect":"corosync3"/);
+    assert.doesNotMatch(check(file('two.conf', GOOD.replace('quorum {', '$&\n  two_node: 1'))).stdout, /etc\/pve/);
   });
 
   test('--dialect ringmaster checks for the bundled engine', () => {

@@ -36,11 +36,12 @@ export function planAdopted(
   const { manager, nodes, status, present } = survey;
   const facts = factsOf(nodes, digest);
   const proxmox = manager === 'proxmox';
-  const ofText = planApply({ status, present, facts, history, digest, proxmox, hasTree: proxmox }, wanted);
+  const isCorosync2 = nodes.some(({ facts: { major } }) => major === 2);
+  const ofText = planApply({ status, present, facts, history, digest, proxmox, hasTree: proxmox, isCorosync2 }, wanted);
   if (!ofText.ok) return ofText;
   const planned = heldAgainstMachines(ofText.value, {
     running: present,
-    dialect: nodes.some(({ facts: { major } }) => major === 2) ? 'corosync2' : 'corosync3',
+    dialect: isCorosync2 ? 'corosync2' : 'corosync3',
     machines:
       survey.machines ??
       nodes.map(({ nodeId, name, facts: { addresses } }) => ({ nodeId, name, addresses, isCurrent: true })),
