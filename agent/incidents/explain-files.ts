@@ -201,7 +201,8 @@ export async function explainFiles(
   }
   const undated = settleUndated(found);
   const isEmpty = [...found.logs.keys()].every(({ parser }) => parser.logLines === 0);
-  if (!hasWholeLog || (isEmpty && found.passed.has(REFUSALS.monotonic))) {
+  if (isEmpty) for (const path of found.logs.values()) found.passOver(path, 'is empty.');
+  if (!hasWholeLog || isEmpty) {
     const said = [...found.notes(), ...(hasDamaged ? [] : [`There is no log to explain. ${HOW_TO_SAVE}`])];
     return err({ code: found.passed.size > 0 ? 'unreadable' : 'no-logs', message: said.join(' ') });
   }

@@ -22,10 +22,12 @@ export class LineSplitter {
   }
 
   write(chunk: Uint8Array | string): void {
-    const text =
+    const decoded =
       typeof chunk === 'string'
         ? chunk
         : (this.#decoder ??= new TextDecoder(encodingOf(chunk))).decode(chunk, { stream: true });
+    // Text that is copied from a web page has no-break spaces.
+    const text = decoded.includes('\u00a0') ? decoded.replaceAll('\u00a0', ' ') : decoded;
     const lines = text.split(text.includes('\r') ? /\r+\n?|\n/ : '\n');
     lines[0] = this.#rest + (lines[0] ?? '');
     this.#rest = (lines.pop() ?? '').slice(0, MAX_LINE);

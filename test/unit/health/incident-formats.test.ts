@@ -135,6 +135,7 @@ test('so do lines as people paste them, word for word', async () => {
       'grep -n': eachLine((line, at) => `${at + 9}:${line}`, base),
       'grep -nC in files': eachLine((line, at) => `/var/log/syslog.1${at % 2 ? `:${at}:` : `-${at}-`}${line}`, base),
       'cat -n': eachLine((line, at) => `${String(at + 1).padStart(6)}\t${line}`, base),
+      'a web page': eachLine((line) => line.replaceAll(' ', '\u00a0'), base),
       pdsh: eachLine((line) => `pve-7: ${line}`, base),
       Markdown: eachLine((line) => `${line.replace(/[[\]_]/g, '\\$&')}\n`, base),
       'a mail': eachLog((text) => `Hello,\n\nwhy this?\n\n${wrapped(text, 72)}\nThanks\n`, base),
@@ -215,6 +216,7 @@ test('what cannot be read is refused with the reason', async () => {
     await refusal({ 'notes.log': 'Node: pve3 is down' }),
     /^notes.log has no line of a cluster's.* journalctl /,
   );
+  assert.match(await refusal({ 'pve1.log': '' }), /^pve1.log is empty/);
   assert.match(await refusal({}), /^There is no log to explain/);
 });
 
