@@ -110,11 +110,13 @@ const UNIT_JOB_MS = 2 * 3_600_000;
 const WAITS_FOR_UNIT = /^(start|stop|restart|try-restart|--now)$/;
 
 /** Runs systemctl. Rejects with its output. */
-export async function systemctl(...args: string[]): Promise<string> {
+export const systemctl = (...args: string[]): Promise<string> => systemctlWith({}, args);
+
+async function systemctlWith(env: Readonly<Record<string, string>>, args: readonly string[]): Promise<string> {
   const timeoutMs = args.some((word) => WAITS_FOR_UNIT.test(word)) ? UNIT_JOB_MS : SYSTEMCTL_MS;
   try {
     // The Debian package puts a systemctl that does nothing first in PATH (build/maintainer-scripts.ts).
-    return await runProgram('systemctl', args, { timeoutMs, inheritsEnv: true });
+    return await runProgram('systemctl', args, { env, timeoutMs, inheritsEnv: true });
   } catch (error) {
     throw new Error(`systemctl ${args.join(' ')}: ${stderrOf(error) || messageOf(error)}`, { cause: error });
   }
@@ -157,6 +159,13 @@ async function changeQdevice(verb: ServiceVerb): Promise<void> {
   await systemctl(verb, unit);
 }
 
+/**
+ * The clock of a trial may run meanwhile. For the SysV script of Debian's package, which the unit hides anyway, systemctl would reload
+ * systemd three more times: 8 to 14 s each on a busy server (measured). The variable is in systemd's ENVIRONMENT.md.
+ */
+const corosyncAtBoot = (verb: 'enable' | 'disable'): Promise<string> =>
+  systemctlWith({ SYSTEMCTL_SKIP_SYSV: '1' }, [verb, '--quiet', COROSYNC]);
+
 function systemdServices(layout: NodeLayout, choice: () => EngineKind): Services {
   const change = async (verb: ServiceVerb, name: ServiceName): Promise<void> => {
     if (name === 'qdevice') return changeQdevice(verb);
@@ -187,9 +196,9 @@ function systemdServices(layout: NodeLayout, choice: () => EngineKind): Services
     stop: (name) => change('stop', name),
     restart: (name) => change('restart', name),
     engineAtBoot: async () => {
-      if (choice() === 'corosync') await systemctl('enable', '--quiet', COROSYNC);
+      if (choice() === 'corosync') await corosyncAtBoot('enable');
       else {
-        if (await hasCorosyncUnit()) await systemctl('disable', '--quiet', COROSYNC);
+        if (await hasCorosyncUnit()) await corosyncAtBoot('disable');
         // Without a package of that name it would apply to pmxcfs, which has that name too.
         if (removeCorosyncOverride()) await systemctl('daemon-reload');
       }

@@ -231,7 +231,10 @@ function byOwnClock(seen: Seen, trial: Trial): NextStep | null {
   if (joining.length > 0 && trial.loaded) return { kind: 'undo', why: notJoined(joining, arrived) };
   if (trial.confirming) return { kind: 'undo', why: 'nobody confirmed it in time' };
   const isWhole = mine?.nodes.every((node) => ring.has(node)) ?? false;
-  return { kind: 'undo', why: isWhole ? 'it did not come into effect in time' : 'the ring was not whole in time' };
+  if (mine === null || !isWhole) return { kind: 'undo', why: 'the ring was not whole in time' };
+  const late = mine.nodes.filter((node) => (seen.answers.get(node)?.stage ?? -1) < mine.stage).map(seen.nameOf);
+  const who = late.length === 0 ? '' : `: ${late.join(', ')} had not answered "${WANTED[stageOf(mine).name]}"`;
+  return { kind: 'undo', why: `it did not come into effect in time${who}` };
 }
 
 /** The corosync.conf that the cluster has confirmed. The tree may have another one, which is still to be proven. */
