@@ -264,7 +264,9 @@ function seenFromOutside(timeline: Timeline, { node, onsetMs, splitMs, seen }: A
       .filter(({ sign }) => !sign.isUp && isOfNode(sign.peer)),
   ].filter(({ timeMs }) => timeMs >= Math.min(fromMs, splitMs - 15_000));
   const isRing = seen.sign.kind === 'ring' && seen.program === 'corosync' && members !== undefined;
-  const silence = isRing ? timeline.coverage.silence(seen.node, 'engine', seen.timeMs, members.timeMs, failures) : null;
+  const silence = isRing
+    ? timeline.coverage.silence(seen.node, 'engine', seen.timeMs - 15_000, members.timeMs, failures)
+    : null;
   return silence === null
     ? reasons.noLog(node, timeline.logs.has(node), [seen, ...told])
     : reasons.saidGoodbye([seen], silence);

@@ -307,7 +307,7 @@ const LESSER: readonly Rule[] = [
     ['watchdog'],
     (line, timeline) => !isAtStartOrStop(line, timeline),
     (node, lines) => [
-      `The watchdog of ${node} was about to be left unfed`,
+      `${node} logged a warning about its watchdog`,
       reasons.unknown('the lines do not show why, or whether it reset the node', lines),
     ],
   ),

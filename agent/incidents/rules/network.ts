@@ -188,7 +188,14 @@ function lossIn(timeline: Timeline, rings: Rings, run: readonly Symptom[]): Epis
       decide: 'The logs of all nodes would show at which end of the path the fault is.',
       needs: lacks,
     };
-  return { nodes, beginMs, endMs, effect: faultyPath(nodes, endMs - beginMs), reasons: [reason], evidence: [] };
+  const isLocated =
+    pairs.length > 0 ||
+    (timeline.roster.names.length > 2 && timeline.roster.names.every((name) => timeline.logs.has(name)));
+  const effect =
+    isLocated || retransmits.length === 0
+      ? faultyPath(nodes, endMs - beginMs)
+      : `The ring had to repeat messages for ${duration(Math.min(endMs, timeline.endMs) - beginMs)}`;
+  return { nodes, beginMs, endMs, effect, reasons: [reason], evidence: [] };
 }
 
 /** Cuts a run of symptoms at each pause after which they point to another node, or to another kind of fault. */
@@ -369,11 +376,12 @@ export function withNetworkFaults(timeline: Timeline, rings: Rings, episodes: re
       /Members$/.test(ring.text) ||
       ring.program === 'engine' ||
       (before !== undefined && before.members.join() === after?.members.join());
+    if (!isSame) return [];
     return {
       nodes: [...new Set(lines.map((line) => line.node))],
       beginMs: timeMs,
       endMs: lastEnd(run),
-      effect: `The ring formed anew${isSame ? ' with the same nodes' : ''}`,
+      effect: 'The ring formed anew with the same nodes',
       reasons: [reasons.tokenLost(lines)],
       evidence: [ring],
     };

@@ -70,6 +70,11 @@ export const COROSYNC: readonly Pattern[] = [
     /((?:parse error in config|parser error|Can't read file|Could not open \S*authkey|configuration error|No valid name found for local host|Nodes? for link \d+ have different IP families).{0,120})/,
     (why) => ({ kind: 'bad-config', daemon: 'engine', why: why.replace(/[.'\s]+$/, '') }),
   ],
+  // COROSYNC_DONE_MAINCONFIGREAD (exec/util.h).
+  [
+    /Cluster Engine exiting with status 8 /,
+    { kind: 'bad-config', daemon: 'engine', why: 'it could not use its configuration' },
+  ],
   [/No space left on device/, { kind: 'disk', fault: 'full', hits: true }],
   [/Couldn't (?:write|create|store).* ring ?id/, { kind: 'disk', fault: 'failing', hits: true }],
   [

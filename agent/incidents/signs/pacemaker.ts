@@ -25,7 +25,7 @@ function fenceResult(peer: string, result: string): Sign {
 /** A probe that finds nothing, and an action that was cancelled, have not failed. */
 function failed(action: string, name: string, on: string | null, result: string, isRecalled: boolean): Sign | null {
   if (
-    /^(?:ok|0 |cancel|pending|promoted|master)/i.test(result) ||
+    /^(?:\d+ \()?(?:ok|cancel|pending|promoted|master)/i.test(result) ||
     !/^(?:start|stop|monitor|promote|demote)$/.test(action)
   )
     return null;

@@ -34,7 +34,9 @@ export type { Silence };
 /** A source counts as unfiltered when the log has its routine lines, which nobody searches for, or was read from the node itself. */
 function sourcesOf({ marks, programs, entries }: Track, isRead: boolean): Source[] {
   const has = (kind: string): boolean => entries.some(({ sign }) => sign.kind === kind);
-  const hasSystem = (marks.has('unit-started') && marks.has('unit-ended')) || (isRead && programs.has('systemd'));
+  const hasCron = programs.has('kernel') && ['CRON', 'CROND'].some((name) => programs.has(name));
+  const hasSystem =
+    (marks.has('unit-started') && marks.has('unit-ended')) || hasCron || (isRead && programs.has('systemd'));
   const isWhole = hasSystem || isRead;
   const isOwn = programs.has('engine') && (isRead || (has('ring') && has('quorum') && has('writes')));
   const hasEngine =

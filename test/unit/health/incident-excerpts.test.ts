@@ -192,6 +192,12 @@ test('lines without a time give no duration', async () => {
   assert.doesNotMatch(incident.decide ?? '', /--since/);
 });
 
+test('a node left in order only if the log covers the time in which a failure would show', async () => {
+  const logs = (): Logs => new Logs().leave(100, 3);
+  assert.deepEqual(verdicts(await explained(without(logs().texts(), 'pve3.log'))), ['pve3: unknown']);
+  assert.deepEqual(verdicts(await explained(without(logs().whole(0).texts(), 'pve3.log'))), ['pve3: restart']);
+});
+
 test('a second cut names the node that left, although the first one returns to its side', async () => {
   const logs = new Logs(4).rejoin(0, [4]).lose(100, [3], true);
   logs
