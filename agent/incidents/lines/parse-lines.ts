@@ -38,6 +38,10 @@ const UNNAMED = [
   ['corosync', /^(?:corosync +)?(?:[a-z]+ *)?(?=\[(?:TOTEM|KNET|QUORUM|VOTEQ|MAIN|CFG|CMAP|CPG|SERV|QB|SYNC|WD) *\])/],
   ['pmxcfs', /^(?=\[(?:dcdb|status|quorum|confdb|database|main)\] (?:notice|crit): )/],
   ['pve-ha-crm', /^(?=(?:node|service) '[^']+': state changed from |recover service '|fencing: acknowledged )/],
+  [
+    'pacemaker-controld',
+    /^(?=(?:(?:notice|warning|error|crit): +)?(?:Result of \w+ operation for |Peer \S+ was (?:not )?terminated |Cluster node \S+ will be fenced|We were allegedly ))/,
+  ],
 ] as const;
 /** Corosync's options `fileline` and `function_name` put the place in its source between the tag and the message. */
 const SOURCE_PLACE = /^(\[[A-Z]+ *\] )(?:\w+\.c:(?:\w+:)?\d+ |[a-z]+(?:_[a-z0-9]+){2,} (?=[A-Z]))+/;

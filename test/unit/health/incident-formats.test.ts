@@ -167,6 +167,10 @@ test('lines without a date count only when there are no others, and a note says 
   const alone = await explained({ paste: bare });
   assert.equal(alone.incidents.length, 1);
   assert.match(alone.notes.join(), /paste has no times/);
+  const fenced = await explained({
+    paste: 'notice: Peer pve3 was terminated (reboot) by pve1 on behalf of crmd.7: OK',
+  });
+  assert.match(verdicts(fenced).join(), /^pve3: .*fenced/);
   const beside = await explained({ ...clean, paste: bare });
   assert.deepEqual(verdicts(beside), ['pve3: power-loss']);
   assert.match(beside.notes.join(), /paste has lines without a time/);
