@@ -95,6 +95,8 @@ interface Path {
   /** Packets to the port of the other's engine, since the other is known to watch it, and before that. */
   engineLooks: number;
   blindLooks: number;
+  /** The other host counts empty packets at the port of its engine. */
+  countsEmpty: boolean;
 }
 
 /** The state of another host, as its own packets or reports of others tell it. */
@@ -155,6 +157,7 @@ export class Measurement {
       sureEnd: 0,
       engineLooks: 0,
       blindLooks: 0,
+      countsEmpty: false,
       headers: to.addresses.some((one) => one.link === link && one.address.includes(':')) ? 48 : 28,
     }));
   }
@@ -316,6 +319,7 @@ export class Measurement {
     if (isComing(packet)) return void this.#coming.set(packet.from, now.ms);
     const total = packetsOf(this.#options.plan);
     path.heardFrom ??= this.#next;
+    path.countsEmpty ||= packet.countsEmpty === true;
     if (packet.sent <= total) {
       const before = this.#moments.findLast(({ wallMs }) => wallMs <= now.wallMs - UNDER_WAY_MS);
       path.sureEnd = Math.max(path.sureEnd, before?.next ?? 0);
@@ -341,9 +345,13 @@ export class Measurement {
     if (path !== undefined) path.arrivals.atEnginePort ??= 0;
   }
 
-  takeAtEnginePort(link: number, bytes: Uint8Array): void {
-    const [packet, path] = this.#read(link, bytes);
-    if (packet !== null && path !== undefined) path.arrivals.atEnginePort = (path.arrivals.atEnginePort ?? 0) + 1;
+  /** `from`: the host whose address the packet has. */
+  takeAtEnginePort(from: number, link: number, bytes: Uint8Array): void {
+    const path =
+      bytes.length === 0
+        ? this.#paths.find((one) => one.to.id === from && one.link === link)
+        : this.#read(link, bytes)[1];
+    if (path !== undefined) path.arrivals.atEnginePort = (path.arrivals.atEnginePort ?? 0) + 1;
   }
 
   #read(link: number, bytes: Uint8Array): [Packet | null, Path | undefined] {
@@ -444,9 +452,12 @@ export class Measurement {
       first: this.#first,
       sent: this.#hasClosed ? packetsOf(plan) + 1 : number === null ? this.#next : number + 1,
       sentAt: now.wallMs,
+      countsEmpty: path.arrivals.atEnginePort !== null,
       ...roundTrips.fields(now.wallMs),
     };
-    const bytes = encodePacket(key, packet, (size ?? headers) - headers);
+    // Corosync logs each packet that it cannot decrypt, and knet passes over an empty one (transport_udp.c).
+    const isEmpty = port === 'engine' && path.countsEmpty === true;
+    const bytes = isEmpty ? Buffer.alloc(0) : encodePacket(key, packet, (size ?? headers) - headers);
     yield { link, to: kind === 'multicast' ? null : to, port, bytes, size };
     if (kind === 'unicast' && port === 'test') roundTrips.hasLeft(now.wallMs, clock().wallMs);
   }

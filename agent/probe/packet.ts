@@ -39,6 +39,8 @@ export interface Packet {
   readonly echo: { readonly sentAt: number; readonly heldMs: number } | null;
   /** The previous packet to the receiver left later than its `sentAt`. */
   readonly wasLate: boolean;
+  /** The sender counts empty packets at its engine's port. Earlier releases count only those of the test. */
+  readonly countsEmpty?: boolean;
   /** A plan for a host that does not know of the test yet, or a part of a report. */
   readonly text: string;
 }
@@ -55,7 +57,11 @@ export function encodePacket(key: KeyObject, packet: Packet, bytes = 0): Buffer 
   head.writeUInt32BE(text.length, 0);
   head.writeUInt8(VERSION, 4);
   head.writeUInt8(packet.link, 5);
-  head.writeUInt8((packet.kind === 'multicast' ? 1 : 0) + (packet.isOver ? 2 : 0) + (packet.wasLate ? 4 : 0), 6);
+  const flags = [packet.kind === 'multicast', packet.isOver, packet.wasLate, packet.countsEmpty === true];
+  head.writeUInt8(
+    flags.reduce((sum, isSet, bit) => sum + (Number(isSet) << bit), 0),
+    6,
+  );
   head.writeUInt32BE(packet.from, 8);
   head.writeUInt32BE(packet.number ?? NONE, 12);
   head.writeUInt32BE(packet.first, 16);
@@ -90,6 +96,7 @@ export function decodePacket(key: KeyObject, bytes: Uint8Array): Packet | null {
     sentAt: time(2),
     echo: Number.isNaN(echoAt) ? null : { sentAt: echoAt, heldMs: time(4) },
     wasLate: (flags & 4) !== 0,
+    ...((flags & 8) !== 0 && { countsEmpty: true }),
     text: head.toString('utf8', HEAD_BYTES, HEAD_BYTES + head.readUInt32BE(0)),
   };
 }

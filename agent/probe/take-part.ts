@@ -63,7 +63,7 @@ export async function takePart(request: TakingPart): Promise<readonly HostReport
     for (const { to, link } of pathsFrom(plan, self)) {
       const [here, there] = [own, to.addresses].map((addresses) => addresses.find((one) => one.link === link));
       if (here === undefined || there === undefined || here.enginePort === null || there.enginePort !== null) continue;
-      if (await sockets.watch(link, here.address, here.enginePort, there.address))
+      if (await sockets.watch(link, here.address, here.enginePort, { id: to.id, address: there.address }))
         measurement.watchesEnginePort(to.id, link);
     }
     raisePriority(PRIORITY);
@@ -131,7 +131,8 @@ class Sockets {
   readonly #listening: {
     readonly link: number;
     readonly socket: Omit<TestSocket, 'send'>;
-    readonly isEngine: boolean;
+    /** At the engine's port: the host whose packets it sees. */
+    readonly watched: number | null;
   }[] = [];
   readonly #open: Pick<TestSocket, 'close'>[] = [];
   readonly #destinations = new Map<string, Uint8Array>();
@@ -147,13 +148,13 @@ class Sockets {
       return socket;
     };
     const unicast = await this.#patiently(port, () => open({ ip: address, port }));
-    this.#listening.push({ link, socket: unicast, isEngine: false });
+    this.#listening.push({ link, socket: unicast, watched: null });
     let multicast: LinkSockets['multicast'] = null;
     if (hasMulticast) {
       // A group of its own for each test and link, so that no switch knows it from before.
       const group = multicastGroup(this.#test, link, isIP(address) === 6 ? 6 : 4);
       const member = await open({ ip: group, port: TEST_PORT, memberOn: address });
-      this.#listening.push({ link, socket: member, isEngine: false });
+      this.#listening.push({ link, socket: member, watched: null });
       const out = await open({ ip: address, port: 0, sendsMulticast: true });
       multicast = { out, to: sockaddr(group, TEST_PORT) };
     }
@@ -174,11 +175,11 @@ class Sockets {
   }
 
   /** Looks at packets from this address to the port of the running engine. False when that is not possible. */
-  async watch(link: number, address: string, port: number, from: string): Promise<boolean> {
-    const socket = await watchEnginePort(address, port, from);
+  async watch(link: number, address: string, port: number, from: { id: number; address: string }): Promise<boolean> {
+    const socket = await watchEnginePort(address, port, from.address);
     if (socket === null) return false;
     this.#open.push(socket);
-    this.#listening.push({ link, socket, isEngine: true });
+    this.#listening.push({ link, socket, watched: from.id });
     return true;
   }
 
@@ -188,9 +189,9 @@ class Sockets {
   }
 
   receive(measurement: Measurement): void {
-    for (const { link, socket, isEngine } of this.#listening) {
+    for (const { link, socket, watched } of this.#listening) {
       socket.receive((bytes, wallMs) => {
-        if (isEngine) measurement.takeAtEnginePort(link, bytes);
+        if (watched !== null) measurement.takeAtEnginePort(watched, link, bytes);
         else measurement.take(link, bytes, { ms: performance.now(), wallMs });
       });
     }

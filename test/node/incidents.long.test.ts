@@ -100,6 +100,30 @@ describe(
   },
 );
 
+describe('pvecm explain after joins on Corosync', { skip: whyNoJournals, timeout: 400_000 }, () => {
+  const lab = new FaultyNodes();
+
+  before(() => lab.start('corosync'));
+  after(() => lab.remove());
+
+  test('a removal and a join are no faults, and the network test makes Corosync log nothing', async () => {
+    lab.run('pve1', 'pvecm delnode pve3 --yes');
+    await until(
+      'pve3 alone',
+      60_000,
+      () => lab.on('pve3', 'test ! -e /etc/corosync/corosync.conf && touch /etc/pve/own').code === 0,
+    );
+    lab.run('pve3', `pvecm add ${lab.status('pve1')?.members[0]?.addresses[0]?.address}`);
+    await lab.whole();
+    assert.doesNotMatch(lab.run('pve1', 'journalctl -t corosync'), /decrypt|Digest|Packet rejected/);
+    const incidents = JSON.parse(lab.run('pve1', 'pvecm explain --json')) as Incident[];
+    assert.deepEqual(
+      incidents.filter(({ causes }) => causes[0] !== 'stall').map(({ headline, severity }) => [headline, severity]),
+      [['Ringmaster removed pve3 from the cluster', 'info']],
+    );
+  });
+});
+
 describe('pvecm explain on a node with the bundled engine', { skip: whyNoJournals, timeout: 400_000 }, () => {
   const lab = new FaultyNodes();
   const done: Provoked[] = [];

@@ -119,7 +119,7 @@ export function runTest(network: VirtualNetwork): {
               to,
               take: (other, ms) =>
                 packet.port === 'engine'
-                  ? other.takeAtEnginePort(packet.link, packet.bytes)
+                  ? other.takeAtEnginePort(id, packet.link, packet.bytes)
                   : other.take(packet.link, packet.bytes, {
                       ms: moment(to, ms).ms,
                       wallMs: moment(to, cameAt).wallMs,

@@ -143,6 +143,16 @@ describe('a network test', () => {
     );
   });
 
+  test('sends only empty packets to an engine whose host counts them, because Corosync logs all others', () => {
+    const [free, member] = planOf(2).hosts;
+    assert.ok(free && member);
+    const hosts = [free, { ...member, addresses: member.addresses.map((one) => ({ ...one, enginePort: 5405 })) }];
+    const sizes = new Set<number>();
+    const noted = ({ port, bytes }: Outgoing): boolean => port === 'engine' && !sizes.add(bytes.length);
+    assert.deepEqual(runTest({ plan: { hosts }, way: () => ({ loses: noted }) }).problems, []);
+    assert.deepEqual([...sizes], [0]);
+  });
+
   test('calls the port of an engine blocked only by packets that were sent while its host watched it', () => {
     const hosts = planOf(3).hosts.map((host) => ({
       ...host,
