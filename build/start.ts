@@ -8,6 +8,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { parseArgs } from 'node:util';
+import { BUNDLED } from '../agent/conf/engines.ts';
 import { until } from '../agent/os/wait.ts';
 import { messageOf } from '../agent/result.ts';
 import { HostApp } from '../electron/host/app.ts';
@@ -152,7 +153,7 @@ function startLab(
   const isNew = !existsSync(join(directory, 'lab.json'));
   const rootless = asked.rootless ?? false;
   const up = page
-    .then(() => bringUp({ directory, nodes: 3, free: 1, engine: 'totem', rootless, guests, bundleDirectory }, say))
+    .then(() => bringUp({ directory, nodes: 3, free: 1, engine: BUNDLED, rootless, guests, bundleDirectory }, say))
     .then(() => say('The lab is ready.'));
   const planned = (): Promise<unknown> => until(async () => (await openLab(directory)) !== null, 60_000, 50);
   return { up, visible: isNew ? Promise.race([planned(), up]) : up };

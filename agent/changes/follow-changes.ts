@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { EngineKind } from '../conf/engines.ts';
 import { messageOf } from '../result.ts';
 import { taskFolder } from '../node/task-log/task-files.ts';
 import { openAddressText } from '../os/address-text.ts';
@@ -11,7 +12,7 @@ import type { SwitchableEngine } from '../engine/switchable-engine.ts';
 import { witnessKeyFile } from '../engine/witness/wire.ts';
 import { Idle } from '../os/idle.ts';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
-import { preferEngine, preferredEngine, type EngineKind } from '../os/engine-preference.ts';
+import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
 import { hostNameOf } from '../os/host-name.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { localConf, tryWriteConf } from '../os/local-conf.ts';

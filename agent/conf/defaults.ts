@@ -169,14 +169,14 @@ export function effectiveTimers(document: ConfDocument, dialect: Dialect = 'coro
 
 /** The transport that the program which reads the file will use. */
 export const transportOf = ({ document, dialect }: Pick<Subject, 'document' | 'dialect'>): string =>
-  (dialect === 'ringmaster' ? bundledTransport(document) : null) ??
+  (dialect === 'bundled' ? bundledTransport(document) : null) ??
   model(document).totem.transport ??
   (dialect === 'corosync2' ? 'udp' : 'knet');
 
 /** Defaults that differ from those of Corosync 3, which `KeyFact.standard` has. */
 const OTHER_STANDARDS: Readonly<Partial<Record<Dialect, Readonly<Record<string, string>>>>> = {
   corosync2: { 'totem.token': String(DEFAULT_TOKEN_2), 'totem.netmtu': '1500' },
-  ringmaster: {
+  bundled: {
     'totem.token': String(TOKEN),
     'totem.token_coefficient': String(TOKEN_COEFFICIENT),
     'totem.netmtu': '1500',
@@ -210,14 +210,14 @@ export interface DerivedValue {
 /** By setting; those of a link end in its number: `totem.interface.mcastport#1`. */
 export function derivedValues(document: ConfDocument, dialect: Dialect): ReadonlyMap<string, DerivedValue> {
   const conf = model(document);
-  const timers = dialect === 'ringmaster' ? bundledTimers(conf) : effectiveTimers(document, dialect);
+  const timers = dialect === 'bundled' ? bundledTimers(conf) : effectiveTimers(document, dialect);
   const found = new Map<string, DerivedValue>();
   const put = (key: string, value: number | string, from: string): void =>
     void found.set(key, { value: String(value), from });
   const standards = ofTransport(dialect, conf.totem.transport ?? 'knet');
   for (const [key, value] of Object.entries(standards)) put(key, value, 'totem.transport');
   put('totem.token_retransmit', timers.retransmit, 'totem.token');
-  put('totem.hold', timers.hold, dialect === 'ringmaster' ? 'totem.token' : 'totem.token_retransmit');
+  put('totem.hold', timers.hold, dialect === 'bundled' ? 'totem.token' : 'totem.token_retransmit');
   put('totem.consensus', timers.consensus, 'totem.token');
   const { cipher, hash } = encryptionOf(conf.totem);
   put('totem.crypto_cipher', cipher, 'totem.secauth');

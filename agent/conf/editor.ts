@@ -116,7 +116,7 @@ function effectWords({ section, name, effect }: KeyFact): string {
 
 function defaultWords(fact: KeyFact, transport: string): string {
   const standard = standardOf(fact, 'corosync3', transport);
-  const bundled = standardOf(fact, 'ringmaster', transport);
+  const bundled = standardOf(fact, 'bundled', transport);
   if (standard === null) return '';
   const isOther = isBundledKey(`${fact.section}.${fact.name}`) && bundled !== standard;
   return `Default: ${standard}${isOther ? `, with the bundled engine ${bundled}` : ''}.`;

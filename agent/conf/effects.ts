@@ -45,7 +45,7 @@ const WHOLE: Outcome = { effect: 'whole-restart', reload: 'ignores' };
 export function plannedChanges(before: string, after: string, dialect: Dialect = 'corosync3'): PlannedChange[] {
   const documents = { before: parse(before), after: parse(after) };
   return changesBetween(documents.before, documents.after).map((change) => {
-    const outcome = dialect === 'ringmaster' ? bundledOutcome(change, documents) : outcomeOf(change, documents);
+    const outcome = dialect === 'bundled' ? bundledOutcome(change, documents) : outcomeOf(change, documents);
     return {
       sentence: sentenceOf(change, dialect, transportOf(documents.after)),
       effect: outcome.effect,

@@ -1,5 +1,5 @@
 /** How much longer a large cluster may take for a step that all its nodes take part in. Pure. */
-import type { EngineKind } from '../os/engine-preference.ts';
+import type { EngineKind } from '../conf/engines.ts';
 import type { EngineStatus } from './engine.ts';
 
 /** The fixed deadlines of changes are long enough for so many nodes (measured). */

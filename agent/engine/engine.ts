@@ -2,10 +2,10 @@
  * The interface of the two engines: the bundled Totem ring (engine/bundled) and the distribution's Corosync
  * (engine/corosync).
  */
+import type { EngineKind } from '../conf/engines.ts';
 import type { LinkReading } from '../health/link-history/reading.ts';
 import type { QuorumStatus as CountedVotes } from '../quorum/quorum.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
-import type { EngineKind } from '../os/engine-preference.ts';
 import type { StartupSettings } from './startup-settings.ts';
 
 export type Unsubscribe = () => void;

@@ -1,4 +1,5 @@
 /** Compares what an engine runs with what a corosync.conf asks for. */
+import { BUNDLED } from '../conf/engines.ts';
 import { cmapOf, effectiveTimers, parse } from '../conf/index.ts';
 import { keyFact } from '../conf/keys.ts';
 import type { EngineStatus } from './engine.ts';
@@ -65,7 +66,7 @@ const OVERWRITTEN = /^totem\.(interface\.\d+\.(bindnetaddr|mcastport|mcastaddr|m
  */
 const isIdle = (key: string): boolean => {
   const [section = '', name = '', ...rest] = key.split('.');
-  return section === 'totem' && rest.length === 0 && keyFact(section, name)?.effect === 'none';
+  return section === BUNDLED && rest.length === 0 && keyFact(section, name)?.effect === 'none';
 };
 
 function versionAndState(text: string, status: EngineStatus): string[] {

@@ -2,6 +2,7 @@
  * An engine that can be replaced by the other one while its process runs on. To its groups this looks like an engine that
  * was lost and is back.
  */
+import type { EngineKind } from '../conf/engines.ts';
 import {
   EngineDown,
   type Delivery,
@@ -16,7 +17,6 @@ import type { LinkReading } from '../health/link-history/reading.ts';
 import type { NodeId, RingId } from '../totem/ids.ts';
 import type { StartupSettings } from './startup-settings.ts';
 import { Listeners } from './listeners.ts';
-import type { EngineKind } from '../os/engine-preference.ts';
 
 export class SwitchableEngine implements GroupEngine {
   readonly #open: (kind: EngineKind) => GroupEngine;

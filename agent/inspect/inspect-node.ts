@@ -1,4 +1,5 @@
 /** Looks at this machine, and asks the other nodes, why this one does not take part in its cluster. */
+import { BUNDLED } from '../conf/engines.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import { STANDS_STILL } from '../engine/corosync/corosync-engine.ts';
 import { readKeys } from '../engine/bundled/cipher.ts';
@@ -46,7 +47,7 @@ export function nodeInspector(layout: NodeLayout, node: Node): InspectNode {
     if (status === null) return null;
     const unlisted = status.state.kind === 'down' ? notListed(node) : null;
     if (unlisted !== null) return unlisted;
-    const isBundled = status.engine === 'totem';
+    const isBundled = status.engine === BUNDLED;
     const engine = services.find(({ name }) => name === 'engine') ?? null;
     const pmxcfs = services.find(({ name }) => name === 'pmxcfs') ?? null;
     return outageOf(
@@ -101,7 +102,7 @@ async function whyNoStart(layout: NodeLayout, node: Node, status: EngineStatus):
   const conf = node.files.readConf();
   // Corosync tells the cause to its own log only.
   const refusal =
-    conf === null || status.engine === 'totem' ? null : await startFault(layout, conf, 'corosync').catch(() => null);
+    conf === null || status.engine === BUNDLED ? null : await startFault(layout, conf, 'corosync').catch(() => null);
   // Both engines say the same of a key.
   const keys = refusal?.reason.includes(layout.authkey) === true ? readKeys(layout) : null;
   if (keys?.ok === false) return fault('engine', 'bad-key', keys.error);

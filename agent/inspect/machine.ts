@@ -2,6 +2,7 @@
 import { access, constants, stat, statfs } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { dirname } from 'node:path';
+import { dialectOfEngine } from '../conf/engines.ts';
 import { diagnose, type Diagnostic } from '../conf/index.ts';
 import { listedNodes, localNode } from '../engine/settings.ts';
 import type { DiskFacts, MachineFacts } from '../health/node/facts.ts';
@@ -53,7 +54,7 @@ async function diagnoseHere(layout: NodeLayout, conf: string): Promise<Diagnosti
     if (isIP(ip) !== 0 && !network.isLocal(ip) && (await network.udpPortTaken(ip, 0)) === null) unplugged.push(ip);
   }
   const environment = { ...found, ips: [...found.ips, ...unplugged] };
-  const dialect = preferredEngine(layout) === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(preferredEngine(layout));
   return [...diagnose(conf, { dialect, environment })];
 }
 

@@ -1,6 +1,7 @@
 /** Collects the metrics of this node. It asks no other node and never touches /etc/pve, and each part has a time limit. */
 import { existsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
+import { BUNDLED } from '../conf/engines.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { NodeEngine } from '../node/node-engine.ts';
 import type { NodeLayout } from '../os/layout.ts';
@@ -72,7 +73,7 @@ export async function collectMetrics(layout: NodeLayout, engine: NodeEngine): Pr
 
 /** The bundled engine runs in pmxcfs: while that is silent, its last words about quorum do not count. */
 const present = (status: EngineStatus, tree: FileSystemStatus | null): EngineStatus =>
-  status.engine === 'totem' && tree === null
+  status.engine === BUNDLED && tree === null
     ? { ...status, state: { kind: 'down', reason: 'pmxcfs does not answer' } }
     : status;
 

@@ -5,6 +5,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import { ENGINES } from '../conf/engines.ts';
 import { remembered } from '../conf/index.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { putDamagedAside, putNewerAside, readFileOrNull, replaceFile, replaceFileLater } from '../os/durable-file.ts';
@@ -13,7 +14,7 @@ import { steadyDeadline } from '../os/stored-deadline.ts';
 const proven = z.object({
   text: z.string(),
   /** The engine that ran with it: the other engine may need other settings. */
-  engine: z.enum(['totem', 'corosync']),
+  engine: z.enum(ENGINES),
   /**
    * All of its settings were in effect. A file that a running engine has loaded may have some that wait for the next start, and
    * fail then.

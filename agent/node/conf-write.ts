@@ -2,6 +2,7 @@
  * Reads and replaces corosync.conf in the tree, and waits until this node runs a version. pmxcfs installs the file in
  * /etc/corosync on every node and reloads the engine.
  */
+import { BUNDLED, type EngineKind } from '../conf/engines.ts';
 import { allowanceOf } from '../engine/allowance.ts';
 import { type CorosyncConf, model, parse, remembered } from '../conf/index.ts';
 import { engineSettings } from '../engine/settings.ts';
@@ -10,7 +11,6 @@ import type { Node } from './node.ts';
 import { Failure, type Say } from '../procedure.ts';
 import { readOrNull, toBase64 } from './tree/tree-files.ts';
 import { waitFor } from './wait-for.ts';
-import type { EngineKind } from '../os/engine-preference.ts';
 
 export const TREE_CONF = 'corosync.conf';
 
@@ -30,7 +30,7 @@ export const isClusterConf = (text: string | null): text is string => text !== n
 
 /** Does the engine need the cluster's key for this file? */
 export function isEncrypted(text: string, engine: EngineKind): boolean {
-  if (engine === 'totem') {
+  if (engine === BUNDLED) {
     const settings = engineSettings(text);
     return settings.ok && settings.value.crypto !== 'none';
   }

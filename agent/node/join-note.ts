@@ -5,8 +5,8 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';
+import { ENGINES, type EngineKind } from '../conf/engines.ts';
 import { readFileOrNull, replaceFile } from '../os/durable-file.ts';
-import type { EngineKind } from '../os/engine-preference.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { isExampleConf, modelOf } from './conf-write.ts';
 import type { EngineControl, NodeFiles } from './node.ts';
@@ -34,7 +34,7 @@ const note = z.object({
   /** Its corosync.conf and key: those of a package, or of a cluster from which it was removed. */
   conf: z.nullable(z.string()),
   authkey: z.nullable(z.string()),
-  engine: z.enum(['totem', 'corosync']),
+  engine: z.enum(ENGINES),
 });
 
 export type JoinNote = z.infer<typeof note>;

@@ -1,6 +1,7 @@
 /** The engine that this node uses. Connected only while the node is in a cluster. */
 import { existsSync } from 'node:fs';
-import { preferEngine, preferredEngine, type EngineKind } from '../os/engine-preference.ts';
+import type { EngineKind } from '../conf/engines.ts';
+import { preferEngine, preferredEngine } from '../os/engine-preference.ts';
 import type { Engine, EngineStatus, Unsubscribe } from '../engine/engine.ts';
 import { openEngine } from '../engine/open-engine.ts';
 import type { NodeLayout } from '../os/layout.ts';

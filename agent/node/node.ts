@@ -2,12 +2,12 @@
  * A node as everything above this folder uses it: its files, services, engine, tree and network. this-node.ts has the real one; tests
  * pass their own.
  */
+import type { EngineKind } from '../conf/engines.ts';
 import type { AsksHostname } from '../os/layout.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { FileSystemControl, FileSystemStatus } from '../pmxcfs/control.ts';
 import type { RefusedConf } from './conf-record.ts';
 import type { LeftCluster } from './left-cluster/left-cluster.ts';
-import type { EngineKind } from '../os/engine-preference.ts';
 import type { OwnAddress } from '../os/network-addresses.ts';
 import type { Services } from '../os/services.ts';
 import type { Say } from '../procedure.ts';

@@ -1,17 +1,16 @@
 /** Stores which engine this node uses, as one word in a file, which services read when they start. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { BUNDLED, type EngineKind } from '../conf/engines.ts';
 import { replaceFile } from './durable-file.ts';
 import type { NodeLayout } from './layout.ts';
-
-export type EngineKind = 'totem' | 'corosync';
 
 /** The agent's program on every node. It is on no PATH. */
 export const AGENT_PROGRAM = '/var/lib/ringmaster/current/ringmaster-agent';
 
 /** The shell command by which the engine of a node reads its file again, or starts anew. */
 export function engineCommand(engine: EngineKind, verb: 'reload' | 'restart'): string {
-  if (engine === 'totem') return `${AGENT_PROGRAM} service ${verb} engine`;
+  if (engine === BUNDLED) return `${AGENT_PROGRAM} service ${verb} engine`;
   return verb === 'reload' ? 'corosync-cfgtool -R' : 'systemctl restart corosync';
 }
 
@@ -20,9 +19,9 @@ const choiceFile = (layout: NodeLayout): string => join(layout.home, 'engine');
 /** The bundled engine unless another one was chosen. */
 export function preferredEngine(layout: NodeLayout): EngineKind {
   try {
-    return readFileSync(choiceFile(layout), 'utf8').trim() === 'corosync' ? 'corosync' : 'totem';
+    return readFileSync(choiceFile(layout), 'utf8').trim() === 'corosync' ? 'corosync' : BUNDLED;
   } catch {
-    return 'totem';
+    return BUNDLED;
   }
 }
 

@@ -4,6 +4,7 @@
  */
 import { existsSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { BUNDLED, type EngineKind } from '../conf/engines.ts';
 import { readFileOrNull, replaceFile } from './durable-file.ts';
 import { changeEngine, engineState, type ServiceVerb } from './engine-in-pmxcfs.ts';
 import { noteGuests } from './guests-note.ts';
@@ -15,7 +16,7 @@ import { programFolder } from './program.ts';
 import { runProgram, stderrOf } from './run-program.ts';
 import { connectSocket } from './socket-client.ts';
 import type { ServiceName, ServiceState, SupervisorControl } from './supervisor-control.ts';
-import { AGENT_PROGRAM, type EngineKind } from './engine-preference.ts';
+import { AGENT_PROGRAM } from './engine-preference.ts';
 
 export interface Services {
   readonly supervision: 'systemd' | 'self';
@@ -91,7 +92,7 @@ function supervisedServices(layout: NodeLayout, choice: () => EngineKind): Servi
   };
 }
 
-const isInPmxcfs = (name: ServiceName, engine: EngineKind): boolean => name === 'engine' && engine === 'totem';
+const isInPmxcfs = (name: ServiceName, engine: EngineKind): boolean => name === 'engine' && engine === BUNDLED;
 
 const UNITS: Readonly<Record<ServiceName, string>> = {
   engine: COROSYNC,
@@ -182,7 +183,7 @@ function systemdServices(layout: NodeLayout, choice: () => EngineKind): Services
   return {
     supervision: 'systemd',
     list: async () => {
-      const isBundled = choice() === 'totem';
+      const isBundled = choice() === BUNDLED;
       const usual = [isBundled ? await engineState(layout) : await unitState('engine'), await unitState('pmxcfs')];
       const others = [
         ...(isBundled ? [] : [await unitState('qdevice')]),

@@ -2,7 +2,7 @@
  * Shell scripts for the host that becomes the witness of a cluster. They run there as root through SSH, report on standard error, and
  * print their result on standard output. For Corosync the witness is Debian's corosync-qnetd, for the bundled engine our agent.
  */
-import type { EngineKind } from './engine-preference.ts';
+import type { EngineKind } from '../conf/engines.ts';
 import { quote } from '../shell-word.ts';
 
 export interface HostStep {

@@ -5,6 +5,7 @@
 import { performance } from 'node:perf_hooks';
 import { hash } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import { BUNDLED } from '../conf/engines.ts';
 import { BriefMap } from '../totem/brief-map.ts';
 import type { EngineStatus, Group, GroupEngine } from '../engine/engine.ts';
 import type {
@@ -447,7 +448,7 @@ function quorumOf(status: EngineStatus, ring: RingId): Quorum {
   const current = status.ringId !== null && sameRing(status.ringId, ring);
   // The bundled engine may tell a view when it is already in the next ring. No epoch can begin in that view, because this node's hello
   // comes after the next one. Writers are to wait for that, and not be refused by a cluster that has quorum.
-  const isOvertaken = status.engine === 'totem' && status.ringId !== null && status.ringId.sequence > ring.sequence;
+  const isOvertaken = status.engine === BUNDLED && status.ringId !== null && status.ringId.sequence > ring.sequence;
   const counted = treeVotes(status.engine, status.quorum, status.members);
   return {
     ...counted,

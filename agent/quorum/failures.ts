@@ -1,4 +1,5 @@
 /** Computes what failures of nodes would do to the quorum of the cluster as it is now. */
+import type { EngineKind } from '../conf/engines.ts';
 
 interface Voter {
   readonly nodeId: number;
@@ -19,10 +20,10 @@ interface Votes {
  * The rules that decide which part of a divided cluster goes on: those of an engine, or those of /etc/pve on Corosync (`tree`),
  * which takes writes only where no other part can (tree-votes.ts).
  */
-export type Deciding = 'totem' | 'corosync' | 'tree';
+export type Deciding = EngineKind | 'tree';
 
 /** `hasTree`: the nodes have our agent. */
-export const decidingOn = (engine: 'totem' | 'corosync', hasTree: boolean): Deciding =>
+export const decidingOn = (engine: EngineKind, hasTree: boolean): Deciding =>
   engine === 'corosync' && hasTree ? 'tree' : engine;
 
 /** Votes and quorum if these members of the ring failed together now. */

@@ -1,4 +1,5 @@
 /** Decides which part of a ring goes on when some of its members are gone, also where the others do not all reach each other. */
+import { BUNDLED } from '../conf/engines.ts';
 import { afterFailures, type Deciding } from './failures.ts';
 
 type Ring = Parameters<typeof afterFailures>[1];
@@ -29,7 +30,7 @@ export function partAfter(ring: Ring, quorum: Votes, deciding: Deciding, loss: L
     const lost = all.filter((id) => !nodeIds.includes(id));
     const after = afterFailures(lost, ring, quorum, deciding);
     // The bundled engine lets either of two nodes go on when the other one has left in order (quorum.ts).
-    const isTold = inOrder && deciding === 'totem' && quorum.quorate && quorum.flags.includes('2Node');
+    const isTold = inOrder && deciding === BUNDLED && quorum.quorate && quorum.flags.includes('2Node');
     return { nodeIds, votes: after.votes, quorate: after.quorate || isTold };
   });
   const [best] = outcomes.toSorted((a, b) => Number(b.quorate) - Number(a.quorate) || b.votes - a.votes);

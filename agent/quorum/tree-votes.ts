@@ -6,6 +6,7 @@
  * each other: to both nodes with two_node, and to the rest that last_man_standing or allow_downscale leaves. There the tree
  * needs more: a majority of all votes of the nodelist, or exactly half of them with the node that breaks ties.
  */
+import { BUNDLED, type EngineKind } from '../conf/engines.ts';
 import { counted } from '../counted.ts';
 interface Counted {
   readonly quorate: boolean;
@@ -37,7 +38,7 @@ export interface TreeVotes {
   readonly refused: string | null;
 }
 
-export function treeVotes(engine: 'totem' | 'corosync', quorum: Counted, voters: readonly Voter[]): TreeVotes {
+export function treeVotes(engine: EngineKind, quorum: Counted, voters: readonly Voter[]): TreeVotes {
   const sum = (some: readonly Voter[]): number => some.reduce((total, { votes }) => total + votes, 0);
   const members = voters.filter(({ state }) => state === 'member');
   const [here, all] = [sum(members), sum(voters)];
@@ -47,8 +48,8 @@ export function treeVotes(engine: 'totem' | 'corosync', quorum: Counted, voters:
   if (quorum.witness !== undefined) return { quorate, needed: treeVotesNeeded(quorum, here), byHand, refused: null };
   // Half of the votes must all store a write: the next part may begin with any of them.
   const needed = (expected: number): number => Math.min(here, Math.floor(expected / 2) + 1);
-  if (engine === 'totem' || byHand || !quorate || here * 2 > all)
-    return { quorate, needed: needed(engine === 'totem' || byHand ? expectedVotes : all), byHand, refused: null };
+  if (engine === BUNDLED || byHand || !quorate || here * 2 > all)
+    return { quorate, needed: needed(engine === BUNDLED || byHand ? expectedVotes : all), byHand, refused: null };
   const tieNode = quorum.tieNode ?? Math.min(...voters.map(({ nodeId }) => nodeId));
   const breaksTie = has('2Node', 'AutoTieBreaker') && members.some(({ nodeId }) => nodeId === tieNode);
   if (here * 2 === all && breaksTie) return { quorate, needed: here, byHand, refused: null };

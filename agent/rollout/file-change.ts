@@ -3,6 +3,7 @@
  * the history of corosync.conf and the log of tasks have every version.
  */
 import { randomUUID } from 'node:crypto';
+import { dialectOfEngine } from '../conf/engines.ts';
 import { plannedChanges, setConfigVersion } from '../conf/index.ts';
 import { versionOf } from '../node/conf-write.ts';
 import type { Node } from '../node/node.ts';
@@ -30,7 +31,7 @@ type Filing = Pick<Node, 'tree' | 'hostname' | 'login'> & {
 export async function fileChange(node: Filing, change: FiledChange): Promise<void> {
   const { after, asked, author, before, id = randomUUID(), outcome, startedMs } = change;
   const [fromVersion, version] = [versionOf(before) ?? 0, versionOf(after) ?? 0];
-  const dialect = node.engine.choice() === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(node.engine.choice());
   const sentences = plannedChanges(before, setConfigVersion(after, fromVersion), dialect).map((one) => one.sentence);
   const ended: Rollout = {
     id,

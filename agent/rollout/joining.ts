@@ -3,8 +3,8 @@
  * when those nodes are in the ring and in sync; otherwise every member rolls back by its own clock. From one node to two the
  * cluster has no quorum before the arrival, so that nothing but this clock can decide there. Pure.
  */
+import { BUNDLED, type EngineKind } from '../conf/engines.ts';
 import { setConfigVersion } from '../conf/index.ts';
-import type { EngineKind } from '../os/engine-preference.ts';
 import { isOpen, joiningOf, type Rollout, type Stage } from './record.ts';
 import type { ConfChange } from './kinds/conf-change.ts';
 
@@ -41,7 +41,7 @@ export const joinStages = (): Stage[] => [...voteStages(), ARRIVAL];
  * before a trial as long as it lasts. Corosync wants the version that runs. The new node gets the confirmed file from the tree.
  */
 export const newcomersConf = ({ after, fromVersion }: ConfChange, engine: EngineKind): string =>
-  engine === 'totem' ? setConfigVersion(after, fromVersion) : after;
+  engine === BUNDLED ? setConfigVersion(after, fromVersion) : after;
 
 /** The joining nodes that are in the ring and have written their facts into the tree: whoever writes there is in sync. */
 export function arrivedIn(

@@ -2,6 +2,7 @@
  * The calls between the desktop and an agent. They travel as birpc messages over the standard input and output of
  * `ringmaster-agent rpc`, which runs through SSH. Types only: the desktop imports no other file of this folder.
  */
+import type { EngineKind } from '../conf/engines.ts';
 import type { EngineStatus } from '../engine/engine.ts';
 import type { GuestNumbers } from '../conf/guest-numbers.ts';
 import type { NewcomerGuests } from '../changes/join/belongings.ts';
@@ -25,7 +26,6 @@ import type { HostReport } from '../probe/report.ts';
 import type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts';
 import type { FileHistory } from '../changes/edit-files/file-history.ts';
 import type { StoredVersion } from '../pmxcfs/history/version.ts';
-import type { EngineKind } from '../os/engine-preference.ts';
 import type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
 import type { Standby } from '../node/standby.ts';
 import type { RemovalPlan } from '../changes/remove/plan.ts';

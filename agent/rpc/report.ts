@@ -1,5 +1,6 @@
 /** Composes a node's report from its services, its engine and its file system. */
 import { createHash } from 'node:crypto';
+import { BUNDLED } from '../conf/engines.ts';
 import { openApply } from '../changes/edit-conf/apply.ts';
 import type { FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { openFirewallChange } from '../changes/firewall/read-state.ts';
@@ -95,7 +96,7 @@ const isOfPmxcfs = (
   status: EngineStatus | null,
   told: FileSystemStatus | null,
 ): boolean =>
-  trouble?.part === 'engine' ? status?.engine === 'totem' : trouble?.part === 'files' && told?.mount.kind === 'mounted';
+  trouble?.part === 'engine' ? status?.engine === BUNDLED : trouble?.part === 'files' && told?.mount.kind === 'mounted';
 
 async function withDeadline<T>(clock: Node['clock'], answer: Promise<T>): Promise<T | 'late'> {
   const over = new AbortController();

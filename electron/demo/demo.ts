@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PassThrough, Writable } from 'node:stream';
 import { MessageChannel, Worker } from 'node:worker_threads';
+import { BUNDLED } from '../../agent/conf/engines.ts';
 import { err, messageOf, ok, type Result } from '../../agent/result.ts';
 import type { ConnectFailure, OpenedCommand, SshConnection } from '../host/ssh/connection.ts';
 import { CONNECTION_CLOSED } from '../host/ssh/login-failures.ts';
@@ -31,7 +32,7 @@ export class Demo implements Lab {
     return {
       kind: 'simulated',
       directory: '',
-      engine: 'totem',
+      engine: BUNDLED,
       user: 'root',
       identityFile: '',
       knownHostsFile: '',

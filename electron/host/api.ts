@@ -2,6 +2,7 @@
  * The interface between the page and the desktop's back end, carried by Electron IPC or a WebSocket, with birpc on
  * both. The back end holds all state and pushes complete snapshots. Types only.
  */
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import type {
   ApplyMethod,
   ApplyPlan,
@@ -40,7 +41,6 @@ import type { Cell } from '../../agent/health/network/facts.ts';
 import type { NetworkFinding } from '../../agent/health/network/rules.ts';
 import type { TreeEntry } from '../../agent/pmxcfs/control.ts';
 import type { ForeignSoftware } from '../../agent/os/foreign-software.ts';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import type {
   BridgeCalls,
   HostAddress,

@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { parseArgs } from 'node:util';
+import { engineNamed, type EngineKind } from '../../agent/conf/engines.ts';
 import { messageOf } from '../../agent/result.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { ensurePackages, type Need } from '../../build/fresh-machine.ts';
@@ -12,7 +13,7 @@ import { defaultDirectory } from './state.ts';
 
 const USAGE = `usage: npm run lab -- COMMAND [--dir DIRECTORY]
 
-  up [--nodes 3] [--free 1] [--engine totem|corosync] [--guests] [--rootless] [--json]
+  up [--nodes 3] [--free 1] [--engine bundled|corosync] [--guests] [--rootless] [--json]
                      make a cluster of nodes on this machine, and hosts that belong to none;
                      --engine corosync uses Debian's Corosync in place of the bundled engine;
                      --guests starts two tiny virtual machines and a container, and adds a
@@ -46,7 +47,7 @@ interface Line {
   readonly json: boolean;
   readonly nodes: number;
   readonly free: number;
-  readonly engine: 'totem' | 'corosync';
+  readonly engine: EngineKind;
   readonly rootless: boolean;
   readonly bare: boolean;
   readonly guests: boolean;
@@ -96,8 +97,8 @@ function parseLine(args: readonly string[]): Line {
     if (!ALLOWED[command].includes(option)) throw new UsageError(`${command} has no option --${option}.`);
   }
   checkNames(command, names, rest);
-  const { engine = 'totem' } = values;
-  if (engine !== 'totem' && engine !== 'corosync') throw new UsageError('--engine is totem or corosync.');
+  const engine = engineNamed(values.engine ?? 'bundled');
+  if (engine === null) throw new UsageError('--engine is bundled or corosync.');
   return {
     command,
     names,

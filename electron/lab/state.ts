@@ -8,6 +8,7 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { z } from 'zod';
+import { ENGINES } from '../../agent/conf/engines.ts';
 import { offerOf } from '../../agent/conf/named-node.ts';
 
 const nodeState = z.object({
@@ -25,7 +26,7 @@ const labState = z.object({
   version: z.literal(VERSION),
   id: z.string().regex(/^[0-9a-f]{6}$/),
   kind: z.enum(['namespaces', 'processes']),
-  engine: z.enum(['totem', 'corosync']),
+  engine: z.enum(ENGINES),
   /** The first three numbers of every node's address: `10.77.3`. */
   network: z.string().regex(/^[0-9]+\.[0-9]+\.[0-9]+$/),
   /** Port of the SSH servers. */

@@ -1,4 +1,5 @@
 /** The addresses that the nodes of a cluster can have on a link, and the request that follows from a choice. Pure. */
+import { BUNDLED } from '../../agent/conf/engines.ts';
 import { plainAddress } from '../../agent/conf/index.ts';
 import type { ClusterView, HostView, LiveRequest } from '../../electron/host/api.ts';
 import { machineOf, offersFor, type Offer } from './address-offers.ts';
@@ -38,7 +39,7 @@ export const linksOf = ({ members }: ClusterView): number[] =>
 /** The number of a new link; null when no more are possible. With udp and udpu there are two rings, and Corosync has one there. */
 export function newLink(cluster: ClusterView): number | null {
   const { engine, transport } = cluster;
-  const most = transport === 'knet' ? 8 : engine === 'totem' ? 2 : 1;
+  const most = transport === 'knet' ? 8 : engine === BUNDLED ? 2 : 1;
   const used = linksOf(cluster);
   return Array.from({ length: most }, (_, link) => link).find((link) => !used.includes(link)) ?? null;
 }

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { FileCog, FileX, History, RefreshCw, RotateCcw, Send } from '@lucide/vue';
 import { computed, nextTick, onBeforeUnmount, ref, shallowRef, useTemplateRef, watch } from 'vue';
+import { BUNDLED } from '../../agent/conf/engines.ts';
 import { applyEdits, isOldDialect, outline, type Diagnostic } from '../../agent/conf/index.ts';
 import type { OpenedConf } from '../../electron/host/api.ts';
 import ApplyDialog from '../apply/ApplyDialog.vue';
@@ -49,7 +50,7 @@ const fleet = useFleet();
 const cluster = computed(() => fleet.cluster);
 const draft = useDraft(
   useDrafts(),
-  () => (cluster.value === null ? 'ringmaster' : dialectOf(cluster.value)),
+  () => (cluster.value === null ? 'bundled' : dialectOf(cluster.value)),
   () => cluster.value?.capabilities.proxmoxConfRules === true,
   () => (cluster.value?.adopted ?? null) === null,
 );
@@ -110,7 +111,7 @@ const working = computed(() => {
   return file === null || changed.value || file.text === opened.value?.file.text ? null : file;
 });
 /** The bundled engine reads redundant rings, so a cluster that has them may keep them. */
-const keepsRings = computed(() => cluster.value?.engine === 'totem' && isOldDialect(opened.value?.file.text ?? ''));
+const keepsRings = computed(() => cluster.value?.engine === BUNDLED && isOldDialect(opened.value?.file.text ?? ''));
 const tabs = computed(() => [
   { value: 'form' as const, text: 'Form', testId: 'form-tab' },
   { value: 'edit' as const, text: 'Text', testId: 'edit-tab' },
@@ -275,7 +276,7 @@ onBeforeUnmount(stop);
     </EmptyState>
     <EditorLayout v-else side-label="About this file">
       <DropArea @take="(other) => (text = other)">
-        <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster?.engine ?? 'totem'" class="banner" />
+        <OldDialect v-if="!keepsRings" v-model="text" :engine="cluster?.engine ?? BUNDLED" class="banner" />
         <Banner v-if="readOnly" tone="quiet" class="banner" data-testid="emergency-banner">
           Start the absent nodes to apply changes. Break the glass only if they are gone for good.
           <template #action>

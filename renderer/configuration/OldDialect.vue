@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, ref } from 'vue';
+import { BUNDLED } from '../../agent/conf/engines.ts';
 import { isOldDialect, rrpToKnet } from '../../agent/conf/index.ts';
 import type { EngineKind } from '../../electron/host/api.ts';
 import Banner from '../ui/Banner.vue';
@@ -28,7 +29,7 @@ function convert(): void {
   <Banner v-if="old" tone="warn" data-testid="old-dialect">
     This file uses the redundant rings of Corosync 2.
     {{
-      engine === 'totem'
+      engine === BUNDLED
         ? 'The bundled engine supports them, Corosync 3 does not.'
         : 'Corosync 3 does not support them; it uses knet links.'
     }}

@@ -1,6 +1,7 @@
 /** The corosync.conf that is being edited: the opened file, the edited text, its problems and its differences. */
 import { computed, ref, shallowRef, watch } from 'vue';
 import type { ComputedRef, Ref, ShallowRef } from 'vue';
+import { dialectOfEngine } from '../../agent/conf/engines.ts';
 import {
   editProblems,
   mergeConf,
@@ -57,7 +58,7 @@ export interface Draft {
 
 /** The program that reads the cluster's file. For a cluster without our agent its Corosync version decides. */
 export const dialectOf = ({ engine, adopted }: Pick<ClusterView, 'engine' | 'adopted'>): Dialect =>
-  adopted?.dialect ?? (engine === 'corosync' ? 'corosync3' : 'ringmaster');
+  adopted?.dialect ?? dialectOfEngine(engine);
 
 export function useDraft(
   drafts: Pick<Drafts, 'load' | 'save' | 'remove'>,

@@ -1,5 +1,6 @@
 <script setup lang="ts">
 import { computed, reactive, ref, watch } from 'vue';
+import { BUNDLED } from '../../agent/conf/engines.ts';
 import type { EngineKind } from '../../electron/host/api.ts';
 import { useCall } from '../connection/call.ts';
 import { backend } from '../connection/backend.ts';
@@ -22,7 +23,7 @@ const founder = computed(() => fleet.host(hostId));
 const hostName = computed(() => founder.value?.host.name ?? 'this host');
 const form = reactive<{ clusterName: string; engine: EngineKind; link0: string; link1: string }>({
   clusterName: '',
-  engine: 'totem',
+  engine: BUNDLED,
   link0: '',
   link1: '',
 });
@@ -51,7 +52,7 @@ const links = computed(() =>
   [form.link0, form.link1].flatMap((address, link) => (address === '' ? [] : [{ link, address, priority: null }])),
 );
 const engines: readonly { value: EngineKind; text: string }[] = [
-  { value: 'totem', text: 'Bundled engine (comes with the agent)' },
+  { value: BUNDLED, text: 'Bundled engine (comes with the agent)' },
   { value: 'corosync', text: 'Corosync (installed if missing)' },
 ];
 

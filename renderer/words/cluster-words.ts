@@ -1,4 +1,5 @@
 /** Labels and sentences about a cluster, its engine, and clusters without our agent. Pure. */
+import { BUNDLED } from '../../agent/conf/engines.ts';
 import { counted } from '../../agent/counted.ts';
 import type {
   AdoptedCluster,
@@ -11,12 +12,12 @@ import type {
 import type { Tone } from './host-words.ts';
 import { shortDate } from './time.ts';
 
-export const ENGINE_WORDS: Readonly<Record<EngineKind, string>> = { totem: 'bundled engine', corosync: 'Corosync' };
+export const ENGINE_WORDS: Readonly<Record<EngineKind, string>> = { [BUNDLED]: 'bundled engine', corosync: 'Corosync' };
 
 /** The name of an engine after a preposition. */
-export const theEngine = (engine: EngineKind): string => `${engine === 'totem' ? 'the ' : ''}${ENGINE_WORDS[engine]}`;
+export const theEngine = (engine: EngineKind): string => `${engine === BUNDLED ? 'the ' : ''}${ENGINE_WORDS[engine]}`;
 
-export const otherEngine = (engine: EngineKind): EngineKind => (engine === 'totem' ? 'corosync' : 'totem');
+export const otherEngine = (engine: EngineKind): EngineKind => (engine === BUNDLED ? 'corosync' : BUNDLED);
 
 export function clusterTone({ quorum, reportedBy, engineState }: ClusterView): Tone {
   if (reportedBy === null || engineState.kind === 'down') return 'quiet';

@@ -13,6 +13,7 @@ import { readFileSync } from 'node:fs';
 import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import { whyNoLab } from '../node/lab-nodes.ts';
 import { BenchLab } from './bench-lab.ts';
@@ -22,7 +23,6 @@ import type { Steady } from './fs-work.ts';
 import { processorUs } from './node-load.ts';
 import type { Rates } from './rates.ts';
 import { median } from './ring-measures.ts';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 const parts = ['write', 'parallel', 'large', 'read', 'propagation', 'join', 'idle', 'memory'] as const;
 type Part = (typeof parts)[number];

@@ -7,7 +7,7 @@
 import { availableParallelism, loadavg } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import type { Lab } from '../../electron/lab/lab.ts';
 import { COMMANDS, processesIn } from '../jepsen/processes.ts';
 import { IN_THE_MOUNT, until, whyNoCorosyncLab, whyNoLab } from '../node/lab-nodes.ts';

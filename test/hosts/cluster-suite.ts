@@ -1,13 +1,13 @@
 /** A cluster of three real hosts, on either engine. Each test leaves the cluster whole for the next. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import { until } from '../../agent/os/wait.ts';
 import { installAgentOn } from './app-on-host.ts';
 import { HostLab, whyNoHosts } from './lab/host-lab.ts';
 import type { Host } from './lab/host.ts';
 import { beginWriter } from './writer.ts';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 /** A cluster must be whole again this long after a reboot or a power cut. */
 const BACK_MS = 60_000;

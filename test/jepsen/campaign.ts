@@ -7,11 +7,11 @@ import { createWriteStream, mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import type { ClientSettings } from './client/main.ts';
 import { operationsOf, type Event, type FaultEvent, type Final, type History, type NetworkEvent } from './history.ts';
 import { Nemesis, now } from './nemesis.ts';
 import { Nodes } from './nodes.ts';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 export interface CampaignOptions {
   readonly minutes: number;

@@ -4,6 +4,7 @@ import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFi
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import { buildAgentBundle } from '../../build/agent-bundle.ts';
 import { ensurePackages } from '../../build/fresh-machine.ts';
 import type { Lab } from '../../electron/lab/lab.ts';
@@ -13,7 +14,6 @@ import { must } from '../../electron/lab/run.ts';
 import { labPaths } from '../../electron/lab/state.ts';
 import type { Part } from './plan.ts';
 import { COMMANDS, processesIn } from './processes.ts';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
 
 const TRIPLET = process.arch === 'arm64' ? 'aarch64-linux-gnu' : 'x86_64-linux-gnu';
 const FAKETIME = `/usr/lib/${TRIPLET}/faketime/libfaketimeMT.so.1`;

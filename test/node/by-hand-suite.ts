@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import { raiseConfigVersion, removeNode, setConfigVersion, setValue } from '../../agent/conf/index.ts';
 import { versionOf } from '../../agent/node/conf-write.ts';
 import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';

@@ -9,7 +9,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import { address4 } from './namespaces.ts';
 import { AES256, confOf } from './ring-conf.ts';
 import { assertAgreement } from './ring-history.ts';

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import type { EngineStatus } from '../../agent/engine/engine.ts';
 import type { Checkup } from '../../agent/health/checkup/checkup.ts';
 import type { HealthProblem } from '../../agent/rpc/api.ts';

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
+import type { EngineKind } from '../../agent/conf/engines.ts';
 import type { RemovedNode } from '../../agent/rollout/news/removed-nodes.ts';
-import type { EngineKind } from '../../agent/os/engine-preference.ts';
 import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const ALONE = 'test ! -e /etc/corosync/corosync.conf && touch /etc/pve/own';

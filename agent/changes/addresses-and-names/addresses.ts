@@ -2,6 +2,7 @@
  * Plans a change of addresses or links while the ring runs, and describes it before anything is changed. New addresses are used
  * beside the old ones first, and the old ones go when every node has met every other at the new ones. Pure.
  */
+import { BUNDLED, dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import {
   addInterface,
   addLink,
@@ -22,7 +23,7 @@ import {
 } from '../../conf/index.ts';
 import { interfacesOf, setInSection } from '../../conf/edits.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
+import { engineCommand } from '../../os/engine-preference.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { confStages } from '../edit-conf/apply.ts';
 import { whyNoReload } from '../edit-conf/waiting-edits.ts';
@@ -88,7 +89,7 @@ export function planAddresses(known: Known, request: AddressRequest): Result<Add
   const made = pathTo(present, status, request, wanted.value);
   if (!made.ok) return made;
   const { after, between, last } = made.value;
-  const dialect = status.engine === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(status.engine);
   for (const text of [after, ...between.map((one) => one.text)]) {
     const [fault] = diagnose(text, { dialect }).filter(({ severity }) => severity === 'error');
     if (fault !== undefined) return err(`${fault.message} ${fault.why}`);
@@ -253,14 +254,14 @@ function pathTo(
   const spare = spareLink(present);
   // The other links carry the ring meanwhile.
   if (spare === null) {
-    if (engine === 'totem') return ok({ after, between: [], last: { ...last, title: 'Use the new addresses' } });
+    if (engine === BUNDLED) return ok({ after, between: [], last: { ...last, title: 'Use the new addresses' } });
     const without = removeLink(present, link);
     const title = `Leave link ${link}`;
     if (!without.ok) return without;
     const removed = { text: without.value, title, command: `pvecm link remove ${link}`, isProof: false };
     return ok({ after, between: [removed], last: { title: 'Use the new addresses', command: last.command } });
   }
-  return byWayOf(spare, { present, after, link, words, isBundled: engine === 'totem' });
+  return byWayOf(spare, { present, after, link, words, isBundled: engine === BUNDLED });
 }
 
 /**

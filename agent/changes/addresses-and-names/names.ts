@@ -1,4 +1,5 @@
 /** Plans another name for a node or for the cluster. Pure. */
+import { dialectOfEngine } from '../../conf/engines.ts';
 import { counted } from '../../counted.ts';
 import { engineCommand } from '../../os/engine-preference.ts';
 import { diagnose, model, parse, setNodeKey, setValue } from '../../conf/index.ts';
@@ -131,7 +132,7 @@ function planned(
 ): Result<NamePlan, string> {
   const refusal = whyOtherAgents(known) ?? (plan.method === 'reload' ? whyNoReload(known) : null);
   if (refusal !== null) return err(refusal);
-  const dialect = known.status.engine === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(known.status.engine);
   const [fault] = diagnose(after, { dialect }).filter(({ severity }) => severity === 'error');
   if (fault !== undefined) return err(`${fault.message} ${fault.why}`);
   return ok({ ...plan, ...numbered(known, { between: [], after }) });

@@ -1,4 +1,5 @@
 /** `pvecm create`: this node becomes the first node of a new cluster. */
+import { BUNDLED, dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { diagnose, newConf } from '../../conf/index.ts';
 import { messageOf } from '../../result.ts';
 import { formatRingId } from '../../totem/ids.ts';
@@ -20,7 +21,6 @@ import { checkClusterName, checkNodeId, checkNodeName, checkVotes, isLoopback } 
 import { FOLDER, removeAll, toBase64 } from '../../node/tree/tree-files.ts';
 import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
 import { waitFor, whyNotWritable } from '../../node/wait-for.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 
 export interface NewLink extends LinkAddress {
   /** The working link with the highest priority is used. Null leaves it to the engine. */
@@ -41,7 +41,7 @@ export interface CreateRequest {
 /** Corosync needs 2.7 s from a cold start to its first membership (measured), the bundled engine less. */
 const QUORUM_DEADLINE_MS = 30_000;
 const LOCAL_TREE_DEADLINE_MS = 15_000;
-const KEYGEN = { totem: 'pvecm keygen', corosync: 'corosync-keygen' } as const;
+const KEYGEN = { [BUNDLED]: 'pvecm keygen', corosync: 'corosync-keygen' } as const;
 
 function stepsOf(node: Node, engine: EngineKind): PlannedStep[] {
   return [
@@ -170,7 +170,7 @@ async function check(node: Node, request: CreateRequest, say: Say): Promise<stri
   say(`node ${node.hostname}, id ${nodeId}, address ${links.map(({ address }) => address).join(' and ')}`);
   const self = { nodeId, name: node.hostname, votes: request.votes, addresses: links };
   const text = firstConf(request, links, self);
-  const dialect = request.engine === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(request.engine);
   const fault = diagnose(text, { dialect }).find(({ severity }) => severity === 'error');
   if (fault !== undefined) throw new Error(fault.message);
   return text;
@@ -191,7 +191,7 @@ function firstConf(
       `with one link there is nothing to choose: give a second address, or leave out the mode ${linkMode}`,
     );
   }
-  if (engine === 'totem' && links.every(({ link, priority }) => link <= 1 && priority === null)) {
+  if (engine === BUNDLED && links.every(({ link, priority }) => link <= 1 && priority === null)) {
     const extraTotem = links.length === 1 ? {} : { rrp_mode: linkMode ?? 'passive' };
     return newConf({ ...common, transport: 'udpu', extraTotem });
   }

@@ -11,7 +11,7 @@ import { readJobs } from '../../guests/conf/backup-jobs.ts';
 import { linesOf } from '../../guests/conf/lines.ts';
 import { readStorages, type Storage } from '../../guests/conf/storage-conf.ts';
 import { quote } from '../../shell-word.ts';
-import { NAMES } from '../move-engine/express.ts';
+import { ENGINE_NAMES } from '../../conf/engines.ts';
 import type { AddressChange, ChangeKind, DependentAnswer, ShapeChange } from './change.ts';
 import { follows, refuses, unconcernedBy, warns } from './dependent.ts';
 import type { Answering, Dependent, Facts, Said } from './dependent.ts';
@@ -151,7 +151,7 @@ const WITNESS: Dependent = {
     ),
     engine: withWitness((_change, host, { status }) =>
       refuses(
-        `The witness ${host} can vote for ${NAMES[status.engine]} only. Remove it ("pvecm qdevice remove"), move the cluster, and set it up again.`,
+        `The witness ${host} can vote for ${ENGINE_NAMES[status.engine]} only. Remove it ("pvecm qdevice remove"), move the cluster, and set it up again.`,
       ),
     ),
   },

@@ -2,8 +2,9 @@
  * An apply of corosync.conf: a rollout that rolls back unless a person confirms it. Says before what it would do, begins it,
  * and ends it as the person wants.
  */
+import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
+import { engineCommand } from '../../os/engine-preference.ts';
 import { readTreeConf, TREE_CONF } from '../../node/conf-write.ts';
 import type { Node } from '../../node/node.ts';
 
@@ -127,7 +128,7 @@ export async function planConf(node: Node, wanted: PlanRequest): Promise<ApplyPl
     asked.map(({ nodeId }) => nodeId),
     { before: present, after, method },
   );
-  const dialect = status.engine === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(status.engine);
   const held = heldAgainstMachines(plan, {
     running: present,
     dialect,

@@ -1,4 +1,5 @@
 /** Checks whether this node can run a new corosync.conf. No node uses the file before all nodes have agreed. */
+import { dialectOfEngine } from '../../conf/engines.ts';
 import { diagnoseMachines, refusalOf, type Machine } from '../../conf/index.ts';
 import type { OwnMachine } from '../../node/own-machine.ts';
 import { allFacts } from '../../rollout/store.ts';
@@ -51,7 +52,7 @@ export async function whyNotHere(
   const { after, before, between = [], engine: change, method } = planned;
   const kind = change?.to ?? engine.kind();
   const mistake = (machines: readonly Machine[]): string | null => {
-    const dialect = kind === 'corosync' ? 'corosync3' : 'ringmaster';
+    const dialect = dialectOfEngine(kind);
     const found = diagnoseMachines(after, { running: before, dialect, machines });
     const error = found.find(({ severity }) => severity === 'error');
     return error === undefined ? null : refusalOf(error);

@@ -1,6 +1,6 @@
 /** The functions of a node that a change of corosync.conf uses. Types only. */
+import type { EngineKind } from '../../conf/engines.ts';
 import type { EngineStatus, ReloadReport } from '../../engine/engine.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Fault } from '../../rollout/last-good/choose-conf.ts';
 import type { RefusedConf } from '../../node/conf-record.ts';
 import type { Clock, TreeAccess } from '../../node/node.ts';

@@ -1,6 +1,6 @@
 /** Says why a corosync.conf must not be written into the tree. Pure. */
+import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { diagnose } from '../../conf/index.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { versionOf } from '../../node/conf-write.ts';
 import { whyNotNamed } from '../../conf/valid-names.ts';
 
@@ -15,7 +15,7 @@ export function whyNotInTree(
   former: () => readonly string[] = () => [],
 ): string | null {
   if (text === present) return null;
-  const dialect = engine === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(engine);
   const [fault] = diagnose(text, { dialect }).filter((found) => found.severity === 'error');
   if (fault !== undefined) return `line ${fault.line}: ${fault.message}`;
   if (present === null) return null;

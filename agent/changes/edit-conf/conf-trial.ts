@@ -1,5 +1,5 @@
 /** The corosync.conf that is on trial on this node: what the node rolls back to, and when. */
-import type { EngineKind } from '../../os/engine-preference.ts';
+import type { EngineKind } from '../../conf/engines.ts';
 import { messageOf } from '../../result.ts';
 import { versionOf } from '../../node/conf-write.ts';
 import type { ConfPartPorts } from './conf-ports.ts';

@@ -6,6 +6,7 @@
  * kept beside it as corosync.conf.refused. Real pmxcfs leaves the refused text in its place. But then the next join or edit
  * would begin with a file that no node uses, and a node that starts would find two different files.
  */
+import { dialectOfEngine } from '../../conf/engines.ts';
 import type { Writer } from '../../rollout/task-log/hand-edit.ts';
 import { plannedChanges, setConfigVersion } from '../../conf/index.ts';
 import { confStages } from './apply.ts';
@@ -36,7 +37,7 @@ export function rolloutByHand(
   const refusal = harm(added) ?? changesAbsentNode(present, next, status.members);
   const awaits = harm([]) !== null;
   const [fromVersion, version] = [versionOf(before) ?? 0, versionOf(after) ?? 0];
-  const dialect = status.engine === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(status.engine);
   const sentences = plannedChanges(before, setConfigVersion(after, fromVersion), dialect).map((one) => one.sentence);
   const rollout = newRollout({
     node,

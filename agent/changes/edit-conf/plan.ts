@@ -1,4 +1,5 @@
 /** Plans an apply and describes it before anything is changed. Pure. */
+import { dialectOfEngine } from '../../conf/engines.ts';
 import {
   diagnose,
   diagnoseMachines,
@@ -100,7 +101,7 @@ export interface Wanted extends PlanRequest {
 /** The plan, or why it cannot be done: one sentence or several, ready for a person. */
 export function planApply(known: Known, wanted: Wanted): Result<ApplyPlan, string> {
   const { status, present, running = present, facts, digest, proxmox = false } = known;
-  const dialect = status.engine === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(status.engine);
   const merged = mergeWith(known, wanted);
   if (!merged.ok) return merged;
   const version = Math.max(highestVersion(known), versionOf(merged.value.text) ?? 0);

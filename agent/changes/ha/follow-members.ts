@@ -2,12 +2,12 @@
  * Has Pacemaker follow the members of the cluster: a node that joins, gets another name, or leaves. Otherwise it would take that
  * node for failed, or could not fence it. changes/dependents/ha-and-fencing.ts says beforehand whether that is possible.
  */
+import type { EngineKind } from '../../conf/engines.ts';
 import { listed } from '../../conf/named-node.ts';
 import { handOver, movePorts } from '../../guests/ha/moves.ts';
 import { authorOf, type Node } from '../../node/node.ts';
 import { Peers } from '../../node/peers/peers.ts';
 import { engineStatus } from '../../node/wait-for.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { until } from '../../os/wait.ts';
 import { fencingKind, isTrue, type Configuration } from '../../pacemaker/configuration.ts';
 import { askDevice, deviceTrier } from '../../pacemaker/fencing/ask-device.ts';

@@ -1,11 +1,11 @@
 /**
  * Has the members add nodes: they run a corosync.conf with the new nodes on trial, until those nodes are in the ring.
  */
+import { dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { idsInRing } from '../../probe/test-cluster.ts';
 import { diagnose, restingHost } from '../../conf/index.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
 import { quoteAll } from '../../shell-word.ts';
 import {
@@ -341,7 +341,7 @@ async function regainQuorum(
 
 /** Throws when the cluster's engine would refuse the text. */
 export function refuseErrors(node: Pick<Node, 'engine'>, text: string): void {
-  const dialect = node.engine.choice() === 'corosync' ? 'corosync3' : 'ringmaster';
+  const dialect = dialectOfEngine(node.engine.choice());
   const errors = diagnose(text, { dialect }).filter((found) => found.severity === 'error');
   const [first] = errors;
   if (first === undefined) return;

@@ -1,4 +1,5 @@
 /** The new node's part of a join: takes the cluster's configuration and, once quorate, the cluster's tree. */
+import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { deviceOf, hasHalves, restingHost } from '../../conf/index.ts';
 import { counted } from '../../counted.ts';
 import { messageOf } from '../../result.ts';
@@ -9,7 +10,6 @@ import { isEncrypted, modelOf } from '../../node/conf-write.ts';
 import { refuseForeign, refuseMembers } from '../create/create.ts';
 import { installCorosync, installStep } from '../../node/packages/install.ts';
 import type { Node } from '../../node/node.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import {
   fullSentence,
   type PlannedStep,
@@ -27,7 +27,7 @@ import { introduce, trustSteps } from '../../node/ssh/introduce.ts';
 import { waitFor } from '../../node/wait-for.ts';
 
 /** With Corosync the node installs corosync-qdevice in this time. */
-const WITNESS_MS: Readonly<Record<EngineKind, number>> = { totem: 30_000, corosync: 120_000 };
+const WITNESS_MS: Readonly<Record<EngineKind, number>> = { [BUNDLED]: 30_000, corosync: 120_000 };
 
 export function joinSteps(node: Node, engine: EngineKind, { hasHa = false, hasWitness = false }): PlannedStep[] {
   const { paths, services } = node;

@@ -4,8 +4,8 @@
  * members and the new nodes then finish the join by themselves (rollout/joining.ts, rollout/newcomer.ts). This module has no
  * sockets and files: it calls both sides through ports.
  */
+import type { EngineKind } from '../../conf/engines.ts';
 import { allowanceMs } from '../../engine/allowance.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { messageOf } from '../../result.ts';
 import type { JoinTicket } from './add-node.ts';
 import { listed } from '../../conf/named-node.ts';

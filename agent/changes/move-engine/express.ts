@@ -1,16 +1,14 @@
 /** Rewrites corosync.conf for the other engine. Pure. */
+import { ENGINE_NAMES, BUNDLED, dialectOfEngine, type EngineKind } from '../../conf/engines.ts';
 import { bundledTransport, diagnose, isOldDialect, model, parse, rrpToKnet, setValue } from '../../conf/index.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { isEncrypted } from '../../node/conf-write.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 
 export interface Expressed {
   readonly text: string;
   /** A sentence for each setting that had to change. */
   readonly notes: readonly string[];
 }
-
-export const NAMES: Readonly<Record<EngineKind, string>> = { totem: 'the bundled engine', corosync: 'Corosync' };
 
 /**
  * Converts the file for the engine `to`, with the same config_version. Fails with the line that this engine cannot use.
@@ -19,12 +17,12 @@ export function expressFor(text: string, to: EngineKind): Result<Expressed, stri
   const made = to === 'corosync' ? forCorosync(text) : ok({ text, notes: [] });
   if (!made.ok) return made;
   // Both engines must accept the file: the old one still runs while it is in the tree.
-  for (const engine of [to, to === 'corosync' ? 'totem' : 'corosync'] as const) {
-    const dialect = engine === 'corosync' ? 'corosync3' : 'ringmaster';
+  for (const engine of [to, to === 'corosync' ? BUNDLED : 'corosync'] as const) {
+    const dialect = dialectOfEngine(engine);
     const [fault] = diagnose(made.value.text, { dialect }).filter(({ severity }) => severity === 'error');
     if (fault !== undefined) {
       return err(
-        `${NAMES[engine]} does not take this corosync.conf: line ${fault.line}: ${fault.message} ${fault.why}`,
+        `${ENGINE_NAMES[engine]} does not take this corosync.conf: line ${fault.line}: ${fault.message} ${fault.why}`,
       );
     }
   }
@@ -65,7 +63,7 @@ export function whyNotKey(text: string, to: EngineKind, key: string | null): str
   if (key === null)
     return 'the cluster is encrypted, and this node has no key: put the same authkey on every node first';
   const bytes = Buffer.from(key, 'base64').length;
-  if (to === 'totem' || (bytes >= KEY_BYTES[0] && bytes <= KEY_BYTES[1])) return null;
+  if (to === BUNDLED || (bytes >= KEY_BYTES[0] && bytes <= KEY_BYTES[1])) return null;
   return `the cluster's key has ${bytes} bytes, and Corosync takes ${KEY_BYTES[0]} to ${KEY_BYTES[1]}: replace it first ("pvecm rekey")`;
 }
 

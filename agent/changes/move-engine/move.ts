@@ -2,9 +2,9 @@
  * Moves a cluster to the other engine. The ring stops for a few seconds, and /etc/pve stays mounted. The move is a rollout of
  * corosync.conf that starts the other engine; no person has to confirm it.
  */
+import { ENGINE_NAMES, BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { raiseConfigVersion } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { agentVersion } from '../../os/program.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { answerLines } from '../dependents/answer-words.ts';
@@ -20,7 +20,7 @@ import { Procedure, type Watcher } from '../../procedure.ts';
 import type { NodeFacts } from '../../rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { allFacts } from '../../rollout/store.ts';
-import { expressFor, NAMES, pauseMs, whyNotKey } from './express.ts';
+import { expressFor, pauseMs, whyNotKey } from './express.ts';
 
 /** The effects of a move to the other engine, described before anything is changed. */
 export interface EngineMovePlan extends WithDependents {
@@ -56,7 +56,7 @@ interface Known {
 /** Plans a move to the engine `to`, or says why it is impossible. Pure. */
 export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, string> {
   const { status, present, facts, agent } = known;
-  if (status.engine === to) return err(`the cluster runs on ${NAMES[to]} already`);
+  if (status.engine === to) return err(`the cluster runs on ${ENGINE_NAMES[to]} already`);
   const named = (members: EngineStatus['members']): string =>
     members.map(({ name, nodeId }) => name ?? `node ${nodeId}`).join(', ');
   const away = status.members.filter(({ state }) => state !== 'member');
@@ -90,7 +90,7 @@ export function planFrom(known: Known, to: EngineKind): Result<EngineMovePlan, s
     pauseMs: pause,
     nodes: status.members.map(({ name, nodeId }) => name ?? `node ${nodeId}`),
     sentences: [
-      `All ${status.members.length} nodes leave ${NAMES[status.engine]} together and start ${NAMES[to]}.`,
+      `All ${status.members.length} nodes leave ${ENGINE_NAMES[status.engine]} together and start ${ENGINE_NAMES[to]}.`,
       `Writes to the tree pause for about ${seconds} s; it stays mounted and can be read.`,
       'If the new engine does not carry the whole cluster in time, every node rolls back by its own clock.',
     ],
@@ -124,7 +124,7 @@ export async function moveEngine(
   const { mount } = self.paths;
   const procedure = new Procedure(
     [
-      { id: 'begin', title: `Check that the cluster can move to ${NAMES[to]}`, command: 'pvecm status' },
+      { id: 'begin', title: `Check that the cluster can move to ${ENGINE_NAMES[to]}`, command: 'pvecm status' },
       { id: 'check', title: 'Have every node put the new file beside its own', command: null },
       {
         id: 'install',
@@ -133,7 +133,7 @@ export async function moveEngine(
       },
       {
         id: 'load',
-        title: `Stop ${NAMES[to === 'corosync' ? 'totem' : 'corosync']} and start ${NAMES[to]} on every node`,
+        title: `Stop ${ENGINE_NAMES[to === 'corosync' ? BUNDLED : 'corosync']} and start ${ENGINE_NAMES[to]} on every node`,
         command: to === 'corosync' ? 'systemctl enable --now corosync' : 'systemctl disable --now corosync',
       },
     ],
@@ -144,7 +144,7 @@ export async function moveEngine(
     const { status, present } = await changeableConf(self);
     const { from, fromVersion, notes, text: after, version } = planned;
     for (const words of [...notes, ...planned.sentences, ...answerLines(planned.dependents)]) say(words);
-    const sentences = [`The engine changes from ${NAMES[from]} to ${NAMES[to]}.`, ...notes];
+    const sentences = [`The engine changes from ${ENGINE_NAMES[from]} to ${ENGINE_NAMES[to]}.`, ...notes];
     const method = 'whole-restart';
     return {
       plan: planned,
@@ -168,6 +168,6 @@ export async function moveEngine(
       () => undefined,
       (reached) => Promise.all(reached.map(({ part }) => part.leavePacemaker())),
     );
-  self.log('notice', `${author} moved the cluster from ${NAMES[plan.from]} to ${NAMES[to]}`);
+  self.log('notice', `${author} moved the cluster from ${ENGINE_NAMES[plan.from]} to ${ENGINE_NAMES[to]}`);
   return plan;
 }

@@ -2,8 +2,9 @@
  * `pvecm delnode`, `pvecm leave` and `pvecm dissolve`. A removal is a rollout: the node leaves the ring, the others run a
  * corosync.conf without it, and then remove its traces and change their key. The commands begin it and watch.
  */
+import type { EngineKind } from '../../conf/engines.ts';
 import { downStatus } from '../../engine/bundled/down-status.ts';
-import { engineCommand, type EngineKind } from '../../os/engine-preference.ts';
+import { engineCommand } from '../../os/engine-preference.ts';
 import { changeableConf, confStages, endedApplies } from '../edit-conf/apply.ts';
 import { storagesOf } from '../../guests/guest-files.ts';
 import { allGuests } from '../../guests/guests.ts';

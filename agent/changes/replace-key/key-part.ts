@@ -6,7 +6,7 @@
  * Corosync knows one key. All its nodes change to the new file together with one reload, and the ring stays (measured on
  * 3.1.7). So every node first has the new file on its disk.
  */
-import type { EngineKind } from '../../os/engine-preference.ts';
+import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { messageOf } from '../../result.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { digestOfKey, fingerprint, type KeyDisk, type KeysOnDisk } from '../../node/key-files.ts';
@@ -63,7 +63,7 @@ export class KeyPart implements Part {
   async facts(): Promise<Pick<NodeFacts, 'keys'>> {
     const { disk, engine } = this.#ports;
     const { accepted, previous, sealing } = disk.read();
-    const isReplacing = engine.kind() === 'totem' && (accepted ?? previous) !== null;
+    const isReplacing = engine.kind() === BUNDLED && (accepted ?? previous) !== null;
     const isLoaded = !isReplacing || (await this.#load().then(...SUCCESS));
     const keys = isLoaded ? [sealing, accepted, previous] : [previous, sealing, accepted];
     return { keys: keys.filter((key) => key !== null) };
@@ -84,7 +84,7 @@ export class KeyPart implements Part {
       log('info', `the new cluster key ${fingerprint(digest)} is accepted beside the present one`);
     } else if (name === 'seal') {
       if (keys.accepted === digest) disk.seal();
-      const opens = engine.kind() === 'totem' ? '; the previous one still opens packets' : ' from the next reload on';
+      const opens = engine.kind() === BUNDLED ? '; the previous one still opens packets' : ' from the next reload on';
       log('info', `this node encrypts with the new cluster key ${fingerprint(digest)}${opens}`);
     } else if (name !== 'load')
       return { state: 'failed', detail: `this node's agent knows no stage "${name}" of a new key` };
@@ -140,7 +140,7 @@ export class KeyPart implements Part {
 
   async #load(): Promise<void> {
     const { disk, engine } = this.#ports;
-    if (engine.kind() !== 'totem') return;
+    if (engine.kind() !== BUNDLED) return;
     const keys = JSON.stringify(disk.read());
     if (this.#loaded === keys) return;
     await engine.reload();

@@ -1,7 +1,7 @@
 /** `pvecm rekey`: a rollout that replaces the cluster's key while the cluster runs. */
+import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { answerLines } from '../dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
 import type { DependentAnswer } from '../dependents/change.ts';
@@ -38,7 +38,7 @@ export interface Replaced {
 const ACCEPT: Stage = { name: 'accept', withinMs: 60_000 };
 export const KEY_STAGES: Readonly<Record<EngineKind, readonly Stage[]>> = {
   // By this stage every node accepts the new key, so a node that is late can only go forward.
-  totem: [ACCEPT, { name: 'seal', withinMs: 20_000, isFinal: true }],
+  [BUNDLED]: [ACCEPT, { name: 'seal', withinMs: 20_000, isFinal: true }],
   corosync: [ACCEPT, { name: 'seal', withinMs: 20_000 }, { name: 'load', withinMs: 20_000, isFinal: true }],
 };
 /** Wait this long until the nodes of the ring have dropped the old key. They drop it in any case. Milliseconds. */

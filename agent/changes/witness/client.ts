@@ -2,9 +2,9 @@
  * Controls this node's client of the witness. For Corosync that is Debian's corosync-qdevice. The bundled engine asks the
  * witness itself, and only needs its key.
  */
+import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { deviceOf, restingHost, type QuorumDevice } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { knockInWords } from '../../os/knock.ts';
 import type { Services } from '../../os/services.ts';
 import { messageOf } from '../../result.ts';
@@ -134,7 +134,7 @@ export function openWitnessClient(ports: WitnessClientPorts): WitnessClient {
       const isNew = device !== null && JSON.stringify(device) !== JSON.stringify(deviceOf(before));
       if (!isNew) return [];
       // Our witness votes after all nodes have asked it (quorum/witness.ts), and a new node asks only when it is a member.
-      if (engine.kind() === 'totem' && addedBy({ before, after }).length > 0)
+      if (engine.kind() === BUNDLED && addedBy({ before, after }).length > 0)
         return contact()?.client === 'answers' ? [] : [`the witness ${device.host} does not answer this node`];
       return contact()?.votes === true ? [] : [`the witness ${device.host} does not vote for this node`];
     },

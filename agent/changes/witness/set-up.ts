@@ -3,6 +3,7 @@
  * witness, and all nodes roll back unless the witness votes for each of them.
  */
 import { randomBytes } from 'node:crypto';
+import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { changeableConf, confStages, planText } from '../edit-conf/apply.ts';
 import type { ApplyPlan } from '../edit-conf/plan.ts';
@@ -13,7 +14,6 @@ import { witnessRecipe } from '../../os/witness-host.ts';
 import type { Node } from '../../node/node.ts';
 import { installQdevice, whyNoQdevice } from '../../node/packages/install.ts';
 import { Procedure, type PlannedStep, type Watcher } from '../../procedure.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Stage } from '../../rollout/record.ts';
 import { newRollout, runRollout } from '../../rollout/run-rollout.ts';
 import { requestCertificate, takeCertificate } from '../../node/witness/certificates.ts';
@@ -81,7 +81,7 @@ export async function planWitness(node: Node, request: WitnessRequest): Promise<
   const text = newText(status, present, request);
   const changes = text === null ? [] : changesOfEdit({ before: present, after: text, restarts: false });
   const dependents = await consentOfDependents(node, status, changes);
-  const lack = status.engine === 'totem' ? null : whyNoQdevice(node.packages);
+  const lack = status.engine === BUNDLED ? null : whyNoQdevice(node.packages);
   if (lack !== null) throw new Error(lack);
   const { greet, accept } = witnessRecipe(status.engine, request.host, status.clusterName);
   const onHost = [greet, accept].map(({ title, command }) => ({ id: title, title, command }));
@@ -113,7 +113,7 @@ export async function greetWitness(
   const { present, status } = await changeableConf(node);
   newText(status, present, request);
   const clusterName = modelOf(present).totem.clusterName ?? '';
-  if (status.engine === 'totem') return `${clusterName} ${randomBytes(KEY_BYTES).toString('base64')}`;
+  if (status.engine === BUNDLED) return `${clusterName} ${randomBytes(KEY_BYTES).toString('base64')}`;
   await installQdevice(node, () => undefined, null);
   return requestCertificate(clusterName, request.greeting);
 }
@@ -135,7 +135,7 @@ export async function addWitness(self: Node, request: AddWitnessRequest, watcher
         const { present, status } = await changeableConf(self);
         const text = newText(status, present, request);
         if (text !== null) {
-          const isKey = status.engine === 'totem';
+          const isKey = status.engine === BUNDLED;
           await writeCredentials(
             self.tree,
             isKey ? { kind: 'key', key: request.answer } : await takeCertificate(request.greeting, request.answer),

@@ -3,6 +3,7 @@ import { readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
 import * as z from 'zod/mini';
+import { dialectOfEngine } from '../../conf/engines.ts';
 import {
   besideReload,
   diagnose,
@@ -226,7 +227,8 @@ const environmentSchema = z.object({
 }) satisfies z.ZodMiniType<Environment>;
 
 interface CheckOptions extends JsonOption {
-  readonly dialect?: Dialect;
+  /** Earlier releases call the bundled engine `ringmaster` here. */
+  readonly dialect?: Dialect | 'ringmaster';
   readonly env?: string;
   readonly against?: string;
 }
@@ -238,8 +240,8 @@ function addCheck(conf: Command, context: PvecmContext): void {
     .addOption(
       new Option(
         '--dialect <dialect>',
-        'program that is to read the file; ringmaster is the bundled engine. Without it: the engine of this node for its own files, else the one that the file is written for',
-      ).choices(['corosync3', 'corosync2', 'ringmaster'] satisfies Dialect[]),
+        'program that is to read the file; ringmaster is another name for bundled. Without it: the engine of this node for its own files, else the one that the file is written for',
+      ).choices(['corosync3', 'corosync2', 'bundled', 'ringmaster'] satisfies CheckOptions['dialect'][]),
     )
     .option('--env <file>', 'JSON of the machine: hostname, ips, hosts, authkey')
     .option('--against <file>', 'the file that runs: also say what a reload would not bring into effect')
@@ -250,7 +252,7 @@ function addCheck(conf: Command, context: PvecmContext): void {
 const PROGRAMS: Readonly<Record<Dialect, string>> = {
   corosync3: 'Corosync 3',
   corosync2: 'Corosync 2',
-  ringmaster: 'the bundled engine',
+  bundled: 'the bundled engine',
 };
 
 /** `text`: the file that runs, where one is given, because a reload does not change the program. */
@@ -259,7 +261,7 @@ function dialectOf(file: string, text: string, { engine, files, paths }: Node): 
   const isOwn =
     files.hasTree() && [paths.conf, join(paths.mount, 'corosync.conf')].some((own) => isSameFile(file, own));
   if (!isOwn) return recogniseDialect(text);
-  return { dialect: engine.choice() === 'totem' ? 'ringmaster' : 'corosync3', why: 'which this node runs' };
+  return { dialect: dialectOfEngine(engine.choice()), why: 'which this node runs' };
 }
 
 function isSameFile(one: string, other: string): boolean {
@@ -297,8 +299,11 @@ function check(files: readonly string[], options: CheckOptions, node: Node): num
     const { dialect, why } =
       options.dialect === undefined
         ? dialectOf(file, running ?? text, node)
-        : { dialect: options.dialect, why: 'as --dialect says' };
-    const hasTree = dialect === 'ringmaster' || (dialect === 'corosync3' && node.files.hasTree());
+        : {
+            dialect: options.dialect === 'ringmaster' ? ('bundled' as const) : options.dialect,
+            why: 'as --dialect says',
+          };
+    const hasTree = dialect === 'bundled' || (dialect === 'corosync3' && node.files.hasTree());
     const ofText = diagnose(text, { dialect, hasTree, ...(environment === undefined ? {} : { environment }) });
     const ofReload = running === null ? [] : reloadFindings(running, text, dialect);
     const found = [...besideReload(ofText, ofReload), ...ofReload];

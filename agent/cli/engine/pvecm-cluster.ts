@@ -1,8 +1,8 @@
 /** The commands of pvecm that show the cluster, its votes and its engine, and change them. */
+import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { counted } from '../../counted.ts';
 import { Argument, type Command } from 'commander';
 import { allFindings } from '../../health/cluster/rules.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { authorOf } from '../../node/node.ts';
 import { answerLines } from '../../changes/dependents/answer-words.ts';
 import { moveEngine, planMove } from '../../changes/move-engine/move.ts';
@@ -98,7 +98,7 @@ function addStatusAndVotes(program: Command, context: PvecmContext): void {
     });
 }
 
-const ENGINES = { corosync: 'corosync', bundled: 'totem' } as const satisfies Record<string, EngineKind>;
+const ENGINES = { corosync: 'corosync', bundled: BUNDLED } as const satisfies Record<string, EngineKind>;
 
 function addEngineCommands(program: Command, context: PvecmContext): void {
   const { node } = context;

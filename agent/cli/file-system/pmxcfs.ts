@@ -16,6 +16,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { CommanderError } from 'commander';
+import { BUNDLED } from '../../conf/engines.ts';
 import { nodeFindings } from '../../health/node/machine.ts';
 import { regularly } from '../../os/regularly.ts';
 import { until, withinOr } from '../../os/wait.ts';
@@ -290,8 +291,8 @@ async function standAlone(
     ownTree(() => calls),
     layout.hostname,
   );
-  preferEngine(layout, 'totem');
-  await openServices(layout, () => 'totem').engineAtBoot();
+  preferEngine(layout, BUNDLED);
+  await openServices(layout, () => BUNDLED).engineAtBoot();
   withdrawNotice(layout);
   forgetLeftCluster(layout);
   const files = others.length === 0 ? '' : `; the files of ${others.join(', ')} are in a copy in ${layout.treeState}`;
@@ -320,7 +321,7 @@ async function selfIn(layout: NodeLayout): Promise<NodeId> {
   const present = look();
   if (present !== undefined) return present;
   // Puts the last file that worked in place of a damaged one. Corosync has its own preparation.
-  if (preferredEngine(layout) === 'totem') await prepareEngine(layout, eventLog(layout, 'engine'));
+  if (preferredEngine(layout) === BUNDLED) await prepareEngine(layout, eventLog(layout, 'engine'));
   const self = look();
   if (self === undefined)
     throw new Error(`no node of ${layout.corosyncConf} is this one: neither a name nor an address fits`);

@@ -1,5 +1,5 @@
 /** `pvecm add`: runs `pvecm addnode` on a member through the system's ssh, and joins with the ticket that it prints. */
-import type { EngineKind } from '../../os/engine-preference.ts';
+import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
 import { modelOf } from '../../node/conf-write.ts';
 import { addressOfHostname, refuseForeign } from '../../changes/create/create.ts';
@@ -249,7 +249,7 @@ function isTicket(value: unknown): value is JoinTicket {
   const ticket = value as Partial<Record<keyof JoinTicket, unknown>>;
   return (
     typeof ticket.clusterName === 'string' &&
-    (ticket.engine === 'totem' || ticket.engine === 'corosync') &&
+    (ticket.engine === BUNDLED || ticket.engine === 'corosync') &&
     typeof ticket.nodeId === 'number' &&
     typeof ticket.conf === 'string' &&
     (ticket.authkey === null || typeof ticket.authkey === 'string')

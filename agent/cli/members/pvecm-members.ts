@@ -1,6 +1,6 @@
 /** The commands of pvecm that create a cluster and bring nodes into it. */
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
-import type { EngineKind } from '../../os/engine-preference.ts';
+import { BUNDLED, engineNamed, type EngineKind } from '../../conf/engines.ts';
 import { addNodeToCluster, undoAddNode } from '../../changes/join/add-node.ts';
 import { isMemberAsWanted } from '../../changes/join/already-member.ts';
 import { createCluster, planCreate, refuseForeign, type CreateRequest } from '../../changes/create/create.ts';
@@ -46,8 +46,11 @@ const nodeId = new Option('--nodeid <number>', 'node id; the next free one when 
 );
 const votes = new Option('--votes <number>', 'votes of this node; 1 when not given').argParser(wholeNumberFrom(0));
 export const dryRun = new Option('--dry-run', 'check everything and say what would be done, and do nothing');
-const engineOption = (about: string): Option =>
-  new Option('--engine <engine>', about).choices(['totem', 'corosync'] satisfies EngineKind[]);
+function engineOption(about: string): Option {
+  const option = new Option('--engine <engine>', `${about}; totem is another name for bundled`);
+  const choose = option.choices(['bundled', 'corosync', 'totem']).parseArg;
+  return option.argParser((name) => engineNamed(choose?.(name, '') ?? name));
+}
 
 const DRY_RUN = 'Nothing was changed. This would be done:\n';
 
@@ -64,7 +67,7 @@ function addCreate(program: Command, context: PvecmContext): void {
     .addOption(new Option('--rrp_mode <mode>', 'how two links are used').choices(['none', 'passive', 'active']))
     .addOption(nodeId)
     .addOption(votes)
-    .addOption(engineOption('membership engine: totem, which is the bundled one, unless another is given'))
+    .addOption(engineOption('membership engine, bundled unless another is given'))
     .addOption(dryRun)
     .addOption(jsonOption)
     .action(async (clusterName: string, options: CreateOptions) => {
@@ -84,7 +87,7 @@ function addCreate(program: Command, context: PvecmContext): void {
         clusterName,
         links,
         nodeId: nodeid,
-        engine: engine ?? 'totem',
+        engine: engine ?? BUNDLED,
         votes: options.votes ?? 1,
         linkMode: mode === 'none' ? null : mode,
       };

@@ -1,5 +1,6 @@
 /** `pvecm qdevice`: the witness of a cluster, a host outside of it that decides which half goes on. */
 import type { Command } from 'commander';
+import { BUNDLED } from '../../conf/engines.ts';
 import { deviceOf, restingHost } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { FIND_AGENT, unpackAgent, witnessRecipe } from '../../os/witness-host.ts';
@@ -118,7 +119,7 @@ async function setUpFrom(
     watcher,
   );
   const greeting = await procedure.step('host', async (say) => {
-    if (engine === 'totem') await sendAgent(onHost, say);
+    if (engine === BUNDLED) await sendAgent(onHost, say);
     return onHost(greet.script);
   });
   const reply = await procedure.step('certificate', async () =>

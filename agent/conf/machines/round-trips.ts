@@ -56,7 +56,7 @@ export function checkRoundTrips(
   const way = slowest(ofLinks);
   if (way === undefined) return;
   const conf = model(document);
-  const { token } = dialect === 'ringmaster' ? bundledTimers(conf) : effectiveTimers(document, dialect);
+  const { token } = dialect === 'bundled' ? bundledTimers(conf) : effectiveTimers(document, dialect);
   const rotation = (Math.max(2, conf.nodelist.length) * way.ms) / 2;
   const totem = (name: string): Entry | null => entryAt(document, 'totem', name);
   const takes = `The token may need ${Math.ceil(rotation)} ms to visit all nodes`;

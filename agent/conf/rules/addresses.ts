@@ -30,7 +30,7 @@ export function checkAddresses({ document, dialect }: Subject, report: Report): 
     const special = specialOf(address);
     if (special === null) continue;
     // The lab without root runs several nodes of the bundled engine on loopback addresses of one machine.
-    if (special === 'loopback' && (dialect === 'ringmaster' ? isAllLoopback(placed) : isAlone(placed, one))) continue;
+    if (special === 'loopback' && (dialect === 'bundled' ? isAllLoopback(placed) : isAlone(placed, one))) continue;
     // With another link the node can still be reached; only this link fails.
     const other = one.node.addresses.some((given) => given.address !== address && specialOf(given.address) === null);
     (other ? report.warn : say)({

@@ -75,7 +75,7 @@ function checkLocalNode({ document, dialect }: Subject, environment: Environment
     nodes.find(({ node }) => names.has(ring0Of(node))) ??
     nodes.find(({ node }) => isLocal(ring0Of(node)) || isLocal(node.name ?? '')) ??
     // Corosync compares the first link only; the bundled engine all links (localNode in agent/engine).
-    nodes.find(({ node }) => dialect === 'ringmaster' && node.addresses.some(({ address }) => isLocal(address)));
+    nodes.find(({ node }) => dialect === 'bundled' && node.addresses.some(({ address }) => isLocal(address)));
   if (here === undefined) {
     report.error({
       rule: 'local-missing',
@@ -204,7 +204,7 @@ export function pathsToLookAt(document: ConfDocument): string[] {
 function checkPaths({ document, dialect }: Subject, paths: Readonly<Record<string, PathFact>>, report: Report): void {
   const keyFile = keyFileOf(document);
   const key = keyFile === null ? undefined : paths[keyFile.path];
-  const fault = key === undefined ? null : whyNoKey(key, dialect === 'ringmaster');
+  const fault = key === undefined ? null : whyNoKey(key, dialect === 'bundled');
   // The rule authkey-missing reports the default file.
   if (keyFile !== null && fault !== null && !(keyFile.path === AUTHKEY && key?.kind === 'missing')) {
     report.error({
@@ -215,7 +215,7 @@ function checkPaths({ document, dialect }: Subject, paths: Readonly<Record<strin
     });
   }
   // The bundled engine does not use these folders.
-  if (dialect === 'ringmaster') return;
+  if (dialect === 'bundled') return;
   for (const [entry, path] of [
     [stateOf(document), stateOf(document)?.value],
     [logFileOf(document), folderOf(logFileOf(document)?.value ?? '')],

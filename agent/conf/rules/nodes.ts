@@ -89,7 +89,7 @@ function checkNode(one: StoredNode, transport: string, { dialect, hasTree }: Sub
           : 'A node id made from an address changes with it.',
     };
     const family = node.addresses[0]?.address.includes(':') === true;
-    if (transport === 'knet' || dialect === 'ringmaster' || family) report.error(finding);
+    if (transport === 'knet' || dialect === 'bundled' || family) report.error(finding);
     else report.warn(finding);
   } else if (transport === 'knet' && node.nodeId !== null && node.nodeId > 65_535) {
     report.error({
@@ -248,7 +248,7 @@ function checkFamilies(
   report: Report,
 ): void {
   const given = model(document).totem.ipVersion;
-  const narrow = given === null && transport === 'udp' && dialect !== 'ringmaster';
+  const narrow = given === null && transport === 'udp' && dialect !== 'bundled';
   const only = given === 'ipv4' || narrow ? 4 : given === 'ipv6' ? 6 : null;
   if (only === null) return;
   for (const section of [...listed.map((one) => one.section), ...sectionsAt(document, 'totem.interface')]) {

@@ -62,20 +62,20 @@ export function checkQuorum(subject: Subject, report: Report): void {
       );
     }
   }
-  if (quorum.device !== null && dialect === 'ringmaster') checkBundledWitness(subject, quorum.device, report);
+  if (quorum.device !== null && dialect === 'bundled') checkBundledWitness(subject, quorum.device, report);
   checkReachable(subject, device, votes, report);
   const count = nodelist.length === 0 && dialect === 'corosync2' ? (quorum.expectedVotes ?? 2) : nodelist.length;
   if (quorum.twoNode && (count !== 2 || nodelist.some((node) => node.votes !== 1))) {
     const entry = entryAt(document, 'quorum', 'two_node');
     // A single node may be the first of two. Three or more nodes with two_node are a mistake.
-    const refused = dialect === 'ringmaster' && nodelist.length > 1;
+    const refused = dialect === 'bundled' && nodelist.length > 1;
     const say = refused ? report.error : report.warn;
     say({
       rule: 'two-node-count',
       at: at('two_node'),
       message: `two_node is for exactly two nodes with one vote each; ${count === nodelist.length ? 'the nodelist has' : 'expected_votes is'} ${count}.`,
       why:
-        dialect !== 'ringmaster'
+        dialect !== 'bundled'
           ? 'One vote would then be enough for quorum: two parts of a divided cluster could both go on.'
           : refused
             ? 'The bundled engine refuses the file.'
@@ -95,7 +95,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
       rule: 'two-node-wait',
       at: at('wait_for_all'),
       message: 'two_node without wait_for_all: two nodes that start apart both have quorum.',
-      why: dialect === 'ringmaster' ? 'The bundled engine waits for both all the same.' : 'Corosync allows it.',
+      why: dialect === 'bundled' ? 'The bundled engine waits for both all the same.' : 'Corosync allows it.',
     });
   }
   if (quorum.autoTieBreaker && !quorum.lastManStanding && !quorum.waitForAll && votes % 2 === 1) {
@@ -124,7 +124,7 @@ export function checkQuorum(subject: Subject, report: Report): void {
       at: at('expected_votes'),
       message: `expected_votes is ${expected}; the nodes have ${votes} ${votes === 1 ? 'vote' : 'votes'}.`,
       why:
-        dialect === 'ringmaster' && expected < votes
+        dialect === 'bundled' && expected < votes
           ? 'The bundled engine takes the sum, or two minorities could both go on; it is the floor of allow_downscale.'
           : 'It overrides the nodelist: quorum would be counted from a wrong sum. Without it the nodelist counts.',
       fix: entry === null ? null : replacing(`Change to ${votes}`, valueRange(entry), String(votes)),

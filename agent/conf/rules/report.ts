@@ -22,7 +22,7 @@ export interface Environment {
 }
 
 /** The program that is to read the file: Corosync 3, Corosync 2 or older, or the bundled engine. */
-export type Dialect = 'corosync3' | 'corosync2' | 'ringmaster';
+export type Dialect = 'corosync3' | 'corosync2' | 'bundled';
 
 export interface Fix {
   /** The text of a button: Remove the line. */

@@ -76,7 +76,7 @@ export function checkTotem(subject: Subject, report: Report): void {
       fix: entry === null ? null : removingLines('Remove the line', entry.line, entry.line),
     });
   }
-  if (dialect === 'ringmaster') checkBundled(subject, transport, report);
+  if (dialect === 'bundled') checkBundled(subject, transport, report);
   checkTimers(subject, report);
   checkInterfaces(subject, transport, report);
 }
@@ -101,10 +101,10 @@ function checkTimers({ document, dialect }: Subject, report: Report): void {
     retransmit,
     consensus: effective,
     join,
-  } = dialect === 'ringmaster' ? timersOf(document) : effectiveTimers(document, dialect);
+  } = dialect === 'bundled' ? timersOf(document) : effectiveTimers(document, dialect);
   const retransmits = value('token_retransmits_before_loss_const') || 4;
   const tokenEntry = entry('token') ?? entry('token_retransmits_before_loss_const');
-  const derived = dialect !== 'ringmaster' && value('token_retransmit') === 0 && retransmit < MIN_TIMER;
+  const derived = dialect !== 'bundled' && value('token_retransmit') === 0 && retransmit < MIN_TIMER;
   if (tokenEntry !== null && (token < MIN_TIMER || derived)) {
     report.error({
       rule: 'token-too-short',
@@ -130,7 +130,7 @@ function checkTimers({ document, dialect }: Subject, report: Report): void {
       message: `consensus (${effective} ms) must not be shorter than join (${join} ms).`,
       why: 'Corosync refuses the file.',
     });
-  } else if (consensus !== null && given > 0 && dialect !== 'ringmaster') {
+  } else if (consensus !== null && given > 0 && dialect !== 'bundled') {
     if (given < 1.2 * token) {
       report.warn({
         rule: 'consensus-below-token',
@@ -148,7 +148,7 @@ function checkInterfaces({ document, dialect }: Subject, transport: string, repo
   for (const section of sectionsAt(document, 'totem.interface')) {
     const find = (name: string): Entry | undefined => section.entries.findLast((entry) => entry.name === name);
     const link = dialect === 'corosync2' ? undefined : find('linknumber');
-    const ring = dialect === 'ringmaster' ? (find('ringnumber')?.value ?? null) : null;
+    const ring = dialect === 'bundled' ? (find('ringnumber')?.value ?? null) : null;
     const number = wholeNumber(link?.value ?? null) ?? wholeNumber(ring) ?? 0;
     if (number > 7 && link !== undefined && section.entries.some((entry) => entry !== link)) {
       report.error({
@@ -226,7 +226,7 @@ const SLOW = { token: 20_000, merge: 10_000, send_join: 2_000 };
 
 export function checkForming({ document, dialect }: Subject, report: Report): void {
   // checkBundled has the bounds of the bundled engine.
-  if (dialect === 'ringmaster') return;
+  if (dialect === 'bundled') return;
   const numberOf = (entry: Entry | null): number => wholeNumber(entry?.value ?? null) ?? 0;
   const netmtu = entryAt(document, 'totem', 'netmtu');
   const packet = numberOf(netmtu);

@@ -313,7 +313,7 @@ export function checkRequired({ document, dialect, hasTree }: Subject, report: R
       message: 'cluster_name is missing.',
       why: 'It keeps apart the packets of clusters on one network.',
     };
-    if (dialect === 'ringmaster') report.error(finding);
+    if (dialect === 'bundled') report.error(finding);
     else report.warn(finding);
   }
 }

@@ -1,5 +1,6 @@
 /** The status of the bundled engine while it does not run: the nodes of corosync.conf, all absent. */
 import { readFileSync } from 'node:fs';
+import { BUNDLED } from '../../conf/engines.ts';
 import type { NodeLayout } from '../../os/layout.ts';
 import { quorumSettingsOf, quorumStatus, startQuorum } from '../../quorum/quorum.ts';
 import { nodeId } from '../../totem/ids.ts';
@@ -19,7 +20,7 @@ export function downStatus(
   if (settings === null) {
     const quorum = quorumStatus(startQuorum(NO_VOTES));
     const unknown = { clusterName: '', configVersion: 0, transport: '', localNode: nodeId(1) };
-    return { engine: 'totem', ...unknown, ...nobody, quorum };
+    return { engine: BUNDLED, ...unknown, ...nobody, quorum };
   }
   const self = localNode(settings.nodes, hostname, new Set())?.nodeId ?? nodeId(1);
   return statusFrom(settings, self, { ...nobody, quorum: quorumStatus(startQuorum(settings.quorum)) });

@@ -1,5 +1,5 @@
 /** Composes the engine's status from its configuration and the state of ring, links and votes. */
-import type { EngineKind } from '../../os/engine-preference.ts';
+import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
 import type { QuorumStatus } from '../../quorum/quorum.ts';
 import type { NodeId, RingId } from '../../totem/ids.ts';
 import type { PathStatus } from '../../totem/links/link-types.ts';
@@ -21,7 +21,7 @@ export function statusFrom(
   settings: EngineSettings,
   localNode: NodeId,
   ring: RingStatus,
-  engine: EngineKind = 'totem',
+  engine: EngineKind = BUNDLED,
 ): EngineStatus {
   const listed = settings.nodes.map((node): MemberStatus => {
     const isMember = ring.members.includes(node.nodeId);

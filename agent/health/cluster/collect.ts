@@ -2,6 +2,7 @@
  * Makes the facts of a cluster from the reports of its nodes. The app gives it the reports of all hosts, with or without our agent,
  * and `pvecm` that of its own node. Nothing else derives these facts, so the same question has the same answer everywhere.
  */
+import type { EngineKind } from '../../conf/engines.ts';
 import { decidingOn } from '../../quorum/failures.ts';
 import type { EngineStateFacts } from '../node/facts.ts';
 import { findingsIn, type ReportedState } from '../node/reported.ts';
@@ -29,7 +30,7 @@ export interface Report extends ReportedState {
   /** Empty on a host without our agent. */
   readonly agentVersion?: string;
   readonly engine: {
-    readonly engine: 'totem' | 'corosync';
+    readonly engine: EngineKind;
     readonly state: EngineStateFacts;
     readonly configVersion: number;
     readonly members: readonly Member[];

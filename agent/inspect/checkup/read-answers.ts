@@ -1,4 +1,5 @@
 /** Turns the answers of one node into the facts of a check-up, and names each check whose answer is missing. Pure. */
+import { BUNDLED } from '../../conf/engines.ts';
 import { readMigration } from '../../conf/datacenter.ts';
 import { bundledTimers, cmapOf, effectiveTimers, model, parse } from '../../conf/index.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
@@ -166,7 +167,7 @@ const ONLY_FROM_FILE =
   /^(totem\.(token|token_coefficient|consensus)|quorum\.two_node|nodelist\.node\.\d+\.ring\d_addr)$/;
 
 function notRunning(conf: string, cmap: ReadonlyMap<string, string>, status: EngineStatus | null): string[] {
-  if (status?.engine === 'totem') return status.state.kind === 'operational' ? readBackBundled(conf, status) : [];
+  if (status?.engine === BUNDLED) return status.state.kind === 'operational' ? readBackBundled(conf, status) : [];
   if (cmap.size === 0) return [];
   const written = cmapOf(conf);
   const deleted = [...cmap].filter(([key]) => ONLY_FROM_FILE.test(key) && !written.has(key));

@@ -1,5 +1,5 @@
 /** Holds a join of our own cluster against its watchdogs: a member tells what the cluster relies on, and the new node checks itself. */
-import type { EngineKind } from '../../os/engine-preference.ts';
+import type { EngineKind } from '../../conf/engines.ts';
 import { watchdogWaitOf } from '../configuration.ts';
 import { presentConfiguration } from '../pacemaker.ts';
 import { runTool } from '../run-command.ts';

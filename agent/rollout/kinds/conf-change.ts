@@ -1,5 +1,6 @@
 /** A new corosync.conf for all nodes: an edit, a join, a removal, another engine, other addresses or another name. */
 import * as z from 'zod/mini';
+import { ENGINE_NAMES, ENGINES } from '../../conf/engines.ts';
 import { listedNodes } from '../../engine/settings.ts';
 import { nodeName, type KindWords, type NamedNode } from './kind-words.ts';
 
@@ -7,7 +8,7 @@ import { nodeName, type KindWords, type NamedNode } from './kind-words.ts';
 const method = z.enum(['reload', 'rolling-restart', 'whole-restart']);
 export type ApplyMethod = z.infer<typeof method>;
 
-const engine = z.enum(['totem', 'corosync']);
+const engine = z.enum(ENGINES);
 
 export const confChange = z.object({
   kind: z.literal('conf'),
@@ -71,8 +72,6 @@ export const CONF_WORDS: KindWords<ConfChange> = (change, { author, joining, sta
   };
 };
 
-const ENGINES = { totem: 'the bundled engine', corosync: 'Corosync' } as const;
-
 function taskOf({
   asked,
   engine: move,
@@ -83,7 +82,10 @@ function taskOf({
   if (leaving.length > 0) return { kind: 'remove-node', title: `Remove ${namesOf(leaving)} from the cluster` };
   if (rename !== undefined) return { kind: 'rename-node', title: `Rename ${rename.from} to ${rename.to}` };
   if (move !== undefined)
-    return { kind: 'move-engine', title: `Move the cluster from ${ENGINES[move.from]} to ${ENGINES[move.to]}` };
+    return {
+      kind: 'move-engine',
+      title: `Move the cluster from ${ENGINE_NAMES[move.from]} to ${ENGINE_NAMES[move.to]}`,
+    };
   return asked === undefined
     ? { kind: 'apply-conf', title: `Apply corosync.conf version ${version}` }
     : { kind: 'change-conf', title: asked };

@@ -11,6 +11,7 @@
  *
  * Pure: the simulators (test/sim/last-good, test/sim/rollout) run these rules with nodes that fail.
  */
+import { dialectOfEngine } from '../../conf/engines.ts';
 import { model, parse, plannedChanges } from '../../conf/index.ts';
 import { couldBothHaveQuorum } from '../../quorum/two-quorums.ts';
 import type { ConfRecord, ProvenConf, RefusedConf } from '../../node/conf-record.ts';
@@ -194,6 +195,4 @@ export function prove(record: ConfRecord, { text, engine, started }: ProvenConf)
 
 /** Does a running engine take everything that is new in this file? */
 const takesLive = (before: string, text: string, engine: ProvenConf['engine']): boolean =>
-  plannedChanges(before, text, engine === 'corosync' ? 'corosync3' : 'ringmaster').every(
-    ({ effect }) => effect === 'none' || effect === 'live',
-  );
+  plannedChanges(before, text, dialectOfEngine(engine)).every(({ effect }) => effect === 'none' || effect === 'live');

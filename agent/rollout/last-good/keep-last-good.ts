@@ -2,6 +2,7 @@
  * Watches a running node: records the corosync.conf with which it is in a quorate ring, returns to that file when a newer
  * one forms no ring, and restores a file that somebody removed. The rule is in choose-conf.ts.
  */
+import type { EngineKind } from '../../conf/engines.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import { messageOf } from '../../result.ts';
@@ -10,7 +11,6 @@ import type { News } from '../news/news.ts';
 import { giveUp, givesUp, isConfirmed, prove, type Fault } from './choose-conf.ts';
 import type { StoredRecord } from '../../node/conf-record.ts';
 import { fallbackConf, whyReturn, type Fallback } from './fallback.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Idle } from '../../os/idle.ts';
 import type { Instant } from '../../os/stored-deadline.ts';
 

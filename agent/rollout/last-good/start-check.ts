@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import type { EngineKind } from '../../conf/engines.ts';
 import { diagnose } from '../../conf/index.ts';
 import { engineSettings } from '../../engine/settings.ts';
 import { clusterKeysOf } from '../../engine/bundled/engine-files.ts';
@@ -14,7 +15,6 @@ import { messageOf } from '../../result.ts';
 import { nodePackages } from '../../node/packages/node-packages.ts';
 import { ownEnvironment } from '../../node/own-environment.ts';
 import type { Fault } from './choose-conf.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 
 /** Corosync reads a file within milliseconds, but may need seconds for names that do not resolve. */
 const TRIAL_RUN_MS = 10_000;
@@ -26,7 +26,7 @@ export async function startFault(layout: NodeLayout, text: string, engine: Engin
     return cannot('Corosync is not installed on this node. Run there: pvecm install-corosync');
   }
   const environment = await ownEnvironment(layout, text);
-  const [fault] = diagnose(text, { dialect: corosync ? 'corosync3' : 'ringmaster', environment }).filter(
+  const [fault] = diagnose(text, { dialect: corosync ? 'corosync3' : 'bundled', environment }).filter(
     // The bundled engine has its own rules for keys: keyFault.
     ({ severity, rule }) => severity === 'error' && (corosync || rule !== 'authkey-missing'),
   );

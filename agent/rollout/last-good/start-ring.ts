@@ -1,4 +1,5 @@
 /** Starts the bundled engine with a corosync.conf that works on this node. */
+import { BUNDLED } from '../../conf/engines.ts';
 import { BundledEngine } from '../../engine/bundled/bundled-engine.ts';
 import type { EventSeverity } from '../../os/event-log.ts';
 import type { NodeLayout } from '../../os/layout.ts';
@@ -24,7 +25,7 @@ export async function startRing(
     announcedOnTrial: () => announcedOnTrial(layout),
     whyNotTake: async (conf) => {
       const fault =
-        whyNotAgain(readConfRecord(layout), conf, true, instantOn(layout)) ?? (await startFault(layout, conf, 'totem'));
+        whyNotAgain(readConfRecord(layout), conf, true, instantOn(layout)) ?? (await startFault(layout, conf, BUNDLED));
       if (fault !== null) return faultWords(fault);
       const record = readConfRecord(layout);
       // Forget earlier failures of this file, or the next start would set it aside for them.

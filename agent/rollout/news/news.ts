@@ -3,15 +3,15 @@
  * addresses or another key. Such a node is in no ring, so it asks the others (exchange.ts). Pure.
  */
 import * as z from 'zod/mini';
+import { ENGINES, type EngineKind } from '../../conf/engines.ts';
 import { listedNodes } from '../../engine/settings.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import { isOpen, leavingOf, type Rollout } from '../record.ts';
 import type { RemovedNode } from './removed-nodes.ts';
 
 /** A node with quorum answers. */
 const member = z.object({
   kind: z.literal('member'),
-  engine: z.enum(['totem', 'corosync']),
+  engine: z.enum(ENGINES),
   conf: z.string(),
   from: z.string(),
   /** Digest of the key that the cluster encrypts with; null without one. */

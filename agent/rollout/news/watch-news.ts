@@ -1,8 +1,8 @@
 /** Answers the nodes that ask for news, and asks the others when this node is alone. */
+import type { EngineKind } from '../../conf/engines.ts';
 import { allowanceOf } from '../../engine/allowance.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { listedNodes, localNode } from '../../engine/settings.ts';
-import type { EngineKind } from '../../os/engine-preference.ts';
 import type { Idle } from '../../os/idle.ts';
 import type { TreeAccess } from '../../node/node.ts';
 import { slowdownFor } from '../../totem/crowd.ts';

@@ -3,7 +3,7 @@
  * a rollout (changes/edit-conf/hand-written.ts), which is in the log of tasks by itself. A refused one is written down here.
  */
 import { randomUUID } from 'node:crypto';
-import type { EngineKind } from '../../os/engine-preference.ts';
+import type { EngineKind } from '../../conf/engines.ts';
 import type { ConfAttempt } from '../../pmxcfs/checked-tree.ts';
 import { versionOf } from '../../node/conf-write.ts';
 import type { Clock, TreeAccess } from '../../node/node.ts';

@@ -2,6 +2,7 @@
  * Validates data from other machines, which may be compromised or of another version. Limits keep one value from
  * freezing the page, and control characters are made visible. Pure.
  */
+import { ENGINES } from '../../../agent/conf/engines.ts';
 import {
   foundStorage,
   foundVolume,
@@ -74,7 +75,7 @@ const MAX_NODES = 384;
 const address = z.looseObject({ link: z.number().int().min(0).max(255), address: name });
 
 const engine = z.looseObject({
-  engine: z.enum(['totem', 'corosync']),
+  engine: z.enum(ENGINES),
   state: z.discriminatedUnion('kind', [
     z.object({ kind: z.literal('operational') }),
     z.object({ kind: z.literal('forming') }),

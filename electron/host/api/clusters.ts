@@ -1,9 +1,9 @@
 /** Types for clusters on the page: members, links, the firewall, and what a removed node leaves behind. */
+import type { EngineKind } from '../../../agent/conf/engines.ts';
 import type { ClusterFacts } from '../../../agent/health/cluster/facts.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
 import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
 import type { Departure, EngineState, LinkStatus, QuorumStatus } from '../../../agent/engine/engine.ts';
-import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import type { Capabilities } from './capabilities.ts';
 import type { AdoptedCluster } from './hosts.ts';
 

@@ -1,5 +1,6 @@
 /** The schemas of arguments that several features share. */
 import { z } from 'zod';
+import { ENGINES } from '../../../agent/conf/engines.ts';
 
 export const id = z.string().min(1).max(200);
 
@@ -40,7 +41,7 @@ export const clusterName = z
     'A cluster name is 1 to 15 letters, digits and dashes, and begins and ends with a letter or digit.',
   );
 
-export const engine = z.enum(['totem', 'corosync'], 'The engine is "totem" or "corosync".');
+export const engine = z.enum(ENGINES, 'The engine is "totem" or "corosync".');
 
 export const nodeId = z.number().int().min(1, 'A node id is at least 1.').max(0xffffffff);
 

@@ -1,4 +1,5 @@
 /** How healthy a cluster is, and why a member does not take part. Pure. */
+import { BUNDLED } from '../../../agent/conf/engines.ts';
 import { counted } from '../../../agent/counted.ts';
 import type { Departure, EngineState, QuorumStatus } from '../../../agent/engine/engine.ts';
 import { isWitnessAway } from '../../../agent/health/cluster/collect.ts';
@@ -111,7 +112,7 @@ function whyHalted({ engine, engineState, hostname, quorum, members }: HealthFac
     if (missing === null) return ' until enough nodes return';
     return missing === 1 ? ' until one more node returns' : ` until ${missing} more nodes return`;
   }
-  if (quorum.flags.includes('2Node') && engine === 'totem') {
+  if (quorum.flags.includes('2Node') && engine === BUNDLED) {
     return isAbsentOn(members)
       ? ', because the other node may go on alone. It is switched on: repair the network between the two, or its engine'
       : ', because the other node may go on alone. If it is switched off, run "pvecm expected 1"';

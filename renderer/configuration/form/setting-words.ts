@@ -1,4 +1,5 @@
 /** The settings of corosync.conf in plain words: their names, their effects, and why they have their values. Pure. */
+import { BUNDLED } from '../../../agent/conf/engines.ts';
 import {
   bundledTimers,
   derivedValues,
@@ -133,7 +134,7 @@ export interface Situation {
 export function situationOf(text: string, dialect: Dialect): Situation {
   const document = parse(text);
   const conf = model(document);
-  const timers = dialect === 'ringmaster' ? bundledTimers(conf) : effectiveTimers(document, dialect);
+  const timers = dialect === 'bundled' ? bundledTimers(conf) : effectiveTimers(document, dialect);
   return { conf, dialect, links: linksOf(document), timers, derived: derivedValues(document, dialect) };
 }
 
@@ -155,7 +156,7 @@ export function linksWords({ conf: { nodelist, totem }, dialect, links }: Situat
   if (links.length === 0) return 'No node has an address.';
   if (links.length > everywhere.length) return 'Not every node has an address on every link.';
   if (links.length === 1) return 'One network connects the nodes. If it fails, they lose each other.';
-  const single = dialect !== 'ringmaster' && (totem.transport ?? 'knet') !== 'knet' && totem.rrpMode === null;
+  const single = dialect !== 'bundled' && (totem.transport ?? 'knet') !== 'knet' && totem.rrpMode === null;
   if (single) return `Only the first link is used with transport ${totem.transport ?? ''}.`;
   return links.length === 2
     ? 'Two networks connect the nodes. Either one may fail.'
@@ -182,7 +183,7 @@ export function votesWords({ conf: { nodelist, quorum }, dialect }: Situation): 
     ...(quorum.lastManStanding ? ['LastManStanding'] : []),
   ];
   const status = { quorate: true, expectedVotes: expected, totalVotes: total, quorum: needed, flags };
-  const engine = dialect === 'ringmaster' ? 'totem' : 'corosync';
+  const engine = dialect === 'bundled' ? BUNDLED : 'corosync';
   const survives = survivableFailures(ring, status, engine);
   if (survives > 0) return `${sum} Any ${survives === 1 ? 'one node' : `${survives} nodes`} may fail.`;
   const spare = nodelist.filter((_, index) => {
@@ -197,7 +198,7 @@ export function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation)
   if (nodelist.length !== 2) return `Only for clusters of exactly two nodes. This one has ${nodelist.length}.`;
   if (!quorum.twoNode) return 'Off: if one of the two nodes fails, the other is read-only.';
   const [first = '', second = ''] = nodelist.toSorted((a, b) => (a.nodeId ?? 0) - (b.nodeId ?? 0)).map(nameOfNode);
-  return dialect === 'ringmaster'
+  return dialect === 'bundled'
     ? `${first} goes on without ${second}. ${second} goes on alone only after ${first} was shut down properly.`
     : 'Either node goes on alone. If only the network between them fails, both do: use fencing.';
 }

@@ -87,7 +87,7 @@ export function settingsOf(text: string, dialect: Dialect): Setting[] {
   const missing = (path: string, link: number | null): Setting[] =>
     keysOf(path)
       .filter(({ name, effect }) =>
-        dialect === 'ringmaster' ? isBundledKey(`${path}.${name}`) : effect !== 'none' && name !== 'linknumber',
+        dialect === 'bundled' ? isBundledKey(`${path}.${name}`) : effect !== 'none' && name !== 'linknumber',
       )
       .map((fact): Setting => ({
         id: idOf(path, fact.name, link === null ? '' : `#${link}`),

@@ -2,6 +2,7 @@
  * Simulates, in steps of a second, nodes that start at different times with an older or a newer corosync.conf. They choose
  * by the production rules. The ring is a model: which nodes hear each other, and what each engine does when versions differ.
  */
+import type { EngineKind } from '../../../agent/conf/engines.ts';
 import {
   faultOfStarts,
   startWith,
@@ -15,7 +16,6 @@ import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
 import { newConf, setConfigVersion } from '../../../agent/conf/index.ts';
 import type { Chance } from '../../../electron/simulator/chance.ts';
-import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import { instantAt } from '../../unit/configuration/instants.ts';
 
 /** The fault of the newer file. */

@@ -1,6 +1,6 @@
 /** Simulates how a node chooses its corosync.conf at each start. It calls the production code of last-good/. */
+import type { EngineKind } from '../../../agent/conf/engines.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import {
   faultOfStarts,
   hasGivenUp,

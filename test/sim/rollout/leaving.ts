@@ -1,6 +1,6 @@
 /** The parts of a simulated machine by which it leaves its cluster. */
+import type { EngineKind } from '../../../agent/conf/engines.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import { newsFor, removalIn, type News } from '../../../agent/rollout/news/news.ts';
 import type { Heard } from '../../../agent/rollout/news/watch-news.ts';
 import type { Clock, TreeAccess } from '../../../agent/node/node.ts';

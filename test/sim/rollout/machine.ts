@@ -2,10 +2,10 @@
  * A simulated machine: its disk, its power, its engine and its replica of the tree. Every change that it makes is counted, so that a
  * fault can be set at each of them.
  */
+import type { EngineKind } from '../../../agent/conf/engines.ts';
 import { setConfigVersion } from '../../../agent/conf/index.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
 import { listedNodes } from '../../../agent/engine/settings.ts';
-import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import type { Follower } from '../../../agent/rollout/follower.ts';
 import { isConfirmed } from '../../../agent/rollout/last-good/choose-conf.ts';
 import type { LastGood } from '../../../agent/rollout/last-good/keep-last-good.ts';

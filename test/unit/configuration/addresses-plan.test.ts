@@ -1,6 +1,7 @@
 /** The files that lead from the old addresses of a ring to new ones while it runs. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import type { EngineKind } from '../../../agent/conf/engines.ts';
 import {
   linksOf,
   model,
@@ -11,7 +12,6 @@ import {
   type CorosyncConf,
 } from '../../../agent/conf/index.ts';
 import type { EngineStatus } from '../../../agent/engine/engine.ts';
-import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 import {
   planAddresses,
   proposedIn,
@@ -136,7 +136,7 @@ describe('new addresses for a running ring', () => {
         for (const [index, text] of files.entries()) {
           const before = files[index - 1];
           if (before === undefined) continue;
-          const dialect = shape.engine === 'corosync' ? 'corosync3' : 'ringmaster';
+          const dialect = shape.engine === 'corosync' ? 'corosync3' : 'bundled';
           const effects = new Set(plannedChanges(before, text, dialect).map(({ effect }) => effect));
           assert.deepEqual(
             [...effects].filter((effect) => effect.endsWith('restart')),

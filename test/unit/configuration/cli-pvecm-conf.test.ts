@@ -151,10 +151,11 @@ describe('pvecm conf check', () => {
     assert.doesNotMatch(check(file('two.conf', GOOD.replace('quorum {', '$&\n  two_node: 1'))).stdout, /etc\/pve/);
   });
 
-  test('--dialect ringmaster checks for the bundled engine', () => {
+  test('--dialect bundled, and its former name, check for the bundled engine', () => {
     const rings = file('rings.conf', GOOD.replace('transport: knet', 'transport: udpu\n  rrp_mode: passive'));
-    assert.equal(check('--dialect', 'ringmaster', good).status, 0);
-    assert.equal(check('--dialect', 'ringmaster', rings).status, 1);
+    assert.equal(check('--dialect', 'bundled', good).status, 0);
+    assert.equal(check('--dialect', 'bundled', rings).status, 1);
+    assert.deepEqual(check('--dialect', 'ringmaster', rings).stdout, check('--dialect', 'bundled', rings).stdout);
     assert.equal(check('--dialect', 'latin', good).status, 2);
   });
 });

@@ -160,8 +160,7 @@ describe('a change that a reload ignores', () => {
 
 describe('the bundled engine', () => {
   test('has its own effects', () => {
-    const effects = (after: string): string[] =>
-      plannedChanges(BEFORE, after, 'ringmaster').map(({ effect }) => effect);
+    const effects = (after: string): string[] => plannedChanges(BEFORE, after, 'bundled').map(({ effect }) => effect);
     assert.deepEqual(effects(totem('link_mode: active')(BEFORE)), ['live']);
     assert.deepEqual(effects(totem('knet_compression_model: zlib')(BEFORE)), ['none']);
     assert.deepEqual(effects(totem('token: 2000')(BEFORE)), ['live']);

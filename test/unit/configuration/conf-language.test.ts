@@ -62,7 +62,7 @@ describe('reading', () => {
       fc.property(fc.oneof(text, fc.string()), fc.nat(50), fc.nat(30), (any, at, column) => {
         assert.equal(print(parse(any)), any);
         model(parse(any));
-        for (const dialect of ['corosync2', 'corosync3', 'ringmaster'] as const) diagnose(any, { dialect });
+        for (const dialect of ['corosync2', 'corosync3', 'bundled'] as const) diagnose(any, { dialect });
         completions(any, at + 1, column + 1);
         hover(any, at + 1, column + 1);
         plannedChanges(any, CONF);
@@ -92,7 +92,7 @@ describe('reading', () => {
 });
 
 describe('findings', () => {
-  const rules = (any: string, dialect: 'corosync3' | 'ringmaster' = 'ringmaster') =>
+  const rules = (any: string, dialect: 'corosync3' | 'bundled' = 'bundled') =>
     diagnose(any, { dialect }).map(({ rule, severity, line: at, column }) => `${severity} ${rule} ${at}:${column}`);
 
   test('a new file has none, for either engine', () => {
@@ -109,7 +109,7 @@ describe('findings', () => {
 
   test('a missing brace is reported at its place, and the fix adds it', () => {
     const broken = CONF.replace('}\n\nnodelist', '\nnodelist');
-    const [first] = diagnose(broken, { dialect: 'ringmaster' });
+    const [first] = diagnose(broken, { dialect: 'bundled' });
     assert.equal(`${first?.rule} ${first?.line}`, 'missing-closing-brace 4');
     assert.deepEqual(rules(applyEdits(broken, first?.fix?.edits ?? [])), []);
   });

@@ -141,7 +141,7 @@ test('completion offers the addresses of the node, that of the link first, and r
 });
 
 test('a nodeid that is there twice gets one verdict', () => {
-  for (const dialect of ['corosync3', 'ringmaster'] as const) {
+  for (const dialect of ['corosync3', 'bundled'] as const) {
     const twice = CONF.replace('nodeid: 3', 'nodeid: 2');
     const problems = editProblems(twice, { running: CONF, dialect, proxmox: false, machines: machines() });
     assert.deepEqual(

@@ -44,7 +44,7 @@ const GOOD = newConf({
     addresses: [{ link: 0, address: `10.0.0.${nodeId}` }],
   })),
 });
-const rules = (text: string, dialect: 'corosync3' | 'ringmaster' = 'corosync3'): string[] =>
+const rules = (text: string, dialect: 'corosync3' | 'bundled' = 'corosync3'): string[] =>
   diagnose(text, { dialect }).map(({ rule }) => rule);
 
 describe('rules', () => {
@@ -87,7 +87,7 @@ describe('rules', () => {
 
   test('the bundled engine encrypts with every transport', () => {
     for (const transport of ['knet', 'udpu', 'udp']) {
-      assert.deepEqual(rules(GOOD.replace('knet', transport), 'ringmaster'), []);
+      assert.deepEqual(rules(GOOD.replace('knet', transport), 'bundled'), []);
     }
   });
 
@@ -108,7 +108,7 @@ describe('rules', () => {
   test('a token timeout that ends the ring at every hiccup, or long after a failure, is named for both engines', () => {
     const withToken = (ms: number): string =>
       GOOD.replace('version: 2\n', `version: 2\n  token: ${ms}\n  token_coefficient: 0\n`);
-    for (const dialect of ['corosync3', 'ringmaster'] as const) {
+    for (const dialect of ['corosync3', 'bundled'] as const) {
       assert.ok(rules(withToken(140), dialect).includes('token-very-short'), dialect);
       assert.ok(rules(withToken(1_000_000), dialect).includes('timer-very-long'), dialect);
       assert.deepEqual(rules(withToken(1_000), dialect), []);

@@ -18,7 +18,7 @@ const conf = (votes: readonly number[], ...lines: string[]): string =>
     [line, ...lines.map((one) => indent + one)].join('\n'),
   );
 
-const found = (text: string, dialect: 'corosync3' | 'ringmaster' = 'ringmaster'): string[] =>
+const found = (text: string, dialect: 'corosync3' | 'bundled' = 'bundled'): string[] =>
   diagnose(text, { dialect })
     .filter(({ severity }) => severity !== 'info')
     .map(({ rule, severity }) => `${severity} ${rule}`)

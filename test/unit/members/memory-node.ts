@@ -1,6 +1,7 @@
 /** A node in memory for the tests of procedures. Files, services, engine, tree and clock are simulated. */
 import { createHash } from 'node:crypto';
 import { basename } from 'node:path';
+import type { EngineKind } from '../../../agent/conf/engines.ts';
 import type { ServiceName } from '../../../agent/os/supervisor-control.ts';
 import type { Node } from '../../../agent/node/node.ts';
 import type { JoinAnswer } from '../../../agent/node/peers/join-calls.ts';
@@ -12,7 +13,6 @@ import type { EngineStatus, MemberStatus } from '../../../agent/engine/engine.ts
 import type { FileSystemStatus } from '../../../agent/pmxcfs/control.ts';
 import type { Step } from '../../../agent/rpc/api.ts';
 import { nodeId } from '../../../agent/totem/ids.ts';
-import type { EngineKind } from '../../../agent/os/engine-preference.ts';
 
 export interface MemoryNode {
   /** Its name never changes, so a test may spread it. */

@@ -36,8 +36,7 @@ const settingOf = (text: string, id: string) => {
 };
 const effect = (text: string, id: string) => effectWords(settingOf(text, id), situationOf(text, 'corosync3'));
 const origin = (text: string, id: string) => originOf(settingOf(text, id), situationOf(text, 'corosync3'));
-const votes = (text: string, dialect: 'corosync3' | 'ringmaster' = 'corosync3') =>
-  votesWords(situationOf(text, dialect));
+const votes = (text: string, dialect: 'corosync3' | 'bundled' = 'corosync3') => votesWords(situationOf(text, dialect));
 
 describe('the form of corosync.conf', () => {
   test('says how long a dead node stays unnoticed, which depends on the number of nodes', () => {
@@ -53,7 +52,7 @@ describe('the form of corosync.conf', () => {
     assert.match(votes(conf(3, 3)), /Only n2 or n3 may fail\.$/);
     const two = setValue(conf(2), 'quorum', 'two_node', '1');
     assert.match(votes(two), /Any one node may fail\.$/);
-    assert.match(votes(two, 'ringmaster'), /Only n2 may fail\.$/);
+    assert.match(votes(two, 'bundled'), /Only n2 may fail\.$/);
     assert.equal(linksWords(situationOf(conf(3), 'corosync3')), 'Two networks connect the nodes. Either one may fail.');
   });
 
@@ -86,8 +85,8 @@ describe('the form of corosync.conf', () => {
     assert.equal(ofSetting.get('quorum.provider')?.[0]?.rule, 'no-quorum');
     assert.ok((ofNode.get(1)?.length ?? 0) + (ofNode.get(0)?.length ?? 0) > 0);
     // The bundled engine has no field for the provider.
-    const bundled = diagnose(text, { dialect: 'ringmaster' });
-    const { others } = placeProblems(text, settingsOf(text, 'ringmaster'), bundled);
+    const bundled = diagnose(text, { dialect: 'bundled' });
+    const { others } = placeProblems(text, settingsOf(text, 'bundled'), bundled);
     assert.ok(others.some(({ rule, fix }) => rule === 'no-quorum' && fix !== null));
   });
 

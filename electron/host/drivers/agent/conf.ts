@@ -1,4 +1,5 @@
 /** Opens and applies the corosync.conf of a cluster with our agent. */
+import { dialectOfEngine } from '../../../../agent/conf/engines.ts';
 import { heldAgainstMachines } from '../../../../agent/changes/edit-conf/plan.ts';
 import { namesToResolve, parse } from '../../../../agent/conf/index.ts';
 import type { ApplyConfRequest, ConfPlan, EndedApply, NodeConf, OpenedConf } from '../../api.ts';
@@ -39,7 +40,7 @@ export async function planConf(
   // An older agent tells a plan nothing of its machine, so the app asks.
   const held = heldAgainstMachines(plan, {
     running: (await member.readConf()).tree?.text ?? '',
-    dialect: fleet.cluster(clusterId).engine === 'corosync' ? 'corosync3' : 'ringmaster',
+    dialect: dialectOfEngine(fleet.cluster(clusterId).engine),
     machines: await machinesOf(fleet, clusterId, namesToResolve(parse(plan.text))),
   });
   if (!held.ok) throw new Error(held.error);

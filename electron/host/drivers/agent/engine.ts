@@ -1,11 +1,9 @@
 /** Changes the engine of a cluster, and restarts that of one node. */
-import type { EngineKind } from '../../../../agent/os/engine-preference.ts';
+import { ENGINE_NAMES, type EngineKind } from '../../../../agent/conf/engines.ts';
 import type { EngineMovePlan } from '../../../../agent/rpc/api.ts';
 import { author } from '../../author.ts';
 import { noSuchNode, type DriverContext } from '../driver.ts';
 import { agentOn, agentsOf, cancellable, memberOf, stopWhenCancelled } from './members.ts';
-
-const ENGINE_NAMES: Readonly<Record<EngineKind, string>> = { totem: 'the bundled engine', corosync: 'Corosync' };
 
 /** Plans the change of the engine. Changes nothing; rejects with the reason when it is impossible. */
 export async function planMove({ fleet }: DriverContext, clusterId: string, to: EngineKind): Promise<EngineMovePlan> {

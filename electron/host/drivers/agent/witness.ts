@@ -1,4 +1,5 @@
 /** A host outside of a cluster becomes its witness, over the app's own connections. */
+import { BUNDLED } from '../../../../agent/conf/engines.ts';
 import { isInSubnet } from '../../../../agent/conf/address.ts';
 import { forgetScript, witnessRecipe, type HostStep } from '../../../../agent/os/witness-host.ts';
 import type { NodeReport, WitnessPlan } from '../../../../agent/rpc/api.ts';
@@ -35,7 +36,7 @@ export function addWitness(context: DriverContext, clusterId: string, hostId: st
       cancellable(running, [member], async () => {
         const request = { host: await addressFor(await member.watch(), host), force: false };
         const { greet, accept } = witnessRecipe(cluster.engine, request.host, cluster.name);
-        if (cluster.engine === 'totem') await agentOf(running, host);
+        if (cluster.engine === BUNDLED) await agentOf(running, host);
         const greeting = await runOn(running, host, { id: 'host', ...greet });
         const letter = await member.greetWitness({ ...request, greeting });
         const answer = await runOn(running, host, { id: 'certificate', ...accept }, letter);
@@ -61,7 +62,7 @@ export function removeWitness(context: DriverContext, clusterId: string): string
     async (running) => {
       await cancellable(running, [member], () => member.removeWitness(running.id, author()));
       const host = fleet.hosts().find((one) => one.report?.services.some(({ name }) => name === 'witness') === true);
-      if (cluster.engine !== 'totem' || host === undefined) return;
+      if (cluster.engine !== BUNDLED || host === undefined) return;
       // The cluster works without it, so what is left on its host is no failure.
       await fleet
         .host(host.id)
