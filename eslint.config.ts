@@ -4,8 +4,7 @@ import vue from 'eslint-plugin-vue';
 import globals from 'globals';
 import ts from 'typescript-eslint';
 import type { Linter } from 'eslint';
-import { forbidden } from './build/lint/forbidden.ts';
-import { noLiteralSpread } from './build/lint/no-literal-spread.ts';
+import { forbidden, noLiteralSpread } from './build/lint-rules.ts';
 
 /** Rooms that are plain functions and state machines: the simulator and the browser run them too. */
 const pureRooms = [

@@ -1,7 +1,6 @@
 /** Puts the facts for the answer together. The app and `pvecm may-stop` both call it. Pure. */
 import type { ClusterFacts, NodeFacts } from '../health/cluster/facts.ts';
 import type { StopDetails, StopFacts, StopGuest, StopKind } from './facts.ts';
-import { withHaGuests } from './ha-guests.ts';
 
 export interface ListedGuest extends Pick<StopGuest, 'vmid' | 'name' | 'kind' | 'memory'> {
   readonly ownStorages?: readonly string[] | undefined;
@@ -74,4 +73,26 @@ function guestsOf(
       ...(haState === 'started' && canRestart && { keptBy: 'HA of Proxmox VE' }),
     };
   });
+}
+
+type HaGuest = Pick<StopFacts, 'guests' | 'pacemaker'>;
+
+/** `pvecm ha` names the resource of a guest vm-100 or ct-101. */
+const guestOf = (resource: string): number | null => {
+  const [, vmid] = /^(?:vm|ct)-([1-9][0-9]*)$/.exec(resource) ?? [];
+  return vmid === undefined ? null : Number(vmid);
+};
+
+/** Removes guests from the forecast of Pacemaker, because the answer names them already as guests. Pure. */
+function withHaGuests({ guests, pacemaker }: HaGuest): HaGuest {
+  if (guests === null || pacemaker === null || typeof pacemaker === 'string') return { guests, pacemaker };
+  const isGuest = (resource: string): boolean => guests.some(({ vmid }) => vmid === guestOf(resource));
+  const moved = new Set(pacemaker.moves.map(({ resource }) => guestOf(resource)));
+  return {
+    guests: guests.map((one): StopGuest => (moved.has(one.vmid) ? { ...one, keptBy: 'Pacemaker' } : one)),
+    pacemaker: {
+      moves: pacemaker.moves.filter(({ resource }) => !isGuest(resource)),
+      stops: pacemaker.stops.filter((resource) => !isGuest(resource)),
+    },
+  };
 }

@@ -7,6 +7,8 @@ import { join } from 'node:path';
 import { HISTORY_MS, readRows, type Row } from '../health/link-history/row.ts';
 import { isMissing } from '../os/durable-file.ts';
 import type { NodeLayout } from '../os/layout.ts';
+import { seriesOf, type LinkSeries, type SeriesQuery } from '../health/link-history/series.ts';
+import { askPmxcfs } from './ask-pmxcfs.ts';
 
 type Home = Pick<NodeLayout, 'home'>;
 
@@ -64,4 +66,11 @@ export function rowWriter(layout: Home): (rows: readonly Row[]) => Promise<void>
     await appendFile(newerFile(layout), text, { mode: 0o600 });
     filled = { ms: before.ms + timeIn(rows), bytes: before.bytes + text.length };
   };
+}
+
+/** Answers the app's question for the history of this node's links. It runs outside of pmxcfs, so that the ring does not wait for it. */
+export async function readLinkHistory(layout: NodeLayout, query: SeriesQuery): Promise<LinkSeries> {
+  const askedMs = Date.now();
+  const unwritten = await askPmxcfs(layout, (pmxcfs) => pmxcfs.unwrittenLinkRows());
+  return seriesOf([...(await storedRows(layout)), ...(unwritten ?? [])], query, askedMs);
 }

@@ -17,7 +17,7 @@ import { makeNewFolder, removeFile, renameFile, writeFile } from '../changes/edi
 import { fileHistory, fileVersion } from '../changes/edit-files/file-history.ts';
 import { FolderPages } from '../changes/edit-files/folder-pages.ts';
 import { createCluster } from '../changes/create/create.ts';
-import { readLinkHistory } from '../metrics/read-link-history.ts';
+import { readLinkHistory } from '../metrics/link-history-files.ts';
 import { NodeEngine } from '../node/node-engine.ts';
 import { agentVersion } from '../os/program.ts';
 import { installProcedure } from '../node/packages/install.ts';
@@ -56,11 +56,11 @@ import { LoadMeter } from '../os/load.ts';
 import type { FileSystemStatus } from '../pmxcfs/control.ts';
 import type { NodeLayout } from '../os/layout.ts';
 import { slowdownFor } from '../totem/crowd.ts';
+import { monotonicMs } from '../os/monotonic.ts';
 import { AGENT_PROTOCOL, type AgentApi, type AgentEvents, type ConfFile, type NodeReport } from './api.ts';
 import { withCallEffects } from './call-effects.ts';
 import { tailEvents } from './event-tail.ts';
 import { composeReport, confFile } from './report.ts';
-import { monotonicMs } from '../os/monotonic.ts';
 
 /** Changes within this time make one report: a membership change alone causes several. */
 const COALESCE_MS = 50;

@@ -221,7 +221,7 @@ const NODE_FIREWALL: Dependent = {
       ...(await ifFirewall(facts, 'Its given rules and the alias local_network follow the links.')),
       ...(await oldAddressesIn(facts, false, changes)),
     ],
-    // Each node holds all its firewalls against the card, also foreign ones (changes/bridge/card-rules.ts).
+    // Each node holds all its firewalls against the card, also foreign ones (changes/bridge/plan-node.ts).
     bridge: ({ bridge }, facts) => ifFirewall(facts, `No rule names the card without a like one for ${bridge}.`),
   },
 };

@@ -12,13 +12,16 @@ import { Procedure, throwIfCancelled, type Say, type Watcher } from '../../proce
 import { messageOf } from '../../result.ts';
 import type { Node } from '../../node/node.ts';
 import { moveEngine, planMove } from '../move-engine/move.ts';
+import { possibleNodes } from '../../guests/ha/where-it-can-run.ts';
+import { whyNoFailover } from '../../guests/storages/nfs.ts';
+import { whyNotShared } from '../../guests/storages/prove-shared.ts';
+import { proofPorts } from '../storage/check-shared.ts';
 import type { HaRequest, HaPlan } from './ha-requests.ts';
 import { readNames, type HaName } from './names.ts';
 import { itemName, planFrom, type HaKnown, type Item, type PlannedHa } from './plan.ts';
 import { withNodes, type ReachedNode } from './reach-nodes.ts';
 import { tryDevices, useDevices } from './set-up-fencing.ts';
 import { prepareWatchdogs, useWatchdogs } from './set-up-watchdogs.ts';
-import { unprovenStorage } from './unproven-storage.ts';
 
 /** Rejects when the names are wrong, and changes nothing. */
 export async function planHa(node: Node, request: HaRequest): Promise<HaPlan> {
@@ -194,4 +197,25 @@ async function create(
 function haGuest({ guest: { conf, kind, vmid } }: Extract<Item, { kind: 'guest' }>): Parameters<typeof guestXml>[0] {
   const startup = readStartup(conf.options.get('startup'));
   return { vmid, kind: kind === 'vm' ? 'vm' : 'ct', downS: (startup.ok ? startup.value.down : null) ?? DOWN_S };
+}
+
+/**
+ * Proves the shared storages of guests, before HA relies on them.
+ * The reason for each guest whose storage is not proven, by its number. `reached`: the nodes that have answered.
+ */
+async function unprovenStorage(
+  self: Node,
+  vmids: readonly number[],
+  reached: readonly string[],
+): Promise<ReadonlyMap<number, string>> {
+  const storages = await storagesOf(self.tree);
+  const found = new Map<number, string>();
+  for (const guest of await guestFiles(self.tree, null)) {
+    if (!vmids.includes(guest.vmid)) continue;
+    const [ports, { nodes }] = [proofPorts(self), possibleNodes(guest, storages, reached)];
+    const why =
+      (await whyNoFailover(ports, guest, storages, nodes)) ?? (await whyNotShared(ports, guest, storages, nodes));
+    if (why !== null) found.set(guest.vmid, why);
+  }
+  return found;
 }

@@ -5,7 +5,7 @@ import { setUpName, setUpResolver } from './root/names.ts';
 import { setUpNetwork, systemInCharge } from './root/network.ts';
 import { RootFiles } from './root/root-files.ts';
 
-export { addLoginKeys, setRootPassword } from './root/login.ts';
+export { addLoginKeys, setRootPassword } from './root/identity.ts';
 
 /** With this ostype, the owner of a container sets up everything in it (pct.conf(5)). */
 const UNMANAGED = 'unmanaged';

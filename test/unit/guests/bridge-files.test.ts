@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { describe, test } from 'node:test';
-import { ruleOnlyForCard } from '../../../agent/changes/bridge/card-rules.ts';
+import { ruleOnlyForCard } from '../../../agent/changes/bridge/plan-node.ts';
 import { lostSettings, readCards, type Card } from '../../../agent/changes/bridge/card.ts';
 import { filesByHand, type CardSource } from '../../../agent/changes/bridge/files/by-hand.ts';
 import { bridgeByIfupdown, INTERFACES, sourcesOf } from '../../../agent/changes/bridge/files/ifupdown.ts';

@@ -1,7 +1,7 @@
 /** Tests which line of lxc's log is shown for a failed start. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { causeInLog } from '../../../agent/guests/container/lxc-log.ts';
+import { causeInLog } from '../../../agent/guests/container/container-runner.ts';
 
 /** Lines of lxc 5.0.2 on a host whose cgroups are read-only. */
 const LOG = `lxc-start 201 20261226152903.943 ERROR    utils - ../src/lxc/utils.c:safe_mount:1220 - No such file or directory - Failed to mount "/sys/fs/fuse/connections" onto "/usr/lib/x86_64-linux-gnu/lxc/rootfs/sys/fs/fuse/connections"

@@ -1,3 +1,4 @@
+/** The project's own rules for eslint.config.ts. */
 import type { Rule } from 'eslint';
 
 /** A spread object literal hides wrong and doubled fields from the compiler. The fix writes its fields out. */
@@ -28,3 +29,9 @@ export const noLiteralSpread: Rule.RuleModule = {
     };
   },
 };
+
+/** A rule that reports what a selector finds. The lists of no-restricted-syntax replace each other where their folders overlap. */
+export const forbidden = (selector: string, message: string): Rule.RuleModule => ({
+  meta: { type: 'suggestion', schema: [] },
+  create: (context) => ({ [selector]: (node: Rule.Node) => context.report({ node, message }) }),
+});
