@@ -4,7 +4,7 @@
  */
 import { messageOf } from './result.ts';
 
-export type StepState = 'waiting' | 'running' | 'done' | 'failed' | 'skipped';
+type StepState = 'waiting' | 'running' | 'done' | 'failed' | 'skipped';
 
 /** One step of a procedure, pushed whole whenever it changes. */
 export interface Step {

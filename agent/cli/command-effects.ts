@@ -109,7 +109,7 @@ export const COMMAND_EFFECTS: Readonly<Record<string, Declared>> = {
 };
 
 /** The effect of a command whose line has been parsed. The hidden commands that only refuse have no entry. */
-export function effectOf(command: Command): Effect {
+function effectOf(command: Command): Effect {
   const declared: Declared = COMMAND_EFFECTS[fullName(command)] ?? READS;
   const options: Options = command.opts();
   const effect: Effect = typeof declared === 'function' ? declared(command.args, options) : declared;

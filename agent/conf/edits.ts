@@ -47,7 +47,7 @@ export function applyEdits(text: string, edits: readonly TextEdit[]): string {
 }
 
 /** Sets one key; null when there is no section at `path`. */
-export function setKey(text: string, path: string, name: string, value: string): string | null {
+function setKey(text: string, path: string, name: string, value: string): string | null {
   const sections = sectionsAt(parse(text), path);
   const section = sections.findLast(({ entries }) => entries.some((entry) => entry.name === name)) ?? sections[0];
   return section === undefined ? null : setInSection(text, section, name, value);

@@ -16,7 +16,7 @@ export type Effect = 'none' | 'live' | 'rolling-restart' | 'whole-restart';
  * The effect of a reload on the change. `ignores`: reports "Done" and changes nothing. `refuses`: refuses the whole file.
  * `destroys`: applies it, and the node loses the cluster.
  */
-export type Reload = 'takes' | 'ignores' | 'refuses' | 'destroys';
+type Reload = 'takes' | 'ignores' | 'refuses' | 'destroys';
 
 export interface PlannedChange {
   readonly sentence: string;

@@ -9,7 +9,6 @@ export {
   effectiveTimers,
   standardOf,
   type BundledLink,
-  type BundledTimers,
   type BundledTransport,
   type DerivedValue,
 } from './defaults.ts';
@@ -25,7 +24,6 @@ export {
   type Completion,
   type Hover,
   type OutlineItem,
-  type Template,
 } from './editor.ts';
 export {
   addInterface,
@@ -44,12 +42,9 @@ export {
   setNodeKey,
   setValue,
   whyNotValue,
-  type NewConfOptions,
-  type NewNode,
-  type TextEdit,
 } from './edits.ts';
 export { encryptionOf, protect, protectionOf, type Protection } from './encryption.ts';
-export { isSilent, plannedChanges, reloadFindings, type Effect, type PlannedChange, type Reload } from './effects.ts';
+export { isSilent, plannedChanges, reloadFindings, type Effect, type PlannedChange } from './effects.ts';
 export { isFlag, type KeyFact } from './key-facts.ts';
 export { isBundledKey, keysOf } from './keys.ts';
 export { besideReload, editProblems } from './edit-problems.ts';
@@ -60,7 +55,7 @@ export { linksOnNewPorts } from './machines/ports.ts';
 export { isManualPage } from './manual.ts';
 export { mergeConf } from './merge.ts';
 export { linksOf, model, type ConfNode, type CorosyncConf, type QuorumDevice } from './model.ts';
-export { isOldDialect, rrpToKnet, type Converted } from './rings-to-links.ts';
+export { isOldDialect, rrpToKnet } from './rings-to-links.ts';
 export { logFolderOf, namesToResolve, pathsToLookAt } from './rules/environment.ts';
 export { LIMITS } from './rules/limits.ts';
 export type { Diagnostic, Dialect, Environment, PathFact } from './rules/report.ts';

@@ -7,7 +7,7 @@ export type KeyType =
   | { readonly kind: 'choice'; readonly values: readonly string[] };
 
 /** `live`: a running cluster takes a changed value. `none`: the key has no effect. */
-export type KeyEffect = 'live' | 'restart' | 'none';
+type KeyEffect = 'live' | 'restart' | 'none';
 
 export interface KeyFact {
   readonly section: string;

@@ -14,7 +14,7 @@ export interface ConfNode {
   readonly addresses: readonly ConfAddress[];
 }
 
-export interface ConfInterface {
+interface ConfInterface {
   readonly linkNumber: number;
   readonly givenLinkNumber: number | null;
   /** The name of `linknumber` in Corosync 2. Only the bundled engine reads it. */

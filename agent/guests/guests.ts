@@ -3,7 +3,7 @@ import type { TreeAccess } from '../node/node.ts';
 import { fromBase64, namesIn } from '../node/tree/tree-files.ts';
 
 /** Folders of a node's guests. */
-export const GUEST_FOLDERS = ['qemu-server', 'lxc', 'openvz'] as const;
+const GUEST_FOLDERS = ['qemu-server', 'lxc', 'openvz'] as const;
 
 /** Is the path below a folder of guests? */
 export function isOfGuests(path: string): boolean {

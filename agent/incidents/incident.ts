@@ -2,7 +2,7 @@
 import { finding, type Evidence, type Finding, type Severity } from '../health/finding.ts';
 
 /** Programs may rely on these names. */
-export const CAUSES = [
+const CAUSES = [
   'link-down',
   'one-way',
   'packet-loss',

@@ -4,7 +4,7 @@ import { LineSplitter } from './lines/split-lines.ts';
 import { copyOf, signReader, type Meaning } from './signs/read-sign.ts';
 import type { Mark, Sign, SignKind, SignOf } from './signs/sign.ts';
 
-export interface Flood {
+interface Flood {
   count: number;
   lastMs: number;
   /** How many different messages were asked for first. */

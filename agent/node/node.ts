@@ -119,7 +119,7 @@ export interface SshKeys {
   readonly hosts: readonly string[];
 }
 
-export interface NodeSsh {
+interface NodeSsh {
   /** The keys by which the other nodes know this one. */
   ownKeys(): Promise<SshKeys>;
   /** Copies the cluster's keys from the tree to where this node's SSH reads them. */

@@ -75,7 +75,7 @@ const BECOME_ROOT = [
 ].join('; ');
 
 /** The command line, for any login shell, that runs a script as root. Pass its streams to `becomeRoot` first. */
-export const asRoot = (script: string): string =>
+const asRoot = (script: string): string =>
   `exec sh -c 'set -- "$(printf %b "$@")"; ${BECOME_ROOT}' sh ${inWords(`${MARK_ERRORS}${script}`)}`;
 
 /** The same, for `becomeRoot` and then `skipGreeting` on standard output. */

@@ -20,7 +20,7 @@ export interface Configuration {
   readonly rules: readonly HaRule[];
 }
 
-export const GUEST_AGENT = 'ocf:ringmaster:guest';
+const GUEST_AGENT = 'ocf:ringmaster:guest';
 
 /** `text`: what `cibadmin --query` prints, or the file cib.xml. */
 export function readConfiguration(text: string): Configuration {

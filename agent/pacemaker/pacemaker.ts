@@ -10,7 +10,7 @@ import { readMonitor, type SeenState } from './monitor.ts';
 import { runTool, runToolWell } from './run-command.ts';
 import { allIn, escaped, readXml, valueOf } from './xml.ts';
 
-export const PACEMAKERD = '/usr/sbin/pacemakerd';
+const PACEMAKERD = '/usr/sbin/pacemakerd';
 export const isInstalled = (): boolean => existsSync(PACEMAKERD) && existsSync('/usr/sbin/crm_resource');
 /** Pacemaker writes the file at its first start. */
 export const hasConfiguration = (): boolean => existsSync(CONFIGURATION_FILE);

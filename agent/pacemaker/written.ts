@@ -112,9 +112,9 @@ export function onlyOnXml(resource: string, nodes: readonly string[]): string {
   )}</rule></rsc_location>`;
 }
 
-export const togetherId = (first: string, second: string): string => `together-${first}-${second}`;
-export const apartId = (first: string, second: string): string => `apart-${first}-${second}`;
-export const preferId = (resource: string): string => `prefer-${resource}`;
+const togetherId = (first: string, second: string): string => `together-${first}-${second}`;
+const apartId = (first: string, second: string): string => `apart-${first}-${second}`;
+const preferId = (resource: string): string => `prefer-${resource}`;
 
 /**
  * Puts `second` on the node of `first`, or on another one. "Apart" is only a preference: when a single node is left, both run

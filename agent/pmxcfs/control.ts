@@ -17,7 +17,7 @@ export interface TreeEntry {
   readonly writer?: number;
 }
 
-export type Writability =
+type Writability =
   | { readonly kind: 'writable' }
   /** `reason` is one plain sentence for a person. */
   | { readonly kind: 'read-only'; readonly reason: string };

@@ -28,7 +28,7 @@ import { DiskRefuses, StoreDamaged } from './store/store.ts';
 import type { StoreDone, StoreJob, StoreThread } from './store/store-thread.ts';
 import { DISK_MS, OPERATION_MS } from './timeouts.ts';
 
-export const GROUP = 'pmxcfs';
+const GROUP = 'pmxcfs';
 
 /** Records that no acknowledgement waits for are collected for this time, or up to this many bytes. */
 const GATHER_MS = 20;
@@ -56,7 +56,7 @@ export const DEFLATE: Compression = {
 
 const sha256 = (bytes: Uint8Array): Uint8Array => hash('sha256', bytes, 'buffer');
 
-export interface TreeEvents {
+interface TreeEvents {
   /** Called before the operation is answered. `writer`: the node that submitted it. */
   changed(change: Change, writer: NodeId): void;
   /** The whole tree was replaced. */

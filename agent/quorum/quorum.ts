@@ -52,7 +52,7 @@ import {
   type Predecessor,
 } from './succession.ts';
 
-export { quorumSettingsOf, type QuorumKeys, type QuorumSettings, type TieBreaker } from './settings.ts';
+export { quorumSettingsOf, type QuorumKeys, type QuorumSettings } from './settings.ts';
 
 /** In the order in which corosync-quorumtool(8) prints them. */
 export type QuorumFlag =

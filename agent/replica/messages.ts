@@ -96,12 +96,12 @@ export interface AckMessage extends RoundId {
   readonly mark: number;
 }
 /** The sender has lost quorum: the round ends. */
-export interface UnreadyMessage extends RoundId {
+interface UnreadyMessage extends RoundId {
   readonly kind: 'unready';
 }
 
 /** Asks all members for a digest of their state at this position of the total order. */
-export interface CompareMessage extends RoundId {
+interface CompareMessage extends RoundId {
   readonly kind: 'compare';
 }
 /** The sender's state at `version`. */

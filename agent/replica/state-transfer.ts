@@ -32,7 +32,7 @@ type TransferConfig = Pick<ReplicaConfig, 'hash' | 'pieceBytes' | 'compression'>
 const MAX_IN_FLIGHT = 4;
 
 /** Regroups chunks into pieces of at most `most` bytes and `mostChunks` chunks. Takes chunks only as they are needed. */
-export function* inPieces(chunks: Iterable<Uint8Array>, most: number, mostChunks = Infinity): Generator<Uint8Array> {
+function* inPieces(chunks: Iterable<Uint8Array>, most: number, mostChunks = Infinity): Generator<Uint8Array> {
   let gathered: Uint8Array[] = [];
   let size = 0;
   for (const chunk of chunks)

@@ -6,7 +6,7 @@ import { encodeMessage, splitIntoParts, type OperationMessage, type RoundId } fr
 import type { ReplicatedState } from './replicated-state.ts';
 import type { ReplicaConfig, ReplicaEffect } from './types.ts';
 
-export type Progress =
+type Progress =
   /** Not multicast, so certainly not carried out. */
   | { readonly kind: 'queued' }
   /** Multicast, not delivered yet. */

@@ -49,31 +49,28 @@ import type { BridgeApi } from '../changes/bridge/bridge-requests.ts';
 import type { HaApi } from '../changes/ha/ha-requests.ts';
 import type { Task, TaskQuery } from '../node/task-log/task.ts';
 import type { ServiceState } from '../os/supervisor-control.ts';
-
-export type { LeftCluster } from '../node/left-cluster/left-cluster.ts';
 import type { DependentAnswer, PlainChange } from '../changes/dependents/change.ts';
 export type { DependentAnswer, PlainChange } from '../changes/dependents/change.ts';
 export type { RemovalPlan } from '../changes/remove/plan.ts';
-export type { RemovalRequest } from '../changes/remove/remove-node.ts';
 export type { HealthProblem } from '../health/node/reported.ts';
 export type { Standby } from '../node/standby.ts';
 export type { MachineLoad } from '../os/load.ts';
-export type { NetworkAddress, OwnAddress } from '../os/network-addresses.ts';
+export type { OwnAddress } from '../os/network-addresses.ts';
 export type { ServiceState } from '../os/supervisor-control.ts';
-export type { StepState, Step, Check, Cause } from '../procedure.ts';
+export type { Step, Check, Cause } from '../procedure.ts';
 export type { CreateRequest } from '../changes/create/create.ts';
 export type { JoinTicket } from '../changes/join/add-node.ts';
 export type { AddNodeRequest, LinkAddress } from '../changes/join/new-node.ts';
 export type { AddPreflight } from '../changes/join/preflight.ts';
-export type { PlannedNode, PlanRequest, ApplyPlan } from '../changes/edit-conf/plan.ts';
-export type { ApplyRequest, EndedApply, OpenApply } from '../changes/edit-conf/apply.ts';
+export type { PlanRequest, ApplyPlan } from '../changes/edit-conf/plan.ts';
+export type { EndedApply, OpenApply } from '../changes/edit-conf/apply.ts';
 export type { ApplyMethod } from '../rollout/kinds/conf-change.ts';
 export type { LiveRequest, LivePlan } from '../changes/addresses-and-names/carry-out.ts';
 export type { EngineMovePlan } from '../changes/move-engine/move.ts';
 export type { FileOutcome, SeenFile } from '../changes/edit-files/edit-files.ts';
 export type { FileHistory, HistoryEntry } from '../changes/edit-files/file-history.ts';
 export type { StoredVersion } from '../pmxcfs/history/version.ts';
-export type { Task, TaskOutcome, TaskQuery, TaskStep } from '../node/task-log/task.ts';
+export type { Task, TaskOutcome, TaskQuery } from '../node/task-log/task.ts';
 export type { GuestDetails, GuestReport } from '../guests/reports/report-schemas.ts';
 export type { FoundStorage, FoundVolume, GuestMaterial } from '../guests/reports/report-schemas.ts';
 export type { StorageRequest } from '../changes/storage/calls.ts';
@@ -82,7 +79,7 @@ export type { GuestRequest } from '../guests/carry-out.ts';
 export type * from '../changes/bridge/bridge-requests.ts';
 export type * from '../changes/firewall/state.ts';
 export type { FenceParameter } from '../pacemaker/fencing/agent-parameters.ts';
-export type { FencingRequest, HaApi, HaRequest, HaPlan, HaRuleRequest } from '../changes/ha/ha-requests.ts';
+export type { FencingRequest, HaRequest, HaPlan, HaRuleRequest } from '../changes/ha/ha-requests.ts';
 export type * from '../pacemaker/ha-state.ts';
 export type { WitnessPlan } from '../changes/witness/set-up.ts';
 
@@ -162,7 +159,7 @@ export interface ConfFile {
 }
 
 /** A node has two copies of the file: the cluster's, and the one with which its engine starts. */
-export interface ConfFiles {
+interface ConfFiles {
   readonly tree: ConfFile | null; // /etc/pve/corosync.conf
   readonly local: ConfFile | null; // /etc/corosync/corosync.conf
   /** The text of `rejectedConf`. */
@@ -172,7 +169,7 @@ export interface ConfFiles {
 export type EventEntry = LoggedEvent;
 
 /** This host's part in a network test. */
-export interface ProbeRequest {
+interface ProbeRequest {
   readonly plan: ProbePlan;
   /** The id of this host in the plan. */
   readonly self: number;

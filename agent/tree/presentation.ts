@@ -20,7 +20,7 @@ export const LINKS: ReadonlyMap<string, string> = new Map([
 
 const virtualFiles: ReadonlySet<string> = new Set(VIRTUAL_FILES);
 
-export const isVirtualFile = (name: string): name is VirtualFile => virtualFiles.has(name);
+const isVirtualFile = (name: string): name is VirtualFile => virtualFiles.has(name);
 
 /** No stored entry may have this path. `names`: its components. */
 export const isReserved = (names: readonly string[]): boolean => {

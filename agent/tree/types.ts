@@ -25,8 +25,7 @@ export interface Version {
 export const NEVER: Version = { epoch: 0, index: 0 };
 
 /** Negative if `left` is older than `right`, positive if it is newer. */
-export const compareVersions = (left: Version, right: Version): number =>
-  left.epoch - right.epoch || left.index - right.index;
+const compareVersions = (left: Version, right: Version): number => left.epoch - right.epoch || left.index - right.index;
 
 export const sameVersion = (left: Version, right: Version): boolean => compareVersions(left, right) === 0;
 

@@ -29,7 +29,7 @@ const needsRegistry = (file: string): boolean => /^test\/(hosts\/|node\/npm-|e2e
 const whySkipped = (file: string): string | null => (process.platform === 'linux' ? null : whyNeedsLinux(file));
 
 export const checkJobs = (): Job[] =>
-  ['types', 'lint', 'arrows', 'format'].map((part) =>
+  ['types', 'lint', 'arrows', 'unused', 'format'].map((part) =>
     commandJob(`check:${part}`, npmCommand('run', '--silent', `check:${part}`), true),
   );
 

@@ -21,9 +21,7 @@ import type {
   LiveRequest,
   LivePlan,
   LinkAddress,
-  MachineLoad,
   EngineMovePlan,
-  NodeReport,
   WitnessPlan,
   OpenApply,
   RemovalPlan,
@@ -78,11 +76,10 @@ export type * from './api/clusters.ts';
 export type * from './api/guests.ts';
 export type * from './api/ha.ts';
 export type { GuestRequest } from '../../agent/rpc/api.ts';
-export type { ApplyMethod, ApplyPlan, Check, ConfFile, EndedApply, EventEntry, LinkStatus, NodeReport, OpenApply };
-export type { FileOutcome, HistoryEntry, StoredVersion, Page, PageQuery, SeenFile, Task, TaskOutcome, TaskQuery };
+export type { ApplyPlan, Check, ConfFile, EndedApply, LinkStatus, OpenApply };
+export type { FileOutcome, HistoryEntry, StoredVersion, PageQuery, SeenFile, Task, TaskOutcome, TaskQuery };
 export type {
   QuorumStatus,
-  MachineLoad,
   Cause,
   Step,
   TreeEntry,

@@ -13,7 +13,7 @@ export interface SavedMark extends ClusterMark {
 
 type Membership = Pick<HostView, 'id' | 'clusterId'> & { readonly report: unknown };
 
-export const UNMARKED: ClusterMark = { colour: null, readOnly: false };
+const UNMARKED: ClusterMark = { colour: null, readOnly: false };
 
 /** The cluster to which a mark belongs: the one with most of its hosts. */
 function clusterOf({ hosts }: SavedMark, members: readonly Membership[]): string | null {

@@ -68,7 +68,7 @@ const startTimeIn = (stat: string): string | null => fieldsAfterName(stat)[19] ?
  * Processes of a rootless node, recognised by its directory in RINGMASTER_ROOT; with a trailing slash those of all
  * nodes below.
  */
-export function processesOf(root: string): number[] {
+function processesOf(root: string): number[] {
   const exact = Buffer.from(`\0RINGMASTER_ROOT=${root}${root.endsWith('/') ? '' : '\0'}`);
   return readdirSync('/proc').flatMap((entry) => {
     const pid = Number(entry);

@@ -37,7 +37,7 @@ interface Run {
 }
 
 export const parentOf = (path: string): string => path.slice(0, Math.max(0, path.lastIndexOf('/')));
-export const pathIn = (folder: string, name: string): string => (folder === '' ? name : `${folder}/${name}`);
+const pathIn = (folder: string, name: string): string => (folder === '' ? name : `${folder}/${name}`);
 
 export function entryIn({ pages }: PagedFolder, name: string): { entry: TreeEntry; position: number } | null {
   for (const [page, entries] of pages) {

@@ -2,7 +2,7 @@
 import type { Findable, Found } from './match.ts';
 
 /** The groups, in the order in which the palette shows them. */
-export const GROUPS = [
+const GROUPS = [
   'Recent',
   'Actions',
   'Pages',

@@ -9,7 +9,7 @@ import { reportEntry } from '../support-report/report-entry.ts';
 import type { MenuEntry } from '../ui/Menu.vue';
 import { mayJoin, otherEngine, theEngine } from '../words/cluster-words.ts';
 
-export const canJoin = (host: HostView, cluster: ClusterView): boolean =>
+const canJoin = (host: HostView, cluster: ClusterView): boolean =>
   host.connection.kind === 'connected' && host.agent.kind !== 'installing' && mayJoin(host, cluster);
 
 /** The free hosts that can join, and the way to add another. */

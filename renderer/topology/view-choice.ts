@@ -5,7 +5,7 @@ import type { ComputedRef } from 'vue';
 export type TopologyView = 'ring' | 'list';
 
 /** With more nodes the cards of a ring no longer say enough. */
-export const MAX_ON_RING = 12;
+const MAX_ON_RING = 12;
 const keyOf = (isLarge: boolean): string => `ringmaster.topology-view.${isLarge ? 'large' : 'small'}`;
 
 const read = (isLarge: boolean): TopologyView => {

@@ -105,7 +105,7 @@ function joined(down: readonly ClusterMember[]): readonly Pick<ClusterMember, 'n
   }));
 }
 
-export function downWords({ name, down }: Pick<ClusterMember, 'name' | 'down'>): string {
+function downWords({ name, down }: Pick<ClusterMember, 'name' | 'down'>): string {
   if (down === null) return '';
   const what = down.ssh ? 'left the ring' : 'went down';
   const when = down.sinceMs === null ? `Down: ${name}.` : `${name} ${what} ${momentWords(down.sinceMs)}.`;

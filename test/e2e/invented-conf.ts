@@ -6,7 +6,7 @@ import { nodeId } from '../../agent/totem/ids.ts';
 import type { BackendApi, ClusterView, ConfFile, EndedApply } from '../../electron/host/api.ts';
 
 /** The corosync.conf that the cluster would have. */
-export function inventedConf({ name, transport, members, configVersion }: ClusterView): string {
+function inventedConf({ name, transport, members, configVersion }: ClusterView): string {
   const nodes = members.map(({ nodeId: id, name: host, votes, addresses }) => ({
     nodeId: id,
     name: host,

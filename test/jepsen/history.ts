@@ -38,7 +38,7 @@ export type Outcome =
   /** By guest, all places listed for it. */
   | { readonly places: Readonly<Record<string, readonly Place[]>> };
 
-export interface Invoked {
+interface Invoked {
   readonly type: 'invoke';
   readonly time: number;
   readonly process: string;

@@ -61,7 +61,7 @@ export class Deck<T> {
   }
 }
 
-export function shuffled<T>(items: readonly T[], chance: Chance): T[] {
+function shuffled<T>(items: readonly T[], chance: Chance): T[] {
   const left = [...items];
   return Array.from(items, () => left.splice(chance.below(left.length), 1)).flat();
 }

@@ -103,7 +103,7 @@ export class AppOnCluster {
 }
 
 /** For a change of corosync.conf: the ring moves to a port on which `dropPort` lets nothing in. */
-export const DEAF_PORT = 5999;
+const DEAF_PORT = 5999;
 export const toDeafPort = (text: string): string =>
   text.replace(/(totem \{\n)/, `$1  interface {\n    linknumber: 0\n    mcastport: ${DEAF_PORT}\n  }\n`);
 

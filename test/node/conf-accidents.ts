@@ -2,7 +2,7 @@
 import { KEYS } from '../../agent/conf/keys.ts';
 
 /** A number from 0 up to, not including, `below`. */
-export type Pick = (below: number) => number;
+type Pick = (below: number) => number;
 
 /** Numbers from a seed (mulberry32). */
 function numbers(seed: number): Pick {

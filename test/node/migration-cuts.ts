@@ -23,7 +23,7 @@ interface Seen {
 /**
  * Recognises how far a migration is, by the journals on the disks of the nodes. Each moment lasts some milliseconds at least.
  */
-export const MOMENTS = {
+const MOMENTS = {
   'the source has noted the migration': ({ source }: Seen) => source !== null,
   'the target has noted the migration': ({ target }: Seen) => target !== null,
   'the machine of the source is gone': ({ isGone, source }: Seen) => isGone && source !== null,

@@ -11,7 +11,7 @@ export interface Faults extends PacketFaults {
   readonly incidents: number;
 }
 
-export interface Workload {
+interface Workload {
   /** Average milliseconds between two bursts of messages of a node. */
   readonly pause: number;
   /** Most messages in a burst. */

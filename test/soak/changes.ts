@@ -164,7 +164,7 @@ async function apply(turn: Turn, key: string, values: readonly [string, string])
 
 let other: string | null = null;
 
-export const CHANGES = {
+const CHANGES = {
   join: { prepare: (cluster, chance) => ensureMembers(cluster, chance, 3), subjects: outsiders, make: joinHost },
   'remove-live': {
     prepare: (cluster, chance) => ensureMembers(cluster, chance, 4),

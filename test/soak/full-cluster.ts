@@ -17,7 +17,8 @@ import { FENCE, FencedNodes } from '../node/fenced-nodes.ts';
 import { until, type Outcome } from '../node/lab-nodes.ts';
 
 /** HA manages the first. The others are on `HOME`, and start with it. */
-export const [HA_VM, LOCAL_VM, CONTAINER, TEMPLATE, CLONE] = [7400, 7401, 7402, 7403, 7404];
+export const HA_VM = 7400;
+const [LOCAL_VM, CONTAINER, TEMPLATE, CLONE] = [7401, 7402, 7403, 7404];
 /** The host that never leaves the cluster. */
 export const HOME = 'pve1';
 export const HOSTS = [HOME, 'pve2', 'pve3', 'spare1'] as const;

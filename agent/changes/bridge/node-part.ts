@@ -27,7 +27,7 @@ export interface Before {
   readonly gateways: readonly string[];
 }
 
-export interface Progress {
+interface Progress {
   readonly state: TrialState;
   /** What the bridge lacks; without a trial, what the card lacks. */
   readonly lacks: readonly string[];

@@ -9,7 +9,7 @@ import type { Card } from './card.ts';
 import { routeCommand } from './files/by-hand.ts';
 import type { Rewrite } from './files/network-file.ts';
 
-export const ROLLBACK_UNIT = 'ringmaster-bridge-rollback.service';
+const ROLLBACK_UNIT = 'ringmaster-bridge-rollback.service';
 export const ROLLBACK_UNIT_FILE = `/etc/systemd/system/${ROLLBACK_UNIT}`;
 export const ROLLBACK_UNIT_LINK = `/etc/systemd/system/sysinit.target.wants/${ROLLBACK_UNIT}`;
 

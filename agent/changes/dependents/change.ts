@@ -74,7 +74,7 @@ const nodesOf = (text: string): readonly ConfNode[] => model(parse(text)).nodeli
 const nameOf = ({ name, nodeId }: ConfNode): string => name ?? `node ${nodeId}`;
 
 /** The addresses that differ on nodes which both files have. */
-export function addressChanges({ after, before }: Pick<ConfStep, 'after' | 'before'>): ShapeChange<'addresses'>[] {
+function addressChanges({ after, before }: Pick<ConfStep, 'after' | 'before'>): ShapeChange<'addresses'>[] {
   const next = nodesOf(after);
   const changes = nodesOf(before).flatMap((old) => {
     const now = next.find(({ nodeId }) => nodeId === old.nodeId);

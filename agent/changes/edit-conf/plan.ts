@@ -22,7 +22,7 @@ import { harmToRing } from '../../rollout/harm-to-ring.ts';
 import type { WithDependents } from '../dependents/change.ts';
 import { waitingEdits, waitingWarning } from './waiting-edits.ts';
 
-export interface PlannedNode {
+interface PlannedNode {
   readonly nodeId: number;
   readonly name: string;
   readonly state: 'member' | 'absent';
@@ -224,7 +224,7 @@ function baseOf({ present, history, digest }: Known, { text, baseDigest, editedM
 
 const ORDER = ['none', 'live', 'rolling-restart', 'whole-restart'] as const;
 
-export function methodOf(changes: readonly PlannedChange[]): ApplyMethod {
+function methodOf(changes: readonly PlannedChange[]): ApplyMethod {
   const worst = changes.reduce((most, { effect }) => Math.max(most, ORDER.indexOf(effect)), 0);
   const effect = ORDER[worst] ?? 'none';
   return effect === 'none' || effect === 'live' ? 'reload' : effect;

@@ -14,7 +14,7 @@ import type { Node } from '../../node/node.ts';
 import { fromBase64, makeFoldersAbove, toBase64, unless } from '../../node/tree/tree-files.ts';
 import { lockIn, lockRefusal } from './locked-guests.ts';
 
-export interface ChangedLines {
+interface ChangedLines {
   readonly removed: readonly string[];
   readonly added: readonly string[];
 }

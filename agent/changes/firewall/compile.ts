@@ -25,7 +25,7 @@ export interface Compiled {
 export type Compile = (texts: FirewallTexts, around: Around) => Promise<Result<Compiled, Mistake>>;
 
 /** The command that the process runs. */
-export const COMPILE_COMMAND = 'firewall-rules';
+const COMPILE_COMMAND = 'firewall-rules';
 const ANSWER_MS = 60_000;
 /** Results to remember: a node asks for its present rules every second, and now and then for former ones. */
 const MAX_KNOWN = 4;

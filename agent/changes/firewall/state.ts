@@ -4,8 +4,6 @@ import type { Flow } from '../../firewall/rules/flows.ts';
 import type { Surroundings } from '../../firewall/rules/surroundings.ts';
 import type { FirewallRefusal } from '../../rollout/kinds/firewall-change.ts';
 
-export type { FirewallRefusal };
-
 /** A file of the firewall in the tree: `firewall/cluster.fw`, `nodes/NODE/host.fw` or `firewall/VMID.fw`. */
 export interface FirewallText {
   readonly path: string;
@@ -50,7 +48,7 @@ export interface OpenFirewallChange {
 }
 
 /** How the last change ended. */
-export interface EndedFirewallChange {
+interface EndedFirewallChange {
   readonly id: string;
   readonly outcome: 'confirmed' | 'reverted' | 'refused';
   readonly reason: string;

@@ -64,7 +64,7 @@ export function checkVotes({ members, quorum }: Pick<EngineStatus, 'members' | '
   );
 }
 
-export const NO_FENCING =
+const NO_FENCING =
   'A node that does not answer may still run its guests. They may start elsewhere only after it was fenced, that is, switched off or restarted for certain: two copies ' +
   'would destroy the disk.';
 

@@ -29,7 +29,7 @@ export interface Findings {
 }
 
 /** A member that is asked whether it sees the new nodes. */
-export interface Onlooker {
+interface Onlooker {
   readonly name: string;
   /** Ids of the nodes that it sees in the ring, each with a vote. Null when it cannot be asked. */
   voters(): Promise<readonly number[] | null>;

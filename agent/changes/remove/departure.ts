@@ -26,7 +26,7 @@ type Verdict = 'separate' | 'return' | 'wait';
  * Decides from the answers of the others whether the node becomes a host of its own, returns, or waits. `removal`: an answer
  * that says that this node was removed. Pure.
  */
-export function verdictOn(
+function verdictOn(
   { isDissolution }: Pick<LeftCluster, 'isDissolution'>,
   answers: readonly News[],
   removal: News | null,

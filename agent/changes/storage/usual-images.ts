@@ -99,7 +99,7 @@ export async function locateImage(
 }
 
 /** Reads both forms of sha256sum(1): "SUM  NAME", with a star for binary files, and "SHA256 (NAME) = SUM". */
-export function checksumIn(list: string, name: string): Checksum | null {
+function checksumIn(list: string, name: string): Checksum | null {
   for (const line of list.split('\n').map((one) => one.trim())) {
     const { file, sum = '' } =
       (/^(?<sum>[0-9a-f]+) +\*?(?<file>.+)$/i.exec(line) ?? /^\w+ \((?<file>.+)\) = (?<sum>[0-9a-f]+)$/i.exec(line))

@@ -246,7 +246,7 @@ async function presentTexts({ engine, tree }: Node): Promise<Text[]> {
   return found.flatMap(({ path, text }) => (text === null ? [] : [{ path, text }]));
 }
 
-export function formatFirewall({ change, guests = [], lastChange, nodes }: FirewallState): string {
+function formatFirewall({ change, guests = [], lastChange, nodes }: FirewallState): string {
   const width = Math.max(...nodes.map(({ node }) => node.length), 0);
   const lines = nodes.map((one) => `${one.node.padEnd(width)}  ${wordsOf(one)}`);
   const withFile = guests.filter(({ hasFile }) => hasFile);

@@ -154,7 +154,7 @@ function formatEvidence(evidence: readonly EvidenceLine[]): string[] {
   });
 }
 
-export function formatIncident({ begin, decide, evidence, remedy, summary }: Incident, isBrief: boolean): string {
+function formatIncident({ begin, decide, evidence, remedy, summary }: Incident, isBrief: boolean): string {
   const details = [
     ...(decide === null ? [] : [`    To decide: ${decide}`]),
     ...(remedy === null ? [] : [`    Remedy: ${remedy}`]),

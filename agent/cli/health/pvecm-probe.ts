@@ -75,7 +75,7 @@ function progressWords(plan: ProbePlan, reports: readonly HostReport[]): string 
 /** Wider tables do not fit a terminal; then only the problems and a summary are shown. */
 const MAX_COLUMNS = 8;
 
-export function formatTest({ plan, result, findings }: TestedNetwork): string {
+function formatTest({ plan, result, findings }: TestedNetwork): string {
   const lines = findings.flatMap(({ severity, message, remedy }) => [
     `${severity === 'error' ? 'PROBLEM' : 'warning'}  ${message}`,
     `         ${remedy?.text ?? ''}`,

@@ -8,7 +8,7 @@ export type Span =
 export type Line = readonly Span[];
 
 /** A row of a table: its first cell, and a line for each other cell. */
-export interface Term {
+interface Term {
   readonly term: Line;
   readonly meaning: readonly Line[];
 }

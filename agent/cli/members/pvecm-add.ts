@@ -17,7 +17,10 @@ import { pinHostKey } from './host-key.ts';
 import { quote } from '../../shell-word.ts';
 import { rootAt, sshTarget, type SshAccess } from './ssh-root.ts';
 
-/** Runs pvecm on the member as root. Resolves to its standard output. `within` puts the command into a longer script. */
+/**
+ * Runs pvecm on the member as root. Resolves to its standard output. `within` puts the command into a longer script.
+ * @public A script in test/node/sudo-account.long.test.ts imports it.
+ */
 export function pvecmOn(
   access: SshAccess,
 ): (args: readonly string[], within?: (command: string) => string) => Promise<string> {

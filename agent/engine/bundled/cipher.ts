@@ -116,8 +116,8 @@ export const cryptoKey = (algorithm: CipherGCMTypes, key: KeyObject): GcmKey => 
 });
 
 /** Bytes. Corosync's limits: at least 1024 bits, and at most the 4096 bytes of knet. */
-export const MIN_KEY_LENGTH = 128;
-export const MAX_KEY_LENGTH = 4096;
+const MIN_KEY_LENGTH = 128;
+const MAX_KEY_LENGTH = 4096;
 
 interface KeyFiles {
   /** /etc/corosync/authkey: encrypts and decrypts. */

@@ -67,7 +67,7 @@ function reloadOf(library: Library): () => Promise<number> {
 
 // --- waiting for the libraries' descriptors on a thread of libuv's pool ---
 
-export interface Waker {
+interface Waker {
   readonly fd: number;
   /** Ends the poll that runs, or the next one. */
   wake(): void;
@@ -76,7 +76,7 @@ export interface Waker {
   close(): void;
 }
 
-export interface Polling {
+interface Polling {
   /** Resolves when one of the descriptors can be read or is broken, or after `timeoutMs`; -1 waits for ever. */
   poll(fds: readonly number[], timeoutMs: number): Promise<void>;
   waker(): Waker;
@@ -86,7 +86,7 @@ const POLLIN = 1;
 /** eventfd(2): EFD_CLOEXEC and EFD_NONBLOCK. */
 const EVENT_FLAGS = 0x80800;
 
-export function pollingOf(koffi: Koffi): Polling {
+function pollingOf(koffi: Koffi): Polling {
   const libc = loadLibc();
   const pollfd = koffi.struct('corosync_pollfd', { fd: 'int', events: 'short', revents: 'short' });
   const poll = libc.func('poll', 'int', [koffi.inout(koffi.pointer(pollfd)), 'ulong', 'int']);

@@ -34,7 +34,7 @@ const question = z.object({
 }) satisfies z.ZodMiniType<WitnessQuestion>;
 
 /** The file in which the witness remembers its votes. */
-export const witnessMemory = z.object({
+const witnessMemory = z.object({
   version: z.number(),
   nodes,
   current: z.nullable(nodes),

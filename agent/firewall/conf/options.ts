@@ -40,7 +40,7 @@ export function readLogLimit(text: string): LogLimit | undefined {
   return enable === '0' ? null : { rate: Number(count), per, burst: Number(burst) };
 }
 
-export const CLUSTER_OPTIONS: readonly OptionFact[] = [
+const CLUSTER_OPTIONS: readonly OptionFact[] = [
   { name: 'enable', about: 'the firewall of the whole cluster', values: FLAG, standard: '0' },
   { name: 'policy_in', about: 'what no rule names, to a node', values: POLICY, standard: 'DROP' },
   { name: 'policy_out', about: 'what no rule names, from a node', values: POLICY, standard: 'ACCEPT' },
@@ -54,7 +54,7 @@ export const CLUSTER_OPTIONS: readonly OptionFact[] = [
   { name: 'ebtables', about: 'rules for bridges', values: FLAG, standard: '1', isIgnored: true },
 ];
 
-export const HOST_OPTIONS: readonly OptionFact[] = [
+const HOST_OPTIONS: readonly OptionFact[] = [
   { name: 'enable', about: 'the firewall of this node', values: FLAG, standard: '1' },
   { name: 'log_level_in', about: 'log what is refused, to the node', values: LOG_LEVELS, standard: 'nolog' },
   { name: 'log_level_out', about: 'log what is refused, from the node', values: LOG_LEVELS, standard: 'nolog' },

@@ -9,7 +9,7 @@ export interface Word extends Range {
 }
 
 /** `policy_in: DROP` */
-export interface Option {
+interface Option {
   readonly key: Word;
   readonly value: Word;
 }
@@ -20,7 +20,7 @@ export interface Alias {
   readonly address: Word;
 }
 
-export interface Member {
+interface Member {
   readonly address: Word;
   /** `! 10.0.0.7` takes this address out of the set, although a network in the set contains it. */
   readonly isExcluded: boolean;
@@ -51,7 +51,7 @@ export interface Group {
   readonly rules: readonly Rule[];
 }
 
-export type SectionKind = 'options' | 'aliases' | 'ipset' | 'group' | 'rules';
+type SectionKind = 'options' | 'aliases' | 'ipset' | 'group' | 'rules';
 
 export interface Section {
   readonly kind: SectionKind;
@@ -63,7 +63,7 @@ export interface Section {
 }
 
 /** A line that cannot be read. */
-export interface Unreadable {
+interface Unreadable {
   readonly at: Word;
   readonly message: string;
 }

@@ -12,9 +12,9 @@ import type { Alias, FirewallFile, Group, IpSet, Rule, Word } from './parse.ts';
 import { ICMP, ICMPV6, readPorts, readProtocol, WITH_PORTS } from './protocols.ts';
 import { byLongestPrefix, type AddressMatch, type SetEntry } from './set-members.ts';
 
-export const ACTIONS = ['ACCEPT', 'DROP', 'REJECT'] as const;
+const ACTIONS = ['ACCEPT', 'DROP', 'REJECT'] as const;
 export type Action = (typeof ACTIONS)[number];
-export const DIRECTIONS = ['in', 'out', 'forward'] as const;
+const DIRECTIONS = ['in', 'out', 'forward'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
 
 export interface Match {
@@ -135,7 +135,7 @@ export function setEntries(names: Names, name: string): SetEntry[] | null {
 }
 
 /** `10.0.0.1,10.0.0.2`, `office`, `+office` */
-export function readAddresses(names: Names, word: Word): Result<AddressMatch, Unknown> {
+function readAddresses(names: Names, word: Word): Result<AddressMatch, Unknown> {
   if (isSdnSet(word.text)) return ok({ within: [], except: [] });
   if (word.text.startsWith('+')) {
     const members = membersOf(names, word.text);

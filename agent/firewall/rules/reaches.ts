@@ -24,7 +24,7 @@ export interface Reached {
   readonly by: Pick<Match, 'file' | 'line'> | null;
 }
 
-export interface NearNetwork {
+interface NearNetwork {
   readonly iface: string;
   /** `10.0.0.0/24` */
   readonly network: string;

@@ -6,7 +6,7 @@ import { constants, createGunzip, createGzip, createZstdCompress, createZstdDeco
 import { DISK_JOB_MS, startProgram } from '../../os/run-program.ts';
 import { firstBytes, readStream } from '../storages/storage-files.ts';
 
-export const COMPRESSIONS = ['none', 'gzip', 'zstd'] as const;
+const COMPRESSIONS = ['none', 'gzip', 'zstd'] as const;
 export type Compression = (typeof COMPRESSIONS)[number];
 
 /** Null for none. */

@@ -23,7 +23,7 @@ export interface StoredDisk {
   readonly size: number;
 }
 
-export interface StoredData {
+interface StoredData {
   readonly disk: StoredDisk;
   /** Offset from the beginning of the disk. Parts that the archive leaves out are zeros. */
   readonly at: number;

@@ -73,7 +73,7 @@ function ipConfigOf(index: number, part: Reading): IpConfig {
 }
 
 /** The file has the keys percent-encoded in one line. The app may send them as they are. */
-export function keysIn(value: string): string[] {
+function keysIn(value: string): string[] {
   const lines = (/\s/.test(value.trim()) ? value : percentDecoded(value)).split(/[\r\n]+/).map((line) => line.trim());
   return lines.filter((line) => line !== '' && !line.startsWith('#'));
 }

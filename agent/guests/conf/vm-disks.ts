@@ -4,7 +4,7 @@ import type { Reading } from './tables/table.ts';
 import { IMAGE_FORMATS } from './tables/vm-table.ts';
 
 const BUSES = ['scsi', 'virtio', 'sata', 'ide'] as const;
-export type DiskBus = (typeof BUSES)[number];
+type DiskBus = (typeof BUSES)[number];
 export type ImageFormat = (typeof IMAGE_FORMATS)[number];
 
 export interface VmDisk {

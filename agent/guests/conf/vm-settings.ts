@@ -23,7 +23,7 @@ export interface VmNetwork {
   readonly mtu: number | null;
 }
 
-export interface VmProcessor {
+interface VmProcessor {
   /** "host", or the name of a model. */
   readonly model: string | null;
   /** Features that are switched on or off, by their names. */

@@ -61,7 +61,7 @@ async function reportedBy(guest: GuestFile, { pid }: LocalGuest, started: string
 }
 
 /** An SSH server speaks first, with a line that begins with "SSH-" (RFC 4253, 4.2). */
-export function answersSsh(host: string, port = SSH_PORT): Promise<boolean> {
+function answersSsh(host: string, port = SSH_PORT): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, signal: AbortSignal.timeout(ANSWERS_WITHIN_MS) });
     let said = '';

@@ -29,7 +29,7 @@ export interface MigrationJournal {
 export type MachineState = 'none' | 'off' | 'paused' | 'running' | 'unknown';
 
 /** Null when the record is not written yet, or when both nodes have done their part and removed it. */
-export type MigrationRecordState = 'open' | 'kept' | 'taken' | null;
+type MigrationRecordState = 'open' | 'kept' | 'taken' | null;
 
 export interface SeenMigration {
   readonly journal: MigrationJournal;
@@ -76,7 +76,7 @@ export type MigrationStep =
  * When the target does not answer for this time, it does not get the guest: the guest starts again at the source, from its own
  * disks. Milliseconds.
  */
-export const TARGET_SILENT_MS = 60_000;
+const TARGET_SILENT_MS = 60_000;
 
 const WAIT: MigrationStep = { kind: 'wait' };
 const KEEP: MigrationStep = { kind: 'keep' };

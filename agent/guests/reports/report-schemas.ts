@@ -6,7 +6,7 @@ const name = z.string().max(255);
 const path = z.string().max(4096);
 const amount = z.number().min(0);
 
-export const guestSnapshot = z.object({
+const guestSnapshot = z.object({
   name,
   /** The snapshot from which it descends. */
   parent: name.nullable(),

@@ -7,7 +7,7 @@ const path = z.string().max(4096);
 const sentence = z.string().max(20_000);
 const bytes = z.number().min(0);
 
-export const storageReport = z.object({
+const storageReport = z.object({
   id: name,
   type: name,
   /** `inactive`: it cannot be used now. `elsewhere`: only other nodes have it. `unsupported`: its type cannot be used. */
@@ -23,7 +23,7 @@ export const storageReport = z.object({
   free: bytes,
 });
 
-export const availableImage = z.object({ name, content: name, title: name });
+const availableImage = z.object({ name, content: name, title: name });
 
 export const nodeStorages = z.object({
   storages: z.array(storageReport),

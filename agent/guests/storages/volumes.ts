@@ -14,7 +14,7 @@ import type { FoundStorage, FoundVolume, GuestMaterial } from '../reports/report
 import { filesOn } from './content.ts';
 import { spaceWhenActive } from './status.ts';
 
-export type VolumeKind = FoundVolume['kind'];
+type VolumeKind = FoundVolume['kind'];
 
 interface Place {
   readonly name: Content;

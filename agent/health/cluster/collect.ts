@@ -25,7 +25,7 @@ interface WitnessVotes {
 }
 
 /** The fields of a node's report (agent/rpc/api.ts) that facts are made from. */
-export interface Report extends ReportedState {
+interface Report extends ReportedState {
   readonly hostname: string;
   /** Empty on a host without our agent. */
   readonly agentVersion?: string;

@@ -21,7 +21,7 @@ export type EngineStateFacts =
   | { readonly kind: 'operational' | 'forming' }
   | { readonly kind: 'outdated' | 'down'; readonly reason: string };
 
-export interface FileSystemFacts {
+interface FileSystemFacts {
   readonly mount: { readonly kind: 'mounted' } | { readonly kind: 'none'; readonly reason: string };
   readonly synced: boolean;
   readonly writability: { readonly kind: 'writable' } | { readonly kind: 'read-only'; readonly reason: string };

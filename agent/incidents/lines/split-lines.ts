@@ -40,6 +40,3 @@ export class LineSplitter {
     this.#rest = '';
   }
 }
-
-/** The text of a small file. */
-export const decodeText = (bytes: Uint8Array): string => new TextDecoder(encodingOf(bytes)).decode(bytes);

@@ -31,7 +31,7 @@ const BY_HAND: readonly (readonly [tool: string, command: string])[] = [
 ];
 
 /** Why Corosync cannot be installed from here and what to do instead; null where apt-get is there. */
-export function whyByHand({ osName, hasProgram }: Pick<Packages, 'osName' | 'hasProgram'>): string | null {
+function whyByHand({ osName, hasProgram }: Pick<Packages, 'osName' | 'hasProgram'>): string | null {
   if (hasProgram('apt-get')) return null;
   const [, command = 'version 3 of the package corosync by hand'] = BY_HAND.find(([tool]) => hasProgram(tool)) ?? [];
   const todo = command.startsWith('"') ? `Type ${command}` : `Install ${command}`;

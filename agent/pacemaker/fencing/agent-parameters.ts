@@ -24,7 +24,7 @@ const KINDS: Readonly<Record<string, FenceParameter['kind']>> = {
 };
 
 /** The metadata does not mark secrets, so their names have to tell. */
-export const isSecret = (name: string): boolean =>
+const isSecret = (name: string): boolean =>
   /passw|secret|token|community|_kg$|key$/.test(name) && !/(script|file|path)$/.test(name);
 
 /** Throws a sentence when the metadata is no XML. */

@@ -29,7 +29,7 @@ export const isArmed = (sbd: Sbd | null): boolean => sbd !== null && sbd.runs &&
 export const cannotBeDisarmed = (timeoutS: number): string =>
   `sbd resets a node ${timeoutS} s after it lost quorum, and cannot be disarmed: it ignores Pacemaker's maintenance mode.`;
 
-export const SWITCH_SBD_OFF =
+const SWITCH_SBD_OFF =
   'To do it all the same, switch sbd off first: set stonith-enabled=false and stonith-watchdog-timeout=0 in Pacemaker, then run "systemctl disable sbd" and restart Corosync on one node after the other.';
 
 /** Tells whether sbd is the reason why a change was refused. */

@@ -7,7 +7,7 @@ const MAJOR = 7;
 const MINOR = 44;
 
 /** The largest WRITE, in bytes. */
-export const MAX_WRITE = 1024 * 1024;
+const MAX_WRITE = 1024 * 1024;
 /** A WRITE of the largest size with its headers, rounded up. */
 export const READ_BUFFER = MAX_WRITE + 64 * 1024;
 

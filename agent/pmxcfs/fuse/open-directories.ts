@@ -24,7 +24,7 @@ interface KernelCache {
   valid: boolean;
 }
 
-export interface HandedDirectory {
+interface HandedDirectory {
   readonly inode: number;
   /** The version that its reader has begun to read. */
   readonly items: readonly (DirectoryItem | undefined)[] | null;

@@ -5,7 +5,7 @@ export const nodeName = z.object({ nodeId: z.number(), name: z.string() });
 export type NamedNode = z.infer<typeof nodeName>;
 
 /** Facts of the record besides the change. */
-export interface AboutRollout {
+interface AboutRollout {
   readonly author: string;
   readonly startedOn: string;
   /** The nodes whose arrival ends it. */

@@ -63,7 +63,7 @@ export function startWith(
   return { text: chosen, record: { ...record, refused: refusal(text, fault, nowMs), starts: null } };
 }
 
-export const refusal = (text: string, { kind, reason, line }: Fault, sinceMs: number): RefusedConf => ({
+const refusal = (text: string, { kind, reason, line }: Fault, sinceMs: number): RefusedConf => ({
   text,
   version: model(parse(text)).totem.configVersion,
   kind,

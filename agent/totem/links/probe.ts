@@ -5,7 +5,7 @@
 import { briefBytes } from '../brief-bytes.ts';
 
 /** `sentAt` is on the sender's clock in milliseconds. The answer returns it unchanged. */
-export interface Ask {
+interface Ask {
   /** `cast`: sent to a multicast group. */
   readonly kind: 'ask' | 'cast';
   readonly id: number;
@@ -14,7 +14,7 @@ export interface Ask {
   readonly bytes: number;
 }
 
-export interface Answer {
+interface Answer {
   readonly kind: 'answer' | 'cast-answer';
   readonly id: number;
   readonly sentAt: number;

@@ -164,12 +164,10 @@ export interface LeftoverCalls {
 }
 
 export type {
-  FirewallRefusal,
   FirewallState,
   FirewallText,
   GuestFirewall,
   NodeFirewall,
-  OpenFirewallChange,
   ReachAnswer,
   ReachQuestion,
 } from '../../../agent/rpc/api.ts';

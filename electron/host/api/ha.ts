@@ -18,7 +18,6 @@ export type {
   HaResource,
   HaRule,
   HaRuleRequest,
-  HaState,
 } from '../../../agent/rpc/api.ts';
 
 export interface ShownResource extends HaResource {

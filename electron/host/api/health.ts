@@ -6,8 +6,8 @@ import type { Explanation } from '../../../agent/incidents/incident.ts';
 import type { FoundLines, LineQuery } from '../../../agent/incidents/nodes/raw-lines.ts';
 import type { ReportContents } from '../../../agent/support-report/collect.ts';
 
-export type { Explanation, FoundLines, LineQuery };
-export type { EvidenceLine, Incident, IncidentCause, RingState } from '../../../agent/incidents/incident.ts';
+export type { Explanation };
+export type { EvidenceLine, Incident, RingState } from '../../../agent/incidents/incident.ts';
 
 export interface CollectedReport {
   readonly id: string;

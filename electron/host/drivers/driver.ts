@@ -46,7 +46,7 @@ export interface StandbyNode {
 }
 
 /** A command that passes on the bytes of VNC through its standard input and output. */
-export interface OpenedScreen {
+interface OpenedScreen {
   readonly command: OpenedCommand;
   readonly password: string | null;
 }

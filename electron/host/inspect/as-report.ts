@@ -200,7 +200,7 @@ function numberOf(text: string | undefined): number | null {
 }
 
 /** The trial on this host as the apply that it is part of; null when it is over. */
-export function openApply({ trial, uptime }: AdoptedFacts): OpenApply | null {
+function openApply({ trial, uptime }: AdoptedFacts): OpenApply | null {
   if (trial?.decided !== 'open' || trial.meta.firewall !== undefined) return null;
   const { confirmWithinMs: _, ...meta } = trial.meta;
   return { ...meta, phase: trial.phase, remainingMs: Math.max(0, trial.deadline - uptime) * 1000 };

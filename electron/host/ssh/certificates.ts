@@ -26,7 +26,7 @@ export interface Certificate {
 }
 
 /** Reads a certificate from its binary form; null when it is none for a user, or of an unknown kind. */
-export function parseCertificate(blob: Buffer): Certificate | null {
+function parseCertificate(blob: Buffer): Certificate | null {
   try {
     const reader = fieldsOf(blob);
     const type = reader.string().toString('latin1');

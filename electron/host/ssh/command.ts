@@ -98,7 +98,7 @@ const CHUNK = 256 * 1024;
  * Writes the input and ends the stream, respecting back-pressure. `onProgress` gets the bytes sent so far. Rejects when
  * the stream breaks.
  */
-export async function send(
+async function send(
   input: Buffer | Readable | undefined,
   output: Writable,
   onProgress?: (bytes: number) => void,

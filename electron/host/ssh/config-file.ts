@@ -4,7 +4,7 @@ import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 
 /** The settings that follow a `Host` or `Match` line, in their order. */
-export interface Section {
+interface Section {
   /**
    * Conditions that must all hold. A file that is included within a section applies only to the hosts of that section.
    */
@@ -88,7 +88,7 @@ function parse(text: string, outer: readonly Condition[], level: number, files: 
 }
 
 /** Splits a line into words, which may stand in quotation marks, up to a comment. */
-export function wordsOf(text: string): string[] {
+function wordsOf(text: string): string[] {
   const words: string[] = [];
   let word: string | null = null;
   let quote = '';

@@ -1,7 +1,7 @@
 /** Matches names against patterns with `*` and `?` (ssh_config(5), PATTERNS). */
 const compiled = new Map<string, RegExp>();
 
-export function matchesPattern(pattern: string, name: string): boolean {
+function matchesPattern(pattern: string, name: string): boolean {
   if (!pattern.includes('*') && !pattern.includes('?')) return pattern === name;
   let expression = compiled.get(pattern);
   if (expression === undefined) {

@@ -105,7 +105,7 @@ const sentenceCase = (name: string): string => {
 };
 
 /** The plain name of a key: `totem.token` is the token timeout. */
-export const nameOfKey = (path: string, name: string): string => NAMES[`${path}.${name}`] ?? sentenceCase(name);
+const nameOfKey = (path: string, name: string): string => NAMES[`${path}.${name}`] ?? sentenceCase(name);
 export const nameOfSetting = ({ path, name, link }: Pick<Setting, 'path' | 'name' | 'link'>): string =>
   link === null ? nameOfKey(path, name) : `Link ${link}: ${nameOfKey(path, name).toLowerCase()}`;
 
@@ -119,7 +119,7 @@ export const unitOf = ({ name }: Pick<Setting, 'name'>): string =>
   MILLISECONDS.has(name) ? 'ms' : name === 'knet_pmtud_interval' ? 's' : name === 'token_warning' ? '%' : '';
 
 /** `805 ms`, `3.65 s`. */
-export const exactTime = (ms: number): string => (ms < 1000 ? `${ms} ms` : `${Number((ms / 1000).toFixed(2))} s`);
+const exactTime = (ms: number): string => (ms < 1000 ? `${ms} ms` : `${Number((ms / 1000).toFixed(2))} s`);
 
 /** The facts that the words depend on. */
 export interface Situation {
@@ -139,10 +139,10 @@ export function situationOf(text: string, dialect: Dialect): Situation {
 }
 
 /** Time until a node that stopped answering is noticed, and until the others go on without it. */
-export const tokenWords = ({ timers: { token, consensus } }: Situation): string =>
+const tokenWords = ({ timers: { token, consensus } }: Situation): string =>
   `A dead node is noticed after ${exactTime(token)}. The cluster goes on without it after ${exactTime(token + consensus)} at most.`;
 
-export function encryptionWords({ conf }: Situation): string {
+function encryptionWords({ conf }: Situation): string {
   const { cipher, hash } = encryptionOf(conf.totem);
   if (cipher !== 'none') return `Packets are encrypted and signed (${cipher}, ${hash}).`;
   if (hash !== 'none') return `Packets are signed (${hash}), but not encrypted: others on the network can read them.`;
@@ -194,7 +194,7 @@ export function votesWords({ conf: { nodelist, quorum }, dialect }: Situation): 
   return `${sum} Only ${spare.map(nameOfNode).join(' or ')} may fail.`;
 }
 
-export function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): string {
+function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation): string {
   if (nodelist.length !== 2) return `Only for clusters of exactly two nodes. This one has ${nodelist.length}.`;
   if (!quorum.twoNode) return 'Off: if one of the two nodes fails, the other is read-only.';
   const [first = '', second = ''] = nodelist.toSorted((a, b) => (a.nodeId ?? 0) - (b.nodeId ?? 0)).map(nameOfNode);
@@ -203,7 +203,7 @@ export function twoNodeWords({ conf: { nodelist, quorum }, dialect }: Situation)
     : 'Either node goes on alone. If only the network between them fails, both do: use fencing.';
 }
 
-export function waitForAllWords({ conf: { nodelist, quorum } }: Situation): string {
+function waitForAllWords({ conf: { nodelist, quorum } }: Situation): string {
   const all = nodelist.length === 2 ? 'both nodes' : `all ${nodelist.length} nodes`;
   return quorum.waitForAll
     ? `After a start of the whole cluster, it is read-only until ${all} have met.`

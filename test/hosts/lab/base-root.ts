@@ -14,7 +14,7 @@ import { endsWithUs } from './ends-with-us.ts';
 
 const CACHE = '/var/cache/ringmaster/hosts';
 
-export const CODENAMES = { 12: 'bookworm', 13: 'trixie' } as const;
+const CODENAMES = { 12: 'bookworm', 13: 'trixie' } as const;
 export type Debian = keyof typeof CODENAMES;
 
 /** All tests of a run get the same release, so that a fresh machine builds only one. In a landing the commit chooses it. */

@@ -8,7 +8,7 @@ import { createRequire } from 'node:module';
 import { constants as os } from 'node:os';
 import type Koffi from 'koffi';
 
-export const ROOT = '/etc/pve';
+const ROOT = '/etc/pve';
 export const MIB = 1024 * 1024;
 
 /** One row of the table. `run` returns the outcome in the format of `expected`. */

@@ -13,7 +13,7 @@ export interface Provoked {
 }
 
 /** `open`: the true cause is named beside another one, with what would decide. */
-export type Verdict = 'right' | 'open' | 'wrong';
+type Verdict = 'right' | 'open' | 'wrong';
 
 export interface Judged {
   readonly fault: string;

@@ -2,7 +2,7 @@
 import type { MachineState, MigrationEnds, MigrationJournal } from '../../../agent/guests/migration/migration-steps.ts';
 import type { Chance } from '../../../electron/simulator/chance.ts';
 
-export interface Disk {
+interface Disk {
   /** The version of the guest's data; null for a copy that was never finished. */
   readonly data: number | null;
 }

@@ -42,7 +42,7 @@ export interface Look {
 }
 
 /** The nodes that have stored an operation at the moment of its answer. */
-export interface Stored {
+interface Stored {
   /** Votes of the nodes whose disks have the operation, whether they run or not. */
   readonly votes: number;
   readonly expected: number;

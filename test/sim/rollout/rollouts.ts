@@ -24,7 +24,7 @@ import { RolloutCluster, type WatchedOptions } from './cluster.ts';
 import { digest } from './keys.ts';
 import { OFF_MS, type Fault } from './options.ts';
 
-export const confWith = (transport: string): string =>
+const confWith = (transport: string): string =>
   newConf({
     clusterName: 'c',
     transport,
@@ -49,7 +49,7 @@ const GUEST = 'nodes/n3/lxc/100.conf';
 const FACTS = { name: '', disk: null, running: 1, agent: '1' };
 
 /** A change that people make without a command. `make` resolves when they have done their part. */
-export interface ByHand {
+interface ByHand {
   readonly kind: 'by-hand';
   /** The file that the cluster must have afterwards; null where a rollout decides. */
   readonly after: string | null;

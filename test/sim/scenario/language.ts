@@ -32,7 +32,7 @@ export type Outcome =
   | { readonly kind: 'cause'; readonly cause: RingCause['kind']; readonly node: NodeId }
   | { readonly kind: 'version' | 'delivered'; readonly node: NodeId; readonly count: number };
 
-export interface Statement {
+interface Statement {
   /** The number of the line, from 1. */
   readonly line: number;
   readonly at: number;

@@ -6,7 +6,7 @@ import type { Explanation } from '../../../agent/incidents/incident.ts';
 import { asFiles, textsIn } from '../../node/incidents/judge.ts';
 
 /** Corosync logs this after each ring. A log that has it was not filtered. */
-export const SYNCED = '  [MAIN  ] Completed service synchronization, ready to provide service.';
+const SYNCED = '  [MAIN  ] Completed service synchronization, ready to provide service.';
 
 export const BEGIN_MS = Date.UTC(2026, 5, 10, 13, 0, 0);
 

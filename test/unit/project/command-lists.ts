@@ -7,7 +7,7 @@ interface ListedOption {
   readonly default?: unknown;
 }
 
-export interface ListedCommand {
+interface ListedCommand {
   readonly arguments: readonly string[];
   readonly options: readonly ListedOption[];
   /** The exit codes that the help names. */

@@ -1,7 +1,7 @@
 /** Finds out which distribution a root holds: from os-release(5), else from older files, else from the container's ostype. */
 import type { RootFiles } from './root-files.ts';
 
-export type Kind = 'debian' | 'ubuntu' | 'alpine' | 'rhel' | 'fedora' | 'suse' | 'arch';
+type Kind = 'debian' | 'ubuntu' | 'alpine' | 'rhel' | 'fedora' | 'suse' | 'arch';
 
 export interface Distribution {
   /** Null for a distribution that we do not know. */

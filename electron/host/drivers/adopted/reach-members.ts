@@ -17,7 +17,7 @@ export interface Expected {
 }
 
 /** `refused`: a machine is there, and it refuses SSH. `other`: it has the host keys of another machine. */
-export type Answering = 'expected' | 'refused' | 'other' | 'nobody';
+type Answering = 'expected' | 'refused' | 'other' | 'nobody';
 
 /** These options keep ssh(1) from adding a key or making a folder. */
 const KNOCK =
@@ -25,7 +25,7 @@ const KNOCK =
 
 const KEYS = 'ssh-keyscan -T 3';
 
-export function knockScript(addresses: readonly string[]): string {
+function knockScript(addresses: readonly string[]): string {
   const targets = addresses.map(quote).join(' ');
   return `for one in ${targets}; do (
   ! ping -c 1 -W 2 "$one" >/dev/null 2>&1 || echo "ping $one"
@@ -38,7 +38,7 @@ exit 0`;
 }
 
 /** Reads the output of knockScript. */
-export function whoAnswers(output: string, { address, keys }: Expected): Answering {
+function whoAnswers(output: string, { address, keys }: Expected): Answering {
   const lines = output.split('\n');
   const after = (start: string): string[] =>
     lines.flatMap((line) =>

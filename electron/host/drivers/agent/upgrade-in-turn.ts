@@ -144,7 +144,7 @@ async function whyNotServing(nodes: readonly UpgradedNode[]): Promise<string | n
 }
 
 /** Says why a node is not in the ring or accepts no writes; null when it is in service. Pure. */
-export function whyNotInService(name: string, { engine, fileSystem }: NodeReport): string | null {
+function whyNotInService(name: string, { engine, fileSystem }: NodeReport): string | null {
   if (engine?.state.kind !== 'operational') return `${name} is not in the ring.`;
   if (!engine.quorum.quorate) return `${name} has no quorum.`;
   const absent = engine.members.find(({ state }) => state === 'absent');
@@ -160,7 +160,7 @@ const quorumNeeds = (name: string): string =>
   `Without ${name} the others have no quorum, so writes to /etc/pve pause while its agent restarts. To upgrade it all the same, choose "Reinstall the agent" in its menu under Hosts.`;
 
 /** Why the others cannot go on without this node, by the report of one of them; null when they can. Pure. */
-export function whyNotWithout(name: string, nodeId: number, other: NodeReport | undefined): string | null {
+function whyNotWithout(name: string, nodeId: number, other: NodeReport | undefined): string | null {
   const engine = other?.engine ?? null;
   if (engine === null) return quorumNeeds(name);
   const ring = engine.members.filter(({ state }) => state === 'member');

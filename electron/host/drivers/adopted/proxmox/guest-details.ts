@@ -66,7 +66,7 @@ export const guestDetails: ClusterDriver['guestDetails'] = async ({ fleet }, clu
 };
 
 /** The columns of `pvesm status` begin with name, type and status (pvesm(1)). */
-export const backupsScript = ({ node, vmid }: NamedGuest): string =>
+const backupsScript = ({ node, vmid }: NamedGuest): string =>
   `storages=$(limited 20 pvesm status --content backup </dev/null) || exit 1
 for id in $(echo "$storages" | awk 'NR > 1 && $3 != "disabled" { print $1 }'); do
   printf '\\f%s\\n' "$id"

@@ -32,7 +32,7 @@ const memberOf = ({ nodes }: Pick<Survey, 'nodes'>): string => nodes[0]?.link.en
  * Checks whether root can log in at a member. Otherwise pvecm would ask for a password, and nobody is at its terminal. The
  * member's host key may be unknown here: the join adds it, and not this check.
  */
-export async function loginCheck(survey: Pick<Survey, 'nodes'>, host: TrialHost): Promise<Check> {
+async function loginCheck(survey: Pick<Survey, 'nodes'>, host: TrialHost): Promise<Check> {
   const member = memberOf(survey);
   return loginResult(await host.shell(loginScript(member), 30_000), host.name, member);
 }
@@ -63,7 +63,7 @@ export function loginResult(said: string, name: string, member: string): Check {
   return { ...check, state: 'fail', detail };
 }
 
-export interface ProxmoxAddition {
+interface ProxmoxAddition {
   readonly survey: Survey;
   readonly name: string;
   /** Given explicitly, because pvecm would take the lowest free number, which may have been that of a removed node. */
@@ -74,7 +74,7 @@ export interface ProxmoxAddition {
 }
 
 /** pvecm(1): run on the new node. Since Proxmox VE 6 a link is `--link0`, before it was `-ring0_addr`. */
-export async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, watch: Watch): Promise<void> {
+async function joinProxmox(addition: ProxmoxAddition, host: TrialHost, watch: Watch): Promise<void> {
   const { survey, name, nodeId, addresses, version } = addition;
   const member = memberOf(survey);
   const old = Number.parseInt(version ?? '6', 10) < 6;

@@ -59,7 +59,7 @@ export interface FormerNode {
   readonly corosync: 'runs' | 'starts-at-boot' | 'quorate' | 'masked' | 'separated' | 'unknown';
 }
 
-export type Cleaning =
+type Cleaning =
   | { readonly kind: 'on-member' | 'on-former-node'; readonly script: string }
   | { readonly kind: 'remove-lines'; readonly path: string; readonly lines: readonly string[] };
 

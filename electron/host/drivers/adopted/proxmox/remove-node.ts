@@ -93,7 +93,7 @@ export function guestsLeft(guests: readonly Guest[], name: string): string | nul
 }
 
 /** Says what the removal would do. Rejects with why it cannot be done. Changes nothing. */
-export async function planProxmoxRemoval(survey: Survey, nodeId: number, name: string): Promise<RemovalPlan> {
+async function planProxmoxRemoval(survey: Survey, nodeId: number, name: string): Promise<RemovalPlan> {
   const why = whyNotRemoved(survey, nodeId, name);
   if (why !== null) throw new Error(why);
   const [first] = survey.nodes;

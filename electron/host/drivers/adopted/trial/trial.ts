@@ -86,7 +86,7 @@ const DISARM_STEP = {
 export const NOT_EVERY_NODE_TOOK_PART = 'Not every node took part.';
 
 /** Arms every node. When one cannot, those that are armed are let go and nothing is changed. */
-export async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promise<RunningTrial> {
+async function armTrial(survey: Survey, request: TrialRequest, say: Say): Promise<RunningTrial> {
   const { plan, confirmWithinMs, without = [], quorumComesLater = false, disarm = null } = request;
   const proxmox = survey.manager === 'proxmox';
   // A node that is not in the ring keeps its old file, as the plan says.
@@ -157,7 +157,7 @@ function settingsOf({ settings }: RunningTrial, nodeId: number): RollbackTimerSe
 }
 
 /** Puts the file on every node. */
-export async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
+async function installTrial(trial: RunningTrial, say: Say): Promise<void> {
   const { nodes, before, survey, after } = trial;
   if (survey.manager !== 'proxmox') {
     await onAll(nodes, async ({ host, nodeId, name }) => {
@@ -182,7 +182,7 @@ export async function installTrial(trial: RunningTrial, say: Say): Promise<void>
 }
 
 /** Brings it into effect: by a reload, or by restarts. */
-export async function effectTrial(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
+async function effectTrial(trial: RunningTrial, say: Say, signal: AbortSignal): Promise<void> {
   const { nodes, meta, survey } = trial;
   const { id, method } = meta;
   if (method === 'reload') {
@@ -209,7 +209,7 @@ export async function effectTrial(trial: RunningTrial, say: Say, signal: AbortSi
 }
 
 /** Every node runs what the file asks for, and all of them are in one ring. */
-export async function readBackTrial(trial: RunningTrial, say: Say): Promise<void> {
+async function readBackTrial(trial: RunningTrial, say: Say): Promise<void> {
   const withinMs = EFFECT_S[trial.meta.method] * 1000;
   await until(withinMs, () => notRunning(trial, trial.nodes));
   await until(withinMs, () => ringNotWhole(trial));
