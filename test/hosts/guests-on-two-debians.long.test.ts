@@ -105,7 +105,10 @@ describe('a cluster with Debian 12 and 13', { skip }, () => {
     assert.doesNotMatch(await next.run('qm pending 101'), /^new /m);
     await next.run('qm stop 101 && qm set 101 --machine q35 && qm set 200 --delete machine');
     await old.cutPower();
+    const isAlone = async (): Promise<boolean> => /Quorate: +No/.test((await next.attempt('pvecm status')).stdout);
+    assert.ok(await until(isAlone, 60_000, 300));
     await next.run('pvecm expected 1');
+    assert.ok(await until(async () => (await next.attempt('touch /etc/pve/alone')).code === 0, 60_000, 300));
     await next.run('qm start 200');
     assert.equal(await machineOf(next, 200), 'pc-i440fx-7.2', 'a node that is away still counts');
     await next.run('qm stop 200 && pvecm delnode hp1 && qm start 200 && qm start 101');
