@@ -26,9 +26,10 @@ export const whyNoCorosyncLab =
 
 /**
  * Shell command: enters the mount, and fails while no pmxcfs serves it. An entry in /proc/mounts does not prove that:
- * another mount of ours keeps the folder closed (agent/pmxcfs/fuse/mountpoint.ts).
+ * another mount of ours keeps the folder closed (agent/pmxcfs/fuse/mountpoint.ts). The number is FUSE_SUPER_MAGIC, whose name
+ * differs between releases of stat(1).
  */
-export const IN_THE_MOUNT = 'cd /etc/pve && [ "$(stat -f -c %T .)" = fuseblk ]';
+export const IN_THE_MOUNT = 'cd /etc/pve && [ "$(stat -f -c %t .)" = 65735546 ]';
 
 /** From the boot of a formed cluster until it has quorum, on a busy machine. */
 const FORMED_MS = 60_000;
