@@ -2,8 +2,7 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
-import type { BuildOptions } from 'esbuild';
+import { build, type BuildOptions } from 'esbuild';
 import { OPTIONAL_MODULES } from './bundled-programs.ts';
 import { buildDemo } from './demo.ts';
 import { project } from './project.ts';

@@ -1,13 +1,10 @@
 /** How the window behaves on the user's desktop: it remembers its place, asks before it closes, and tells about trouble. */
 import { join } from 'node:path';
-import { Notification, app, dialog, nativeImage, screen } from 'electron';
-import type { BrowserWindow } from 'electron';
-import { areChanging, look, withDot, withoutMarkup } from './attention.ts';
-import type { SeenClusters } from './attention.ts';
+import { Notification, app, dialog, nativeImage, screen, type BrowserWindow } from 'electron';
+import { areChanging, look, withDot, withoutMarkup, type SeenClusters } from './attention.ts';
 import { closingQuestion } from './closing.ts';
 import type { Snapshot } from './host/api.ts';
-import { placeOn, readPlace, savePlace } from './window-place.ts';
-import type { Rectangle } from './window-place.ts';
+import { placeOn, readPlace, savePlace, type Rectangle } from './window-place.ts';
 
 /** Beside this file's bundle (build/electron-shell.ts). */
 export const ICON = join(import.meta.dirname, 'icon.png');

@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { TooltipProvider } from 'reka-ui';
-import { computed, defineAsyncComponent } from 'vue';
-import type { Component } from 'vue';
+import { computed, defineAsyncComponent, type Component } from 'vue';
 import TrialBar from './apply/TrialBar.vue';
 import { silentSince } from './connection/freshness.ts';
 import { useConsoles } from './console/consoles.ts';
@@ -19,8 +18,7 @@ import Overlays from './palette/Overlays.vue';
 import OperationsBar from './operation/OperationsBar.vue';
 import { helpOpen } from './routing/overlays.ts';
 import { lazyScreen } from './ui/lazy-screen.ts';
-import { route } from './routing/route.ts';
-import type { Screen } from './routing/route.ts';
+import { route, type Screen } from './routing/route.ts';
 import { useAlarm } from './shell/alarm.ts';
 import AppDialogs from './shell/AppDialogs.vue';
 import MissingCluster from './shell/MissingCluster.vue';

@@ -213,3 +213,5 @@ export interface GroupEngine extends Engine {
 export class EngineDown extends Error {
   override readonly name = 'EngineDown';
 }
+
+export const nameOfMember = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;

@@ -32,7 +32,7 @@ function textOf(message: unknown): string {
 }
 
 /** JSON.stringify turns an Error into `{}`, which would lose the message of a failed call. */
-const errorAsData = (_key: string, value: unknown): unknown =>
+export const errorAsData = (_key: string, value: unknown): unknown =>
   value instanceof Error ? { name: value.name, message: value.message } : value;
 
 /** Reads a message of birpc. Restores the Error in its answer to a failed call, which is in `e`. */

@@ -18,6 +18,7 @@ import {
 } from '../engine/bundled/udp/socket-calls.ts';
 import { interfaceIndex } from '../engine/bundled/udp/link-sockets.ts';
 import { cannotListen } from '../engine/bundled/udp/udp-socket.ts';
+import { int32 } from '../engine/bundled/udp/native-socket.ts';
 
 /** Numbers of Linux's system calls, the same on x64 and arm64. */
 const [AF_INET, AF_INET6, SOCK_RAW, IPPROTO_UDP, MSG_DONTWAIT, CLOCK_REALTIME] = [2, 10, 3, 17, 0x40, 0];
@@ -139,12 +140,6 @@ function giveRoom(calls: SystemCalls, fd: number): void {
 
 /** Milliseconds since 1970, by the clock that also stamps packets. */
 export const openClock = async (): Promise<() => number> => (await libc()).clockMs;
-
-const int32 = (value: number): Uint8Array => {
-  const bytes = Buffer.alloc(4);
-  bytes.writeInt32LE(value);
-  return bytes;
-};
 
 /** Rejects with a sentence, for instance when another process has the port. */
 export async function openTestSocket(plan: TestSocketPlan): Promise<TestSocket> {

@@ -5,7 +5,7 @@ import { addNodeToCluster, undoAddNode } from '../changes/join/add-node.ts';
 import { confirmApply, endedApplies, planConf, rollBackApply, startApply } from '../changes/edit-conf/apply.ts';
 import { createBridge, expectBridge, planBridge } from '../changes/bridge/create-bridge.ts';
 import { answerReach } from '../changes/firewall/answer-reach.ts';
-import { confirmFirewall, startFirewall, undoFirewall } from '../changes/firewall/apply.ts';
+import { confirmFirewall, rollBackFirewall, startFirewall } from '../changes/firewall/apply.ts';
 import { storedFirewall, type FirewallTrial } from '../changes/firewall/stored-rules.ts';
 import { surroundingsFinder } from '../changes/firewall/open-firewall.ts';
 import { firewallState } from '../changes/firewall/read-state.ts';
@@ -302,7 +302,7 @@ export function agentServer(layout: NodeLayout, events: () => AgentEvents): Agen
     firewall: () => firewallState(node, firewallTrial, surroundings),
     applyFirewall: (operation, request) => operate(operation, (watcher) => startFirewall(node, request, watcher)),
     confirmFirewall: (author) => confirmFirewall(node, author, firewallTrial),
-    undoFirewall: (author) => undoFirewall(node, author),
+    undoFirewall: (author) => rollBackFirewall(node, author),
     reaches: (question) => answerReach(node, surroundings, question),
     ...haCalls(node, operate),
     planBridge: (request) => planBridge(node, layout, request),

@@ -380,7 +380,7 @@ export interface BackendApi
    * Begins or ends the standby of a node: while it lasts the app gives no alarm when the node is down. High availability
    * of Proxmox VE or Pacemaker moves what it runs there to other nodes.
    */
-  maintain(clusterId: string, nodeId: number, begins: boolean): Promise<void>;
+  setStandby(clusterId: string, nodeId: number, begins: boolean): Promise<void>;
   /** Asks the nodes for everything that the page cannot know about stopping this node. Changes nothing. */
   askBeforeStop(clusterId: string, nodeId: number): Promise<StopDetails>;
   /** Plans this host as the witness of the cluster, without changing anything. Rejects with the reason when it is impossible. */
@@ -486,7 +486,7 @@ export interface BackendApi
   /** Confirms the trial through a new connection, which proves that there is still a way in. Resolves to a sentence. */
   confirmFirewall(clusterId: string): Promise<string>;
   /** Rolls back the trial. Resolves to a sentence when every node is back. */
-  undoFirewall(clusterId: string): Promise<string>;
+  rollBackFirewall(clusterId: string): Promise<string>;
   /** Tells whether a connection from this address would reach this port of this node. */
   reaches(clusterId: string, question: ReachQuestion): Promise<ReachAnswer>;
 

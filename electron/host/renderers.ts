@@ -1,8 +1,8 @@
 /** Connected pages: pushes them the state, and serves their validated calls. */
-import { createBirpc } from 'birpc';
-import type { BirpcReturn } from 'birpc';
+import { createBirpc, type BirpcReturn } from 'birpc';
 import type { BackendApi, HostEvent, BackendEvents, Snapshot } from './api.ts';
 import { checkedApi } from './calls/guarded-api.ts';
+import { errorAsData } from '../../agent/os/json-lines.ts';
 
 /** The connection to one page; each message is a JSON document. */
 export interface RendererChannel {
@@ -148,10 +148,6 @@ export class Renderers {
 
 /** The page is gone. */
 const ignore = (): void => undefined;
-
-/** JSON.stringify makes `{}` of an Error. */
-const errorAsData = (_key: string, value: unknown): unknown =>
-  value instanceof Error ? { name: value.name, message: value.message } : value;
 
 /** An invalid message becomes an answer to an unknown call, which birpc ignores. */
 function asMessage(line: string): unknown {

@@ -4,11 +4,9 @@ import { messageOf } from '../../agent/result.ts';
 import { allowanceMs } from '../../agent/engine/allowance.ts';
 import type { AgentEvents, NodeReport } from '../../agent/rpc/api.ts';
 import { bootstrapAgent } from '../host/agent/bootstrap.ts';
-import { openAgent } from '../host/agent/client.ts';
-import type { AgentClient } from '../host/agent/client.ts';
+import { openAgent, type AgentClient } from '../host/agent/client.ts';
 import { joinHosts, requestOf } from '../host/drivers/agent/join.ts';
-import { openConnection } from '../host/ssh/connection.ts';
-import type { SshConnection } from '../host/ssh/connection.ts';
+import { openConnection, type SshConnection } from '../host/ssh/connection.ts';
 import type { LabNode, LabStatus } from './lab.ts';
 import { model, parse } from '../../agent/conf/index.ts';
 

@@ -2,8 +2,7 @@
  * Serialises changes of a lab. The lock is an abstract Unix socket (unix(7)): the kernel releases it when the process
  * ends, so nothing stale can remain.
  */
-import { connect, createServer } from 'node:net';
-import type { Server, Socket } from 'node:net';
+import { connect, createServer, type Server, type Socket } from 'node:net';
 
 /**
  * Runs the work while holding the lock. While another process holds it, `onWait` is called once with a description of

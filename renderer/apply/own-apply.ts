@@ -1,6 +1,5 @@
 /** Whether a change of the cluster's corosync.conf, or of its firewall, is being applied or on trial. */
-import { computed, ref, watch } from 'vue';
-import type { ComputedRef } from 'vue';
+import { computed, ref, watch, type ComputedRef } from 'vue';
 import { useFleet } from '../stores/fleet.ts';
 
 export function useOwnApply(what: 'apply-conf' | 'apply-firewall'): {

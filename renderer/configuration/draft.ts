@@ -1,6 +1,5 @@
 /** The corosync.conf that is being edited: the opened file, the edited text, its problems and its differences. */
-import { computed, ref, shallowRef, watch } from 'vue';
-import type { ComputedRef, Ref, ShallowRef } from 'vue';
+import { computed, ref, shallowRef, watch, type ComputedRef, type Ref, type ShallowRef } from 'vue';
 import { dialectOfEngine } from '../../agent/conf/engines.ts';
 import {
   editProblems,
@@ -16,8 +15,7 @@ import {
   type PlannedChange,
 } from '../../agent/conf/index.ts';
 import type { ClusterView, OpenedConf } from '../../electron/host/api.ts';
-import { draftKey } from '../drafts/drafts.ts';
-import type { Drafts, Draft as StoredDraft } from '../drafts/drafts.ts';
+import { draftKey, type Drafts, type Draft as StoredDraft } from '../drafts/drafts.ts';
 
 export interface Draft {
   /** The file as it was opened; null until then. */

@@ -1,11 +1,9 @@
 /** The desktop's back end as one object with the calls of BackendApi. Reconnects when the connection is lost. */
 import { asError } from './call.ts';
-import { createBirpc } from 'birpc';
-import type { BirpcReturn } from 'birpc';
+import { createBirpc, type BirpcReturn } from 'birpc';
 import { shallowRef } from 'vue';
 import type { BackendApi, BackendEvents } from '../../electron/host/api.ts';
-import { openTransport } from './transport.ts';
-import type { Transport } from './transport.ts';
+import { openTransport, type Transport } from './transport.ts';
 
 type BackendConnection =
   /** The first attempt, before anything is shown. */

@@ -1,6 +1,5 @@
 /** The busy state and the error of a call, for a form or a screen that shows both. */
-import { ref, shallowRef } from 'vue';
-import type { Ref, ShallowRef } from 'vue';
+import { ref, shallowRef, type Ref, type ShallowRef } from 'vue';
 
 export interface Call {
   readonly busy: Ref<boolean>;

@@ -3,8 +3,7 @@ import { defineStore } from 'pinia';
 import { shallowRef, watch } from 'vue';
 import { demoRunOf } from '../routing/address.ts';
 import { useFleet } from '../stores/fleet.ts';
-import { openDrafts, type Stored } from './drafts.ts';
-import type { Draft, DraftText } from './drafts.ts';
+import { openDrafts, type Stored, type Draft, type DraftText } from './drafts.ts';
 
 /** The name of a draft ends with its key, which begins with the encoded id of its cluster. */
 const isOfDemo = (name: string): boolean =>

@@ -20,8 +20,7 @@ import ConflictDialog from './ConflictDialog.vue';
 import { modeWords } from '../connection/decode.ts';
 import { languageOf } from '../editor/file-languages.ts';
 import { isFirewallFile, ownerOfFile } from '../words/firewall-words.ts';
-import { useOpenFile } from './open-file.ts';
-import type { FilePlace } from './open-file.ts';
+import { useOpenFile, type FilePlace } from './open-file.ts';
 
 const { place, entry, writer, change, readOnly, keepsHistory, entries } = defineProps<{
   place: FilePlace;

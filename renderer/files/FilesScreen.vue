@@ -18,13 +18,11 @@ import ScreenFrame from '../ui/ScreenFrame.vue';
 import SelectInput from '../ui/SelectInput.vue';
 import { readOnlyWords } from '../words/cluster-words.ts';
 import DeleteDialog from './DeleteDialog.vue';
-import { fileEntries, isStored } from './file-menu.ts';
-import type { FileDialog, FileMenuContext } from './file-menu.ts';
+import { fileEntries, isStored, type FileDialog, type FileMenuContext } from './file-menu.ts';
 import FileEditor from './FileEditor.vue';
 import FileTree from './FileTree.vue';
 import FileHistoryDialog from './FileHistoryDialog.vue';
-import { servesFiles, useListings } from './listings.ts';
-import type { FileNode } from './listings.ts';
+import { servesFiles, useListings, type FileNode } from './listings.ts';
 import NameDialog from './NameDialog.vue';
 import UploadDialog from './UploadDialog.vue';
 

@@ -1,11 +1,9 @@
 /** The opened folders of /etc/pve, read from one host and kept current: only the pages that are on the screen. */
-import { computed, ref, shallowRef, watch } from 'vue';
-import type { ComputedRef, Ref } from 'vue';
+import { computed, ref, shallowRef, watch, type ComputedRef, type Ref } from 'vue';
 import type { HostView, PageQuery, TreeEntry } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
-import { entryIn, PAGE, parentOf, Rows } from './rows.ts';
-import type { PagedFolder, Row } from './rows.ts';
+import { entryIn, PAGE, parentOf, Rows, type PagedFolder, type Row } from './rows.ts';
 
 export interface FileNode {
   /** Relative to /etc/pve. */

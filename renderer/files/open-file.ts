@@ -3,11 +3,9 @@ import { computed, onScopeDispose, shallowRef, watch } from 'vue';
 import type { ComputedRef, ShallowRef, WritableComputedRef } from 'vue';
 import { backend } from '../connection/backend.ts';
 import { asError } from '../connection/call.ts';
-import { draftKey } from '../drafts/drafts.ts';
-import type { DraftText } from '../drafts/drafts.ts';
+import { draftKey, type DraftText } from '../drafts/drafts.ts';
 import { useDrafts } from '../drafts/store.ts';
-import { base64OfText, bytesOf, contentsOf, digestOf } from '../connection/decode.ts';
-import type { Contents } from '../connection/decode.ts';
+import { base64OfText, bytesOf, contentsOf, digestOf, type Contents } from '../connection/decode.ts';
 import { errnoOf, errnoWords, readErrorWords } from '../words/file-words.ts';
 
 export interface FilePlace {

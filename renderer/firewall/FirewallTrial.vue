@@ -20,7 +20,7 @@ const PHASES = {
     :remaining-ms="open.remainingMs"
     :at-ms="open.atMs"
     :keep="() => backend.confirmFirewall(cluster.id)"
-    :roll-back="() => backend.undoFirewall(cluster.id)"
+    :roll-back="() => backend.rollBackFirewall(cluster.id)"
   >
     <template #question>
       Every node of {{ cluster.name }} has the new firewall rules. Can you still reach everything you need?

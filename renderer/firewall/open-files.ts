@@ -1,6 +1,5 @@
 /** The files of the firewall of one cluster, opened when they are first needed. An edit of each is kept until it is applied or discarded. */
-import { computed, effectScope, onScopeDispose, shallowReactive, watch } from 'vue';
-import type { ComputedRef } from 'vue';
+import { computed, effectScope, onScopeDispose, shallowReactive, watch, type ComputedRef } from 'vue';
 import type { FirewallText } from '../../electron/host/api.ts';
 import { useDrafts } from '../drafts/store.ts';
 import { useOpenFile, type OpenFile } from '../files/open-file.ts';

@@ -7,10 +7,9 @@ import Banner from '../ui/Banner.vue';
 import Button from '../ui/Button.vue';
 import Dialog from '../ui/Dialog.vue';
 import TextField from '../ui/TextField.vue';
-import { useDialogs } from '../stores/dialogs.ts';
+import { useDialogs, type HostForm } from '../stores/dialogs.ts';
 import { useFleet } from '../stores/fleet.ts';
 import { emptyForm, formOf, hostOf, hostProblems, splitAddress } from './host-form.ts';
-import type { HostForm } from '../stores/dialogs.ts';
 
 const { known = {}, changedId = null } = defineProps<{
   /** Values that are known already, when a node of a known cluster is added. */

@@ -5,8 +5,7 @@ import { useGuests } from '../stores/guests.ts';
 import Name from '../ui/Name.vue';
 import { count, latency } from '../words/time.ts';
 import DownWords from './DownWords.vue';
-import { CARD } from './geometry.ts';
-import type { Density } from './geometry.ts';
+import { CARD, type Density } from './geometry.ts';
 import NodeMark from './NodeMark.vue';
 import type { NodeFacts } from './node-facts.ts';
 

@@ -1,10 +1,8 @@
 <script setup lang="ts">
 import { computed, onBeforeUnmount, useTemplateRef, watch } from 'vue';
 import { reducedMotion } from '../design/environment.ts';
-import { BETWEEN_LINES, around, chord, hops, pathOf, round } from './geometry.ts';
-import type { RingLayout, Size } from './geometry.ts';
-import { linkNames, wholeBreaks } from '../words/member-links.ts';
-import type { BrokenPair } from '../words/member-links.ts';
+import { BETWEEN_LINES, around, chord, hops, pathOf, round, type RingLayout, type Size } from './geometry.ts';
+import { linkNames, wholeBreaks, type BrokenPair } from '../words/member-links.ts';
 
 const { layout, nodeIds, live, links, broken, size, tone, turning, failing } = defineProps<{
   layout: RingLayout;

@@ -1,9 +1,9 @@
 /** The facts about a node that cards, rows and marks show. Pure. */
 import type { ClusterMember, ClusterView, LinkStatus, MemberDown, ShownReport } from '../../electron/host/api.ts';
 import type { Tone } from '../words/host-words.ts';
-import { linkNames, linksToBlame } from '../words/member-links.ts';
-import type { BrokenPair } from '../words/member-links.ts';
+import { linkNames, linksToBlame, type BrokenPair } from '../words/member-links.ts';
 import { shortNames } from './short-names.ts';
+import { sentence } from '../words/health-words.ts';
 
 /** Only plain values, so that two can be compared: what has not changed is not drawn again. */
 export interface NodeFacts {
@@ -132,9 +132,6 @@ const QUIET = ['quiet', 'Standby'] as const;
 
 /** Cuts the details and the step that helps, because a card has no room for them. */
 const causeIn = (why: string): string => why.replace(/[:;] .*$/s, '');
-
-const sentence = (clause: string): string =>
-  `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${/[.!?]$/.test(clause) ? '' : '.'}`;
 
 /** The new facts, but the former object where nothing has changed, so that Vue leaves its component alone. */
 export function keepSame(former: readonly NodeFacts[], fresh: readonly NodeFacts[]): readonly NodeFacts[] {

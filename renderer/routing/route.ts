@@ -1,8 +1,7 @@
 /** The present address: the URL's fragment. */
 import { computed, shallowRef } from 'vue';
 import { showAbout } from './overlays.ts';
-import { demoRunOf, SCREENS, fragmentOf, parseAddress } from './address.ts';
-import type { Address, Screen } from './address.ts';
+import { demoRunOf, SCREENS, fragmentOf, parseAddress, type Address, type Screen } from './address.ts';
 
 export type { Screen } from './address.ts';
 

@@ -1,6 +1,5 @@
 /** The tasks of the log as the screen shows them: the newest page is read again and again, older ones on demand. */
-import { onScopeDispose, shallowRef, watch } from 'vue';
-import type { Ref, ShallowRef } from 'vue';
+import { onScopeDispose, shallowRef, watch, type Ref, type ShallowRef } from 'vue';
 import type { Task } from '../../electron/host/api.ts';
 import { backend } from '../connection/backend.ts';
 import { useCall } from '../connection/call.ts';

@@ -4,16 +4,16 @@ import { onScopeDispose, ref } from 'vue';
 import { route } from '../routing/route.ts';
 import { isPasting, openText, takeDrop } from './dropped-logs.ts';
 import PasteLogs from './PasteLogs.vue';
+import { isDialogOpen } from '../ui/shortcuts.ts';
 
 /** Takes log files that are dropped anywhere on the window, and text that is pasted on the Timeline. */
 const over = ref(false);
 
-const hasDialog = (): boolean => document.querySelector('[role="dialog"][data-state="open"]') !== null;
 /** Two pages and some dialogs take files for themselves. */
 const isMine = ({ dataTransfer }: DragEvent): boolean =>
   dataTransfer?.types.includes('Files') === true &&
   !['configuration', 'files'].includes(route.value.screen) &&
-  !hasDialog();
+  !isDialogOpen();
 
 function drag(event: DragEvent): void {
   over.value = isMine(event);
@@ -30,7 +30,7 @@ function drop(event: DragEvent): void {
 function paste({ clipboardData, target }: ClipboardEvent): void {
   const text = clipboardData?.getData('text/plain') ?? '';
   const isField = target instanceof Element && target.closest('input, textarea') !== null;
-  if (route.value.screen === 'timeline' && !isField && !hasDialog() && text.trim() !== '') openText(text);
+  if (route.value.screen === 'timeline' && !isField && !isDialogOpen() && text.trim() !== '') openText(text);
 }
 
 const listening = new AbortController();

@@ -3,8 +3,7 @@ import { computed } from 'vue';
 import Name from '../ui/Name.vue';
 import { count } from '../words/time.ts';
 import DownWords from '../ring/DownWords.vue';
-import { sorted } from '../ring/node-facts.ts';
-import type { NodeFacts } from '../ring/node-facts.ts';
+import { sorted, type NodeFacts } from '../ring/node-facts.ts';
 
 /** The nodes with a problem that the ring has no room to tell, the worst first. */
 const { nodes } = defineProps<{ nodes: readonly NodeFacts[] }>();

@@ -14,7 +14,7 @@ const name = computed(() => member.value?.name ?? `node ${nodeId}`);
 /** High availability that moves what runs on the node. */
 const manager = computed(() => cluster.value?.capabilities.standbyBy ?? null);
 
-const begin = (): Promise<void> => backend.maintain(clusterId, nodeId, true);
+const begin = (): Promise<void> => backend.setStandby(clusterId, nodeId, true);
 </script>
 
 <template>

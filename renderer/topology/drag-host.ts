@@ -1,6 +1,5 @@
 /** Drags free hosts onto the ring, with any pointer device. For the keyboard there is the "Join…" button. */
-import { onBeforeUnmount, shallowRef } from 'vue';
-import type { Ref, ShallowRef } from 'vue';
+import { onBeforeUnmount, shallowRef, type Ref, type ShallowRef } from 'vue';
 
 interface HostDrag {
   readonly ids: readonly string[];

@@ -88,7 +88,7 @@ export function nodeEntries(cluster: ClusterView, member: ClusterMember): MenuEn
             run: () =>
               maintenanceMs === null
                 ? dialogs.open({ kind: 'standby', clusterId: cluster.id, nodeId })
-                : void toasts.attempt('Could not end the standby', () => backend.maintain(cluster.id, nodeId, false)),
+                : void toasts.attempt('Could not end the standby', () => backend.setStandby(cluster.id, nodeId, false)),
           },
         ];
   return [

@@ -1,6 +1,5 @@
 /** Ring or list: chosen by the user, for small and for large clusters separately; otherwise by the number of nodes. */
-import { computed, ref } from 'vue';
-import type { ComputedRef } from 'vue';
+import { computed, ref, type ComputedRef } from 'vue';
 
 export type TopologyView = 'ring' | 'list';
 

@@ -1,7 +1,6 @@
 <script setup lang="ts">
 import { LoaderCircle } from '@lucide/vue';
-import { computed, ref } from 'vue';
-import type { Component } from 'vue';
+import { computed, ref, type Component } from 'vue';
 
 type Handler = (event: MouseEvent) => unknown;
 

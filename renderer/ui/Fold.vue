@@ -1,6 +1,5 @@
 <script setup lang="ts">
-import { ref } from 'vue';
-import type { Component } from 'vue';
+import { ref, type Component } from 'vue';
 import FoldMark from './FoldMark.vue';
 
 /** Several things of one kind as one line, which opens on click. */

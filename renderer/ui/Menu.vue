@@ -1,5 +1,5 @@
 <script lang="ts">
-import type { Component } from 'vue';
+import { type Component, computed } from 'vue';
 
 /** One line of a menu. */
 export type MenuEntry =
@@ -21,7 +21,6 @@ export type MenuEntry =
 
 <script setup lang="ts">
 import { Check } from '@lucide/vue';
-import { computed } from 'vue';
 import {
   ContextMenuContent,
   ContextMenuItem,

@@ -5,8 +5,7 @@ import { useFleet } from '../stores/fleet.ts';
 import { useToasts } from '../stores/toasts.ts';
 import type { MenuEntry } from './Menu.vue';
 import { fragmentOf, linkOf } from '../routing/address.ts';
-import { route } from '../routing/route.ts';
-import type { Target } from '../routing/route.ts';
+import { route, type Target } from '../routing/route.ts';
 
 /** Without a target, the address of what is shown now, with the operation beside it. */
 export function copyAddress(target: Target | null = null): void {

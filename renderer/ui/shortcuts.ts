@@ -67,4 +67,4 @@ function isTaken(key: string, target: EventTarget | null): boolean {
 }
 
 /** All our dialogs are modal. The editor has others, which have no such state. */
-const isDialogOpen = (): boolean => document.querySelector('[role="dialog"][data-state="open"]') !== null;
+export const isDialogOpen = (): boolean => document.querySelector('[role="dialog"][data-state="open"]') !== null;

@@ -140,7 +140,7 @@ export function culprit({ members }: ClusterView): ClusterMember | null {
   return bad.length === 1 ? (bad[0] ?? null) : null;
 }
 
-const sentence = (clause: string): string =>
+export const sentence = (clause: string): string =>
   `${clause.charAt(0).toUpperCase()}${clause.slice(1)}${/[.!?]$/.test(clause) ? '' : '.'}`;
 
 export const SEVERITY_WORDS = { error: 'error', warning: 'warning', info: 'note' };

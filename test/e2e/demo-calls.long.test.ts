@@ -72,14 +72,14 @@ test('a port that the network does not pass breaks the ring, and each node rolls
 test('a standby is stored in the cluster, and ends for the app when somebody else ends it', async () => {
   const standby = () => demo.cluster().members[2]?.maintenanceMs ?? null;
   const file = 'ringmaster/standby/3.json';
-  await demo.api.maintain(demo.cluster().id, 3, true);
+  await demo.api.setStandby(demo.cluster().id, 3, true);
   await demo.waitFor('the standby', () => demo.cluster().members[2]?.standby !== undefined);
   const stored = await demo.read('demo1', file);
   assert.match(stored, /^\{"format":1,"nodeId":3,/);
   await demo.api.removeFile(demo.hostId('demo1'), file, hash('sha256', stored));
   await demo.waitFor('its end', () => standby() === null);
-  await demo.api.maintain(demo.cluster().id, 3, true);
-  await demo.api.maintain(demo.cluster().id, 3, false);
+  await demo.api.setStandby(demo.cluster().id, 3, true);
+  await demo.api.setStandby(demo.cluster().id, 3, false);
   await demo.waitFor('its second end', () => standby() === null);
 });
 
@@ -113,7 +113,7 @@ test('what needs a real machine is refused with a sentence', async () => {
 test('it stores nothing, does not mix with a real host, and is new after a reset', async () => {
   const { id } = demo.cluster();
   await demo.api.markCluster(id, { colour: 'red', readOnly: false });
-  await demo.api.maintain(id, 2, true);
+  await demo.api.setStandby(id, 2, true);
   assert.deepEqual(readdirSync(demo.home), []);
 
   // This server hangs up, so that the host stays unreachable.

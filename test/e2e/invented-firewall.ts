@@ -19,7 +19,10 @@ import type {
 } from '../../electron/host/api.ts';
 import type { InventedFiles } from './invented-files.ts';
 
-type FirewallCalls = Pick<BackendApi, 'firewall' | 'applyFirewall' | 'confirmFirewall' | 'undoFirewall' | 'reaches'>;
+type FirewallCalls = Pick<
+  BackendApi,
+  'firewall' | 'applyFirewall' | 'confirmFirewall' | 'rollBackFirewall' | 'reaches'
+>;
 
 /** The address from which an administrator has logged in. */
 export const LOGGED_IN_FROM = '10.10.10.250';
@@ -135,7 +138,7 @@ export function inventedFirewall(
       change(clusterId, null);
       return 'Every node keeps the new rules.';
     },
-    undoFirewall: async (clusterId) => {
+    rollBackFirewall: async (clusterId) => {
       change(clusterId, null);
       return 'Every node has its old rules again.';
     },

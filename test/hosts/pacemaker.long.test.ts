@@ -53,8 +53,8 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
   let hp2: Host;
 
   const cluster = (): ClusterView | undefined => app.snapshot().clusters.find(({ name }) => name === 'virt');
-  const maintain = (host: Host, begins: boolean): Promise<void> =>
-    app.api.maintain(cluster()?.id ?? assert.fail('the app shows no cluster'), host.number, begins);
+  const setStandby = (host: Host, begins: boolean): Promise<void> =>
+    app.api.setStandby(cluster()?.id ?? assert.fail('the app shows no cluster'), host.number, begins);
   const runsOn = async (host: Host): Promise<void> => {
     const located = (): Promise<string> =>
       host.attempt('crm_resource --resource dummy --locate').then((ran) => ran.stdout);
@@ -96,7 +96,7 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
     assert.deepEqual(pacemaker, { moves: [{ resource: 'dummy', to: to.name }], stops: [] });
     await app.api.pauseHa(id, true);
     assert.ok((await app.api.haState(id)).isPaused);
-    await assert.rejects(maintain(from, true), /HA is in maintenance mode/);
+    await assert.rejects(setStandby(from, true), /HA is in maintenance mode/);
     await app.api.pauseHa(id, false);
     assert.ok(!(await app.api.haState(id)).isPaused);
   });
@@ -112,20 +112,20 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
 
   test('the resource moves away, and can return afterwards', async () => {
     const locate = 'crm_resource --resource dummy --locate';
-    await maintain(hp1, true);
+    await setStandby(hp1, true);
     assert.match(await hp1.run(locate), /running on: hp2/);
-    await maintain(hp1, false);
-    await maintain(hp2, true);
+    await setStandby(hp1, false);
+    await setStandby(hp2, true);
     assert.match(await hp1.run(locate), /running on: hp1/);
-    await maintain(hp2, false);
+    await setStandby(hp2, false);
   });
 
   test('a resource that Pacemaker does not move is named, and the standby can be ended', async () => {
     const managed = 'crm_resource --resource dummy --meta --set-parameter is-managed --parameter-value';
     await hp1.run(`${managed} false`);
-    await assert.rejects(maintain(hp1, true), /hp1 still runs dummy, which Pacemaker does not manage/);
+    await assert.rejects(setStandby(hp1, true), /hp1 still runs dummy, which Pacemaker does not manage/);
     assert.ok(cluster()?.members.find(({ name }) => name === 'hp1')?.maintenanceMs);
-    await maintain(hp1, false);
+    await setStandby(hp1, false);
     await hp1.run(`${managed} true`);
   });
 
@@ -143,10 +143,10 @@ describe('standby of a node with Pacemaker', { skip: whyNoHosts() }, () => {
   test('a standby of the administrator stays, and the only other node keeps its resource', async () => {
     const standby = 'crm_attribute --node hp2 --name standby';
     await hp1.run(`${standby} --update on`);
-    await maintain(hp2, true);
-    await maintain(hp2, false);
+    await setStandby(hp2, true);
+    await setStandby(hp2, false);
     assert.equal(await hp1.run(`${standby} --query --quiet`), 'on\n');
-    await assert.rejects(maintain(hp1, true), /Pacemaker has no other node for what hp1 runs/);
+    await assert.rejects(setStandby(hp1, true), /Pacemaker has no other node for what hp1 runs/);
     assert.equal(cluster()?.members.find(({ name }) => name === 'hp1')?.maintenanceMs, null);
     await runsOn(hp1);
   });

@@ -270,15 +270,15 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   test('HA migrates the guests of a node away while the node is in standby', async () => {
     const member = () => on.cluster.members.find(({ name }) => name === 'pve2');
     show('pause', 4);
-    await assert.rejects(on.app.api.maintain(on.cluster.id, 2, true), /HA is in maintenance mode/);
+    await assert.rejects(on.app.api.setStandby(on.cluster.id, 2, true), /HA is in maintenance mode/);
     assert.equal(member()?.maintenanceMs, null);
     show('maintenance', 0);
-    const begun = on.app.api.maintain(on.cluster.id, 2, true);
+    const begun = on.app.api.setStandby(on.cluster.id, 2, true);
     await says(/^Queued/);
     show('maintenance', 8);
     await begun;
     assert.ok(member()?.maintenanceMs);
-    const ended = on.app.api.maintain(on.cluster.id, 2, false);
+    const ended = on.app.api.setStandby(on.cluster.id, 2, false);
     await says(/^Queued/);
     show('maintenance', -1);
     await ended;

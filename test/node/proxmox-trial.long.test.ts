@@ -187,7 +187,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
       ]);
       const reopened = (): Promise<string> => hosts.run('pve3', perl(`print((${connect}) ? "open" : "closed")`));
       assert.equal(await reopened(), 'closed');
-      await on.app.api.undoFirewall(on.cluster.id);
+      await on.app.api.rollBackFirewall(on.cluster.id);
       await isOver();
       assert.equal(await reopened(), 'open');
     } finally {
@@ -285,7 +285,7 @@ describe('Proxmox VE', { skip: whyNoCorosyncLab, timeout: 600_000 }, () => {
     write('pve2', FILE, theirs);
     await until('their file', 5_000, () => everywhere(theirs));
     await assert.rejects(on.app.api.confirmFirewall(on.cluster.id), /is not the file on trial/);
-    assert.match(await on.app.api.undoFirewall(on.cluster.id), /Somebody has changed firewall\/cluster\.fw since/);
+    assert.match(await on.app.api.rollBackFirewall(on.cluster.id), /Somebody has changed firewall\/cluster\.fw since/);
     assert.ok(everywhere(theirs));
   });
 

@@ -20,7 +20,7 @@ import { FENCE_DEVICES, HA, SBD } from './ha-and-fencing.ts';
 const guestsOn = async (facts: Facts, name: string): Promise<number[]> =>
   (await facts.guests()).filter(({ node }) => node === name).map(({ vmid }) => vmid);
 
-const keepRunning = async (_change: unknown, facts: Facts): Promise<Said[]> =>
+const guestsStayUp = async (_change: unknown, facts: Facts): Promise<Said[]> =>
   (await facts.guests()).length === 0 ? [] : follows('They keep running. None can be changed while /etc/pve waits.');
 
 async function guestsOfRenamed({ from, to }: ShapeChange<'rename-node'>, facts: Facts): Promise<Said[]> {
@@ -81,9 +81,9 @@ const GUESTS: Dependent = {
     ...unconcernedBy('addresses', 'bridge', 'join', 'key', 'witness'),
     // They keep running, and the tree may not answer while the engine is broken.
     ...unconcernedBy('restart'),
-    conf: (step, facts) => (step.restarts ? keepRunning(step, facts) : []),
-    engine: keepRunning,
-    upgrade: keepRunning,
+    conf: (step, facts) => (step.restarts ? guestsStayUp(step, facts) : []),
+    engine: guestsStayUp,
+    upgrade: guestsStayUp,
     'rename-node': guestsOfRenamed,
     'rename-cluster': async (_change, { guests }) =>
       (await guests()).some(({ kind }) => kind === 'vm') ? follows('Machines keep their UUIDs and MAC addresses.') : [],

@@ -159,7 +159,7 @@ async function writeFiles({ tree }: Pick<Node, 'tree'>, { files }: FirewallChang
 }
 
 /** Resolves to a sentence when every node has its old rules. */
-export async function undoFirewall(node: Node, author: string): Promise<string> {
+export async function rollBackFirewall(node: Node, author: string): Promise<string> {
   const rollout = await lastRollout(node.tree);
   const asked = { by: author, reason: `${author} took it back` };
   if (!isOfFirewall(rollout) || !isOpen(rollout) || !(await requestRollback(node, rollout.id, asked)))

@@ -4,7 +4,7 @@ import { isIPv6 } from 'node:net';
 import { DATACENTER_FILE } from '../../conf/datacenter.ts';
 import { machineScript, readMachine, withPrefixes } from '../../conf/index.ts';
 import { listed } from '../../conf/named-node.ts';
-import type { MemberStatus } from '../../engine/engine.ts';
+import { type MemberStatus, nameOfMember } from '../../engine/engine.ts';
 import { flowWords, lostNames, namesOfFlows, ownFlows, type Flow, type FlowFacts } from '../../firewall/rules/flows.ts';
 import { CEPH_FILE } from '../../firewall/rules/service-flows.ts';
 import type { TreeAccess } from '../../node/node.ts';
@@ -24,8 +24,6 @@ export interface FlowSources {
   /** All addresses of each node. */
   readonly addresses: readonly (readonly [node: string, addresses: readonly string[]])[];
 }
-
-export const nameOfMember = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;
 
 export async function flowSources(tree: TreeAccess, members: readonly MemberStatus[]): Promise<FlowSources> {
   const facts = await allFacts(tree);

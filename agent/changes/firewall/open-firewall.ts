@@ -1,7 +1,7 @@
 /** The firewall of the node that this process runs on. */
 import { existsSync } from 'node:fs';
 import { DATACENTER_FILE, isInNetwork, readMigration } from '../../conf/datacenter.ts';
-import type { EngineStatus } from '../../engine/engine.ts';
+import { type EngineStatus, nameOfMember } from '../../engine/engine.ts';
 import { witnessedClusters } from '../../engine/witness/server.ts';
 import { bootId } from '../../os/boot-id.ts';
 import type { NodeLayout } from '../../os/layout.ts';
@@ -19,16 +19,16 @@ import type { TreeAccess } from '../../node/node.ts';
 import { installByApt } from '../../node/packages/apt-get.ts';
 import { nodePackages } from '../../node/packages/node-packages.ts';
 import { readOrNull } from '../../node/tree/tree-files.ts';
+import { monotonicMs } from '../../os/monotonic.ts';
 import { compileApart, judgeApart } from './compile.ts';
 import { SurroundingsFinder } from './find-surroundings.ts';
 import { FirewallPart, type FirewallPartPorts } from './firewall-part.ts';
 import { storedFirewall, forgetRules, rulesDisk } from './stored-rules.ts';
 import { nftKernel, noKernel } from './kernel.ts';
-import { beginProof, flowSources, nameOfMember } from './new-flows.ts';
+import { beginProof, flowSources } from './new-flows.ts';
 import { NodeRules } from './node-rules.ts';
 import { startTimeIn } from './new-way-in.ts';
 import { sshSessions } from './ssh-sessions.ts';
-import { monotonicMs } from '../../os/monotonic.ts';
 
 const TICK_MS = 1_000;
 /** Exists on a host that is the witness of a cluster on Corosync (corosync-qnetd-certutil(8)). */

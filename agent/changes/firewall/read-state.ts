@@ -1,5 +1,5 @@
 /** The firewall of all nodes, as they tell it in the tree. */
-import type { EngineStatus } from '../../engine/engine.ts';
+import { type EngineStatus, nameOfMember } from '../../engine/engine.ts';
 import { flowsForEditor, type Flow } from '../../firewall/rules/flows.ts';
 import { isOpen, stageOf, type NodeFacts, type Rollout } from '../../rollout/record.ts';
 import { allFacts, lastRollout } from '../../rollout/store.ts';
@@ -9,7 +9,7 @@ import { isOfFirewall, warningsOf } from './apply.ts';
 import type { Around } from './compile.ts';
 import type { SurroundingsFinder } from './find-surroundings.ts';
 import { ownServiceFlows } from './judge-on-node.ts';
-import { flowSources, nameOfMember } from './new-flows.ts';
+import { flowSources } from './new-flows.ts';
 import { trialLeftMs, type FirewallTrial } from './stored-rules.ts';
 import { guestFirewalls } from './of-guests.ts';
 import type { FirewallState, NodeFirewall, OpenFirewallChange } from './state.ts';

@@ -1,6 +1,5 @@
 /** Decides how a node enters the nodelist: with which id, and with which address on each link that the members use. Pure. */
-import { isInSubnet } from '../../conf/address.ts';
-import { specialOf } from '../../conf/address.ts';
+import { isInSubnet, specialOf } from '../../conf/address.ts';
 import type { CorosyncConf } from '../../conf/index.ts';
 import type { OwnAddress } from '../../os/network-addresses.ts';
 import { err, ok, type Result } from '../../result.ts';

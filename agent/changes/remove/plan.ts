@@ -1,7 +1,7 @@
 /** Plans the removal of nodes, and describes it before anything is changed. Pure. */
 import { counted } from '../../counted.ts';
 import { fitDevice, removeKey, removeNode } from '../../conf/index.ts';
-import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
+import { type EngineStatus, type MemberStatus, nameOfMember } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
 import { loweredVotes, mayGoOnElsewhere } from '../../rollout/harm-to-ring.ts';
 import { waitingEdits, waitingWarning } from '../edit-conf/waiting-edits.ts';
@@ -69,12 +69,14 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
   const leaving = chosen.value;
   const [first] = leaving;
   if (first === undefined) return err('name the node to remove');
-  const nodes = leaving.map((one) => ({ nodeId: one.nodeId, name: nameOf(one), state: one.state }));
+  const nodes = leaving.map((one) => ({ nodeId: one.nodeId, name: nameOfMember(one), state: one.state }));
   if (status.members.length === 1)
-    return err(`${nameOf(first)} is the last node. "pvecm leave" makes it a host of its own, and ends the cluster.`);
+    return err(
+      `${nameOfMember(first)} is the last node. "pvecm leave" makes it a host of its own, and ends the cluster.`,
+    );
   const local = leaving.find((one) => one.local);
   if (local !== undefined && leaving.length > 1)
-    return err(`${nameOf(local)} is this node: it cannot leave together with others`);
+    return err(`${nameOfMember(local)} is this node: it cannot leave together with others`);
   const text = withoutNodes(present, leaving);
   if (!text.ok) return err(`corosync.conf: ${text.error}`);
   const applied = planApply(
@@ -91,7 +93,7 @@ export function planRemoval(known: RemovalKnown, wanted: readonly string[]): Res
     apply: applied.value,
     plan: {
       nodeId: first.nodeId,
-      name: nameOf(first),
+      name: nameOfMember(first),
       state: first.state,
       nodes,
       isLocal: first.local,
@@ -135,8 +137,6 @@ function membersNamed(status: EngineStatus, wanted: readonly string[]): Result<M
   }
   return ok(status.members.filter((one) => found.has(one)));
 }
-
-const nameOf = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;
 
 function withoutNodes(present: string, leaving: readonly MemberStatus[]): Result<string, string> {
   let text = present;

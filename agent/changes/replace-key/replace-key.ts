@@ -1,6 +1,6 @@
 /** `pvecm rekey`: a rollout that replaces the cluster's key while the cluster runs. */
 import { BUNDLED, type EngineKind } from '../../conf/engines.ts';
-import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
+import { type EngineStatus, type MemberStatus, nameOfMember } from '../../engine/engine.ts';
 import { changeableConf } from '../edit-conf/apply.ts';
 import { answerLines } from '../dependents/answer-words.ts';
 import { consentOfDependents } from '../dependents/ask.ts';
@@ -77,7 +77,7 @@ export async function replaceKey(self: Node, request: RekeyRequest, watcher: Wat
     const begun = await newKeyRollout({ node: self, tree: self.tree, status, author: request.author, key, present });
     const digest = digestOfKey(key);
     say(`the new key is ${fingerprint(digest)}`);
-    return { digest, rollout: begun, without: left.map(nameOf) };
+    return { digest, rollout: begun, without: left.map(nameOfMember) };
   });
   self.log('notice', `${request.author} asks for a new cluster key: ${fingerprint(digest)}`);
   const back = { id: 'back', title: 'Have every node forget the new key', command: 'pvecm rekey --cancel' };
@@ -122,8 +122,6 @@ async function encryptedStatus(node: Node): Promise<EngineStatus> {
   return status;
 }
 
-const nameOf = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;
-
 /** The nodes that are left out. Rejects when others are away, or one of them is in the ring. */
 function leftOut({ members }: EngineStatus, words: readonly string[]): MemberStatus[] {
   const left = words.map((word) => {
@@ -132,7 +130,7 @@ function leftOut({ members }: EngineStatus, words: readonly string[]): MemberSta
     if (found.state === 'member') throw new Error(`${word} is in the ring: it takes the new key itself`);
     return found;
   });
-  const away = members.filter((member) => member.state === 'absent' && !left.includes(member)).map(nameOf);
+  const away = members.filter((member) => member.state === 'absent' && !left.includes(member)).map(nameOfMember);
   if (away.length === 0) return left;
   throw new Error(
     `${away.join(' and ')} cannot take a new key now: not in the ring. Start it first, or say --without ${away.join(' ')} ` +
@@ -150,7 +148,7 @@ async function untilOneKey({ clock, engine, tree }: Node, signal: AbortSignal): 
   await waitFor({ clock }, signal, FORGET_MS, 'the last replacement of the key did not come to its end', async () => {
     const facts = await allFacts(tree);
     const ring = (engine.status()?.members ?? []).filter(({ state }) => state === 'member');
-    const late = ring.filter(({ nodeId }) => (facts.get(nodeId)?.keys?.length ?? 1) > 1).map(nameOf);
+    const late = ring.filter(({ nodeId }) => (facts.get(nodeId)?.keys?.length ?? 1) > 1).map(nameOfMember);
     return late.length === 0 ? { found: null } : { missing: `${late.join(', ')} still has two keys` };
   });
 }
@@ -166,7 +164,7 @@ async function untilForgotten({ clock, engine, tree }: Node, digest: string, sig
     });
     if (late.length === 0) return [];
     const away = late.filter(({ state }) => state === 'absent');
-    if (away.length > 0 || clock.monotonic() > end) return (away.length > 0 ? away : late).map(nameOf);
+    if (away.length > 0 || clock.monotonic() > end) return (away.length > 0 ? away : late).map(nameOfMember);
   }
 }
 

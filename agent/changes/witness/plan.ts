@@ -1,7 +1,7 @@
 /** Decides whether a cluster can have a witness, and describes the change before it is made. Pure. */
 import { counted } from '../../counted.ts';
 import { deviceOf, hasHalves, withDevice, withoutDevice } from '../../conf/index.ts';
-import type { EngineStatus, MemberStatus } from '../../engine/engine.ts';
+import { type EngineStatus, type nameOfMember } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
 
 export interface WitnessRequest {
@@ -10,8 +10,6 @@ export interface WitnessRequest {
   /** Set the witness up also for an odd number of votes, where the nodes can decide without it. */
   readonly force: boolean;
 }
-
-const nameOf = ({ name, nodeId }: MemberStatus): string => name ?? `node ${nodeId}`;
 
 /** The new corosync.conf; null when this witness is set up already. */
 export function withWitness(
@@ -32,7 +30,7 @@ export function withWitness(
   const away = status.members.filter(({ state }) => state === 'absent');
   if (away.length > 0) {
     return err(
-      `${away.map(nameOf).join(' and ')} is not in the ring and could not be told of the witness: start it, or remove it first`,
+      `${away.map(nameOfMember).join(' and ')} is not in the ring and could not be told of the witness: start it, or remove it first`,
     );
   }
   if (!hasHalves(present) && !force) {

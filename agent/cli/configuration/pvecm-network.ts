@@ -15,7 +15,7 @@ import {
 } from '../../changes/addresses-and-names/carry-out.ts';
 import { answerLines } from '../../changes/dependents/answer-words.ts';
 import { authorOf } from '../../node/node.ts';
-import { agreed } from '../terminal.ts';
+import { agreed, complain, print } from '../terminal.ts';
 import {
   answer,
   ANSWER_MS,
@@ -24,7 +24,6 @@ import {
   type JsonOption,
   type PvecmContext,
 } from '../pvecm-context.ts';
-import { complain, print } from '../terminal.ts';
 
 interface ChangeOptions extends JsonOption {
   readonly dryRun?: boolean;

@@ -3,7 +3,7 @@ import { readFileSync, realpathSync } from 'node:fs';
 import { basename, relative } from 'node:path';
 import { type Command, Option } from 'commander';
 import { answerReach } from '../../changes/firewall/answer-reach.ts';
-import { confirmFirewall, startFirewall, undoFirewall } from '../../changes/firewall/apply.ts';
+import { confirmFirewall, startFirewall, rollBackFirewall } from '../../changes/firewall/apply.ts';
 import { sshdPorts } from '../../changes/firewall/find-surroundings.ts';
 import { CLUSTER_FILE, hostFile } from '../../changes/firewall/firewall-part.ts';
 import { storedFirewall, type FirewallTrial } from '../../changes/firewall/stored-rules.ts';
@@ -143,7 +143,7 @@ export function addFirewallCommands(program: Command, context: PvecmContext): vo
     .addOption(jsonOption)
     .action(async (options: JsonOption) => {
       await context.clusterStatus();
-      const words = await undoFirewall(node, authorOf(node));
+      const words = await rollBackFirewall(node, authorOf(node));
       answer(options, { outcome: 'reverted', words }, `${words}\n`);
     });
 

@@ -1,6 +1,5 @@
 /** The commands of qm and pct that print settings and states, and change nothing. */
-import type { Option } from 'commander';
-import { Argument, type Command } from 'commander';
+import { type Option, Argument, type Command } from 'commander';
 import { readGuest } from '../../guests/conf/guest-conf.ts';
 import { pendingOptions, pendingText, type PendingOption } from '../../guests/conf/pending.ts';
 import { findSnapshot } from '../../guests/conf/snapshots.ts';

@@ -190,7 +190,7 @@ async function migrateUnmanaged(
  * Tells Pacemaker that the guest should run. Call it after starting an HA guest directly: an earlier `qm stop` has left
  * target-role=Stopped, and Pacemaker would stop the guest again.
  */
-export async function keepRunning({ vmid }: Pick<GuestFile, 'vmid'>): Promise<void> {
+export async function markStarted({ vmid }: Pick<GuestFile, 'vmid'>): Promise<void> {
   const id = haGuest(vmid)?.resource.id;
   if (id !== undefined) await setMeta(id, 'target-role', null);
 }

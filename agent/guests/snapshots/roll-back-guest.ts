@@ -8,7 +8,7 @@ import { whyNotAlone, whyUnreadable } from '../deletion/may-delete.ts';
 import { readAgain, whileLocked } from '../gate/edit-guest.ts';
 import { stepThroughGate } from '../gate/gate.ts';
 import { storagesOf, type GuestFile, type NamedGuest, nameOf } from '../guest-files.ts';
-import { keepRunning } from '../ha/ha-aware.ts';
+import { markStarted } from '../ha/ha-aware.ts';
 import { whileUnmanaged } from '../ha/leave-alone.ts';
 import { ensureGuestService } from '../service/ensure-service.ts';
 import { startGuest } from '../power/start-guest.ts';
@@ -57,7 +57,7 @@ export function rollBackGuest(
       const started = await startGuest(ports, rolled, { memory }).catch((error: unknown) => {
         throw new Error(`${nameOf(guest)} was rolled back, and did not start: ${messageOf(error)}`, { cause: error });
       });
-      await keepRunning(guest);
+      await markStarted(guest);
       return [...notes, ...started];
     });
   });

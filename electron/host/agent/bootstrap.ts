@@ -6,8 +6,7 @@
 import { randomBytes } from 'node:crypto';
 import { foreignSoftware, readSigns, refusal, SIGNS_SCRIPT } from '../../../agent/os/foreign-software.ts';
 import type { ForeignSoftware } from '../../../agent/os/foreign-software.ts';
-import { messageOf, err, ok } from '../../../agent/result.ts';
-import type { Result } from '../../../agent/result.ts';
+import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
 import type { Executed, SshConnection } from '../ssh/connection.ts';
 import { author } from '../author.ts';
 import { quote } from '../../../agent/shell-word.ts';

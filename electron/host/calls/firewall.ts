@@ -35,7 +35,7 @@ export const firewallCalls = {
     permission: 'changes',
     run: byDriver((driver) => driver.confirmFirewall),
   },
-  undoFirewall: {
+  rollBackFirewall: {
     input: z.tuple([id]),
     permission: 'changes',
     run: byDriver((driver) => driver.rollBackFirewall),

@@ -115,23 +115,23 @@ export const standbyCalls = {
       return driverOf(cluster).askBeforeStop(context, clusterId, node);
     },
   },
-  maintain: {
+  setStandby: {
     input: z.tuple([id, nodeId, z.boolean()]),
     permission: 'changes',
-    run: async (context, clusterId, maintained, begins) => {
+    run: async (context, clusterId, wanted, begins) => {
       const cluster = context.fleet.cluster(clusterId);
-      const member = cluster.members.find((one) => one.nodeId === maintained);
+      const member = cluster.members.find((one) => one.nodeId === wanted);
       if (member === undefined || member.hostId === null) throw new Error('Add this node as a host first.');
-      const node = { name: member.name, nodeId: maintained, hostId: member.hostId };
+      const node = { name: member.name, nodeId: wanted, hostId: member.hostId };
       const { fleet } = context;
       try {
         await driverOf(cluster).standby(context, clusterId, node, begins);
-        fleet.maintain(node.hostId, begins);
+        fleet.setStandby(node.hostId, begins);
       } finally {
         await Promise.allSettled(fleet.adoptedMembers(clusterId).map((host) => host.inspect()));
         // A second mark in this app would outlive an end that somebody else orders.
         const { members } = fleet.cluster(clusterId);
-        if (members.some((one) => one.nodeId === maintained && one.standby)) fleet.maintain(node.hostId, false);
+        if (members.some((one) => one.nodeId === wanted && one.standby)) fleet.setStandby(node.hostId, false);
       }
     },
   },

@@ -88,7 +88,7 @@ export interface ClusterDriver {
   readonly firewall: Answers<'firewall'>;
   readonly applyFirewall: Starts<'applyFirewall'>;
   readonly confirmFirewall: Answers<'confirmFirewall'>;
-  readonly rollBackFirewall: Answers<'undoFirewall'>;
+  readonly rollBackFirewall: Answers<'rollBackFirewall'>;
   readonly reaches: Answers<'reaches'>;
 
   readonly guests: Answers<'guests'>;

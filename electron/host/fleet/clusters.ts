@@ -2,8 +2,7 @@
  * Groups reports by cluster. Two clusters may have the same name (a lab beside the real one), so reports must share
  * both the name and a node. A cluster keeps its id.
  */
-import { clusterView } from './cluster-view.ts';
-import type { KnownHost, HostReport } from './cluster-view.ts';
+import { clusterView, type KnownHost, type HostReport } from './cluster-view.ts';
 import type { ClusterState } from '../api.ts';
 import { contradictEachOther } from './report-ranking.ts';
 

@@ -174,7 +174,7 @@ export class Fleet {
   }
 
   /** Keeps a standby in this app's settings, for a cluster that cannot store it. */
-  maintain(hostId: string, begins: boolean): void {
+  setStandby(hostId: string, begins: boolean): void {
     if (!begins && this.#settings.maintenance[hostId] === undefined) return;
     const { [hostId]: since = Date.now(), ...others } = this.#settings.maintenance;
     const maintenance = begins ? { ...others, [hostId]: since } : others;

@@ -17,11 +17,9 @@ import {
   returnToAgent,
   whyNotRemove,
 } from '../agent/bootstrap.ts';
-import { openAgent } from '../agent/client.ts';
+import { openAgent, type AgentClient } from '../agent/client.ts';
 import { LimitExceeded, sanitized, parseReport } from '../agent/received.ts';
-import type { AgentClient } from '../agent/client.ts';
-import { openConnection } from '../ssh/connection.ts';
-import type { ConnectFailure, ConnectOptions, SshConnection } from '../ssh/connection.ts';
+import { openConnection, type ConnectFailure, type ConnectOptions, type SshConnection } from '../ssh/connection.ts';
 import type { RememberedSecrets } from '../ssh/remembered-secrets.ts';
 import { Secrets, sameQuestion } from '../ssh/credentials.ts';
 import { EventLimiter } from '../event-log.ts';

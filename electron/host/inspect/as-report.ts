@@ -1,6 +1,5 @@
 /** A host without an agent, as the report that its agent would give: so every screen shows it as any other. Pure. */
-import { model, parse } from '../../../agent/conf/index.ts';
-import type { CorosyncConf } from '../../../agent/conf/index.ts';
+import { model, parse, type CorosyncConf } from '../../../agent/conf/index.ts';
 import { proxmoxName } from '../../../agent/conf/named-node.ts';
 import type {
   EngineState,
@@ -12,10 +11,8 @@ import type {
 import { clusterConf, versionOf } from '../../../agent/health/cluster/inspected.ts';
 import { fault } from '../../../agent/health/node/fault.ts';
 import type { NodeReport, OpenApply, OpenFirewallChange } from '../../../agent/rpc/api.ts';
-import { nodeId } from '../../../agent/totem/ids.ts';
-import type { NodeId } from '../../../agent/totem/ids.ts';
-import { isConfigured, localNode } from './facts.ts';
-import type { AdoptedFacts } from './facts.ts';
+import { nodeId, type NodeId } from '../../../agent/totem/ids.ts';
+import { isConfigured, localNode, type AdoptedFacts } from './facts.ts';
 import { pacemakerStandby, proxmoxStandby } from './read-standby.ts';
 
 const TREE_HANGS = 'requests to /etc/pve get no answer: see "journalctl -u pve-cluster"';

@@ -2,11 +2,9 @@
 import { randomBytes } from 'node:crypto';
 import { withinOr } from '../../../agent/os/wait.ts';
 import type { SshConnection } from '../ssh/connection.ts';
-import { readFacts, readStanding, withRetransmits } from './facts.ts';
-import type { AdoptedFacts } from './facts.ts';
+import { readFacts, readStanding, withRetransmits, type AdoptedFacts } from './facts.ts';
 import { BRIEF, WHOLE } from './questions.ts';
-import { askScript, readSections } from '../../../agent/health/readers/sections.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
+import { askScript, readSections, type Answer } from '../../../agent/health/readers/sections.ts';
 
 /** For one question, in seconds: a healthy tool answers within a tenth of one. */
 const QUESTION_S = 4;

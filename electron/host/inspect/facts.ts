@@ -12,14 +12,11 @@ import {
   runtimeMembers,
 } from '../../../agent/health/readers/read-cmap.ts';
 import type { KnetLink, Pause, RingStatistics, RuntimeMember } from '../../../agent/health/readers/read-cmap.ts';
-import { readCfgTool, readQuorumTool } from './read-tools.ts';
-import type { QuorumTool, ToolLink } from './read-tools.ts';
+import { readCfgTool, readQuorumTool, type QuorumTool, type ToolLink } from './read-tools.ts';
 import { corosyncVersion, majorOf, managerOf, packageVersions, proxmoxVersion } from './read-versions.ts';
 import type { Major, Versions } from './read-versions.ts';
-import { textOf } from '../../../agent/health/readers/sections.ts';
-import type { Answer } from '../../../agent/health/readers/sections.ts';
-import { readTrialState } from './trial-state.ts';
-import type { TrialState } from './trial-state.ts';
+import { textOf, type Answer } from '../../../agent/health/readers/sections.ts';
+import { readTrialState, type TrialState } from './trial-state.ts';
 
 /** Facts that change only with an installation or a boot. */
 export interface Standing {

@@ -3,12 +3,10 @@ import type { Duplex } from 'node:stream';
 import ssh2 from 'ssh2';
 import type { Client, ClientChannel, ConnectConfig, NextAuthHandler, VerifyCallback } from 'ssh2';
 import { quote } from '../../../agent/shell-word.ts';
-import { messageOf, err, ok } from '../../../agent/result.ts';
-import type { Result } from '../../../agent/result.ts';
+import { messageOf, err, ok, type Result } from '../../../agent/result.ts';
 import { allowCertificates } from './certificates.ts';
 import { parseConfig } from './config-file.ts';
-import { accountOf, gatherCredentials, routeLabel, serverLabel } from './credentials.ts';
-import type { ReadSecret } from './credentials.ts';
+import { accountOf, gatherCredentials, routeLabel, serverLabel, type ReadSecret } from './credentials.ts';
 import {
   fingerprintOf,
   judgeKey,

@@ -4,13 +4,11 @@
  * storage, required for the WebSocket. The cookie alone is not enough, because browsers send a cookie of 127.0.0.1 to
  * every port, and so to servers of other users (RFC 6265, 8.5). Storage belongs to one port.
  */
-import { createServer } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
-import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { WebSocketServer } from 'ws';
-import type { WebSocket } from 'ws';
+import { WebSocketServer, type WebSocket } from 'ws';
 import { actAs } from '../author.ts';
 import type { RendererChannel } from '../renderers.ts';
 import type { Logins } from './login.ts';

@@ -159,7 +159,7 @@ COMP_WORDS=("$@"); COMP_CWORD=$(($# - 1)); _${name} ${name} "\${@: -1}"; echo "\
 
   for (const [words, candidates] of [
     [['pvecm', 'cr'], 'create'],
-    [['pvecm', 'create', 'lab', '--engine', ''], 'totem corosync'],
+    [['pvecm', 'create', 'lab', '--engine', ''], 'bundled corosync totem'],
     [['pvecm', 'conf', 'apply', '--y'], '--yes'],
     [['pvecm', 'rekey', '--without', ''], 'pve1 pve2'],
     [['pvecm', 'undoadd', ''], '7 8'],

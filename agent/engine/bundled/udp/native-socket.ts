@@ -32,7 +32,7 @@ const MAX_LATE = 4096;
  */
 const FITS_EVERY_PATH = 500;
 
-const int32 = (value: number): Uint8Array => {
+export const int32 = (value: number): Uint8Array => {
   const bytes = Buffer.alloc(4);
   bytes.writeInt32LE(value);
   return bytes;

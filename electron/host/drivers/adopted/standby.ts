@@ -29,7 +29,7 @@ export const standbyThrough =
     const look = await request(fleet, await surveyCluster(fleet, clusterId), node, begins);
     if (look === null) return;
     // The request stands even if its result does not come, and the menu must offer to end it.
-    if (begins) fleet.maintain(node.hostId, true);
+    if (begins) fleet.setStandby(node.hostId, true);
     const { hostId, name } = node;
     const plan = {
       kind: 'keep-running',

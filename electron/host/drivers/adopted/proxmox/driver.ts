@@ -10,7 +10,7 @@ import { bringBack } from './bring-back.ts';
 import { changeGuests, leftToProxmox, openGuestConsole, openGuestScreen } from './change-guest.ts';
 import { cleanUp, removedNodes } from './clean-up.ts';
 import { applyProxmoxFirewall } from './firewall-operation.ts';
-import { confirmFirewallTrial, undoFirewall } from './firewall-trial-end.ts';
+import { confirmFirewallTrial, rollBackFirewall } from './firewall-trial-end.ts';
 import { firewallState, reaches } from './firewall.ts';
 import { guestBackups, guestDetails } from './guest-details.ts';
 import { guestsOnProxmox } from './guests.ts';
@@ -52,7 +52,7 @@ export const proxmoxDriver: ClusterDriver = {
   firewall: ({ fleet }, clusterId) => firewallState(fleet, clusterId),
   applyFirewall: applyProxmoxFirewall,
   confirmFirewall: ({ fleet }, clusterId) => confirmFirewallTrial(fleet, clusterId),
-  rollBackFirewall: ({ fleet }, clusterId) => undoFirewall(fleet, clusterId, author()),
+  rollBackFirewall: ({ fleet }, clusterId) => rollBackFirewall(fleet, clusterId, author()),
   reaches: ({ fleet }, clusterId, question) => reaches(fleet, clusterId, question),
 
   guests: async ({ fleet }, clusterId) => ({ guests: await guestsOnProxmox(fleet, clusterId), missing: [] }),

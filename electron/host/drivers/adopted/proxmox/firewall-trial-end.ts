@@ -29,7 +29,7 @@ export async function logInAnew(nodes: readonly SurveyedNode[]): Promise<void> {
 }
 
 /** Has every node roll back now. Resolves to what the nodes report. */
-export async function rollBackFirewall(id: string, reason: string, nodes: readonly SurveyedNode[]): Promise<string> {
+export async function rollBackTrial(id: string, reason: string, nodes: readonly SurveyedNode[]): Promise<string> {
   const byReport = new Map<string, string[]>();
   const failures: string[] = [];
   const results = await Promise.allSettled(nodes.map(({ host }) => host.rollBack(id, reason, ROLLBACK_WAIT_MS)));
@@ -75,9 +75,9 @@ export async function confirmFirewallTrial(fleet: Fleet, clusterId: string): Pro
   return `The new rules stay. A new login worked on ${listed(nodes.map(({ name }) => name))}.`;
 }
 
-export async function undoFirewall(fleet: Fleet, clusterId: string, by: string): Promise<string> {
+export async function rollBackFirewall(fleet: Fleet, clusterId: string, by: string): Promise<string> {
   const { trial, nodes } = await openTrial(fleet, clusterId);
-  return rollBackFirewall(trial.meta.id, `${by} rolled it back.`, nodes);
+  return rollBackTrial(trial.meta.id, `${by} rolled it back.`, nodes);
 }
 
 /** How the trial has ended, from the app's last look at the nodes; null while it has not, or no node answers. */

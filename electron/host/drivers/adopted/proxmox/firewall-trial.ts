@@ -18,7 +18,7 @@ import { fileScript } from './file-script.ts';
 import { type ProxmoxNode, readFile, removeFile, writeFile } from './files.ts';
 import { beginProof, flowsOf, type ClusterFlows } from './firewall-flows.ts';
 import { hostOption, readLoading, type Loading } from './firewall-rules.ts';
-import { logInAnew, rollBackFirewall } from './firewall-trial-end.ts';
+import { logInAnew, rollBackTrial } from './firewall-trial-end.ts';
 import { readText } from './host-files.ts';
 import {
   absentOf,
@@ -130,7 +130,7 @@ export async function tryFirewall(
     if (armed === null) throw error;
     const { meta, edits } = armed;
     const back = await procedure.rollBack({ id: 'back', title: 'Return to the old rules', command: null }, async () => {
-      const said = await rollBackFirewall(meta.id, fullSentence(error), nodes);
+      const said = await rollBackTrial(meta.id, fullSentence(error), nodes);
       // A node may have rolled back just before the files were written. Where they are old already, this changes nothing.
       await Promise.allSettled(edits.map(({ path, before, after }) => replace(first, path, after, before)));
       return said;

@@ -10,8 +10,7 @@ import { NODE_SHELL, TRIAL_DIRECTORY, TRIAL_PID } from '../../../inspect/node-sh
 import { LOCAL_CONF, TREE_CONF } from '../../../inspect/questions.ts';
 import type { TrialMeta } from '../../../inspect/trial-state.ts';
 import { INIT, SERVICE_SHELL, UNIT } from './rollback-timer-service.ts';
-import { firewallSettingsFile, settingsFile, ROLLBACK_TIMER } from './rollback-timer.ts';
-import type { RollbackTimerSettings } from './rollback-timer.ts';
+import { firewallSettingsFile, settingsFile, ROLLBACK_TIMER, type RollbackTimerSettings } from './rollback-timer.ts';
 
 export interface ArmRequest {
   readonly meta: TrialMeta;
