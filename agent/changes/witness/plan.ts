@@ -1,7 +1,7 @@
 /** Decides whether a cluster can have a witness, and describes the change before it is made. Pure. */
 import { counted } from '../../counted.ts';
 import { deviceOf, hasHalves, withDevice, withoutDevice } from '../../conf/index.ts';
-import { type EngineStatus, type nameOfMember } from '../../engine/engine.ts';
+import { type EngineStatus, nameOfMember } from '../../engine/engine.ts';
 import { err, ok, type Result } from '../../result.ts';
 
 export interface WitnessRequest {
