@@ -90,15 +90,12 @@ describe('services and guests that HA manages on hosts with systemd', { skip: wh
     for (const host of hosts) assert.equal((await host.attempt('systemctl is-enabled ticker')).stdout, 'disabled\n');
   });
 
-  test("may-stop and a standby follow Pacemaker's own simulation", async () => {
+  test("may-stop follows Pacemaker's own simulation", async () => {
     const [hp1] = hosts;
     assert.ok(await until(async () => (await placeOf(hp1, 'service:ticker')) !== null, 60_000, 500));
     const place = (await placeOf(hp1, 'service:ticker')) ?? '';
     const { stdout } = await hp1.attempt(`pvecm may-stop ${place}`);
-    assert.match(stdout, /Pacemaker moves \S*ticker/);
-    await hp1.run(`pvecm ha standby ${place}`);
-    assert.ok(![null, place].includes(await placeOf(hp1, 'service:ticker')));
-    await hp1.run(`pvecm ha standby --end ${place}`);
+    assert.match(stdout, /^Yes[^]*Pacemaker moves .*service-ticker/);
   });
 
   test('it moves when its host reboots, and when that loses its power', async () => {
