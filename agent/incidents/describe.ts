@@ -15,7 +15,8 @@ import {
 } from './rules/episode.ts';
 import type { Silence } from './timeline/coverage.ts';
 import type { Rings } from './timeline/splits.ts';
-import { byTime, within, type Timeline } from './timeline/timeline.ts';
+import { byTime, within } from './timeline/by-time.ts';
+import type { Timeline } from './timeline/timeline.ts';
 
 /** Lines of evidence for each clause. */
 const LINES = { full: 8, brief: 1 };

@@ -36,7 +36,7 @@ export const REFUSALS = {
 function notesOn(files: readonly LogFile[], nodes: readonly ExplainedNode[], { strangers, unnamed }: Roster): string[] {
   const missing = [
     ...nodes.filter(({ name, lines }) => lines === null && !unnamed.includes(name)).map(({ name }) => name),
-    ...(unnamed.length > 0 ? [unnamed.length === 1 ? 'one more node' : `${unnamed.length} more nodes`] : []),
+    ...(unnamed.length > 0 ? [unnamed.length === 1 ? 'another node' : `${unnamed.length} other nodes`] : []),
   ];
   return [
     ...files.flatMap(({ name, refusal }) => (refusal === null ? [] : `${name} ${REFUSALS[refusal]}`)),

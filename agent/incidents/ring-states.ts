@@ -3,7 +3,8 @@ import type { DownLink, RingState } from './incident.ts';
 import type { Entry } from './log-file.ts';
 import type { Clause, Episode } from './rules/episode.ts';
 import { SAME_MOMENT_MS, type Rings, type View } from './timeline/splits.ts';
-import { byTime, lastBefore, within, type Timeline } from './timeline/timeline.ts';
+import { byTime, lastBefore, within } from './timeline/by-time.ts';
+import type { Timeline } from './timeline/timeline.ts';
 
 /** Call `before` in the order of the beginnings: the state of the links is carried from one episode to the next. */
 export class RingStates {
@@ -31,6 +32,7 @@ export class RingStates {
       const ends = [
         ...timeline.find('quorum', node, fromMs, toMs + 1_000).filter(({ sign }) => !sign.has),
         ...timeline.find('boot', node, fromMs, toMs),
+        ...timeline.find('stop', node, fromMs, toMs).filter(({ sign }) => sign.daemon === 'engine'),
       ];
       // Corosync logs a change of the quorum after a ring, and before the members of that ring.
       const rings = timeline.find('ring', node, fromMs, toMs);

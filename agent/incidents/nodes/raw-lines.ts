@@ -4,7 +4,7 @@ import { LineParser } from '../lines/parse-lines.ts';
 import { LineSplitter } from '../lines/split-lines.ts';
 import { copyOf } from '../signs/read-sign.ts';
 import { OWN_PREFIX } from '../signs/ringmaster.ts';
-import { byTime } from '../timeline/timeline.ts';
+import { byTime } from '../timeline/by-time.ts';
 import { logText, type NodeLogs } from './read-nodes.ts';
 
 export interface LineQuery {

@@ -18,7 +18,7 @@ const OF_NETWORK: readonly IncidentCause[] = [
 const EXPECTED: Readonly<Record<SignOf<'change'>['change'], { causes: readonly IncidentCause[]; withinMs: number }>> = {
   join: { causes: ['wrong-key'], withinMs: 90_000 },
   remove: { causes: ['restart', ...OF_NETWORK], withinMs: 90_000 },
-  engine: { causes: ['restart', ...OF_NETWORK], withinMs: 30_000 },
+  engine: { causes: ['restart', 'wrong-key', ...OF_NETWORK], withinMs: 30_000 },
   restart: { causes: ['restart'], withinMs: 60_000 },
   network: { causes: OF_NETWORK, withinMs: 20_000 },
   conf: { causes: ['restart'], withinMs: 60_000 },
@@ -27,6 +27,8 @@ const EXPECTED: Readonly<Record<SignOf<'change'>['change'], { causes: readonly I
 
 /** The network test before a join sends its packets to Corosync's port for about a second. */
 export const TEST_BURST_MS = 3_000;
+/** On busy nodes a change of the engine and its rollback take this long. */
+const CHANGE_MS = 300_000;
 /** A trial of corosync.conf cuts nodes off within this time, if it does. */
 const TRIAL_MS = 30_000;
 
@@ -46,6 +48,12 @@ function changeBehind(timeline: Timeline, episode: Episode): Entry<'change'> | u
         Infinity;
       return last - beginMs < TEST_BURST_MS && Math.abs(line.timeMs - beginMs) < withinMs;
     }
+    // While the nodes run different engines, each takes the other's packets for those of a wrong key.
+    if (
+      causes.join() === 'wrong-key' &&
+      timeline.find('change', null, beginMs - CHANGE_MS, beginMs).some(({ sign }) => sign.change === 'engine')
+    )
+      return change === 'engine' || change === 'rollback';
     if (!nodes.includes(subjectOf(timeline, line)) && change !== 'engine') return false;
     // A node that does not return from a change has a fault.
     if (endMs === Infinity && change !== 'remove' && timeline.endMs > beginMs + withinMs) return false;
@@ -54,13 +62,17 @@ function changeBehind(timeline: Timeline, episode: Episode): Entry<'change'> | u
     );
     if (change === 'rollback' && isAfterTrial && line.timeMs >= beginMs && line.timeMs <= endMs) return true;
     // The beginning of a cut is worked out from the token's timeout, and may lie a little early.
-    return beginMs >= line.timeMs - 3_000 && beginMs <= line.timeMs + withinMs;
+    return beginMs >= line.timeMs - (change === 'engine' ? 10_000 : 3_000) && beginMs <= line.timeMs + withinMs;
   });
-  return fitting.find(({ sign }) => sign.change !== 'conf') ?? fitting[0];
+  return (
+    fitting.find(({ sign, timeMs }) => sign.change === 'rollback' && timeMs <= beginMs + 3_000) ??
+    fitting.find(({ sign }) => sign.change !== 'conf') ??
+    fitting[0]
+  );
 }
 
-function planned(line: Entry<'change'>, own: readonly Episode[]): Episode {
-  const nodes = [...new Set(own.flatMap((one) => one.nodes))];
+function planned(timeline: Timeline, line: Entry<'change'>, own: readonly Episode[]): Episode {
+  const nodes = timeline.roster.names.filter((name) => own.some((one) => one.nodes.includes(name)));
   const beginMs = Math.min(...own.map((one) => one.beginMs));
   const { change, name } = line.sign;
   const endMs = change === 'remove' || change === 'join' ? beginMs : Math.max(...own.map((one) => one.endMs));
@@ -114,10 +126,14 @@ export function withChanges(timeline: Timeline, episodes: readonly Episode[]): E
     // Each node logs its own part of a change.
     const group = groups
       .slice(-4)
-      .find((one) => one.line.sign.name === line?.sign.name && Math.abs(one.line.timeMs - line.timeMs) < 10_000);
+      .find(
+        (one) =>
+          one.line.sign.name === line?.sign.name &&
+          Math.abs(one.line.timeMs - line.timeMs) < (line.sign.change === 'rollback' ? CHANGE_MS : 30_000),
+      );
     if (line === undefined) kept.push(untilRemoval(timeline, episode));
     else if (group === undefined) groups.push({ line, own: [episode] });
     else group.own.push(episode);
   }
-  return [...kept, ...groups.map(({ line, own }) => planned(line, own))];
+  return [...kept, ...groups.map(({ line, own }) => planned(timeline, line, own))];
 }

@@ -3,7 +3,7 @@ import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
 import type { SignKind } from '../signs/sign.ts';
 import type { Silence } from '../timeline/coverage.ts';
-import { lastMsOf, placeOf } from '../timeline/timeline.ts';
+import { lastMsOf, placeOf } from '../timeline/by-time.ts';
 
 /** At least one line. */
 export type Lines<Kind extends SignKind = SignKind> = readonly [Entry<Kind>, ...Entry<Kind>[]];

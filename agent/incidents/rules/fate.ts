@@ -2,7 +2,8 @@
 import type { Entry } from '../log-file.ts';
 import type { Silence } from '../timeline/coverage.ts';
 import { SAME_MOMENT_MS, type View } from '../timeline/splits.ts';
-import { byTime, within, type Timeline } from '../timeline/timeline.ts';
+import { byTime, within } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
 import { hasLines, type Lines, type Reason } from './episode.ts';
 import { byWatchdog, fencedIn, ordersOn } from './fencing.ts';
 import * as reasons from './reasons.ts';
@@ -109,7 +110,9 @@ export function deathOf(
 ): Reason {
   const refusals = lines.filter((line): line is Entry<'bad-config'> => line.sign.kind === 'bad-config');
   if (hasLines(refusals)) return reasons.badConfig(daemon, refusals);
-  const [{ sign, node, program, timeMs }] = lines;
+  // Corosync's own last line says more than systemd's.
+  const { sign, node, program, timeMs } =
+    lines.find((line) => line.sign.kind === 'died' && line.sign.how.includes('assert')) ?? lines[0];
   if (sign.kind !== 'died' || lines.some((line) => line.sign.kind === 'out-of-memory'))
     return reasons.starved(daemon, lines);
   const hasKernel =

@@ -1,7 +1,8 @@
 /** Tells each fencing: who ordered it, why, and how it ended. It becomes part of the incident that led to it, or one of its own. */
 import type { IncidentCause } from '../incident.ts';
 import type { Entry } from '../log-file.ts';
-import { byTime, type Timeline } from '../timeline/timeline.ts';
+import { byTime } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
 import { byBegin, causesOf, hasLines, listed, type Episode, type Lines, type Reason } from './episode.ts';
 
 type Line = Entry<'fence' | 'watchdog'>;
@@ -86,9 +87,10 @@ function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watch
   const error = orders.find(({ sign }) => sign.state === 'failed')?.sign.why;
   if (has('told'))
     return told(
-      'the cluster fenced it, and it was running when it heard so, which makes Pacemaker stop there',
-      'the cluster fenced them',
+      'it heard that the cluster had fenced it while it was running, which makes Pacemaker stop there',
+      'they heard that the cluster had fenced them',
       {
+        isReset: false,
         remedy:
           'The node was back before its fencing was confirmed, or the fence device did not reset it. Test the device. Delay the start of Corosync after a boot, or with sbd set SBD_DELAY_START.',
       },
@@ -239,9 +241,11 @@ export function withFencings(timeline: Timeline, episodes: readonly Episode[]): 
       const effect =
         reason.isReset === true
           ? `${node} was reset`
-          : lines.some(({ sign }) => sign.state === 'assumed')
+          : lines.some(({ sign }) => sign.state === 'assumed' || sign.state === 'told')
             ? `${node} was declared dead`
             : `${listed(nodes)} ${nodes.length > 1 ? 'were' : 'was'} to be fenced`;
+      if (rival === undefined && lines.some(({ sign }) => sign.kind === 'fence' && sign.hasLeft === true))
+        reason = { ...reason, text: `it was no longer part of the cluster, so ${reason.text}` };
       const isOpen =
         reason.decide === undefined &&
         !lines.some(({ sign }) => sign.kind === 'fence' && (sign.why ?? sign.client) !== undefined);

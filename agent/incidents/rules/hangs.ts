@@ -1,6 +1,7 @@
 /** Finds the times in which /etc/pve hung: after a change of its members, pmxcfs takes no write until each of them has answered. */
 import type { Entry } from '../log-file.ts';
-import { lastBefore, lastMsOf, type Timeline } from '../timeline/timeline.ts';
+import { lastBefore, lastMsOf } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
 import { causesOf, coveredBy, duration, inRuns, lastEnd, listed, type Episode, type Reason } from './episode.ts';
 import * as reasons from './reasons.ts';
 

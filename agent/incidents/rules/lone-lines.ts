@@ -4,7 +4,8 @@
  */
 import type { Entry } from '../log-file.ts';
 import type { SignKind, Trigger } from '../signs/sign.ts';
-import { lastMsOf, type Timeline } from '../timeline/timeline.ts';
+import { lastMsOf } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
 import { chainOf, coveredBy, listed, runsOf, type Episode, type Lines, type Reason } from './episode.ts';
 import { BOOT_LINES_MS, deathOf, shutdownsIn, withoutStop } from './fate.ts';
 import * as reasons from './reasons.ts';
@@ -58,15 +59,17 @@ const open = (reason: Reason): Reason => ({
   decide: 'More of the logs would show what it did to the cluster.',
 });
 
-function sbdLate(node: string, lines: Lines<'sbd-late'>): [string, Reason] {
+function sbdLate(node: string, lines: Lines<'sbd-late'>, timeline: Timeline): [string, Reason] {
   const device = lines.find(({ sign }) => sign.device !== null)?.sign.device ?? null;
   const seconds = lines.reduce((most, { sign }) => Math.max(most, sign.seconds ?? 0), 0);
   const time = seconds > 0 ? ` for ${seconds} s` : '';
   const reason: Reason =
     device === null
       ? {
-          ...reasons.unknown(`sbd had no sign of life from its disks or from Pacemaker${time}`, lines),
+          ...reasons.unknown(`none of sbd’s servants had reported good health${time}`, lines),
           causes: ['disk', 'stall', 'unknown'],
+          remedy:
+            'sbd resets the node when that lasts for its watchdog timeout. Its lines "Servant … is outdated" name the one that failed: a disk, pcmk for Pacemaker and its quorum, or cluster for Corosync and, in a pair, the other node.',
         }
       : {
           causes: ['disk'],
@@ -75,7 +78,16 @@ function sbdLate(node: string, lines: Lines<'sbd-late'>): [string, Reason] {
             'Check the storage and the paths to it. sbd’s watchdog timeout must be longer than multipath needs to change paths, and three disks outlast the failure of one.',
           evidence: lines,
         };
-  return [`sbd warned on ${node}`, reason];
+  const [outdated] = timeline
+    .find('watchdog', node, lines[0].timeMs - 60_000, lines[0].timeMs)
+    .filter(({ text }) => text.includes('is outdated'));
+  if (device !== null || outdated === undefined) return [`sbd warned on ${node}`, reason];
+  const watched = outdated.text.includes('pcmk') ? 'Pacemaker' : 'Corosync’s membership';
+  const text = `its servant that watches ${watched} did not report good health${time}`;
+  return [
+    `sbd warned on ${node}`,
+    { ...reason, causes: ['unknown'], text, plural: text, evidence: [outdated, ...lines] },
+  ];
 }
 
 function resourceFailures(timeline: Timeline, isFree: (line: Entry) => boolean): Episode[] {

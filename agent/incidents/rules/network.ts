@@ -1,7 +1,8 @@
 /** Finds faults of the network that need not change the ring: lost packets, packets that are too large, and links that are down. */
 import type { Entry } from '../log-file.ts';
 import type { Rings } from '../timeline/splits.ts';
-import { lastBefore, lastMsOf, placeOf, type Timeline } from '../timeline/timeline.ts';
+import { lastBefore, lastMsOf, placeOf } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
 import {
   byBegin,
   causesOf,

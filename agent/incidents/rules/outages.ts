@@ -1,7 +1,8 @@
 /** Makes an episode of each node that dropped out of the ring. */
 import type { Entry } from '../log-file.ts';
 import { reunionMs, SAME_MOMENT_MS, type Parting, type Rings, type Split } from '../timeline/splits.ts';
-import { lastBefore, within, type Timeline } from '../timeline/timeline.ts';
+import { lastBefore, within } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
 import { byBegin, causesOf, type Episode, type Reason } from './episode.ts';
 import { BOOT_LINES_MS, fateOf, LONGEST_SPLIT_MS, resetDuring, type Absence, type Fate } from './fate.ts';
 import { cardsDown, cutReason, keyReason, linksDown, lossReason, versionReason, type Cut } from './paths.ts';
@@ -9,6 +10,8 @@ import * as reasons from './reasons.ts';
 
 /** A running engine finds the others within seconds. After this time something else keeps it out. */
 const REJOIN_MS = 20_000;
+/** A drop-out from load is over within this time. */
+const LOAD_MS = 20_000;
 /** The token timeout of Corosync 2, which does not log it. */
 const USUAL_TOKEN_MS = 1_650;
 
@@ -246,7 +249,20 @@ class SplitJudge {
               silences: [silence],
             },
           ];
-    const found = [...(isReplaced ? [] : [reason]), ...mismatch, ...cut, ...(reset === null ? [] : [reset])];
+    // When one of two nodes loses the other, its log alone does not show which of them was cut off.
+    const [other] =
+      others.length === 1 && cause === 'unknown' && !timeline.logs.has(node) && timeline.roster.names.length === 2
+        ? others
+        : [];
+    const own =
+      other === undefined
+        ? reason
+        : {
+            ...reason,
+            text: `${other} lost it and was alone, and the lines do not show which of the two was at fault`,
+            needs: [other],
+          };
+    const found = [...(isReplaced ? [] : [own]), ...mismatch, ...cut, ...(reset === null ? [] : [reset])];
     const evidence = [...ringLines(partings), ...(isReplaced ? reason.evidence : [])];
     const isUnseen = beginMs === this.#onsetMs && this.#split.partings[0]?.entry.sign.kind === 'boot';
     return { nodes: [node], beginMs, endMs: backMs, isUnseen, effect: null, reasons: found, evidence };
@@ -278,11 +294,18 @@ class SplitJudge {
       timeline.all('link').length > 0 &&
       timeline.coverage.silence(node, 'engine', this.#onsetMs, absence.splitMs) !== null;
     if (hasOnlyDisagreed && hasCulprit) return [];
+    // Overloaded nodes miss each other's packets too. The bundled engine logs a link as down when the network is at fault.
+    const isOfLoad =
+      absence.seen.program === 'engine' &&
+      links.length === 0 &&
+      cardsDown(timeline, cut).length === 0 &&
+      absence.backMs - this.#onsetMs < LOAD_MS &&
+      timeline.coverage.silence(node, 'engine', this.#onsetMs, absence.splitMs) !== null;
     const reset = resetDuring(timeline, absence, true);
     const first =
       mismatch.length > 0 && reason.decide !== undefined
         ? mismatch
-        : [hasOnlyDisagreed ? reasons.tokenLost([absence.seen]) : reason, ...mismatch];
+        : [hasOnlyDisagreed || isOfLoad ? reasons.tokenLost([absence.seen]) : reason, ...mismatch];
     const token = lastBefore(timeline.all('token', node), absence.splitMs);
     return [
       {

@@ -1,7 +1,8 @@
 /** Finds what went wrong on a node without a change of the ring, or where the logs do not show that change. */
 import type { Entry } from '../log-file.ts';
 import type { Rings } from '../timeline/splits.ts';
-import { byTime, lastBefore, lastMsOf, type Timeline } from '../timeline/timeline.ts';
+import { byTime, lastBefore, lastMsOf } from '../timeline/by-time.ts';
+import type { Timeline } from '../timeline/timeline.ts';
 import {
   causesOf,
   commonNodes,

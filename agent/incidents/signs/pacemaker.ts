@@ -11,7 +11,8 @@ function ordered(peer: string, why: string): Sign {
   const order = { kind: 'fence', peer, state: 'ordered' } as const;
   if (resource !== undefined) return { ...order, resource, why: `${resource} had failed there` };
   if (why.includes('resource failure')) return { ...order, resource: '', why: 'a resource had failed there' };
-  if (/no longer part|unexpectedly down|is unclean|^$/.test(why)) return order;
+  if (/no longer part|unexpectedly down/.test(why)) return { ...order, hasLeft: true };
+  if (/is unclean|^$/.test(why)) return order;
   if (/process is no longer available/.test(why)) return { ...order, why: 'its Pacemaker no longer answered' };
   if (/has not been seen/.test(why)) return { ...order, why: 'the cluster had not seen it since its start' };
   return { ...order, why: /was requested/.test(why) ? 'somebody had asked for that' : `of this: ${why.slice(0, 100)}` };
@@ -77,8 +78,8 @@ export const PACEMAKER: readonly Pattern[] = [
     (action, name, on, result) => failed(action, name, on, result, true),
   ],
   [
-    /Result of (\w+) operation for (\S+) on ([^\s:]+): ([^|]*[^|\s])/,
-    (action, name, on, result) => failed(action, name, on, result, false),
+    /Result of (\w+) operation for (\S+)(?: on ([^\s:]+))?: ([^|]*[^|\s])/,
+    (action, name, on, result) => failed(action, name, on || null, result, false),
   ],
   [
     /[Oo]peration (\S+)_(stop|start)_0:? (?:\(\d+\) )?(Timed Out|unknown error)/,

@@ -116,7 +116,7 @@ export type Sign =
   | { kind: 'version'; peer: Peer | null; odd: number | null; usual: number | null }
   /** `hits`: the fault has reached the cluster's own files. */
   | { kind: 'disk'; fault: 'full' | 'failing'; hits: boolean }
-  /** sbd's disk is slow or away, or (`device` is null) sbd has no sign of life from the processes that watch its disks and Pacemaker. */
+  /** sbd's disk is slow or away, or (`device` is null) sbd has no sign of life from its servants. */
   | { kind: 'sbd-late'; device: string | null; seconds: number | null }
   /** pmxcfs cannot send, or can write again. */
   | { kind: 'writes'; work: boolean }
@@ -134,6 +134,8 @@ export type Sign =
       resource?: string;
       client?: string;
       isByDisk?: boolean;
+      /** The reason is that the node is no member any more. */
+      hasLeft?: boolean;
     }
   /** An action on a resource has failed. `isRecalled`: the scheduler repeats an old failure each time that it runs. */
   | { kind: 'resource'; name: string; on: string | null; action: string; result: string; isRecalled: boolean }

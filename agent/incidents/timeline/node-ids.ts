@@ -1,7 +1,7 @@
 /** Finds out which node had which id, and when. An id passes to another node after a removal, and a node may join with a new one. */
 import type { Entry, Track } from '../log-file.ts';
 import type { Peer, Sign } from '../signs/sign.ts';
-import { byTime, within } from './timeline.ts';
+import { byTime, within } from './by-time.ts';
 
 /** A node had an id at least for this time. */
 interface Claim {

@@ -1,6 +1,7 @@
 /** Follows the rings of all nodes, and finds when two nodes were parted and when they were in one ring again. */
 import type { Entry } from '../log-file.ts';
-import { byTime, type Timeline } from './timeline.ts';
+import { byTime } from './by-time.ts';
+import type { Timeline } from './timeline.ts';
 
 /** A ring as one node has logged it. */
 export interface View {

@@ -1,37 +1,9 @@
 /** The entries of all nodes on one clock, to be searched by kind, node and time. */
 import type { Entry } from '../log-file.ts';
 import type { Mark, Peer, SignKind } from '../signs/sign.ts';
+import { byTime, lastBefore, placeOf, within } from './by-time.ts';
 import { Coverage } from './coverage.ts';
 import type { NodeTracks, Roster } from './roster.ts';
-
-/** The first place in a sorted list whose time is at least `timeMs`. */
-export function placeOf<Item>(items: ArrayLike<Item>, timeMs: number, timeOf: (item: Item) => number): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (timeOf(items[middle] as Item) < timeMs) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
-const timeOf = ({ timeMs }: { readonly timeMs: number }): number => timeMs;
-
-export const byTime = (a: { readonly timeMs: number }, b: { readonly timeMs: number }): number => a.timeMs - b.timeMs;
-
-/** Both ends belong to the result. */
-export const within = <Item extends { readonly timeMs: number }>(
-  items: readonly Item[],
-  fromMs: number,
-  toMs: number,
-): Item[] => items.slice(placeOf(items, fromMs, timeOf), placeOf(items, toMs + 0.01, timeOf));
-
-export const lastBefore = <Item extends { readonly timeMs: number }>(
-  items: readonly Item[],
-  timeMs: number,
-): Item | undefined => items[placeOf(items, timeMs, timeOf) - 1];
-
-export const lastMsOf = ({ timeMs, flood }: Entry): number => flood?.lastMs ?? timeMs;
 
 export interface NodeLog {
   readonly entries: readonly Entry[];

@@ -198,6 +198,36 @@ test('a node left in order only if the log covers the time in which a failure wo
   assert.deepEqual(verdicts(await explained(without(logs().whole(0).texts(), 'pve3.log'))), ['pve3: restart']);
 });
 
+test('a node that hears of its own fencing was not reset by it', async () => {
+  const [incident] = (await explained(pasted('crmd[1]: crit: We were allegedly just fenced by birch for birch!')))
+    .incidents;
+  assert.match(incident?.summary ?? '', /heard that the cluster had fenced it while it was running/);
+  assert.doesNotMatch(incident?.summary ?? '', /reset|guests/);
+});
+
+test('a warning of sbd names the servant that has failed', async () => {
+  const lines = [
+    'Servant cluster is outdated (age: 4)',
+    'Latency: No liveness for 4 s exceeds threshold of 3 s (healthy servants: 0)',
+  ];
+  const { incidents } = await explained(pasted(...lines.map((line) => `sbd[1]: warning: inquisitor_child: ${line}`)));
+  assert.deepEqual(
+    incidents.map(({ summary: text }) => text),
+    ['sbd warned on ash: its servant that watches Corosync’s membership did not report good health for 4 s.'],
+  );
+});
+
+test('a short drop-out of the bundled engine without a failed link is no cut in one direction', async () => {
+  const logs = new Logs();
+  const say = (id: number, at: number, text: string): Logs => logs.say(id, at, 'ringmaster', `engine: notice: ${text}`);
+  for (const id of logs.ids) say(id, 0, 'ring 1.10: pve1, pve2, pve3; 3 of 3 votes; merged');
+  say(3, 100, 'pve1 (node 1) left the ring: token lost after 820 ms; last heard 83 ms earlier, on link 0');
+  say(3, 100, 'ring 3.14: pve3; 1 of 3 votes; token lost after 820 ms');
+  for (const id of [1, 2]) say(id, 100.5, 'ring 1.14: pve1, pve2; 2 of 3 votes; token lost after 820 ms');
+  for (const id of logs.ids) say(id, 103, 'ring 1.18: pve1, pve2, pve3; 3 of 3 votes; merged');
+  assert.deepEqual(await found(logs), ['pve3: packet-loss, stall']);
+});
+
 test('a second cut names the node that left, although the first one returns to its side', async () => {
   const logs = new Logs(4).rejoin(0, [4]).lose(100, [3], true);
   logs
