@@ -28,6 +28,8 @@ export const MAX_FILES = 200_000;
 const MAX_UNPACKED = 4096 * MIB;
 /** Logs pack ten- to fiftyfold, and only a flood of one line packs better. gzip reaches a thousandfold. */
 const BOMB = { freeBytes: 160 * MIB, ratio: 200 };
+/** bzip2 is slow to unpack, and one block of zeros becomes 45 MB. */
+const FREE_OF_BZIP2 = 40 * MIB;
 /** sos collect puts an archive of each node into its own, and those have rotated logs. Each .tar.xz is two layers. */
 const MAX_LAYERS = 8;
 const MAX_HELD = 256 * MIB;
@@ -200,6 +202,7 @@ export class Unpacker {
   readonly #to: TextHandlers;
   readonly #bytes = { given: 0, unpacked: 0, held: 0 };
   #files = 0;
+  #freeBytes = BOMB.freeBytes;
   /** The libraries pass errors on in their own ways, so the first is kept here. */
   #tooLarge: TooLarge | null = null;
 
@@ -231,7 +234,7 @@ export class Unpacker {
   readonly #countUnpacked = (bytes: number): void => {
     const all = (this.#bytes.unpacked += bytes);
     if (all > MAX_UNPACKED) this.#refuse(`unpacks to more than ${MAX_UNPACKED / 1024 / MIB} GiB`);
-    if (all > BOMB.freeBytes + BOMB.ratio * this.#bytes.given)
+    if (all > this.#freeBytes + BOMB.ratio * this.#bytes.given)
       this.#refuse(`unpacks to more than ${BOMB.ratio} times its size`);
   };
 
@@ -270,6 +273,7 @@ export class Unpacker {
       return this.#to.passOver(name, `needs more than ${MAX_ZSTD_WINDOW / MIB} MiB of memory. Unpack it first.`);
     if (place.layers >= MAX_LAYERS) this.#refuse(`has more than ${MAX_LAYERS} layers of archives`);
     const layers = place.layers + 1;
+    if (place.layers === 0) this.#freeBytes = kind === 'bzip2' ? FREE_OF_BZIP2 : BOMB.freeBytes;
     if (kind === 'tar' || kind === 'zip') {
       const files = kind === 'tar' ? filesOfTar(chunks, writtenMs) : filesOfZip(chunks, writtenMs, this.#countUnpacked);
       for await (const file of files) {
