@@ -299,13 +299,14 @@ class SplitJudge {
       absence.seen.program === 'engine' &&
       links.length === 0 &&
       cardsDown(timeline, cut).length === 0 &&
-      absence.backMs - this.#onsetMs < LOAD_MS &&
-      timeline.coverage.silence(node, 'engine', this.#onsetMs, absence.splitMs) !== null;
+      absence.backMs - this.#onsetMs < LOAD_MS;
+    const isWhole = timeline.coverage.silence(node, 'engine', this.#onsetMs, absence.splitMs) !== null;
+    const open = isWhole ? reasons.tokenLost([absence.seen]) : reasons.cutOrPaused([absence.seen]);
     const reset = resetDuring(timeline, absence, true);
     const first =
       mismatch.length > 0 && reason.decide !== undefined
         ? mismatch
-        : [hasOnlyDisagreed || isOfLoad ? reasons.tokenLost([absence.seen]) : reason, ...mismatch];
+        : [hasOnlyDisagreed || isOfLoad ? open : reason, ...mismatch];
     const token = lastBefore(timeline.all('token', node), absence.splitMs);
     return [
       {

@@ -225,6 +225,13 @@ test('a short drop-out of the bundled engine without a failed link is no cut in 
   say(3, 100, 'ring 3.14: pve3; 1 of 3 votes; token lost after 820 ms');
   for (const id of [1, 2]) say(id, 100.5, 'ring 1.14: pve1, pve2; 2 of 3 votes; token lost after 820 ms');
   for (const id of logs.ids) say(id, 103, 'ring 1.18: pve1, pve2, pve3; 3 of 3 votes; merged');
+  assert.deepEqual(await found(logs), ['pve3: link-down, stall, unknown']);
+  say(3, 100, 'quorum is lost: 1 vote, 2 needed').say(
+    3,
+    104,
+    'ringmaster',
+    'pmxcfs: notice: the tree can be written to',
+  );
   assert.deepEqual(await found(logs), ['pve3: packet-loss, stall']);
 });
 
