@@ -11,6 +11,14 @@ export async function virsh(...args: string[]): Promise<string> {
   return runProgram('virsh', [...VIRSH_OPTIONS, ...args]);
 }
 
+/** QEMU shows no progress while it starts, and a busy server has needed more than a minute. Pacemaker waits 180 s (pacemaker/written.ts). */
+const START_MS = 170_000;
+
+export async function startDomain(vmid: number): Promise<void> {
+  await ensureLibvirt();
+  await runProgram('virsh', [...VIRSH_OPTIONS, 'start', domainName(vmid)], { timeoutMs: START_MS });
+}
+
 /** For calls whose time grows with the memory or the disks of a machine. */
 export async function longVirsh(...args: string[]): Promise<string> {
   await ensureLibvirt();

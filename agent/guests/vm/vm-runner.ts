@@ -32,7 +32,7 @@ import { hasDomains } from './libvirt-daemon.ts';
 import { machineForAll, notesOfOthers, pinnedOption, refusalOf, type ClusterSupport } from './node-support.ts';
 import { canEmulate } from './processor-xml.ts';
 import { startedFile } from './started-file.ts';
-import { longVirsh, needsOfDomain, virsh } from './virsh.ts';
+import { longVirsh, needsOfDomain, startDomain, virsh } from './virsh.ts';
 
 export interface GuestHost extends AsksNode {
   /** See first-cluster-name.ts. */
@@ -115,7 +115,7 @@ export function vmRunner(host: GuestHost): GuestRunner {
         await forget(guest.vmid);
         await virsh('define', file);
       });
-      await (memory === undefined ? virsh('start', domainName(guest.vmid)) : longVirsh('restore', memory, '--running'));
+      await (memory === undefined ? startDomain(guest.vmid) : longVirsh('restore', memory, '--running'));
       for (const network of settings.networks) await putIntoVlan(tapName(guest.vmid, network.index), network);
       return [...settings.ignored.map(withoutEffect), ...ofCloudInit, ...notes];
     },
