@@ -41,7 +41,7 @@ describe('the Electron window', () => {
     assert.equal(main.match(/new BrowserWindow\(/g)?.length, 1);
     assert.match(main, /webPreferences: \{ \.\.\.webPreferences, preload: join\([^)]*\) \}/);
     assert.match(main, /privileges: schemePrivileges/);
-    assert.match(main, /headers: \{ \.\.\.SECURITY_HEADERS,/);
+    assert.match(main, /headers: \{ \.\.\.headersOfFile\(pathname\),/);
     assert.match(main, /if \(!app\.commandLine\.hasSwitch\('no-sandbox'\)\) app\.enableSandbox\(\)/);
     // links.ts gives addresses of our page only.
     assert.ok(!/loadFile|loadURL\((?!pageOf\()/.test(main));
