@@ -54,7 +54,6 @@ export type { DependentAnswer, PlainChange } from '../changes/dependents/change.
 export type { RemovalPlan } from '../changes/remove/plan.ts';
 export type { HealthProblem } from '../health/node/reported.ts';
 export type { Standby } from '../node/standby.ts';
-export type { MachineLoad } from '../os/load.ts';
 export type { OwnAddress } from '../os/network-addresses.ts';
 export type { ServiceState } from '../os/supervisor-control.ts';
 export type { Step, Check, Cause } from '../procedure.ts';

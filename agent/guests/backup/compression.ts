@@ -6,8 +6,7 @@ import { constants, createGunzip, createGzip, createZstdCompress, createZstdDeco
 import { DISK_JOB_MS, startProgram } from '../../os/run-program.ts';
 import { firstBytes, readStream } from '../storages/storage-files.ts';
 
-const COMPRESSIONS = ['none', 'gzip', 'zstd'] as const;
-export type Compression = (typeof COMPRESSIONS)[number];
+export type Compression = 'none' | 'gzip' | 'zstd';
 
 /** Null for none. */
 export function compressor(kind: Compression): Duplex | null {

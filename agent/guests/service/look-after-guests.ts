@@ -1,9 +1,9 @@
-/** Carries out the work of a node's service for guests: its regular look, and the shutdown with the machine. */
+/** Carries out the regular work of a node's service for guests. */
 import type { EngineStatus } from '../../engine/engine.ts';
 import { monotonicMs } from '../../os/monotonic.ts';
 import type { FileSystemStatus } from '../../pmxcfs/control.ts';
 import { guestOwners, isOfGuests } from '../guests.ts';
-import { type GuestKind, guestFiles, nameOf } from '../guest-files.ts';
+import type { GuestKind } from '../guest-files.ts';
 import type { LocalGuest } from '../guest-runner.ts';
 import { endInterrupted } from '../gate/interrupted.ts';
 import { migratingGuests } from '../migration/migration-journal.ts';
@@ -21,11 +21,6 @@ import {
   type PublishedGuests,
 } from '../reports/published-guests.ts';
 import type { GuestPorts } from '../guest-ports.ts';
-import { messageOf } from '../../result.ts';
-import { readStartup, type Startup } from '../conf/startup.ts';
-import { beforeShutdown } from '../ha/before-shutdown.ts';
-import { DOWN_S, stopGroups } from '../power/start-order.ts';
-import { stopPastGate } from '../power/stop-guest.ts';
 import { guestSteps, strayGuests, type StrayGuests } from './end-strays.ts';
 import { BootStarter, guestsToStart } from './start-at-boot.ts';
 
@@ -194,39 +189,4 @@ function isTrue(
   if (state === 'failed') return own.has(vmid) && !running.has(vmid);
   // The absolute value also covers a clock that was set back.
   return running.has(vmid) || Math.abs(nowMs - sinceMs) < START_MS;
-}
-
-const NO_WISHES: Startup = { order: null, up: 0, down: null };
-
-/**
- * Shuts down all guests of this node with the machine, in the reverse order of their start. Works without quorum.
- * `say`: names the guests that are being stopped, on the console.
- */
-export async function shutDownGuests(ports: GuestPorts, say: (line: string) => void): Promise<void> {
-  const { node, runners, tree } = ports;
-  await beforeShutdown(ports, say);
-  // The service may still be starting guests: empty its list.
-  changeBootStarts(ports, (starts) => ({ ...starts, pending: [] }));
-  const files = await guestFiles(tree, node).catch(() => []);
-  const startupOf = (vmid: number): Startup => {
-    const read = readStartup(files.find((file) => file.vmid === vmid)?.conf.options.get('startup'));
-    return read.ok ? read.value : NO_WISHES;
-  };
-  const there = KINDS.filter((kind) => runners[kind].whyNot() === null);
-  const local = (await Promise.all(there.map(async (kind) => running(ports, kind)))).flat();
-  for (const group of stopGroups(local.map((guest) => ({ ...guest, startup: startupOf(guest.vmid) })))) {
-    say(`Shutting down ${group.map(nameOf).join(', ')}`);
-    await Promise.all(
-      group.map((guest) =>
-        stopPastGate(ports, guest, { withinS: guest.startup.down ?? DOWN_S, force: true }).catch((error: unknown) =>
-          say(`${nameOf(guest)}: ${messageOf(error)}`),
-        ),
-      ),
-    );
-  }
-}
-
-async function running({ runners }: GuestPorts, kind: GuestKind): Promise<{ vmid: number; kind: GuestKind }[]> {
-  const found = await runners[kind].list();
-  return found.flatMap(({ state, vmid }) => (state === 'off' ? [] : [{ vmid, kind }]));
 }
