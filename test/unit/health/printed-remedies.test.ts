@@ -8,6 +8,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import ts from 'typescript';
+import { compileTemplate, parse } from 'vue/compiler-sfc';
 
 const ROOT = join(import.meta.dirname, '../../..');
 
@@ -46,6 +47,18 @@ function textsIn(source: string): string[] {
   return collect(ts.createSourceFile('texts.ts', source, ts.ScriptTarget.Latest));
 }
 
+/** The scripts of a component, and its template as code, where `+` joins text and values. */
+function codeOf(component: string): string {
+  const { script, scriptSetup, template } = parse(component).descriptor;
+  const { code } = compileTemplate({
+    id: 'texts',
+    filename: 'texts.vue',
+    source: template?.content ?? '',
+    compilerOptions: { comments: false, expressionPlugins: ['typescript'], hoistStatic: false },
+  });
+  return [script?.content, scriptSetup?.content, code].join('\n');
+}
+
 /** A script, and the command of a step that the product runs, have none of these words. */
 const isSentence = (text: string): boolean =>
   !text.includes('\n') && /(?:^| )(?:the|it|its|them|is|that|a|first) /i.test(text);
@@ -77,17 +90,28 @@ test('the check finds a bare remedy, in a source and on a page', () => {
   const bare = (source: string): boolean => textsIn(source).filter(isSentence).some(lacksCondition);
   assert.equal(bare('say(`The guest is locked: "${tool} unlock ${vmid}" comes first, if nothing runs`)'), true);
   assert.equal(bare('say("If nothing works on it, " + `"${tool} unlock ${vmid}" removes the lock`)'), false);
+  assert.equal(
+    bare(codeOf('<template><p>The guest is locked: run {{ tool }} unlock {{ vmid }}.</p></template>')),
+    true,
+  );
   assert.equal(passagesIn('Give it away:\n\n    mv /etc/pve/a /etc/pve/b').some(lacksCondition), true);
   assert.equal(passagesIn('If it is off:\n\n    mv /etc/pve/a /etc/pve/b').some(lacksCondition), false);
 });
 
 test('each printed remedy names its condition first', () => {
   const paths = globSync(
-    ['{agent,renderer}/**/*.ts', 'electron/{host,words}/**/*.ts', 'agent/manual/**/*.md', 'README.md'],
+    [
+      '{agent,renderer,electron/host}/**/*.{ts,vue}',
+      'electron/*.ts',
+      'electron/demo/*.ts',
+      'agent/manual/**/*.md',
+      'README.md',
+    ],
     { cwd: ROOT },
   );
   const bare = paths.flatMap((path) => {
-    const file = readFileSync(join(ROOT, path), 'utf8');
+    const source = readFileSync(join(ROOT, path), 'utf8');
+    const file = path.endsWith('.vue') ? codeOf(source) : source;
     const mayHave = /\b(?:mv|rm|unlock|destroy|expected|free)\b|--[a-z]| -[eR] /.test(file);
     const texts = path.endsWith('.md') ? passagesIn(file) : mayHave ? textsIn(file).filter(isSentence) : [];
     return texts.filter(lacksCondition).map((text) => `${path}: ${text.replaceAll(/\s+/g, ' ')}`);
