@@ -94,7 +94,7 @@ export interface Incident {
   readonly causes: readonly IncidentCause[];
   /** Whole sentences. Null when nothing needs to be done. */
   readonly remedy: string | null;
-  /** What would tell the causes apart, and the commands that fetch it, in whole sentences. Null when the logs leave no doubt. */
+  /** Whole sentences name what would tell the causes apart, and the commands that fetch it. Null when the logs leave no doubt. */
   readonly decide: string | null;
   /** Oldest first. */
   readonly evidence: readonly EvidenceLine[];

@@ -12,7 +12,7 @@ import { isExampleConf, modelOf } from './conf-write.ts';
 import type { EngineControl, NodeFiles } from './node.ts';
 import { steadyDeadline } from '../os/stored-deadline.ts';
 
-/** How long a host has for its join when its leading process has died, in milliseconds. The members wait a little less (joining.ts). */
+/** A host has so many milliseconds for its join when its leading process has died. The members wait a little less (joining.ts). */
 export const COME_MS = 30_000;
 
 /** Number of the stored format: raised when an older agent would misread the note. */

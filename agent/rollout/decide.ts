@@ -30,7 +30,7 @@ export interface Progress {
   readonly answers: ReadonlyMap<number, Answer>;
   /** Ids of the joining nodes that are in the ring and in sync. */
   readonly arrived: ReadonlySet<number>;
-  /** When a joining node last called to say that it is still starting. */
+  /** A joining node last called at this time, to say that it is still starting. */
   readonly calledAt?: number | undefined;
   /** The tree's corosync.conf; null when it is not known. */
   readonly treeConf: string | null;

@@ -112,7 +112,7 @@ export class Follower {
   #answer: Answer | undefined;
   /** The record at the last look. */
   #rollout: Rollout | null = null;
-  /** When the nodes of this join called first and last. */
+  /** The nodes of this join called first and last at these times. */
   #calls: { readonly id: string; readonly first: number; readonly last: number } | null = null;
   #told = '';
   #said = '';

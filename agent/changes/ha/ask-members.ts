@@ -40,7 +40,7 @@ export interface PlacedGuest {
   readonly storages: readonly FolderStorage[];
 }
 
-/** What each node has printed, or why it has not. */
+/** Has the output of each node, or the reason why it gave none. */
 export type Answers = ReadonlyMap<string, Result<string, string>>;
 
 const storagesOn = (guests: readonly PlacedGuest[], node: string): FolderStorage[] => [

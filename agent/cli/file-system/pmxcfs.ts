@@ -70,7 +70,7 @@ import { pmxcfsProgram, type PmxcfsActions, type ServeOptions } from './pmxcfs-p
 import { checkFile, restore } from './pmxcfs-store.ts';
 
 const STDERR = 2;
-/** How long the command waits for a living process in the background to serve: as long as systemd does. */
+/** The command waits as long as systemd does for a living process in the background to serve. */
 const START_MS = 300_000;
 /** How long a service waits for the end of the process before it. */
 const ENDING_MS = 10_000;

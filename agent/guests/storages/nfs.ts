@@ -100,7 +100,7 @@ function accessFault({ id }: FolderStorage, all: readonly Access[]): string | nu
   return `${cause}. Its line in /etc/exports there needs rw and no_root_squash, as in "${line}". Then run "exportfs -ra"`;
 }
 
-/** Why the nodes cannot keep the storage's content on its NFS; null when none was seen to fail. Images are only read. */
+/** Says why the nodes cannot keep the storage's content on its NFS; null when none was seen to fail. Images are only read. */
 export async function whyNoAccess(
   ports: ProofPorts,
   storage: FolderStorage,
@@ -136,7 +136,7 @@ export function diskStorages({ conf, kind }: Guest, storages: readonly Storage[]
   return storages.flatMap(({ path, ...rest }) => (path !== null && ids.has(rest.id) ? { ...rest, path } : []));
 }
 
-/** Why NFS would keep one of these nodes from starting the guest after a failure. They must have mounted its storages. */
+/** Says why NFS would keep one of these nodes from starting the guest after a failure. They must have mounted its storages. */
 export async function whyNoFailover(
   ports: ProofPorts,
   guest: Guest,

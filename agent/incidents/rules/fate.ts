@@ -102,7 +102,7 @@ function resetByWatchdog(timeline: Timeline, node: string, fromMs: number, toMs:
   return armed.length > 0 ? [...armed, boot] : [];
 }
 
-/** Why a daemon has died, from the lines on its death and on memory. */
+/** Says why a daemon has died, from the lines on its death and on memory. */
 export function deathOf(
   timeline: Timeline,
   daemon: string,

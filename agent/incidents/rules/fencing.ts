@@ -77,7 +77,7 @@ function withWhy(timeline: Timeline, reason: Reason, node: string, orders: reado
   };
 }
 
-/** What the lines on one fencing show. `isReset`: the node's own log shows a boot without a shutdown. */
+/** The lines on one fencing show this. `isReset`: the node's own log shows a boot without a shutdown. */
 function storyOf(timeline: Timeline, node: string, lines: Lines<'fence' | 'watchdog'>, isReset: boolean): Reason {
   const orders = lines.filter((line): line is Entry<'fence'> => line.sign.kind === 'fence');
   const has = (state: string): boolean => lines.some(({ sign }) => sign.state === state);

@@ -29,7 +29,7 @@ interface Lookups {
 
 /** The others log the departure of a removed node within this time after its last line. */
 const DEPARTURE_MS = 600_000;
-/** How long after Corosync each of them reports that a node is lost. The HA of Proxmox VE looks every 10 s. */
+/** Each of them reports a lost node so long after Corosync. The HA of Proxmox VE looks every 10 s. */
 const DELAY_MS = { pacemaker: 2_000, ha: 40_000 };
 
 export function peersIn(sign: Sign): readonly Peer[] {

@@ -57,7 +57,7 @@ export class Timeline {
   /** The time of the last line of all logs. */
   readonly endMs: number;
   readonly coverage: Coverage;
-  /** What the lines of some file do not have. */
+  /** The lines of some file lack this. */
   readonly lacks: 'date' | 'time' | null;
   readonly #programs: ReadonlySet<string>;
   #links: number | undefined;

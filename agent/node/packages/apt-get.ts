@@ -59,7 +59,7 @@ type Ended = Awaited<ReturnType<Packages['aptGet']>>;
 
 /** Errors, warnings, and the size of a download. */
 const TELLING = /^([EW]: |Need to get [1-9])/;
-/** Of the other lines one in this time shows that a long installation goes on. */
+/** One other line is shown in this time, so that a person sees a long installation go on. */
 const PROGRESS_MS = 30_000;
 
 async function aptGet(

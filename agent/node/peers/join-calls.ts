@@ -34,7 +34,7 @@ export interface Caller {
 }
 
 export interface JoinCalls {
-  /** When the calls began, by the monotonic clock. */
+  /** The calls began at this time of the monotonic clock. */
   readonly begunAt: number;
   /** The last answer of each member that has answered. */
   answers(): readonly JoinAnswer[];

@@ -1,4 +1,4 @@
-/** What an installation says about its host. The fields of os-release(5) are those of each distribution's own file. */
+/** Tests what an installation says about its host. The fields of os-release(5) are those of each distribution's own file. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { platformNotes, type Platform } from '../../../agent/cli/installation/platform.ts';
