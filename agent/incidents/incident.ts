@@ -2,39 +2,37 @@
 import { finding, type Evidence, type Finding, type Severity } from '../health/finding.ts';
 
 /** Programs may rely on these names. */
-const CAUSES = [
-  'link-down',
-  'one-way',
-  'packet-loss',
-  'mtu',
-  'stall',
-  'power-loss',
-  'restart',
-  'crash',
-  'out-of-memory',
-  'disk',
-  'wrong-key',
-  'old-config',
-  'fenced',
-  'unknown',
-  'card-hang',
-  'bond',
-  'switch',
-  'network-restart',
-  'address',
-  'loop',
-  'firewall',
-  'multicast',
-  'paused-machine',
-  'hardware',
-  'bad-config',
-  'resource-failure',
-  'fence-failed',
-  'fence-race',
-  'witness',
-  'planned',
-] as const;
-export type IncidentCause = (typeof CAUSES)[number];
+export type IncidentCause =
+  | 'link-down'
+  | 'one-way'
+  | 'packet-loss'
+  | 'mtu'
+  | 'stall'
+  | 'power-loss'
+  | 'restart'
+  | 'crash'
+  | 'out-of-memory'
+  | 'disk'
+  | 'wrong-key'
+  | 'old-config'
+  | 'fenced'
+  | 'unknown'
+  | 'card-hang'
+  | 'bond'
+  | 'switch'
+  | 'network-restart'
+  | 'address'
+  | 'loop'
+  | 'firewall'
+  | 'multicast'
+  | 'paused-machine'
+  | 'hardware'
+  | 'bad-config'
+  | 'resource-failure'
+  | 'fence-failed'
+  | 'fence-race'
+  | 'witness'
+  | 'planned';
 
 /** A line of a log. */
 export interface EvidenceLine extends Evidence {
