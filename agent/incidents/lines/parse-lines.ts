@@ -145,6 +145,10 @@ export class LineParser {
       return this.#read(unmarked.replace(/(?:`+|\[\/code\])$/i, ''));
     }
     const plain = unquoted(line);
+    if (plain.startsWith('{"')) {
+      this.#isEdited = true;
+      return this.#json(plain);
+    }
     const dmesg = DMESG.exec(plain);
     if (plain === '') this.emptyLines += 1;
     else if (isOmission(line)) {

@@ -97,6 +97,10 @@ test('so does a file as editors and terminals save it', async () => {
     colours: eachLog((text) => text.replace(/\]: (.*)/g, ']: \u001b[0;1;39m$1\u001b[0m')),
     'cut at both ends': eachLog((text) => `embership (1.5) was\n${text}2026-06-10T13:0`),
     'a boot marker': marked,
+    'quoted JSON': eachLog(
+      (text) => text.replace(/^/gm, '> '),
+      written((line) => JSON.stringify(fields(line))),
+    ),
     reversed: eachLog((text) => text.trimEnd().split('\n').reverse().join('\n'), marked),
     'other names': {
       'a.txt': clean['pve1.log'] ?? '',
