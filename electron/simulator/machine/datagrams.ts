@@ -45,6 +45,11 @@ class DatagramSocket extends EventEmitter {
     process.timers.setImmediate(connected);
   }
 
+  /** No socket keeps a simulated process alive. */
+  unref(): this {
+    return this;
+  }
+
   address(): Endpoint {
     return this.#own;
   }
