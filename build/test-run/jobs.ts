@@ -19,6 +19,8 @@ const HANGS_AFTER_MS = 25 * 60_000;
 const LONGEST_HANGS_AFTER_MS = 120 * 60_000;
 
 const needsPreparation = (file: string): boolean => /^test\/(node|hosts|e2e)\//.test(file);
+/** It packs logs with xz, zstd and others, which the preparation installs. */
+const needsPackers = (file: string): boolean => file.endsWith('/incident-files.test.ts');
 const needsRealGuests = (file: string): boolean => file.startsWith('test/node/real-');
 const needsDebian = (file: string): boolean => file.startsWith('test/hosts/') || needsRealGuests(file);
 const lastNeedOf = (file: string): string =>
@@ -39,7 +41,9 @@ export function preparingJobs(all: readonly string[]): Job[] {
   const debian = commandJob(DEBIAN, [process.execPath, 'test/hosts/lab/prepare.ts'], false);
   const guests = commandJob(REAL_GUESTS, [process.execPath, 'test/node/prepare-real-guests.ts'], false);
   return [
-    ...(files.some(needsPreparation) ? [preparation(files.some((file) => file.endsWith('.long.test.ts')))] : []),
+    ...(files.some((file) => needsPreparation(file) || needsPackers(file))
+      ? [preparation(files.some((file) => file.endsWith('.long.test.ts')))]
+      : []),
     ...(files.some(needsDebian) ? [{ ...debian, after: PREPARATION }] : []),
     ...(files.some(needsRealGuests) ? [{ ...guests, after: DEBIAN }] : []),
   ];
@@ -56,7 +60,7 @@ export function fileJob(file: string, env: NodeJS.ProcessEnv): Job {
     name: file,
     inBackground,
     isAlone: file === 'test/node/sixteen-nodes.long.test.ts',
-    ...(needsPreparation(file) && { after: lastNeedOf(file) }),
+    ...((needsPreparation(file) || needsPackers(file)) && { after: lastNeedOf(file) }),
     run: () =>
       runFile(file, {
         env,
