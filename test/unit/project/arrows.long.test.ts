@@ -19,6 +19,8 @@ function arrows(files: Record<string, string>): { code: number | null; report: s
     }
     symlinkSync(join(project, 'node_modules'), join(house, 'node_modules'));
     writeFileSync(join(house, 'package.json'), '{"type":"module"}');
+    // TypeScript refuses a tsconfig.json that includes no file, and it does not include renderer/.
+    writeFileSync(join(house, 'build/empty.ts'), '');
     for (const [name, text] of Object.entries(files)) {
       mkdirSync(dirname(join(house, name)), { recursive: true });
       writeFileSync(join(house, name), text);
