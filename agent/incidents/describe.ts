@@ -247,8 +247,13 @@ export class Describer {
 
   #quorum(episode: Episode, during: RingState, untilMs: number): Clause | null {
     const { nodes, beginMs, reasons, effect } = episode;
+    // When another node drops out later, the loss of quorum belongs to that incident.
+    const next = this.#timeline.find('ring', null, beginMs, untilMs).find(({ node, timeMs }) => {
+      const view = within(this.#rings.views.get(node) ?? [], timeMs, timeMs)[0];
+      return timeMs > beginMs + 20_000 && !nodes.includes(node) && view?.left.some((one) => !nodes.includes(one));
+    });
     const losses = this.#timeline
-      .find('quorum', null, beginMs, untilMs + 1_000)
+      .find('quorum', null, beginMs, next === undefined ? untilMs + 1_000 : next.timeMs - 1_000)
       .filter(
         ({ node, sign, timeMs }) =>
           !sign.has &&

@@ -271,7 +271,7 @@ function seenFromOutside(timeline: Timeline, { node, onsetMs, splitMs, seen }: A
     ? timeline.coverage.silence(seen.node, 'engine', seen.timeMs - 15_000, members.timeMs, failures)
     : null;
   return silence === null
-    ? reasons.noLog(node, timeline.logs.has(node), [seen, ...told])
+    ? reasons.noLog(node, timeline.logs.get(node)?.isStale === false, [seen, ...told])
     : reasons.saidGoodbye([seen], silence);
 }
 

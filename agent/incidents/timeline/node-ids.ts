@@ -316,10 +316,11 @@ export class NodeIds {
     return this.idOf(name) ?? this.#idsOf(name)[0] ?? Number.MAX_SAFE_INTEGER;
   }
 
+  /** A node whose join was rolled back has an id that no ring ever had. It is left out. */
   names(): string[] {
     return [
       ...[...this.#seen].map((id) => this.nameOf(id)),
-      ...[...this.#claims.values()].flat().map(({ name }) => name),
+      ...[...this.#seen].flatMap((id) => this.#claims.get(id) ?? []).map(({ name }) => name),
     ];
   }
 }

@@ -235,6 +235,19 @@ test('a short drop-out of the bundled engine without a failed link is no cut in 
   assert.deepEqual(await found(logs), ['pve3: packet-loss, stall']);
 });
 
+test('a later loss of quorum, and a join that failed, are no part of an incident', async () => {
+  const logs = new Logs().say(1, 10, 'ringmaster', 'cluster: notice: spare joins as node 4');
+  const { incidents, nodes } = await explained(logs.lose(100, [3], false).ring(170, [1], 'left: 2').texts());
+  assert.deepEqual(
+    incidents.map(({ summary: text }) => /quorum was lost|lost quorum/i.test(text)),
+    [false, true],
+  );
+  assert.deepEqual(
+    nodes.map(({ name }) => name),
+    ['pve1', 'pve2', 'pve3'],
+  );
+});
+
 test('a second cut names the node that left, although the first one returns to its side', async () => {
   const logs = new Logs(4).rejoin(0, [4]).lose(100, [3], true);
   logs
