@@ -1,6 +1,6 @@
 /** Chooses the long tests of `.ci/run`. The commit, its history and test/seconds.json decide; the clock does not. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { reachedFrom } from './imports.ts';
 import { CORE, GENERATED } from './rooms.ts';
 import { notedSeconds } from './seconds.ts';
@@ -121,7 +121,18 @@ export function changedSince(base: string): Map<string, number> | null {
     for (const path of changed) if (!ages.has(path)) ages.set(path, now - Number(time));
   }
   const untracked = paths(git('ls-files', '--others', '--exclude-standard', '-z'));
-  return new Map([...paths(different), ...untracked].map((path) => [path, ages.get(path) ?? 0]));
+  const renames = git('diff', '--name-status', '--diff-filter=R', '-M', '-z', base, '--') ?? '';
+  const former = new Map([...renames.matchAll(/R\d+\0([^\0]+)\0([^\0]+)\0/g)].map(([, from, to]) => [to, from]));
+  const changed = paths(different).filter((path) => !hasOnlyOtherImports(`${base}:${former.get(path) ?? path}`, path));
+  return new Map([...changed, ...untracked].map((path) => [path, ages.get(path) ?? 0]));
+}
+
+/** A move of files rewrites the imports of many tests. The type check covers that, so it makes none of them due. */
+function hasOnlyOtherImports(revision: string, path: string): boolean {
+  if (!/^test\/.*\.ts$/.test(path) || !existsSync(path)) return false;
+  const before = git('show', revision);
+  const withoutImports = (text: string): string => text.replace(/^import [^;]* from '[^']+';\r?\n/gm, '');
+  return before !== null && withoutImports(before) === withoutImports(readFileSync(path, 'utf8'));
 }
 
 function git(...args: string[]): string | null {

@@ -1,7 +1,7 @@
 /** The choice of long tests for a landing (build/test-run/landing.ts), on the real files and their real seconds. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -125,4 +125,15 @@ test('git tells which files have changed and when, committed or not', (context) 
   const ages = { edited: 0, old: 3 * DAY_S, twice: 0, untracked: 0, 'with space': 0 };
   assert.deepEqual(changedSince(base), new Map(Object.entries(ages)));
   assert.equal(changedSince('0'.repeat(40)), null);
+
+  const source = (from: string, last = ''): string => `import { a } from '${from}';\n${'a();\n'.repeat(40)}${last}`;
+  mkdirSync('test');
+  for (const name of ['test/imports.ts', 'test/body.ts', 'product.ts']) writeFileSync(name, source('./old.ts', name));
+  const beforeMove = commit(6);
+  writeFileSync('test/moved.ts', source('./new.ts', 'test/imports.ts'));
+  rmSync('test/imports.ts');
+  writeFileSync('test/body.ts', source('./new.ts', 'b();'));
+  writeFileSync('product.ts', source('./new.ts', 'product.ts'));
+  commit(7);
+  assert.deepEqual([...(changedSince(beforeMove)?.keys() ?? [])], ['product.ts', 'test/body.ts', 'test/imports.ts']);
 });
