@@ -43,10 +43,7 @@ test('all free hosts join with one press, and the dialog says that all come or n
   await page.getByTestId('join-chosen').click();
   const dialog = page.getByTestId('join-dialog');
   await dialog.getByText('Join 5 hosts to prod').waitFor();
-  assert.match(
-    (await dialog.getByTestId('join-rule').textContent()) ?? '',
-    /If one of them does not come, none joins/,
-  );
+  assert.match((await dialog.getByTestId('join-rule').textContent()) ?? '', /If one of them does not come, none joins/);
   assert.equal(await dialog.getByRole('row').count(), 6);
   await page.getByTestId('join-confirm').click();
   await dialog.waitFor({ state: 'detached' });
