@@ -13,6 +13,7 @@ const NEEDED = [
   'agent/quorum',
   'agent/replica',
   'agent/tree',
+  'agent/conf/engines.ts',
   'agent/counted.ts',
   'agent/result.ts',
   'electron/simulator',

@@ -8,7 +8,10 @@ export function halvesHold(nodes: number, seeds: number): void {
   const inTurn = seedsInTurn(`${nodes} nodes`, seeds);
   test(`${nodes} nodes and a witness, ${inTurn.length} seeds: one half goes on, and no acknowledged write is lost`, () => {
     let halves = 0;
-    for (const seed of inTurn) {
+    // A landing's few seeds may all miss a split into halves, so the others follow until enough have had one.
+    const others = Array.from({ length: seeds }, (_, index) => index + 1).filter((seed) => !inTurn.includes(seed));
+    for (const seed of [...inTurn, ...others]) {
+      if (others.includes(seed) && halves > inTurn.length / 3) break;
       const run = witnessWeather(witnessPlanOf(seed, nodes));
       assert.equal(run.breach, null, `to repeat it: npm run sim -- --witness --nodes ${nodes} --seed ${seed}`);
       halves += run.halves;
