@@ -25,7 +25,7 @@ function signOfTwo(document: ConfDocument): string | undefined {
   return section && `a ${section.name} section`;
 }
 
-/** `why` goes on after "checked for Corosync 2,". */
+/** Returns the dialect and the reason for it, as a clause such as "because it has rrp_mode: passive". */
 export function recogniseDialect(text: string): { readonly dialect: Dialect; readonly why: string } {
   const document = parse(text);
   const three = signOfThree(document);

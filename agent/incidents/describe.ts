@@ -24,7 +24,7 @@ const LINES = { full: 8, brief: 1 };
 const LONGEST_JOB_MS = 12 * 3_600_000;
 /** The consequences of a long absence are those of its beginning. */
 const AFTERMATH_MS = 600_000;
-/** A command for more lines asks for this much before and after an episode. */
+/** The printed journalctl command covers this much time before and after the incident. */
 const AROUND_MS = 600_000;
 /** More causes than this say nothing. */
 const MOST_CAUSES = 3;

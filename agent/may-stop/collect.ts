@@ -77,7 +77,7 @@ function guestsOf(
 
 type HaGuest = Pick<StopFacts, 'guests' | 'pacemaker'>;
 
-/** `pvecm ha` names the resource of a guest vm-100 or ct-101. */
+/** Reads a guest's number from the name of its Pacemaker resource, such as vm-100 or ct-101. */
 const guestOf = (resource: string): number | null => {
   const [, vmid] = /^(?:vm|ct)-([1-9][0-9]*)$/.exec(resource) ?? [];
   return vmid === undefined ? null : Number(vmid);

@@ -14,7 +14,7 @@ import { shortDate } from './time.ts';
 
 export const ENGINE_WORDS: Readonly<Record<EngineKind, string>> = { [BUNDLED]: 'bundled engine', corosync: 'Corosync' };
 
-/** The name of an engine after a preposition. */
+/** Names an engine inside a sentence: "the bundled engine" or "Corosync". */
 export const theEngine = (engine: EngineKind): string => `${engine === BUNDLED ? 'the ' : ''}${ENGINE_WORDS[engine]}`;
 
 export const otherEngine = (engine: EngineKind): EngineKind => (engine === BUNDLED ? 'corosync' : BUNDLED);

@@ -2,7 +2,10 @@
 import { err, ok, type Result } from '../../result.ts';
 import type { FencingRequest } from './ha-requests.ts';
 
-/** `words`: watchdog or softdog; or fence_ipmilan username=admin pve1:ip=10.0.0.11 pve2:ip=10.0.0.12, where pve1: is for that node alone. */
+/**
+ * Reads the words after `--fence`: `watchdog`, `softdog`, or a fence agent with its options, as in `fence_ipmilan username=admin
+ * pve1:ip=10.0.0.11`. An option that begins with a node's name applies to that node alone.
+ */
 export function readFencing(words: readonly string[]): Result<FencingRequest, string> {
   const [agent = '', ...pairs] = words;
   if (agent === 'watchdog' || agent === 'softdog') return readWatchdog(pairs, agent === 'softdog');

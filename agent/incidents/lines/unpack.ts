@@ -18,7 +18,7 @@ export interface SavedFile {
 export interface TextHandlers {
   /** It may stop reading before the end. */
   text(name: string, writtenMs: number, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  /** `why` goes on after the name of the file. */
+  /** Reports a file that is not read. `why` completes a sentence that begins with its name: "is no text." */
   passOver(name: string, why: string): void;
 }
 

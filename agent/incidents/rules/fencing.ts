@@ -200,7 +200,7 @@ function raceOf(a: Fencing, b: Fencing): Reason {
   };
 }
 
-/** Adds the fencings that no episode tells yet. A node drops out again when a late fencing strikes it, which is the same incident. */
+/** Adds each fencing that belongs to no episode yet. When a late fencing makes a node drop out again, both count as one incident. */
 export function withFencings(timeline: Timeline, episodes: readonly Episode[]): Episode[] {
   const result: (Episode | undefined)[] = episodes.toSorted(byBegin);
   const places = Map.groupBy(

@@ -23,7 +23,7 @@ function fenceResult(peer: string, result: string): Sign {
   return { kind: 'fence', peer, state: 'failed', why: result.replace(/ *(?:\(ref=|\| ).*/, '').slice(0, 100) };
 }
 
-/** A probe that finds nothing, and an action that was cancelled, have not failed. */
+/** Returns null for results that are no failure: a probe that finds its resource stopped, and a cancelled action. */
 function failed(action: string, name: string, on: string | null, result: string, isRecalled: boolean): Sign | null {
   if (
     /^(?:\d+ \()?(?:ok|cancel|pending|promoted|master)/i.test(result) ||

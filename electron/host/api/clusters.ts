@@ -134,7 +134,7 @@ export interface ClusterView extends ClusterState {
   readonly capabilities: Capabilities;
 }
 
-// What stays behind when a node is removed from a cluster of Proxmox VE.
+// These types describe the leftovers of a node that was removed from a cluster of Proxmox VE.
 
 export interface Leftover {
   /** The same as long as the thing is there. That of a key has its fingerprint, so that no other key goes in its place. */
