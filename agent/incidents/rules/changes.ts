@@ -64,9 +64,13 @@ function changeBehind(timeline: Timeline, episode: Episode): Entry<'change'> | u
     // The beginning of a cut is worked out from the token's timeout, and may lie a little early.
     return beginMs >= line.timeMs - (change === 'engine' ? 10_000 : 3_000) && beginMs <= line.timeMs + withinMs;
   });
+  // An installation or a restart explains nothing that began after a later change, such as the node's removal.
+  const isOvertaken = ({ sign, timeMs }: Entry<'change'>): boolean =>
+    sign.change === 'restart' &&
+    fitting.some((one) => one.sign.change !== 'conf' && one.timeMs > timeMs && one.timeMs <= beginMs + 3_000);
   return (
     fitting.find(({ sign, timeMs }) => sign.change === 'rollback' && timeMs <= beginMs + 3_000) ??
-    fitting.find(({ sign }) => sign.change !== 'conf') ??
+    fitting.find((line) => line.sign.change !== 'conf' && !isOvertaken(line)) ??
     fitting[0]
   );
 }

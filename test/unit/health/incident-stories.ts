@@ -201,6 +201,16 @@ export const STORIES: Readonly<Record<string, Story>> = {
   'Ringmaster upgrades a node': story('pve3: restart, planned', /^Ringmaster installed its version 0\.2\.0/, () =>
     restarted(running().say(3, 98, 'ringmaster', 'supervisor: notice: agent 0.2.0 installed in place of 0.1.0')),
   ),
+  'Ringmaster removes a node soon after an installation': story(
+    'pve3: restart, planned',
+    /^Ringmaster removed pve3 from the cluster: pve3 left the ring\.$/,
+    () =>
+      stopped(
+        running()
+          .say(3, 70, 'ringmaster', 'supervisor: notice: agent 0.2.0 installed in place of 0.1.0')
+          .say(1, 98, 'ringmaster', 'cluster: notice: root removes pve3 (node 3) from the cluster'),
+      ),
+  ),
   'Ringmaster removes a node': story(
     'pve3: restart, planned',
     /^Ringmaster removed pve3 from the cluster: pve3 left the ring\.$/,
