@@ -11,17 +11,9 @@ const IDLE_SHARE = 0.02;
 const IDLE_AFTER = 10;
 
 /** V8's defaults, as `node --v8-options` shows them. */
-export const AS_USUAL = {
-  'invocation-count-for-turbofan': 3000,
-  'minimum-invocations-after-ic-update': 500,
-  'heap-growing-percent': 0,
-};
+export const AS_USUAL = { 'heap-growing-percent': 0 };
 
 export const WHILE_WRITING: typeof AS_USUAL = {
-  // These two options make V8 optimise a function after fewer calls. With the defaults, the first tens of thousands of writes take a
-  // fifth more processor time (measured). They are not set all the time, because V8 would then also optimise code that seldom runs.
-  'invocation-count-for-turbofan': 400,
-  'minimum-invocations-after-ic-update': 60,
   // Lets the heap triple between two full garbage collections. By default V8 may allow only 10 MB of growth, buffers included. Writes
   // of 512 KiB then cause ten collections a second, and lose a third of their rate (measured).
   'heap-growing-percent': 200,
