@@ -8,6 +8,7 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { BUNDLED } from '../conf/engines.ts';
 import { BriefMap } from '../totem/brief-map.ts';
 import type { EngineStatus, Group, GroupEngine } from '../engine/engine.ts';
+import { openAlarm } from '../os/poll-loop.ts';
 import type {
   Compression,
   Quorum,
@@ -109,8 +110,7 @@ export class TreeService {
   #backup: NodeJS.Timeout | null = null;
   readonly #hashes = new EarlyHashes(sha256);
   #comparing: NodeJS.Timeout | null = null;
-  #timer: NodeJS.Timeout | null = null;
-  #timerAt = Infinity;
+  readonly #alarm = openAlarm(() => this.#step({ kind: 'timer' }));
   #quorumText = '';
   #closed = false;
 
@@ -207,7 +207,7 @@ export class TreeService {
 
   async close(): Promise<void> {
     this.#closed = true;
-    clearTimeout(this.#timer ?? undefined);
+    this.#alarm.close();
     clearInterval(this.#backup ?? undefined);
     clearInterval(this.#comparing ?? undefined);
     clearInterval(this.#looking ?? undefined);
@@ -252,26 +252,7 @@ export class TreeService {
     for (const effect of effects) if (isForDisk(effect)) this.#toDisk(effect);
     this.#commitSoon();
     for (const effect of effects) if (!isForDisk(effect)) this.#carryOut(effect);
-    this.#arm();
-  }
-
-  /**
-   * Most steps move the deadline a little. A new timer for each would cost more than one that fires too early, and that costs a wakeup.
-   * So a timer is replaced when it has less than half of the new wait left.
-   */
-  #arm(): void {
-    const deadline = this.#replica.deadline();
-    const now = performance.now();
-    const isEarly = deadline !== Infinity && 2 * (this.#timerAt - now) < deadline - now;
-    if ((deadline >= this.#timerAt && !isEarly) || this.#closed) return;
-    clearTimeout(this.#timer ?? undefined);
-    this.#timerAt = deadline;
-    const wait = Math.max(0, Math.ceil(deadline - now));
-    this.#timer = setTimeout(() => {
-      this.#timerAt = Infinity;
-      if (this.#replica.deadline() <= performance.now()) this.#step({ kind: 'timer' });
-      else this.#arm();
-    }, wait);
+    if (!this.#closed) this.#alarm.set(this.#replica.deadline());
   }
 
   #toDisk(effect: ForDisk): void {
