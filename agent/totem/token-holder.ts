@@ -12,9 +12,10 @@ import { mayRest, Rotation, type NextBody, type Visitor } from './rotation.ts';
 import type { RingContext } from './ring-context.ts';
 
 /**
- * Milliseconds for which the token rests after a message. If a message or a wake packet is lost meanwhile, it costs no more
- * than this.
+ * After a message the token rests so many milliseconds for each other member, and at least BRIEF_HOLD. The rest must outlast a write: a
+ * token that leaves too early wakes every node, which slows the next write too. A lost message or wake packet costs no more than the rest.
  */
+const HOLD_PER_PEER = 2;
 const BRIEF_HOLD = 4;
 /** A node that sends one message after the other passes the token on after so many milliseconds. */
 const MAX_STAY = 50;
@@ -170,8 +171,9 @@ export class TokenHolder {
       const holds = this.isRepresentative() ? rest !== 'none' : rest === 'briefly' && hasSent;
       if (holds && !this.isLate && this.delivery.outbox.size === 0) {
         const { hold } = this.context.timeouts;
+        const briefly = Math.max(BRIEF_HOLD, HOLD_PER_PEER * this.others.length);
         this.held = next;
-        return this.context.after('hold', rest === 'long' ? hold : Math.min(hold, BRIEF_HOLD * this.slowdown));
+        return this.context.after('hold', rest === 'long' ? hold : Math.min(hold, briefly));
       }
     }
     this.pass(next);

@@ -1,4 +1,4 @@
-/** Records what a ring of three sends while one node writes without a pause, and after that. */
+/** Records what a ring sends while one node writes without a pause, and after that. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BUNDLE_MS, FIRST_UNBUNDLED } from '../../../agent/totem/bundles.ts';
@@ -7,27 +7,32 @@ import { Ring } from '../../../agent/totem/ring.ts';
 import type { RingInput } from '../../../agent/totem/ring-types.ts';
 
 const TIMEOUTS = { token: 805, retransmit: 67, hold: 160, join: 50, consensus: 322, merge: 200 };
-const NODES = [1, 2, 3].map(nodeId);
+const nodesOf = (count: number) => Array.from({ length: count }, (_, at) => nodeId(at + 1));
 const TICK_MS = 0.25;
 
-/** Three rings on a network that takes one tick and loses nothing. */
+/** Nodes, three by default, on a network that takes one tick and loses nothing. */
 class Cluster {
   now = 0;
   /** Packets that were sent a second time. */
   repeated = 0;
+  /** Packets that have reached each node. */
+  readonly received = new Map<number, number>();
   /** By node, when it has delivered each message. */
-  readonly delivered = new Map(NODES.map((node): [number, number[]] => [node, []]));
+  readonly delivered: ReadonlyMap<number, number[]>;
   /** When each message was multicast. */
   readonly sent: number[] = [];
   readonly #rings: ReadonlyMap<number, Ring>;
   #underWay: { readonly to: number; readonly bytes: Uint8Array }[] = [];
 
-  constructor({ patient = false } = {}) {
-    const config = { clusterName: 'prod', peers: NODES, timeouts: TIMEOUTS, datagram: 1400, window: 64, patient };
-    this.#rings = new Map(NODES.map((self) => [self, new Ring({ ...config, self, sequence: 0, version: 1 })]));
-    for (const node of NODES) this.step(node, { kind: 'start' });
+  constructor({ patient = false, size = 3 } = {}) {
+    const peers = nodesOf(size);
+    this.delivered = new Map(peers.map((node) => [node, []]));
+    const config = { clusterName: 'prod', peers, timeouts: TIMEOUTS, datagram: 1400, window: 64, patient };
+    this.#rings = new Map(peers.map((self) => [self, new Ring({ ...config, self, sequence: 0, version: 1 })]));
+    for (const node of peers) this.step(node, { kind: 'start' });
     this.wait(2_000);
     this.repeated = 0;
+    this.received.clear();
   }
 
   step(node: number, input: RingInput): void {
@@ -44,7 +49,10 @@ class Cluster {
       this.now += TICK_MS;
       const arriving = this.#underWay;
       this.#underWay = [];
-      for (const { to, bytes } of arriving) this.step(to, { kind: 'packet', bytes });
+      for (const { to, bytes } of arriving) {
+        this.received.set(to, (this.received.get(to) ?? 0) + 1);
+        this.step(to, { kind: 'packet', bytes });
+      }
       for (const [node, ring] of this.#rings) if (ring.deadline() <= this.now) this.step(node, { kind: 'timer' });
     }
   }
@@ -83,6 +91,19 @@ for (const [writer, awaited, other] of [
     assert.equal(cluster.repeated, 0);
   });
 }
+
+test('among 16 nodes the token stays through writes of 20 ms, and the last bundle waits for 30 ms', () => {
+  const [writer, writes] = [2, 200];
+  const cluster = new Cluster({ size: 16 });
+  cluster.step(writer, { kind: 'awaits', members: nodesOf(10).slice(writer) });
+  cluster.write(writer, writes, 20);
+  // The writer gets no packet but the token.
+  const rotations = cluster.received.get(writer) ?? 0;
+  assert.ok(rotations > 0 && rotations < writes / 5, `${rotations} rotations`);
+  cluster.wait(10 + 2 * TICK_MS);
+  assert.equal(cluster.delivered.get(16)?.length, writes);
+  assert.equal(cluster.repeated, 0);
+});
 
 test('one slow write does not end a row, and a long pause does', () => {
   for (const [pauseMs, isRow] of [
@@ -124,7 +145,7 @@ for (const [what, awaited, pauseMs, patient] of [
 }
 
 test('no node takes the token for lost when it comes to rest after a message', () => {
-  for (const node of NODES) {
+  for (const node of nodesOf(3)) {
     const cluster = new Cluster();
     cluster.write(node, 3, 1_000);
     assert.equal(cluster.repeated, 0);
