@@ -28,8 +28,10 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
   test('on one node: it acknowledges nothing, names the disk and what to do, and the others go on', async () => {
     assert.ok(write('pve2', 'before', 'kept'));
     const heal = await failDisk(nodes.directory, 'pve2', { kind: 'error', errno: 'EIO' });
-    // A majority of the other nodes may have the write. The node must not acknowledge what it has on no disk.
+    // The two other disks are a majority, and could answer before this one has failed. So one of them hangs during the write.
+    const release = await failDisk(nodes.directory, 'pve1', { kind: 'hang', seconds: 10 });
     const refused = nodes.on('pve2', 'echo x > /etc/pve/unsure');
+    await release();
     assert.notEqual(refused.code, 0, 'acknowledged without a disk');
     assert.match(refused.err, /I\/O error|Input\/output error/);
     assert.match(
