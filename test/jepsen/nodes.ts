@@ -171,6 +171,9 @@ export class Nodes {
           FAKETIME_DONT_FAKE_MONOTONIC: '1',
           DONT_FAKE_MONOTONIC: '1',
         };
+        // The first process with libfaketime makes its shared memory, and removes it when it exits. A child that starts at that moment
+        // dies of SIGBUS while it holds the semaphore, and its siblings wait for ever. A shell that calls exec removes nothing.
+        lines[at] = lines[at]?.replace('exec ', `exec /bin/sh -c 'exec "$@"' sh `) ?? '';
         lines.splice(at, 0, ...Object.entries(settings).map(([key, value]) => `export ${key}=${value}`));
         writeFileSync(launcher, lines.join('\n'));
       }
