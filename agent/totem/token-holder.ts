@@ -12,8 +12,10 @@ import { mayRest, Rotation, type NextBody, type Visitor } from './rotation.ts';
 import type { RingContext } from './ring-context.ts';
 
 /**
- * After a message the token rests so many milliseconds for each other member, and at least BRIEF_HOLD. The rest must outlast a write: a
- * token that leaves too early wakes every node, which slows the next write too. A lost message or wake packet costs no more than the rest.
+ * After a message, a node keeps the token for HOLD_PER_PEER milliseconds for each other member, and for at least BRIEF_HOLD.
+ *
+ * That time must be longer than a write takes. Otherwise the token goes round after each write, wakes every node, and slows the next one.
+ * It must also stay short, because a lost message or wake packet delays the ring for that long.
  */
 const HOLD_PER_PEER = 2;
 const BRIEF_HOLD = 4;

@@ -13,7 +13,7 @@ export interface Job {
   readonly inBackground: boolean;
   /** The name of a job that must have ended before this one begins. */
   readonly after?: string;
-  /** The job fills the machine, or needs a quiet one. It runs in the foreground after all others. */
+  /** True for a job that must not share the processors. It begins when all other foreground jobs have ended. */
   readonly isAlone?: boolean;
   /** The job is left out when it cannot begin before this time, as Date.now() counts. */
   readonly beginsBy?: number;

@@ -91,7 +91,7 @@ export class Operations {
     return found?.title ?? null;
   }
 
-  /** Says which operation locks this host or cluster, if any does. */
+  /** Returns a sentence that names the running operation which locks this host or cluster, or null when none does. */
   whyLocked(id: string): string | null {
     const found = [...this.#entries.values()].find(({ holds, view }) => view.state === 'running' && holds.includes(id));
     return found === undefined ? null : stillRunning(found.view.title);

@@ -8,7 +8,7 @@ import type { MenuEntry } from '../ui/Menu.vue';
 
 export interface Planning {
   readonly clusterId: string;
-  /** This value changes whenever the user opens a new plan. */
+  /** Tells one plan from the next: it changes each time that the user opens a plan. */
   readonly opened: number;
   readonly kind: RollingRequest['kind'];
   /** The nodes that are left out at first. */

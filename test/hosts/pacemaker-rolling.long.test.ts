@@ -19,7 +19,7 @@ import { findsPacemaker, pacemakerHosts } from './pacemaker-hosts.ts';
 
 const UPDATE: RollingRequest = { ...REQUEST, kind: 'update', patienceS: 180 };
 
-/** The installation of this package waits until /root/go-on exists. */
+/** Makes a package whose installation waits until the test creates /root/go-on, so that the test can act in the middle of an update. */
 const tool = (version: string): OwnPackage => ({
   name: 'tool',
   version,

@@ -28,7 +28,7 @@ describe('a disk that does not sync', { skip: whyNoLab }, () => {
   test('on one node: it acknowledges nothing, names the disk and what to do, and the others go on', async () => {
     assert.ok(write('pve2', 'before', 'kept'));
     const heal = await failDisk(nodes.directory, 'pve2', { kind: 'error', errno: 'EIO' });
-    // The two other disks are a majority, and could answer before this one has failed. So one of them hangs during the write.
+    // pve1 and pve3 are a majority, and could confirm the write before pve2's disk has failed. So pve1's disk hangs during the write.
     const release = await failDisk(nodes.directory, 'pve1', { kind: 'hang', seconds: 10 });
     const refused = nodes.on('pve2', 'echo x > /etc/pve/unsure');
     await release();

@@ -32,7 +32,7 @@ const AROUND_MS = 10_000;
 
 /**
  * The headlines of the timeline, without two things that a busy test machine really causes: stalls, and lost links away from any reboot.
- * A lost link during a reboot stays in the list, because that would be a false alarm.
+ * A lost link during a reboot stays in the list and fails the test, because the app must not raise an alarm for a planned reboot.
  */
 export function headlinesOfRun(incidents: readonly Told[]): string[] {
   const overlap = (a: Told, b: Told): boolean =>

@@ -54,7 +54,7 @@ export class AppLedRuns {
   constructor(ports: AppLedPorts) {
     this.#ports = ports;
     this.#files = new RunFiles(ports.settingsDirectory, ports.warn);
-    // The rest of the app is still being constructed at this point.
+    // Stored runs resume in the next turn of the event loop, because they need parts of the app that do not exist yet.
     setImmediate(() => this.#leadAll());
   }
 

@@ -1,4 +1,4 @@
-/** Stores each run that the app leads as a file in the settings folder. The window and the browser app may share it. */
+/** Stores each rolling run that the app leads as a file in the settings folder. The desktop and the browser app may share that folder. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';

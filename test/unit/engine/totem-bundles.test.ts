@@ -10,12 +10,12 @@ const TIMEOUTS = { token: 805, retransmit: 67, hold: 160, join: 50, consensus: 3
 const nodesOf = (count: number) => Array.from({ length: count }, (_, at) => nodeId(at + 1));
 const TICK_MS = 0.25;
 
-/** Nodes, three by default, on a network that takes one tick and loses nothing. */
+/** Simulates a ring of `size` nodes. Its network delivers every packet after one tick. */
 class Cluster {
   now = 0;
   /** Packets that were sent a second time. */
   repeated = 0;
-  /** Packets that have reached each node. */
+  /** By node, how many packets it has received. */
   readonly received = new Map<number, number>();
   /** By node, when it has delivered each message. */
   readonly delivered: ReadonlyMap<number, number[]>;
@@ -97,7 +97,7 @@ test('among 16 nodes the token stays through writes of 20 ms, and the last bundl
   const cluster = new Cluster({ size: 16 });
   cluster.step(writer, { kind: 'awaits', members: nodesOf(10).slice(writer) });
   cluster.write(writer, writes, 20);
-  // The writer gets no packet but the token.
+  // The writer receives only the token, so its packets count the rotations.
   const rotations = cluster.received.get(writer) ?? 0;
   assert.ok(rotations > 0 && rotations < writes / 5, `${rotations} rotations`);
   cluster.wait(10 + 2 * TICK_MS);

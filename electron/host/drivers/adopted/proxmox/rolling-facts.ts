@@ -99,7 +99,7 @@ function haOf(ha: RuledHa, vmid: number): SeenGuest['ha'] {
   const hasPartner = rulesOf(ha, service.sid).some(({ kind }) => kind === 'together');
   return {
     id: service.sid,
-    // HA must move such a guest itself. After our migration, it would move the guest back or move its partner too.
+    // An HA rule ties this guest to another guest or to this node. If we migrated it, HA would move the other guest too, or move it back.
     isRuled: hasPartner || !othersOf(ha, service).some((name) => lasting.includes(name)),
     prefers: lasting.length === 1 ? (lasting[0] ?? null) : null,
   };

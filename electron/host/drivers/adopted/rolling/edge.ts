@@ -79,7 +79,7 @@ export class AdoptedEdge implements RollingEdge {
     };
   }
 
-  /** It also reads Corosync again, so that the membership is as fresh as the facts of the nodes. */
+  /** Asks one node for its state. It reads Corosync's membership again too, so that the two answers are equally recent. */
   async #lookAt(name: string, led: Run | undefined): Promise<Result<NodeLook, string>> {
     try {
       const questions = [...nodeQuestions(led), ...this.#workloads.questions(name)];
