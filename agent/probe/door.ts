@@ -39,7 +39,7 @@ export function openDoor({ self, answerCall, files, log, regularly }: DoorOption
   let authkey: string | null = null;
   let readFrom = '';
   let running: ChildProcess | null = null;
-  let runningTest = '';
+  let runningTest: Pick<ProbePlan, 'id' | 'leader'> | null = null;
   let isClosed = false;
 
   const begin = (plan: ProbePlan): void => {
@@ -50,7 +50,7 @@ export function openDoor({ self, answerCall, files, log, regularly }: DoorOption
     const [program = '', ...args] = ownCommand('probe');
     const child = spawn(program, args, { stdio: ['pipe', 'ignore', 'ignore'] });
     running = child;
-    runningTest = plan.id;
+    runningTest = plan;
     const ended = (): void => void (running = null);
     child.once('error', ended);
     child.once('exit', ended);
@@ -72,11 +72,13 @@ export function openDoor({ self, answerCall, files, log, regularly }: DoorOption
     const answer = answerPacket(authkey, bytes, self, answerCall);
     if (answer !== null && from.port > 0) return socket.send(answer, from.port, from.address, () => undefined);
     const packet = decodePacket(testKey, bytes);
-    if (packet?.isOver === true && packet.test === runningTest) running?.kill();
+    if (packet?.isOver === true && packet.test === runningTest?.id) running?.kill();
     const plan = invitedTo(packet?.text ?? '');
     if (packet === null || plan === null) return;
     if (running === null) begin(plan);
-    if (running !== null && runningTest === plan.id) sayComing(socket, testKey, plan, packet.link);
+    // A host leads one test at a time, so the process of its former test is about to end.
+    const isNext = runningTest?.leader === plan.leader && !known.has(plan.id);
+    if (running !== null && (runningTest?.id === plan.id || isNext)) sayComing(socket, testKey, plan, packet.link);
   };
 
   const listen = (address: string): void => {

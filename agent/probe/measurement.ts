@@ -384,8 +384,10 @@ export class Measurement {
   }
 
   #mayBegin(now: Moment): boolean {
-    if (this.#paths.length > 0 && this.#paths.every(({ arrivals }) => !arrivals.isEmpty)) return true;
-    const { gatherMs, comingMs = gatherMs } = this.#options.plan;
+    const { centre, gatherMs, comingMs = gatherMs } = this.#options.plan;
+    // In a test around one host, each of the others hears only that host, so it cannot tell whether all are there.
+    const hearsAll = (centre === null || centre === this.#options.self) && this.#paths.length > 0;
+    if (hearsAll && this.#paths.every(({ arrivals }) => !arrivals.isEmpty)) return true;
     const waited = now.ms - this.#startedAt;
     if (waited < gatherMs) return false;
     // The leading host alone knows who is coming. The others follow it, unless they hear nobody.

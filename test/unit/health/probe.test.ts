@@ -160,7 +160,7 @@ describe('a network test', () => {
     }));
     // pve1 joins, and stands still for a moment. pve2 begins the test meanwhile, and pve3 is slow to start.
     const busy = (pauseMs: number, lateMs: number): VirtualNetwork => ({
-      plan: { hosts, leader: 1, centre: 1, gatherMs: 5_000 },
+      plan: { hosts, leader: 1, centre: 1, gatherMs: 100 },
       isHeldUp: (host, ms) => host === 1 && ms > 0 && ms < pauseMs,
       startsMs: (host) => (host === 3 ? lateMs : 0),
     });
@@ -189,6 +189,12 @@ test('a network test waits for a host that takes long to start, if that says so'
   const slow: VirtualNetwork = { plan: { leader: 1, comingMs: 30_000 }, startsMs: (host) => (host === 3 ? 9_000 : 0) };
   assert.deepEqual(found({ ...slow, isComing: () => true }), []);
   assert.deepEqual(found(slow), [['absent', 'bad', 'pve3 did not take part.']]);
+});
+
+test('a network test before a join waits for the slowest member, not for the first', () => {
+  const slow = { startsMs: (host: number) => (host === 3 ? 3_000 : 0), isComing: () => true };
+  assert.deepEqual(found({ ...slow, plan: { leader: 1, centre: 1, comingMs: 30_000 } }), []);
+  assert.deepEqual(found({ ...slow, plan: { centre: 1, gatherMs: 4_000 } }), []);
 });
 
 test('a member that is in the ring and misses a network test is not taken for switched off', () => {
