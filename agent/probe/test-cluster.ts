@@ -69,7 +69,7 @@ export const checkAddresses = (
   node: TestingNode,
   addresses: readonly NewAddress[],
   signal: AbortSignal,
-): Promise<Check[]> => checksOf(() => testNodes({ ...clusterOf(node), addresses }, SHORT, { signal }));
+): Promise<Check[]> => checksOf(() => ({ ...clusterOf(node), addresses }), signal);
 
 /** The data that a member gives to a new node (changes/join/add-node.ts). */
 interface Ticket {
@@ -88,14 +88,14 @@ export const checkBeforeJoin = (ticket: Ticket, signal: AbortSignal): Promise<Ch
   checksOf(() => {
     const { conf, authkey, inRing = [], nodeId: self } = ticket;
     if (authkey === null) throw new Error('the cluster has no key, by which its nodes know who asks');
-    return testNodes({ conf, authkey, self, newcomer: self, engineLinks: () => [], inRing: () => inRing }, SHORT, {
-      signal,
-    });
-  });
+    return { conf, authkey, self, newcomer: self, engineLinks: () => [], inRing: () => inRing };
+  }, signal);
 
-async function checksOf(test: () => Promise<TestedNetwork>): Promise<Check[]> {
+async function checksOf(findCluster: () => TestedCluster, signal: AbortSignal): Promise<Check[]> {
   try {
-    const { result, findings } = await testedBeforeChange(test);
+    const cluster = findCluster();
+    const test = (): Promise<TestedNetwork> => testNodes(cluster, SHORT, { signal });
+    const { result, findings } = await testedBeforeChange(test, cluster.inRing());
     return networkChecks(result, findings);
   } catch (error) {
     return [notTested(error as Error)];
