@@ -1,7 +1,7 @@
 /**
  * The command lines of the chapter "Cluster Manager" of the Proxmox VE manual, typed as they are printed there, on real hosts
  * with systemd. Each test is named for its section. Only the addresses of the first network differ. Misprints are corrected:
- * three of four votes are a quorum, and two of three.
+ * three of four votes are a quorum, and two of three. Our "pvecm status" adds the section "Verdict" after the chapter's output.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
@@ -88,7 +88,8 @@ export function chapter(engine: EngineKind): void {
         `Quorum information ~ Date: DATE Quorum provider: corosync_votequorum Nodes: 3 Node ID: 0x00000002 Ring ID: RING
          Quorate: Yes Votequorum information ~ Expected votes: 3 Highest expected: 3 Total votes: 3 Quorum: 2
          Flags: Quorate Membership information ~ Nodeid Votes Name 0x00000001 1 ${hp1?.address}
-         0x00000002 1 ${hp2?.address} (local) 0x00000003 1 ${hp3?.address}`,
+         0x00000002 1 ${hp2?.address} (local) 0x00000003 1 ${hp3?.address}
+         Verdict ~ All nodes work. This includes no check-up. "pvecm doctor" makes one.`,
       );
       await shows(hp2, 'pvecm nodes', 'Membership information ~ Nodeid Votes Name 1 1 hp1 2 1 hp2 (local) 3 1 hp3');
     });
