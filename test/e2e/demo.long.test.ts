@@ -174,6 +174,8 @@ test('the things to try are ticked off by what has happened, and lead to the nex
   assert.deepEqual(await accessibilityProblems(page), []);
   await page.getByTestId('try-network').click();
   await page.getByTestId('network-start').click();
+  // One process signs and checks the 120 000 packets of all four nodes, which takes a minute on a busy machine.
+  await page.getByText(/packets each way, tested at/).waitFor({ timeout: 180_000 });
   await page.getByTestId('things-to-try').getByText('5 of 8').waitFor();
   await inBothThemes('demo-7-network');
 });
