@@ -18,6 +18,7 @@ import type { RemovalPlan } from '../../changes/remove/plan.ts';
 import { authorOf } from '../../node/node.ts';
 import type { EngineStatus } from '../../engine/engine.ts';
 import { LEAVE_ALONE, notListed } from '../../inspect/ways-out.ts';
+import { eventLog } from '../../os/event-log.ts';
 import { nodeLayout } from '../../os/layout.ts';
 import {
   answer,
@@ -68,7 +69,12 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
         if (!(await isAgreed(plan, options, `pvecm delnode ${quoteAll(nodes)} ${word}`))) return;
       } else warnOfLeftovers(plan);
       // The manual of pvecm says: "If the operation succeeds no output is returned".
-      const traces = await removeNodes(node, { nodes, author: authorOf(node), isOff }, context.watcher({ json: true }));
+      const quiet = { ...node, log: eventLog(nodeLayout(), 'cluster', true) };
+      const traces = await removeNodes(
+        quiet,
+        { nodes, author: authorOf(node), isOff },
+        context.watcher({ json: true }),
+      );
       answer(options, { changed: true, node: nodes[0], nodes, traces }, '');
     });
 
