@@ -395,7 +395,9 @@ IN ACCEPT -p tcp -dport 9104`);
       const isSame = async (): Promise<boolean> => {
         const details = await app.api.askBeforeStop(id, 2);
         const known = { cluster: cluster() ?? assert.fail('no cluster'), guests, operations: [], details };
-        [inApp, onNode] = [answerText(mayStop(factsOf(known, 2, 'off'))), lab.on('pve1', 'pvecm may-stop pve2').out];
+        inApp = answerText(mayStop(factsOf(known, 2, 'off')));
+        // The app runs in this process. If a command blocked it for three seconds, it would take every agent for silent.
+        onNode = (await lab.begin('pve1', 'pvecm may-stop pve2').ended).out;
         return inApp === onNode;
       };
       // The command knows of the other nodes by their measurements, and these come ten seconds after the power cut above.
