@@ -194,7 +194,13 @@ test('the network test finds nothing on whole cables, and names the link that is
     const { findings = [] } = demo.app.snapshot().networkTests.find(({ clusterId }) => clusterId === id) ?? {};
     return findings.flatMap(({ message, severity }) => (severity === 'info' ? [] : message));
   };
-  assert.deepEqual(await problems(), []);
+  // On a busy machine the test says that it could not measure, and asks for another one. Any other finding ends the wait.
+  let found: string[] = [];
+  await demo.waitFor('a test that no busy node disturbs', async () => {
+    found = await problems();
+    return found.length === 0 || found.some((message) => !/could not be measured: .* busy/.test(message));
+  });
+  assert.deepEqual(found, []);
   await demo.api.labCutLink('demo2', 1);
   assert.match((await problems()).join(), /(?=.*demo2)(?=.*link 1)/i);
   await demo.api.labHeal();
