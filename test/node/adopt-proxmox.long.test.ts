@@ -96,6 +96,9 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
       writeFileSync(hosts.path(name, 'etc/pve/ha/rules.cfg'), answers.rules === '[]' ? '' : 'read by pvesh\n');
     }
   };
+  const headline = (): string => on.cluster.health.headline;
+  const headlineBegins = (words: string): Promise<unknown> =>
+    until(`the headline "${words}"`, 20_000, () => headline().startsWith(words), headline);
   const lastOperation = () => on.app.snapshot().operations.at(-1);
   const says = (text: RegExp): Promise<boolean> =>
     until(`a step that says ${text}`, 20_000, () => {
@@ -298,23 +301,37 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     assert.deepEqual(contents.missing, []);
   });
 
+  const checkUp = () => on.app.api.checkUp(on.cluster.id);
+  /** The verdict includes the last check-up, and a check-up requires a FUSE mount at /etc/pve on every node. */
+  const whileMounted = async (work: () => Promise<void>): Promise<void> => {
+    for (const name of NAMES) await hosts.run(name, 'bindfs --multithreaded /etc/pve /etc/pve');
+    try {
+      await checkUp();
+      await headlineBegins('All nodes work');
+      await work();
+      await checkUp();
+      await headlineBegins('All nodes work');
+    } finally {
+      for (const name of NAMES) await hosts.run(name, 'umount -l /etc/pve');
+    }
+  };
+
   test('a write that hangs in /etc/pve is no "All nodes work", although reads go on', async () => {
     // Two real FUSE mounts: /etc/pve answers, except for one folder whose own daemon is stopped.
     const mount = `mkdir /root/slow /etc/pve/slow
       bindfs -f /root/slow /etc/pve/slow >/dev/null 2>&1 & echo $! > /root/slow.pid
-      for _ in $(seq 50); do mountpoint -q /etc/pve/slow || sleep 0.1; done
-      bindfs --multithreaded /etc/pve /etc/pve`;
+      for _ in $(seq 50); do mountpoint -q /etc/pve/slow || sleep 0.1; done`;
     await hosts.run('pve2', mount);
-    try {
-      await until('health', 20_000, () => on.cluster.health.headline.startsWith('All nodes work'));
-      await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
-      await until('the hang', 20_000, () => on.cluster.health.headline.startsWith('/etc/pve does not work on 1 node'));
-      assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve get no answer/);
-      assert.match(foundIn(await on.app.api.checkUp(on.cluster.id), 'tree-hangs', 'error'), /on pve2/);
-    } finally {
-      await hosts.run('pve2', 'kill -CONT "$(cat /root/slow.pid)"; umount -l /etc/pve; umount -l /etc/pve/slow');
-    }
-    await until('health again', 20_000, () => on.cluster.health.headline.startsWith('All nodes work'));
+    await whileMounted(async () => {
+      try {
+        await hosts.run('pve2', 'kill -STOP "$(cat /root/slow.pid)"; touch /etc/pve/slow/file >/dev/null 2>&1 &');
+        await headlineBegins('/etc/pve does not work on 1 node');
+        assert.match(on.cluster.members[1]?.trouble?.reason ?? '', /to \/etc\/pve get no answer/);
+        assert.match(foundIn(await checkUp(), 'tree-hangs', 'error'), /on pve2/);
+      } finally {
+        await hosts.run('pve2', 'kill -CONT "$(cat /root/slow.pid)"');
+      }
+    }).finally(() => hosts.run('pve2', 'umount -l /etc/pve/slow'));
   });
 
   test('a QDevice whose service runs on no node is no "All nodes work"', async () => {
@@ -328,16 +345,15 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
     const before = tree;
     // "pvecm qdevice setup" writes it like this. Nothing connects to this address.
     const net = `    net {\n      algorithm: ffsplit\n      host: ${hosts.address('pve4')}\n      tls: on\n    }\n`;
-    await restartWith(
-      before.replace('quorum {\n', `quorum {\n  device {\n    model: net\n${net}    votes: 1\n  }\n`),
-      3,
-    );
-    try {
-      await until('the missing vote', 20_000, () => on.cluster.health.headline.startsWith('The witness does not vote'));
-    } finally {
-      await restartWith(before, 2);
-    }
-    await until('health', 20_000, () => on.cluster.health.headline.startsWith('All nodes work'));
+    const withDevice = before.replace('quorum {\n', `quorum {\n  device {\n    model: net\n${net}    votes: 1\n  }\n`);
+    await whileMounted(async () => {
+      await restartWith(withDevice, 3);
+      try {
+        await headlineBegins('The witness does not vote');
+      } finally {
+        await restartWith(before, 2);
+      }
+    });
   });
 
   test('HA is disarmed while a change waits for its confirmation; then the nodes arm it again', async () => {
