@@ -12,7 +12,7 @@ import { HostApp } from '../../electron/host/app.ts';
 import type { OperationView } from '../../electron/host/api.ts';
 import type { Lab, LabStatus } from '../../electron/lab/lab.ts';
 import { openLab } from '../../electron/lab/open.ts';
-import { LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
+import { IN_THE_MOUNT, LabNodes, until, whyNoCorosyncLab, whyNoLab } from './lab-nodes.ts';
 
 const CONF = '/etc/corosync/corosync.conf';
 const SPARES = [1, 2, 3, 4, 5].map((number) => `spare${number}`);
@@ -90,6 +90,9 @@ function joinSeveral(engine: EngineKind): void {
     for (const name of SPARES.filter((one) => one !== 'spare3'))
       assert.equal(nodes.on(name, `test -e ${CONF}`).code, 1, `${name} has a corosync.conf`);
     await lab.start('spare3');
+    // The host rolls back by itself when its time for the join is over (COME_MS in agent/node/join-note.ts).
+    const isAlone = `test ! -e ${CONF} && ${IN_THE_MOUNT}`;
+    await until('the rollback of spare3', 60_000, async () => (await nodes.begin('spare3', isAlone).ended).code === 0);
     await until('an answer of every agent', 90_000, allRun);
   }
 
