@@ -6,7 +6,8 @@ const split = (terms: string): string[] => terms.split(' ').filter((term) => ter
 /** A page also has the words of the actions that need a thing on it first, such as the rollback of one snapshot. */
 const OF_SCREEN: Readonly<Record<Exclude<Screen, 'node'>, string>> = {
   overview: 'clusters datacenter dashboard summary',
-  topology: 'nodes members membership ring quorum votes status health upgrade update agents leftovers former clean-up',
+  topology:
+    'nodes members membership ring quorum votes status health upgrade update abort agents leftovers former clean-up',
   guests:
     'vm vms virtual machines containers ct lxc qemu kvm qm pct templates snapshots rollback resize enlarge detach attach eject',
   storage: 'storages disks volumes nfs shared iso images templates pvesm remove',

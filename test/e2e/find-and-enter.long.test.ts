@@ -74,6 +74,7 @@ const LISTED: Readonly<Record<string, readonly [query: string, option: string]>>
   'ha/RuleDialog': ['affinity', 'High availability'],
   'hosts/OtherNodesDialog': ['other nodes', 'Add the other nodes as hosts…'],
   'hosts/UninstallAgentDialog': ['remove agent', 'Remove the agent…'],
+  'rolling/RunPanel': ['abort', 'Topology'],
   'storage/StorageList': ['remove storage', 'Storage'],
   'topology/Leftovers': ['leftovers', 'Topology'],
   'upgrade/UpgradePanel': ['upgrade', 'Topology'],
