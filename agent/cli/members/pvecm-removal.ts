@@ -69,7 +69,7 @@ export function addRemovalCommands(program: Command, context: PvecmContext): voi
         if (!(await isAgreed(plan, options, `pvecm delnode ${quoteAll(nodes)} ${word}`))) return;
       } else warnOfLeftovers(plan);
       // The manual of pvecm says: "If the operation succeeds no output is returned".
-      const quiet = { ...node, log: eventLog(nodeLayout(), 'cluster', true) };
+      const quiet = { ...node, hostname: node.hostname, log: eventLog(nodeLayout(), 'cluster', true) };
       const traces = await removeNodes(
         quiet,
         { nodes, author: authorOf(node), isOff },
