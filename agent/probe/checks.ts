@@ -18,9 +18,9 @@ interface Tested {
 }
 
 /**
- * Tests again when something was found that would stop the change, or when something could not be measured. A second test costs
- * less than the search for a fault that is none, so only a fault that two tests find stops a change. A test that does not measure
- * the faulty way neither confirms nor refutes the fault. A fault that stays undecided becomes a warning.
+ * Runs the network test up to MAX_TESTS times. A fault stops the change only when two tests find it, because a false alarm costs the
+ * administrator more time than a second test. A later test clears a fault only if it has measured the faulty path. A fault that no
+ * later test could confirm or clear becomes a warning.
  */
 export async function testedBeforeChange(test: () => Promise<Tested>, inRing: readonly number[] = []): Promise<Tested> {
   let suspected: readonly NetworkFinding[] = [];
@@ -32,7 +32,8 @@ export async function testedBeforeChange(test: () => Promise<Tested>, inRing: re
       ...suspected.filter((one) => !hasMeasured(result, one) && !findings.some((found) => isSameFault(one, found))),
       ...findings.filter((found) => !certain.includes(found)),
     ];
-    // A member of the ring was probably busy. If it misses the second test too, its firewall may block the test's ports.
+    // A running member that missed the first test was probably busy, so it gets a second one. It gets no third, because a
+    // firewall that blocks the test's ports would delay every join.
     const missesMember = count === 1 && result.absent.some((host) => inRing.includes(host));
     const isClear = suspected.length === 0 && !missesMember && findings.every(({ id }) => id !== 'unmeasured');
     if (isClear || certain.some(stops) || count === MAX_TESTS)
@@ -43,13 +44,16 @@ export async function testedBeforeChange(test: () => Promise<Tested>, inRing: re
 type Way = NetworkFinding['cells'][number];
 const isSameWay = (a: Way, b: Way): boolean => a.from === b.from && a.to === b.to && a.link === b.link;
 
-/** One shared way or host is enough, because a host that misses a test changes how the ways are grouped into findings. */
+/**
+ * Two findings are the same fault when they have the same rule and share a path or a host. They need not list the same paths,
+ * because a finding lists only those to the hosts that took part in its test.
+ */
 const isSameFault = (a: NetworkFinding, b: NetworkFinding): boolean =>
   a.id === b.id &&
   (a.cells.some((way) => b.cells.some((other) => isSameWay(way, other))) ||
     a.hosts.some((host) => b.hosts.includes(host)));
 
-/** Tells whether a test has measured every way and every clock that a fault concerns. */
+/** Tells whether this result has a measurement for each path and each clock that the fault names. */
 const hasMeasured = ({ cells, clocks }: ProbeResult, fault: NetworkFinding): boolean =>
   fault.hosts.every((host) => clocks.some((clock) => clock.host === host)) &&
   fault.cells.every((way) =>

@@ -76,7 +76,7 @@ export function openDoor({ self, answerCall, files, log, regularly }: DoorOption
     const plan = invitedTo(packet?.text ?? '');
     if (packet === null || plan === null) return;
     if (running === null) begin(plan);
-    // A host leads one test at a time, so the process of its former test is about to end.
+    // When the same host invites us to a new test, our process for its last test is about to exit. We ask that host to wait.
     const isNext = runningTest?.leader === plan.leader && !known.has(plan.id);
     if (running !== null && (runningTest?.id === plan.id || isNext)) sayComing(socket, testKey, plan, packet.link);
   };

@@ -385,7 +385,8 @@ export class Measurement {
 
   #mayBegin(now: Moment): boolean {
     const { centre, gatherMs, comingMs = gatherMs } = this.#options.plan;
-    // In a test around one host, each of the others hears only that host, so it cannot tell whether all are there.
+    // Before a join, the members exchange packets only with the joining host (`centre`). So only that host can know that every
+    // member is ready, and a member must not begin the test as soon as it hears that host.
     const hearsAll = (centre === null || centre === this.#options.self) && this.#paths.length > 0;
     if (hearsAll && this.#paths.every(({ arrivals }) => !arrivals.isEmpty)) return true;
     const waited = now.ms - this.#startedAt;

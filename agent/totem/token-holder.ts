@@ -15,7 +15,7 @@ import type { RingContext } from './ring-context.ts';
  * After a message, a node keeps the token for HOLD_PER_PEER milliseconds for each other member, and for at least BRIEF_HOLD.
  *
  * That time must be longer than a write takes. Otherwise the token goes round after each write, wakes every node, and slows the next one.
- * It must also stay short, because a lost message or wake packet delays the ring for that long.
+ * But a longer time has a price: when a packet is lost, the other nodes wait until the token moves on before they can ask again.
  */
 const HOLD_PER_PEER = 2;
 const BRIEF_HOLD = 4;

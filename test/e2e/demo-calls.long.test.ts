@@ -194,7 +194,7 @@ test('the network test finds nothing on whole cables, and names the link that is
     const { findings = [] } = demo.app.snapshot().networkTests.find(({ clusterId }) => clusterId === id) ?? {};
     return findings.flatMap(({ message, severity }) => (severity === 'info' ? [] : message));
   };
-  // On a busy machine the test says that it could not measure, and asks for another one. Any other finding ends the wait.
+  // On a busy machine the network test may report that it could not measure. We repeat it until it gives any other result.
   let found: string[] = [];
   await demo.waitFor('a test that no busy node disturbs', async () => {
     found = await problems();

@@ -302,7 +302,10 @@ describe('a cluster of Proxmox VE', { skip: whyNoCorosyncLab, timeout: 240_000 }
   });
 
   const checkUp = () => on.app.api.checkUp(on.cluster.id);
-  /** The verdict includes the last check-up, and a check-up requires a FUSE mount at /etc/pve on every node. */
+  /**
+   * Runs `work` while /etc/pve is a FUSE mount on both hosts, and expects a healthy cluster before and after it. Otherwise /etc/pve
+   * is a plain folder here, and the app's check-up would report that pve-cluster does not run.
+   */
   const whileMounted = async (work: () => Promise<void>): Promise<void> => {
     for (const name of NAMES) await hosts.run(name, 'bindfs --multithreaded /etc/pve /etc/pve');
     try {

@@ -396,7 +396,7 @@ IN ACCEPT -p tcp -dport 9104`);
         const details = await app.api.askBeforeStop(id, 2);
         const known = { cluster: cluster() ?? assert.fail('no cluster'), guests, operations: [], details };
         inApp = answerText(mayStop(factsOf(known, 2, 'off')));
-        // The app runs in this process. If a command blocked it for three seconds, it would take every agent for silent.
+        // The app runs in this process, so the command must not block. After three blocked seconds the app counts no node as reachable.
         onNode = (await lab.begin('pve1', 'pvecm may-stop pve2').ended).out;
         return inApp === onNode;
       };

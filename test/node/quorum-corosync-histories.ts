@@ -54,8 +54,9 @@ export const HISTORIES: readonly History[] = [
       ...[{ then: { expect: 1, on: 1, refused: true } } as const, { then: { expect: 2, on: 1 } } as const],
       // Left out: node 2 leaves and returns. Whether Corosync's two nodes then agree depends on the order of messages.
       ...[dies(2), { then: { expect: 1, on: 1 } } as const, starts(2)],
-      // Node 3 returns first, and node 4 after it. If both returned at once, the "Highest expected" that Corosync shows would depend on
-      // whose message arrives first (message_handler_req_exec_votequorum_nodeinfo in exec/votequorum.c).
+      // Nodes 3 and 4 return one after the other, so that the result is the same in every run.
+      // When two nodes return together, Corosync's "Highest expected" depends on which of their messages
+      // arrives first (message_handler_req_exec_votequorum_nodeinfo in exec/votequorum.c).
       ...[dies(5), dies(4), cut([1, 2, 3, 4, 5]), starts(4)],
       ...[{ then: { expect: 5, on: 2 } } as const, starts(5), stops(5), { then: { expect: 4, on: 2 } } as const],
       ...[stops(4), starts(4, 5)],

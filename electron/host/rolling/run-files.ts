@@ -1,4 +1,7 @@
-/** Stores each rolling run that the app leads as a file in the settings folder. The desktop and the browser app may share that folder. */
+/**
+ * Saves the progress of each rolling update or reboot that the app controls, as one file in the settings folder. The desktop app and
+ * the browser app may use the same folder.
+ */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as z from 'zod/mini';

@@ -15,7 +15,7 @@ class Cluster {
   now = 0;
   /** Packets that were sent a second time. */
   repeated = 0;
-  /** By node, how many packets it has received. */
+  /** Maps a node's id to the number of packets that the node has received. */
   readonly received = new Map<number, number>();
   /** By node, when it has delivered each message. */
   readonly delivered: ReadonlyMap<number, number[]>;

@@ -13,7 +13,7 @@ const GOOD = runTest({});
 const BLOCKED = runTest(blockedTo(2));
 const ABSENT = runTest(without(2));
 
-/** Checks a network whose tests have these results in turn. Returns the checks and the number of tests that ran. */
+/** Runs the check with prepared results: its first network test gets the first one, and so on. Also counts how many it used. */
 async function checked(results: readonly (typeof GOOD)[], inRing: readonly number[] = []) {
   let tests = 0;
   const next = () => Promise.resolve(results[tests++] ?? assert.fail('one test too many'));

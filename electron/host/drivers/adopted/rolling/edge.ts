@@ -79,7 +79,7 @@ export class AdoptedEdge implements RollingEdge {
     };
   }
 
-  /** Asks one node for its state. It reads Corosync's membership again too, so that the two answers are equally recent. */
+  /** Reads the state of one node. It also rereads Corosync's membership, so that an old membership is not judged with a new state. */
   async #lookAt(name: string, led: Run | undefined): Promise<Result<NodeLook, string>> {
     try {
       const questions = [...nodeQuestions(led), ...this.#workloads.questions(name)];
