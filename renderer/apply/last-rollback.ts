@@ -1,0 +1,152 @@
+/** Explains the rollbacks of corosync.conf to the person who edits it next. Pure. */
+import { changesBetween, sentenceOf, type Change } from '../../agent/conf/difference.ts';
+import { parse, type Diagnostic } from '../../agent/conf/index.ts';
+import { listed } from '../../agent/conf/named-node.ts';
+import type { EndedApply } from '../../electron/host/api.ts';
+
+type Ended = Pick<EndedApply, 'after' | 'before' | 'outcome' | 'reason' | 'version'>;
+
+export interface RollbackCause {
+  readonly version: number;
+  /** For a banner: `Version 5 broke the ring and was rolled back.` */
+  readonly sentence: string;
+  /** Warnings on the lines of the draft; none where no line is to blame. */
+  readonly diagnostics: readonly Diagnostic[];
+}
+
+// The reasons are stored as sentences, by agent/rollout/decide.ts and by the trial of adopted clusters.
+const BY_PERSON = /^\S.{0,200}? rolled it back\b|^it was cancelled|^Cancelled/;
+const UNCONFIRMED = /^nobody confirmed it in time/i;
+const BROKE_RING =
+  /ring was not whole|did not come back into the ring|quorum is lost|ring has lost|Corosync does not answer|does not see|has no quorum/;
+const DID_NOT_RUN = /in effect|into effect|did not answer "it runs"|did not take it/;
+/** Ours end with `(line 7)`. Corosync writes `parser error: /etc/corosync/corosync.conf:7: …` (coroparse.c). */
+const LINE = /\(line (\d+)\)|parser error: \S+?:(\d+):/;
+
+/**
+ * Why the last apply was not kept. Null when it was kept, and when the draft has none of its changes any more.
+ * `history`: the newest first.
+ */
+export function rollbackCause(history: readonly Ended[], draft: string): RollbackCause | null {
+  const [last] = history;
+  if (last === undefined || last.outcome === 'confirmed') return null;
+  const { outcome, reason, version } = last;
+  const tried = new Set(changesOf(last.before, last.after).map(wordsOf));
+  const kept = changesOf(last.before, draft).filter((change) => tried.has(wordsOf(change)));
+  if (kept.length === 0) return null;
+
+  const ended = `Version ${version} was ${outcome === 'refused' ? 'refused' : 'rolled back'}`;
+  const said = `${ended}: ${reason.replace(/\.$/, '')}.`;
+  if (BY_PERSON.test(reason)) return { version, sentence: said, diagnostics: [] };
+  if (UNCONFIRMED.test(reason))
+    return { version, sentence: `${ended}, because nobody confirmed it in time.`, diagnostics: [] };
+
+  const [, ours, corosyncs] = LINE.exec(reason) ?? [];
+  const named = ours ?? corosyncs;
+  if (named !== undefined) {
+    const at = sameLineIn(draft, last.after, Number(named));
+    const own = reason.replace(/ \(line \d+\)/, '').replace(/\.?$/, '.');
+    const diagnostics = at === null ? [] : [warning('rollback-cause', at, `${ended} because of this line.`, own)];
+    return { version, sentence: `${ended}: ${own}`, diagnostics };
+  }
+
+  const isRing = outcome === 'reverted' && BROKE_RING.test(reason);
+  if (!isRing && !DID_NOT_RUN.test(reason)) return { version, sentence: said, diagnostics: [] };
+  // A suspect is chosen among all changes that were tried: mending the likely one does not make another likely.
+  const suspects = new Set(suspectsAmong(changesOf(last.before, last.after), reason).map(wordsOf));
+  const message = isRing
+    ? `This change may have broken the ring in version ${version}.`
+    : `This change may have kept version ${version} from running.`;
+  return {
+    version,
+    sentence: isRing ? `Version ${version} broke the ring and was rolled back.` : said,
+    diagnostics: kept
+      .filter((change) => suspects.has(wordsOf(change)))
+      .map((change) => warning('rollback-suspect', change.at, message, `${wordsOf(change)} ${hintOf(change)}`.trim())),
+  };
+}
+
+const changesOf = (before: string, after: string): Change[] =>
+  changesBetween(parse(before), parse(after)).filter(
+    (change) => change.kind !== 'value' || change.name !== 'config_version',
+  );
+
+const wordsOf = (change: Change): string => sentenceOf(change, 'corosync3', 'knet');
+
+type Place = Change['at'];
+
+const warning = (rule: string, at: Place, message: string, why: string): Diagnostic => ({
+  ...at,
+  rule,
+  severity: 'warning',
+  key: null,
+  message,
+  why,
+  fix: null,
+  timeBomb: false,
+});
+
+/** The line of `draft` that stands for this line of `tried`; null when it was edited since. */
+function sameLineIn(draft: string, tried: string, line: number): Place | null {
+  const numbersOf = (text: string): number[] =>
+    text.split('\n').flatMap((one, index) => (one.trim() === wanted ? [index + 1] : []));
+  const wanted = tried.split('\n')[line - 1]?.trim() ?? '';
+  const before = numbersOf(tried);
+  const now = numbersOf(draft);
+  const found = wanted === '' || now.length !== before.length ? undefined : now[before.indexOf(line)];
+  if (found === undefined) return null;
+  const column = (draft.split('\n')[found - 1] ?? '').indexOf(wanted) + 1;
+  return { line: found, column, endLine: found, endColumn: column + wanted.length };
+}
+
+/** The keys of totem that decide where packets go and whether the receiver can read them (corosync.conf(5)). */
+const OF_PACKETS =
+  /^(mcast(port|addr)|bindnetaddr|broadcast|ttl|(knet_)?transport|ip_version|netmtu|knet_mtu|secauth|crypto_.*|key(file)?|cluster_name|knet_compression_model)$/;
+
+/** The changes that the reason names; else those of packets and members; else those of timers and votes. */
+function suspectsAmong(changes: readonly Change[], reason: string): readonly Change[] {
+  const words = new Set(reason.split(/[^\w]+/));
+  const ranks: readonly ((change: Change) => boolean)[] = [
+    (change) => change.kind === 'value' && reason.includes(`${change.section}.`) && words.has(change.name),
+    (change) =>
+      change.kind === 'value'
+        ? change.section.startsWith('totem') && OF_PACKETS.test(change.name)
+        : change.kind !== 'votes' && change.kind !== 'node-renamed',
+    (change) => change.kind !== 'value' || /^(totem|quorum)/.test(change.section),
+  ];
+  return ranks.map((holds) => changes.filter(holds)).find((found) => found.length > 0) ?? [];
+}
+
+function hintOf(change: Change): string {
+  if (change.kind === 'address' && change.after !== null)
+    return `Check that the other nodes reach ${change.after} over UDP.`;
+  if (change.kind !== 'value' || change.after === null) return '';
+  if (change.name === 'mcastport') return `Check that the network and the firewalls pass UDP port ${change.after}.`;
+  return change.name === 'mcastaddr' || (change.name === 'transport' && change.after === 'udp')
+    ? 'Check that the switches pass multicast.'
+    : '';
+}
+
+/** Why the version after `present` is `next`, and not one more; null when it skips no number. */
+export function whyVersionSkips(
+  history: readonly Pick<Ended, 'outcome' | 'version'>[],
+  present: number,
+  next: number,
+): string | null {
+  if (next <= present + 1) return null;
+  const skipped = history.filter(({ version }) => present < version && version < next);
+  const sentences = (['reverted', 'refused'] as const).flatMap((outcome) => {
+    const versions = [...new Set(skipped.filter((one) => one.outcome === outcome).map(({ version }) => version))];
+    if (versions.length === 0) return [];
+    const numbers = versions.sort((a, b) => a - b).map(String);
+    const subject =
+      numbers.length === 1
+        ? `Version ${listed(numbers)} was`
+        : numbers.length > 4
+          ? `${numbers.length} versions were`
+          : `Versions ${listed(numbers)} were`;
+    return [`${subject} ${outcome === 'refused' ? 'refused' : 'rolled back'}.`];
+  });
+  const isExplained = skipped.some(({ outcome, version }) => version === next - 1 && outcome !== 'confirmed');
+  return [...sentences, ...(isExplained ? [] : [`Version ${next - 1} has been used already.`])].join(' ');
+}
