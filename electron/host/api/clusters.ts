@@ -89,6 +89,24 @@ export interface ClusterMember {
   readonly ifItFailed: { readonly votes: number; readonly quorate: boolean } | null;
 }
 
+/** A corosync.conf on trial, from its apply until it is kept or the ring has recovered from its rollback. */
+export interface ConfTrial extends Omit<OpenApply, 'phase' | 'remainingMs' | 'startedMs'> {
+  /** `stalled`: no node has a clock for it any more, and the cluster cannot end it. Something else is wrong. */
+  readonly phase: OpenApply['phase'] | 'stalled';
+  /** When the first node rolls back, by this computer's clock; null while no node's clock runs. */
+  readonly rollsBackAtMs: number | null;
+  /** Until then the trial explains a broken ring, by this computer's clock. */
+  readonly explainsUntilMs: number;
+  /** The nodes that take part, and the links that were down when this app first saw the trial. */
+  readonly before: { readonly nodeIds: readonly number[]; readonly linksDown: readonly number[] };
+  /** The nodes that take part and are outside the ring now. */
+  readonly lost: readonly number[];
+  /** The links that have gone down during the trial. */
+  readonly linksLost: readonly number[];
+  /** From then on the file counts as the cause of a broken ring; null unless it is to blame. Before, a ring may still be forming. */
+  readonly brokenFromMs: number | null;
+}
+
 /** A cluster as the most credible report of its members describes it. */
 export interface ClusterState {
   readonly id: string;
@@ -121,6 +139,8 @@ export interface ClusterState {
   readonly writability: 'writable' | 'read-only' | 'unknown';
   /** The apply in progress, by any user; `atMs` is when it was reported, by this computer's clock. */
   readonly apply: (OpenApply & { readonly atMs: number }) | null;
+  /** The course of that apply. It outlasts `apply` while engines restart and while the nodes roll back. */
+  readonly trial?: ConfTrial;
   /** The change of the firewall in progress, by any user; `atMs` is when it was reported, by this computer's clock. */
   readonly firewallChange?: (OpenFirewallChange & { readonly atMs: number }) | null;
   /** A newer corosync.conf that nodes reject because it cannot work. */

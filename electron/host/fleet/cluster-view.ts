@@ -12,6 +12,7 @@ import { decidingOn } from '../../../agent/quorum/failures.ts';
 import { partAfter } from '../../../agent/quorum/part-after.ts';
 import type { NodeReport, HealthProblem, Standby } from '../../../agent/rpc/api.ts';
 import type { CheckupState, ClusterIsland, ClusterMember, ClusterState, ConnectionState, ShownReport } from '../api.ts';
+import { confTrial } from './conf-trial.ts';
 import { resetOf, whyDown } from './health.ts';
 import { memberLinks } from './member-links.ts';
 import { mostCredibleFirst } from './report-ranking.ts';
@@ -191,7 +192,7 @@ export function clusterView(
   // pmxcfs learns of a lost quorum a moment after the engine.
   const writability = told === 'writable' && !engine.quorum.quorate ? 'unknown' : told;
 
-  return {
+  const view: ClusterState = {
     id,
     name,
     engine: engine.engine,
@@ -216,6 +217,8 @@ export function clusterView(
     rejectedConf: newestRejected(reachable),
     adopted: null,
   };
+  const trial = confTrial(view, reachable, previous?.trial ?? null, nowMs);
+  return trial === null ? view : { ...view, trial };
 }
 
 /** The reports from the ring that has quorum. Without such a ring all reports count. */

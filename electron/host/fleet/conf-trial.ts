@@ -1,0 +1,147 @@
+/**
+ * Follows a trial of corosync.conf from one view of its cluster to the next. No single report tells its course: nodes report
+ * no apply while their engine restarts, and without quorum they cannot write their rollback into /etc/pve. Pure.
+ */
+import type { NodeReport } from '../../../agent/rpc/api.ts';
+import type { ClusterMember, ClusterState, ConfTrial } from '../api.ts';
+
+/** The report of a host that answers now. */
+export interface TrialReport {
+  readonly hostId: string;
+  readonly report: Pick<NodeReport, 'agentVersion' | 'apply' | 'fileSystem'>;
+  readonly reportedMs: number;
+  /** The rollback timer of a host without our agent. */
+  readonly inspection?: {
+    readonly trial: { readonly decided: string | null; readonly outcome?: string } | null;
+  } | null;
+}
+
+/** A cluster of nine is whole within 35 s of a rollback (drivers/adopted/trial/trial-host.ts). */
+const RECOVERY_MS = 45_000;
+/**
+ * Nodes that run the new file have formed their ring after this time. Corosync needs 2.7 s with three nodes and 7.5 s with
+ * nine, the bundled engine a second (measured).
+ */
+const formingMs = ({ engine, members }: ClusterState): number =>
+  engine === 'corosync' ? 3_000 + 800 * members.length : 4_000;
+/** An engine that is down may still be starting. */
+const STARTING_MS = 8_000;
+
+/** Null when no file is on trial. `former`: the trial of the view before. */
+export function confTrial(
+  cluster: ClusterState,
+  reports: readonly TrialReport[],
+  former: ConfTrial | null,
+  nowMs: number,
+): ConfTrial | null {
+  const { apply } = cluster;
+  const known = apply === null || apply.id === former?.id ? former : null;
+  const told = apply ?? known;
+  if (told === null) return null;
+  if (cluster.reportedBy === null) return nowMs < (known?.explainsUntilMs ?? 0) ? known : null;
+
+  const { id, author, leader, fromVersion, version, method, changes } = told;
+  const clocks = reports.flatMap(({ hostId, report: { apply: own }, reportedMs }) =>
+    own?.id === id && own.remainingMs !== null ? [{ hostId, endsMs: reportedMs + own.remainingMs }] : [],
+  );
+  const takesPart = (one: ClusterMember): boolean =>
+    known?.before.nodeIds.includes(one.nodeId) === true ||
+    (known === null && one.state === 'member') ||
+    clocks.some(({ hostId }) => hostId === one.hostId);
+  const nodes = cluster.members.filter(takesPart);
+  const lost = nodes.filter(({ state }) => state !== 'member');
+  const linksDown = known?.before.linksDown ?? linksDownIn(cluster);
+
+  const phase = phaseOf(cluster, reports, known, { lost, hasClock: clocks.length > 0 }, nowMs);
+  if (phase === null) return null;
+  const ends = clocks.map(({ endsMs }) => endsMs);
+  const isBack = phase === 'revert' || phase === 'stalled';
+  const explainsUntilMs =
+    ends.length > 0
+      ? Math.max(...ends) + RECOVERY_MS
+      : Math.min(known?.explainsUntilMs ?? Infinity, nowMs + RECOVERY_MS);
+  const isStalled = nowMs >= explainsUntilMs && !cluster.quorum.quorate;
+  if (apply === null && nowMs >= explainsUntilMs) return null;
+
+  const wasBroken = known?.brokenFromMs ?? null;
+  const waitMs = phase === 'effect' || phase === 'confirm' ? untilBlamedMs(cluster, version, nodes, lost) : null;
+  const blamedMs = waitMs === null ? null : Math.min(wasBroken ?? Infinity, nowMs + waitMs);
+  return {
+    id,
+    author,
+    leader,
+    fromVersion,
+    version,
+    method,
+    changes,
+    explainsUntilMs,
+    phase: isStalled ? 'stalled' : phase,
+    rollsBackAtMs: isBack ? null : ends.length > 0 ? Math.min(...ends) : (known?.rollsBackAtMs ?? null),
+    before: { nodeIds: nodes.map(({ nodeId }) => nodeId), linksDown },
+    lost: lost.map(({ nodeId }) => nodeId),
+    linksLost: linksDownIn(cluster).filter((link) => !linksDown.includes(link)),
+    brokenFromMs: !isBack ? blamedMs : wasBroken !== null && wasBroken <= nowMs ? wasBroken : null,
+  };
+}
+
+/** Null when the trial is over. */
+function phaseOf(
+  { apply, configVersion, quorum, writability }: ClusterState,
+  reports: readonly TrialReport[],
+  known: ConfTrial | null,
+  { hasClock, lost }: { readonly hasClock: boolean; readonly lost: readonly ClusterMember[] },
+  nowMs: number,
+): ConfTrial['phase'] | null {
+  const wasBack = known?.phase === 'revert' || known?.phase === 'stalled';
+  // Waiting brings no node back whose machine does not answer.
+  const isWaitingInVain = !quorum.quorate && lost.length > 0 && !lost.some(answers);
+  if (apply !== null) {
+    const isLoaded = apply.phase !== 'prepare' && apply.phase !== 'install';
+    if (!hasClock && isWaitingInVain) return 'stalled';
+    if (!isLoaded) return apply.phase;
+    // A node starts its clock before it loads the file, and stops it when it has rolled back.
+    const isDue = (known?.rollsBackAtMs ?? Infinity) <= nowMs;
+    const isStopped = !hasClock || (isDue && reports.some(({ report }) => report.apply?.remainingMs === null));
+    return wasBack || isStopped ? 'revert' : apply.phase;
+  }
+  if (known === null) return null;
+  const timers = reports.flatMap(({ inspection }) => inspection?.trial ?? []);
+  const rollingBack = timers.filter(({ decided }) => decided === 'reverted');
+  // While pmxcfs restarts, an agent cannot read the record of the apply.
+  const isSilent = reports.every(({ report }) => report.agentVersion !== '' && report.fileSystem === null);
+  if (isSilent) return wasBack || (known.rollsBackAtMs ?? Infinity) <= nowMs ? 'revert' : known.phase;
+  const isKept = !wasBack && rollingBack.length === 0 && quorum.quorate && configVersion === known.version;
+  if (isKept || isWaitingInVain) return null;
+  const isRecovering =
+    rollingBack.some(({ outcome }) => outcome === '') ||
+    lost.some(answers) ||
+    !quorum.quorate ||
+    writability === 'read-only';
+  return isRecovering ? 'revert' : null;
+}
+
+const answers = ({ down }: ClusterMember): boolean => down?.ssh === true;
+
+/** The time after which the file is to blame if the ring stays as it is; null where something else may explain its state. */
+function untilBlamedMs(
+  cluster: ClusterState,
+  version: number,
+  nodes: readonly ClusterMember[],
+  lost: readonly ClusterMember[],
+): number | null {
+  // A node that the file adds may still bring the missing votes.
+  const lacksVotes = !cluster.quorum.quorate && lost.length === 0 && nodes.length === cluster.members.length;
+  if (lacksVotes) return formingMs(cluster);
+  if (!lost.some(answers) || !nodes.some(({ runningVersion }) => runningVersion === version)) return null;
+  const isStarting = lost.some((one) => answers(one) && one.runningVersion === null);
+  return formingMs(cluster) + (isStarting ? STARTING_MS : 0);
+}
+
+const linksDownIn = ({ members }: ClusterState): number[] =>
+  [
+    ...new Set(
+      members.flatMap(({ links }) =>
+        links.filter(({ peers }) => peers.some(({ state }) => state === 'down')).map(({ link }) => link),
+      ),
+    ),
+  ].sort((a, b) => a - b);
