@@ -12,6 +12,7 @@ import {
   type RingLayout,
   type Size,
 } from './geometry.ts';
+import type { ChangeMark } from '../../agent/conf/line-changes.ts';
 import { linkNames, wholeBreaks, type BrokenPair } from '../words/member-links.ts';
 
 const {
@@ -25,6 +26,9 @@ const {
   turning,
   failing,
   resting = [],
+  lit = null,
+  marks = new Map<number, ChangeMark>(),
+  onPick = undefined,
 } = defineProps<{
   layout: RingLayout;
   /** In ring order. While a host is dragged over the ring the layout has one place more. */
@@ -43,9 +47,16 @@ const {
   turning: boolean;
   /** A link that the user lets fail in thought. */
   failing: number | null;
+  /** The link that stands out from the others. */
+  lit?: number | null;
+  /** The links that a draft adds, changes or removes. */
+  marks?: ReadonlyMap<number, ChangeMark>;
+  /** `@pick`. With it each line can be clicked by itself. */
+  onPick?: (link: number) => void;
 }>();
 
-const MAX_LINES = 4;
+/** More lines than this move closer together, so that they stay clear of the cards. */
+const MAX_SPREAD_LINES = 4;
 
 const isLive = computed(() =>
   layout.places.map((_, index) => {
@@ -54,20 +65,33 @@ const isLive = computed(() =>
   }),
 );
 const ring = computed(() => hops(layout, isLive.value));
-const drawn = computed(() => (links.length === 0 ? [0] : links.slice(0, MAX_LINES)));
+const drawn = computed(() => (links.length === 0 ? [0] : links));
+const spacing = computed(
+  () => BETWEEN_LINES * Math.min(1, (MAX_SPREAD_LINES - 1) / Math.max(1, drawn.value.length - 1)),
+);
 const between = (a: number | undefined, b: number | undefined): readonly number[] =>
   broken.find(({ nodes }) => nodes.includes(a ?? -1) && nodes.includes(b ?? -1))?.links ?? [];
 
+/** For each link its path from node to node. */
+const paths = computed(() =>
+  drawn.value.map((_, index) =>
+    ring.value.map((hop) => pathOf(hop.line((index - (drawn.value.length - 1) / 2) * spacing.value))),
+  ),
+);
 const lines = computed(() =>
-  ring.value.flatMap((hop) => {
+  ring.value.flatMap((hop, step) => {
     const down = between(nodeIds[hop.from], nodeIds[hop.to]);
     return drawn.value.map((link, index) => ({
       key: `${hop.from} ${link}`,
+      link,
       broken: down.includes(link) || link === failing,
       second: index % 2 === 1,
-      path: pathOf(hop.line((index - (drawn.value.length - 1) / 2) * BETWEEN_LINES)),
+      path: paths.value[index]?.[step] ?? '',
     }));
   }),
+);
+const wholeLines = computed(() =>
+  drawn.value.map((link, index) => ({ link, path: paths.value[index]?.join(' ') ?? '' })),
 );
 /** Wide and unseen, for the pointer. */
 const touch = computed(() => ring.value.map((hop) => pathOf(hop.line(0))).join(' '));
@@ -146,11 +170,20 @@ onBeforeUnmount(stop);
     :viewBox="`0 0 ${size.width} ${size.height}`"
   >
     <path v-for="{ path, rests } in lost" :key="path" class="lost" :class="{ rests }" :d="path" />
+    <template v-for="{ link, path } in wholeLines" :key="link">
+      <path v-if="marks.has(link)" class="halo" :class="marks.get(link)" :d="path" />
+    </template>
     <path
       v-for="line in lines"
       :key="line.key"
       class="line"
-      :class="{ broken: line.broken, second: line.second }"
+      :class="{
+        broken: line.broken,
+        second: line.second,
+        lit: line.link === lit,
+        dim: lit !== null && line.link !== lit,
+        gone: marks.get(line.link) === 'removed',
+      }"
       :data-testid="line.broken ? 'broken-link' : undefined"
       :d="line.path"
     />
@@ -160,7 +193,21 @@ onBeforeUnmount(stop);
         {{ cut.words }}
       </text>
     </g>
-    <path v-if="touch !== ''" class="touch" :d="touch" data-links />
+    <path v-if="touch !== '' && onPick === undefined" class="touch" :d="touch" data-links />
+    <template v-if="onPick !== undefined">
+      <!-- The wide paths catch a click beside the lines. The narrow ones above them tell neighbours apart. -->
+      <template v-for="width in [16, spacing]" :key="width">
+        <path
+          v-for="{ link, path } in wholeLines"
+          :key="link"
+          class="touch pick"
+          :style="{ strokeWidth: width }"
+          :d="path"
+          :data-link="link"
+          @click="onPick(link)"
+        />
+      </template>
+    </template>
   </svg>
   <template v-if="shown">
     <span
@@ -215,6 +262,39 @@ onBeforeUnmount(stop);
 .line.broken {
   stroke: var(--warn);
   stroke-dasharray: 2 6;
+}
+
+.line.lit {
+  stroke-width: 3.5;
+}
+
+.line.dim {
+  opacity: 0.35;
+}
+
+.line.gone {
+  stroke: var(--bad);
+  stroke-dasharray: 2 6;
+}
+
+.halo {
+  fill: none;
+  stroke: var(--changed);
+  stroke-width: 7;
+  opacity: 0.3;
+}
+
+.halo.added {
+  stroke: var(--good);
+}
+
+.halo.removed {
+  stroke: var(--bad);
+  opacity: 0.12;
+}
+
+.pick {
+  cursor: pointer;
 }
 
 .lost {

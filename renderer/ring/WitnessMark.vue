@@ -1,18 +1,13 @@
 <script setup lang="ts">
 import { Scale } from '@lucide/vue';
 import { computed } from 'vue';
-import type { ClusterView } from '../../electron/host/api.ts';
-import { useFleet } from '../stores/fleet.ts';
 import type { RingLayout, Size } from './geometry.ts';
 import Name from '../ui/Name.vue';
 import { count } from '../words/time.ts';
-import { witnessWords } from '../words/witness-words.ts';
+import type { WitnessWords } from '../words/witness-words.ts';
 
 /** The witness beside the ring: it has a vote, and no place in the ring. */
-const { cluster, layout, size } = defineProps<{ cluster: ClusterView; layout: RingLayout; size: Size }>();
-const fleet = useFleet();
-const words = computed(() => witnessWords(cluster, fleet.hosts));
-const votes = computed(() => cluster.quorum.witness?.votes ?? 0);
+const { layout, size } = defineProps<{ words: WitnessWords | null; votes: number; layout: RingLayout; size: Size }>();
 
 const CARD = { width: 148, height: 52 };
 /** Distance of the card from the ring, and from the edge of the stage. */
@@ -56,6 +51,7 @@ const place = computed(() => {
           words.tone === 'good' ? `witness, ${count(votes, 'vote')}` : words.label
         }}</span>
       </span>
+      <slot />
     </div>
   </template>
 </template>

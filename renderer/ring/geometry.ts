@@ -343,7 +343,7 @@ export function round(ring: readonly Hop[]): { readonly at: Point; readonly offs
   });
 }
 
-interface VoteBar {
+export interface VoteBar {
   readonly present: boolean;
   /** The vote that reaches the quorum. */
   readonly enough: boolean;

@@ -1,6 +1,7 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
+import LinkSample from '../ring/LinkSample.vue';
 import Menu from '../ui/Menu.vue';
 import { linkEntries } from './link-menu.ts';
 import type { BrokenPair } from '../words/member-links.ts';
@@ -36,7 +37,7 @@ const rows = computed(() =>
         :title="`From ${network ?? ''}. Click for actions.`"
         :data-testid="`legend-link-${link}`"
       >
-        <span class="sample" :class="{ second, down }" aria-hidden="true"></span>
+        <LinkSample :second="second" :down="down" />
         Link {{ link }}<span v-if="down" class="down">partly down</span>
       </button>
     </Menu>
@@ -66,19 +67,6 @@ const rows = computed(() =>
 .link:hover,
 .link[data-state='open'] {
   background: var(--surface-hover);
-}
-
-.sample {
-  width: 18px;
-  border-top: 2px solid var(--accent);
-}
-
-.sample.second {
-  border-color: var(--good);
-}
-
-.sample.down {
-  border-top: 2px dotted var(--warn);
 }
 
 .down {

@@ -1,8 +1,8 @@
 <script setup lang="ts">
 import { computed } from 'vue';
 import type { ClusterView } from '../../electron/host/api.ts';
-import Badge from '../ui/Badge.vue';
 import { voteBars } from '../ring/geometry.ts';
+import VoteSummary from '../ring/VoteSummary.vue';
 import { centreWords, type RingPart } from './islands.ts';
 
 const { cluster, part, dropping } = defineProps<{
@@ -22,19 +22,14 @@ const bars = computed(() => voteBars({ ...cluster.quorum, totalVotes: votes.valu
 <template>
   <div class="centre">
     <p v-if="dropping !== null" class="drop">Drop to join <strong>{{ dropping }}</strong><br />to {{ cluster.name }}</p>
-    <div v-else :data-testid="part === null ? 'quorum-summary' : 'island-summary'" class="summary" role="status">
-      <Badge :tone="words.tone" dot>{{ words.state }}</Badge>
-      <span class="votes">{{ words.votes }}</span>
-      <span v-if="bars.length > 0" class="bars" :class="{ lacking: !quorate }" aria-hidden="true">
-        <span
-          v-for="(bar, index) in bars"
-          :key="index"
-          class="bar"
-          :class="{ present: bar.present, enough: bar.enough }"
-        ></span>
-      </span>
-      <span class="muted small-text">{{ words.needed }}</span>
-    </div>
+    <VoteSummary
+      v-else
+      :words="words"
+      :bars="bars"
+      :quorate="quorate"
+      role="status"
+      :data-testid="part === null ? 'quorum-summary' : 'island-summary'"
+    />
   </div>
 </template>
 
@@ -42,46 +37,6 @@ const bars = computed(() => voteBars({ ...cluster.quorum, totalVotes: votes.valu
 .centre {
   max-width: 220px;
   text-align: center;
-}
-
-.summary {
-  display: flex;
-  flex-direction: column;
-  align-items: center;
-  gap: var(--gap-1);
-}
-
-.votes {
-  margin-top: var(--gap-1);
-  font: var(--type-xl);
-  font-weight: 600;
-  letter-spacing: -0.01em;
-}
-
-.bars {
-  display: flex;
-  gap: 3px;
-  padding: 2px 0;
-}
-
-.bar {
-  width: 14px;
-  height: 4px;
-  border-radius: 2px;
-  background: var(--line-strong);
-}
-
-.bar.present {
-  background: var(--accent);
-}
-
-.lacking .bar.present {
-  background: var(--warn);
-}
-
-.bar.enough {
-  outline: 1px solid var(--text-faint);
-  outline-offset: 1px;
 }
 
 .drop {

@@ -12,6 +12,8 @@ import { partsOf } from './islands.ts';
 import type { BrokenPair } from '../words/member-links.ts';
 import type { NodeFacts } from '../ring/node-facts.ts';
 import { linksOf } from '../addresses/choices.ts';
+import { useFleet } from '../stores/fleet.ts';
+import { witnessWords } from '../words/witness-words.ts';
 
 const { cluster, nodes, broken, selected, dropping, failing } = defineProps<{
   cluster: ClusterView;
@@ -41,6 +43,7 @@ defineSlots<{
   default(shown: { cards: ReadonlyMap<string, Place & Size>; size: Size }): unknown;
 }>();
 
+const fleet = useFleet();
 const stage = useTemplateRef<HTMLElement>('stage');
 const size = shallowRef<Size>({ width: 0, height: 0 });
 /** Cards animate to new places, but not to their first ones. */
@@ -168,7 +171,8 @@ const links = computed(() => linksOf(cluster));
       </template>
       <WitnessMark
         v-if="parts[0] !== undefined && !isDivided"
-        :cluster="cluster"
+        :words="witnessWords(cluster, fleet.hosts)"
+        :votes="cluster.quorum.witness?.votes ?? 0"
         :layout="parts[0].layout"
         :size="size"
       />
