@@ -4,6 +4,7 @@
  */
 import { keyFact } from './keys.ts';
 import { type ConfNode, nodeOf, wholeNumber } from './model.ts';
+import { perDocument } from './remembered.ts';
 import { type ConfDocument, type Entry, type Section, parse, sectionsAt } from './syntax.ts';
 
 /** The value of every key as text, from the line in effect. */
@@ -63,7 +64,9 @@ interface Reading {
 }
 
 /** Every entry of the file, in the order of its lines. */
-export function storedEntries(document: ConfDocument): StoredEntry[] {
+export const storedEntries = perDocument(entriesOf);
+
+function entriesOf(document: ConfDocument): readonly StoredEntry[] {
   const reading: Reading = { found: [], position: 0, link: 0, members: 0 };
   store(document.root, 'plain', reading);
   const winners = new Map<string, StoredEntry>();

@@ -1,6 +1,6 @@
 /** Runs all rules on a file. */
 import { visibleText } from '../visible-text.ts';
-import { parse } from './syntax.ts';
+import { parse, type ConfDocument } from './syntax.ts';
 import { checkCharacters } from './rules/characters.ts';
 import { checkRings, forCorosync2 } from './rules/corosync2.ts';
 import { checkAddresses } from './rules/addresses.ts';
@@ -85,15 +85,37 @@ export function diagnose(
     return found;
   }
   for (const check of LINE_RULES) check(subject, report);
-  if (found.some(({ rule }) => rule === 'missing-closing-brace')) {
-    // Hide findings that only result from the missing brace.
-    return inOrder(found.filter(({ rule }) => !FOLLOWS_FROM_BRACES.has(rule)));
-  }
+  // Other findings may only result from the broken syntax. An unseen character, or a "}" that became a name, may be its cause.
+  const broken = new Set(found.filter(isSyntaxError).map(({ line }) => line));
+  const isCause = ({ rule, line }: Diagnostic): boolean =>
+    rule === 'name-not-stored' || (rule === 'strange-character' && broken.has(line));
+  if (broken.size > 0) return inOrder(found.filter((one) => isSyntaxError(one) || isCause(one)));
   for (const check of FILE_RULES) check(subject, report);
   return inOrder(found);
 }
 
-const FOLLOWS_FROM_BRACES = new Set(['unknown-section', 'unknown-key', 'repeated-key']);
+/** With these errors the sections of a file are not known. */
+const SYNTAX_RULES = new Set([
+  ...['missing-closing-brace', 'section-open-at-end', 'stray-closing-brace', 'section-without-name'],
+  ...['text-after-brace', 'text-after-closing-brace', 'not-a-line', 'nul-byte', 'line-ends'],
+  ...['file-too-large', 'sections-too-deep'],
+]);
+
+const isSyntaxError = ({ rule, severity }: Diagnostic): boolean => severity === 'error' && SYNTAX_RULES.has(rule);
+
+/** Tells it without the other rules. */
+export function parses(document: ConfDocument, dialect: Dialect): boolean {
+  if (exceeded(document) !== null) return false;
+  const { found, report } = collector();
+  const subject = { document, dialect, environment: null, proxmox: false, hasTree: false };
+  for (const check of [checkLines, checkBraces])
+    check(subject, dialect === 'corosync2' ? forCorosync2(report) : report);
+  return !found.some(isSyntaxError);
+}
+
+/** The first error by which a text does not parse; null when it parses. */
+export const syntaxErrorOf = (problems: readonly Diagnostic[]): Diagnostic | null =>
+  problems.find(isSyntaxError) ?? null;
 
 function inOrder(found: Diagnostic[]): Diagnostic[] {
   return found.sort((a, b) => a.line - b.line || a.column - b.column);

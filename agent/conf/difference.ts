@@ -5,6 +5,7 @@ import type { Dialect } from './rules/report.ts';
 import { linkOfKey, nodeOf, wholeNumber, type ConfNode } from './model.ts';
 import {
   allSections,
+  lineRange,
   nameRange,
   placeOfSection,
   sectionsAt,
@@ -48,6 +49,9 @@ export type Change =
 export function changesBetween(before: ConfDocument, after: ConfDocument): Change[] {
   return [...nodeChanges(before, after), ...valueChanges(before, after)];
 }
+
+/** The whole line of a change, for a finding. */
+export const placeOfChange = ({ at }: Change, after: ConfDocument): Range => lineRange(after, at.line);
 
 interface PlacedNode {
   readonly node: ConfNode;

@@ -1,7 +1,10 @@
 /** Puts the findings about an edit together, so that they do not contradict or repeat each other. */
-import { diagnose } from './diagnose.ts';
+import { consequencesOf } from './consequences/consequences.ts';
+import { diagnose, syntaxErrorOf } from './diagnose.ts';
 import { reloadFindings } from './effects.ts';
-import { diagnoseMachines, type KnownCluster } from './machines/diagnose-machines.ts';
+import type { ConfFacts } from './facts.ts';
+import { diagnoseMachines } from './machines/diagnose-machines.ts';
+import type { Machine } from './machines/machine.ts';
 import type { Diagnostic } from './rules/report.ts';
 
 /** An error waits for the next start only when a reload takes the file, and takes that line without harm. */
@@ -12,19 +15,20 @@ export const besideReload = (found: readonly Diagnostic[], ofReload: readonly Di
       : one,
   );
 
-/** All problems of an edit of the file that runs. A line with an error gets no word on what applying it would take. */
+/** All problems of a draft. A line with an error gets no word on what applying it would do. */
 export function editProblems(
   text: string,
-  cluster: KnownCluster & { readonly proxmox: boolean; readonly hasTree?: boolean },
+  facts: ConfFacts & { readonly machines?: readonly Machine[] },
 ): Diagnostic[] {
-  const { running, dialect, proxmox, hasTree = !proxmox } = cluster;
-  const ofReload = text === running ? [] : reloadFindings(running, text, dialect);
-  const layers = [diagnoseMachines(text, cluster), ofReload];
-  const all = besideReload(diagnose(text, { dialect, proxmox, hasTree }), ofReload);
-  for (const layer of layers) {
-    // A finding with a fix is kept, because it names the right value.
-    const wrong = new Set(all.filter(({ severity }) => severity === 'error').map(({ line }) => line));
-    all.push(...layer.filter(({ line, fix }) => !wrong.has(line) || fix !== null));
-  }
+  const { running, dialect, hasTree, proxmox = false, machines = [] } = facts;
+  const ofText = diagnose(text, { dialect, proxmox, hasTree });
+  // The editor marks the place of a missing brace, so the line that Corosync would name adds nothing.
+  if (syntaxErrorOf(ofText) !== null) return ofText.filter(({ rule }) => rule !== 'section-open-at-end');
+  if (running === null) return ofText;
+  const all = besideReload(ofText, text === running ? [] : reloadFindings(running, text, dialect));
+  const isFree = ({ line }: Diagnostic): boolean => !all.some((one) => one.severity === 'error' && one.line === line);
+  // A finding with a fix is kept, because it names the right value.
+  all.push(...diagnoseMachines(text, { running, dialect, machines }).filter((one) => isFree(one) || one.fix !== null));
+  all.push(...consequencesOf(text, facts).warnings.filter(isFree));
   return all.sort((a, b) => a.line - b.line);
 }

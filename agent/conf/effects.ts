@@ -5,6 +5,7 @@
  */
 import { bundledTransport, standardOf } from './defaults.ts';
 import { type Change, changesBetween, sentenceOf } from './difference.ts';
+import type { KnownMember, KnownRing } from './facts.ts';
 import { BUNDLED_KEYS, isBundledKey, keyFact, WHOLE_RESTART_KEYS } from './keys.ts';
 import { linksOf, wholeNumber } from './model.ts';
 import type { Diagnostic, Dialect } from './rules/report.ts';
@@ -55,6 +56,26 @@ export function plannedChanges(before: string, after: string, dialect: Dialect =
       at: change.at,
     };
   });
+}
+
+/** The way in which an apply brings a file into effect. */
+export type Method = 'reload' | 'rolling-restart' | 'whole-restart';
+
+export const methodOf = (changes: readonly Pick<PlannedChange, 'effect'>[]): Method =>
+  (['whole-restart', 'rolling-restart'] as const).find((one) => changes.some(({ effect }) => effect === one)) ??
+  'reload';
+
+/** The nodes restart one after the other only if the cluster keeps quorum without any one of them. */
+export function methodOn(
+  wanted: Method,
+  {
+    members,
+    quorum,
+  }: Pick<KnownRing, 'quorum'> & { readonly members: readonly Pick<KnownMember, 'state' | 'votes'>[] },
+): Method {
+  const ring = members.filter(({ state }) => state === 'member');
+  const canSpareAny = ring.length > 1 && ring.every(({ votes }) => quorum.totalVotes - votes >= quorum.quorum);
+  return wanted === 'rolling-restart' && !canSpareAny ? 'whole-restart' : wanted;
 }
 
 /** Does a reload report success and ignore the change? */

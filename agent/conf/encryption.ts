@@ -1,15 +1,18 @@
 /** How the packets of a cluster are protected: one choice, spread over three keys. */
 import { setValue } from './edits.ts';
 import { model, type CorosyncConf } from './model.ts';
+import type { Dialect } from './rules/report.ts';
 import { parse } from './syntax.ts';
 
 /** How packets are protected (totemconfig.c): `secauth: on` stands for a cipher and a hash that are not given. */
-export function encryptionOf({ secauth, cryptoCipher, cryptoHash }: CorosyncConf['totem']): {
-  readonly cipher: string;
-  readonly hash: string;
-} {
-  const on = secauth === 'on';
-  return { cipher: cryptoCipher ?? (on ? 'aes256' : 'none'), hash: cryptoHash ?? (on ? 'sha256' : 'none') };
+export function encryptionOf(
+  { secauth, cryptoCipher, cryptoHash }: CorosyncConf['totem'],
+  dialect: Dialect = 'corosync3',
+): { readonly cipher: string; readonly hash: string } {
+  // Corosync 2 encrypts unless it is told otherwise (totem_get_crypto in exec/totemconfig.c of 2.4).
+  const on = dialect === 'corosync2' ? secauth !== 'off' : secauth === 'on';
+  const hash = dialect === 'corosync2' ? 'sha1' : 'sha256';
+  return { cipher: cryptoCipher ?? (on ? 'aes256' : 'none'), hash: cryptoHash ?? (on ? hash : 'none') };
 }
 
 export type Protection = 'encrypted' | 'signed' | 'none';

@@ -14,7 +14,10 @@ export {
   type DerivedValue,
 } from './defaults.ts';
 export { deviceOf, fitDevice, hasHalves, restingHost, withDevice, withoutDevice } from './device.ts';
-export { diagnose } from './diagnose.ts';
+export { consequencesOf, type Consequence, type Consequences } from './consequences/consequences.ts';
+export { diagnose, syntaxErrorOf } from './diagnose.ts';
+export type { ConfFacts } from './facts.ts';
+export { quorumWithout } from '../quorum/of-file.ts';
 export {
   completions,
   foldings,

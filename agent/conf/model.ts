@@ -1,5 +1,6 @@
 /** The values of a file. A missing value, and text in place of a number, is null. */
 import type { QuorumKeys } from '../quorum/settings.ts';
+import { perDocument } from './remembered.ts';
 import { entryAt, parse, sectionsAt, type ConfDocument, type Section } from './syntax.ts';
 
 export interface ConfAddress {
@@ -118,7 +119,9 @@ export function linksOf(source: string | ConfDocument): number[] {
   return [...new Set(entries.flatMap(({ name }) => linkOfKey(name) ?? []))].sort((a, b) => a - b);
 }
 
-export function model(document: ConfDocument): CorosyncConf {
+export const model = perDocument(modelOf);
+
+function modelOf(document: ConfDocument): CorosyncConf {
   const text = (path: string, name: string): string | null => entryAt(document, path, name)?.value ?? null;
   const number = (path: string, name: string): number | null => wholeNumber(text(path, name));
   const flag = (name: string): boolean => (number('quorum', name) ?? 0) > 0;

@@ -6,10 +6,27 @@ export function remembered<T>(read: (text: string) => T, most = MAX_REMEMBERED):
   const known = new Map<string, { readonly result: T }>();
   return (text) => {
     const found = known.get(text);
-    if (found !== undefined) return found.result;
+    if (found !== undefined) {
+      // A text that is still in use must outlast those that are read once.
+      known.delete(text);
+      known.set(text, found);
+      return found.result;
+    }
     const result = read(text);
     if (known.size >= most) known.delete(known.keys().next().value ?? '');
     known.set(text, { result });
+    return result;
+  };
+}
+
+/** Returns a function like `read` that keeps its result for as long as the parsed file exists. */
+export function perDocument<Document extends object, T extends object>(
+  read: (document: Document) => T,
+): (document: Document) => T {
+  const known = new WeakMap<Document, T>();
+  return (document) => {
+    const result = known.get(document) ?? read(document);
+    known.set(document, result);
     return result;
   };
 }

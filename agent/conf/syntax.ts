@@ -3,6 +3,7 @@
  * parser does (coroparse.c), which looks for `{`, then `:`, then `}`.
  */
 import { keyFact } from './keys.ts';
+import { perDocument, remembered } from './remembered.ts';
 
 /** 1-based; the end is exclusive. */
 export interface Range {
@@ -106,8 +107,13 @@ function classifyText(text: string, line: number): Line {
   return { kind: trimmed(text) === '}' ? 'close' : 'bad', line, text };
 }
 
-/** Accepts any text. `print` returns the same text. */
-export function parse(text: string): ConfDocument {
+/** The editor reads the draft, the running file and a few variants of them many times at each key. */
+const KEPT_DOCUMENTS = 12;
+
+/** Accepts any text. `print` returns the same text. Callers share the result, and must not change it. */
+export const parse = remembered(documentOf, KEPT_DOCUMENTS);
+
+function documentOf(text: string): ConfDocument {
   const lines = text.split('\n').map((part, index) => classify(part, index + 1));
   const root: Section = { name: '', nameColumn: 1, path: '', line: 0, closeLine: null, entries: [], sections: [] };
   const open: Section[] = [root];
@@ -148,9 +154,17 @@ export function* allSections(section: Section): Generator<Section> {
 }
 
 /** Sections with this path: `totem.interface`. Corosync counts a section only at its full path. */
-export function sectionsAt(document: ConfDocument, path: string): Section[] {
-  return [...allSections(document.root)].filter((section) => section.path === path);
-}
+export const sectionsAt = (document: ConfDocument, path: string): Section[] => [
+  ...(sectionsByPath(document).get(path) ?? []),
+];
+
+const sectionsByPath = perDocument((document: ConfDocument) => {
+  const found = new Map<string, Section[]>();
+  for (const section of allSections(document.root)) {
+    if (found.get(section.path)?.push(section) === undefined) found.set(section.path, [section]);
+  }
+  return found;
+});
 
 /**
  * The entry in effect: the last one (measured). Repeated sections merge, and `totem.transport` outside of all sections

@@ -1,12 +1,12 @@
 /** Computes what failures of nodes would do to the quorum of the cluster as it is now. */
 import type { EngineKind } from '../conf/engines.ts';
 
-interface Voter {
+export interface Voter {
   readonly nodeId: number;
   readonly votes: number;
 }
 
-interface Votes {
+export interface Votes {
   readonly quorate: boolean;
   readonly expectedVotes: number;
   /** Includes the votes that a witness gives. */
@@ -14,6 +14,10 @@ interface Votes {
   /** Votes needed. */
   readonly quorum: number;
   readonly flags: readonly string[];
+  /** With auto_tie_breaker: the node whose half goes on. Without it, and once it is gone, the lowest id counts. */
+  readonly tieNode?: number;
+  /** All nodes that may break a tie, the preferred one first, where corosync.conf is known. */
+  readonly tieOrder?: readonly number[];
 }
 
 /**
@@ -37,25 +41,54 @@ export function afterFailures(
   const lost = ring.reduce((sum, { nodeId, votes }) => (failed.includes(nodeId) ? sum + votes : sum), 0);
   const votes = Math.max(0, quorum.totalVotes - lost);
   if (!quorum.quorate || rest.length === 0) return { votes, quorate: false };
-  const lowest = Math.min(...ring.map(({ nodeId }) => nodeId));
-  const keepsLowest = rest.some(({ nodeId }) => nodeId === lowest);
-  // Only the node with the lower id continues alone (quorum.ts, tree-votes.ts). Corosync lets both, and relies on fencing.
-  if (quorum.flags.includes('2Node') && deciding !== 'corosync') return { votes, quorate: keepsLowest };
-  const tie = quorum.flags.includes('AutoTieBreaker') && votes * 2 === quorum.expectedVotes && keepsLowest;
-  return { votes, quorate: votes >= quorum.quorum || tie };
+  const keepsTieNode = rest.some(({ nodeId }) => nodeId === tieNodeOf(ring, quorum));
+  if (quorum.flags.includes('2Node')) {
+    // Only the node with the lower id continues alone (quorum.ts, tree-votes.ts). Corosync lets both, and relies on fencing.
+    if (deciding !== 'corosync') return { votes, quorate: keepsTieNode };
+    // It does so in a longer nodelist too (calculate_quorum in exec/votequorum.c).
+    if (rest.length <= 2) return { votes, quorate: votes > 0 };
+  }
+  // Corosync rounds half of an odd number down, and holds the number of lost nodes against the votes needed (are_we_quorate).
+  const isHalf =
+    deciding === 'corosync'
+      ? votes === Math.floor(quorum.expectedVotes / 2) && ring.length - rest.length < quorum.quorum
+      : votes * 2 === quorum.expectedVotes;
+  const winsTie = quorum.flags.includes('AutoTieBreaker') && isHalf && keepsTieNode;
+  return { votes, quorate: votes >= quorum.quorum || winsTie };
+}
+
+function tieNodeOf(ring: readonly Voter[], { tieNode, tieOrder }: Votes): number | undefined {
+  const ids = ring.map(({ nodeId }) => nodeId);
+  if (tieOrder !== undefined) return tieOrder.find((id) => ids.includes(id));
+  return tieNode !== undefined && ids.includes(tieNode) ? tieNode : Math.min(...ids);
+}
+
+/** The orders of failures that end the quorum soonest. The node that breaks ties may matter more than its votes. */
+function worstOrders(ring: readonly Voter[], quorum: Votes): Voter[][] {
+  const rank = ({ nodeId }: Voter): number => {
+    const place = quorum.tieOrder?.indexOf(nodeId) ?? -1;
+    return place < 0 ? ring.length + nodeId : place;
+  };
+  const heaviest = ring.toSorted((a, b) => b.votes - a.votes || rank(a) - rank(b));
+  const tieNode = tieNodeOf(ring, quorum);
+  return [heaviest, heaviest.toSorted((a, b) => Number(b.nodeId === tieNode) - Number(a.nodeId === tieNode))];
+}
+
+/** How many members may fail at the same moment, whichever they are. */
+export function survivableAtOnce(ring: readonly Voter[], quorum: Votes, deciding: Deciding): number {
+  const survived = worstOrders(ring, quorum).map((order) => {
+    const ids = order.map(({ nodeId }) => nodeId);
+    return ids.findIndex((_, last) => !afterFailures(ids.slice(0, last + 1), ring, quorum, deciding).quorate);
+  });
+  return Math.max(0, Math.min(...survived));
 }
 
 /**
  * How many members may fail, one after the other in the worst order, until the quorum is lost. With last_man_standing the
  * votes expected fall after each failure, if the next one leaves the cluster the time for it.
  */
-export function survivableFailures(ring: readonly Voter[], quorum: Votes, deciding: Deciding): number {
-  const heaviest = ring.toSorted((a, b) => b.votes - a.votes || a.nodeId - b.nodeId);
-  // The node that breaks ties may matter more than its votes.
-  const lowest = ring.toSorted((a, b) => a.nodeId - b.nodeId).slice(0, 1);
-  const lowestFirst = [...lowest, ...heaviest.filter((node) => !lowest.includes(node))];
-  return Math.min(...[heaviest, lowestFirst].map((order) => survivedInOrder(order, quorum, deciding)));
-}
+export const survivableFailures = (ring: readonly Voter[], quorum: Votes, deciding: Deciding): number =>
+  Math.min(...worstOrders(ring, quorum).map((order) => survivedInOrder(order, quorum, deciding)));
 
 function survivedInOrder(order: readonly Voter[], quorum: Votes, deciding: Deciding): number {
   let left = quorum;

@@ -18,8 +18,11 @@ const STORED = /^[A-Za-z0-9._/:-]*$/;
 
 export function checkLines({ document }: Subject, report: Report): void {
   for (const line of document.lines) {
+    // A character has at most three bytes for each unit of its length.
+    const mayBeLong = line.text.length * 3 > MAX_LINE_LENGTH;
+    if (!mayBeLong && line.kind !== 'open' && line.kind !== 'bad' && !line.text.includes('\0')) continue;
     const at = lineRange(document, line.line);
-    if (new TextEncoder().encode(line.text.replace(/\r$/, '')).length > MAX_LINE_LENGTH) {
+    if (mayBeLong && new TextEncoder().encode(line.text.replace(/\r$/, '')).length > MAX_LINE_LENGTH) {
       report.error({
         rule: 'line-too-long',
         at,

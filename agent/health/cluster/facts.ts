@@ -61,11 +61,7 @@ export interface ClusterFacts {
   readonly underWay: readonly string[];
 }
 
-/** A watchdog that resets its node when that has lost quorum. */
-export interface ArmedWatchdog {
-  readonly by: 'sbd' | 'Proxmox VE';
-  readonly timeoutS: number;
-}
+export type { ArmedWatchdog } from '../../conf/facts.ts';
 
 /** The facts about a cluster, with those about the node whose report tells the ring and its votes. */
 export interface ReportedFacts extends ClusterFacts {

@@ -1,6 +1,6 @@
 /** Types for clusters on the page: members, links, the firewall, and what a removed node leaves behind. */
 import type { EngineKind } from '../../../agent/conf/engines.ts';
-import type { ReportedFacts } from '../../../agent/health/cluster/facts.ts';
+import type { ArmedWatchdog, ReportedFacts } from '../../../agent/health/cluster/facts.ts';
 import type { Finding } from '../../../agent/health/finding.ts';
 import type { Verdict } from '../../../agent/health/verdict.ts';
 import type { FirewallRequest, OpenFirewallChange, RejectedConf, OpenApply, Standby } from '../../../agent/rpc/api.ts';
@@ -145,6 +145,8 @@ export interface ClusterState {
   readonly firewallChange?: (OpenFirewallChange & { readonly atMs: number }) | null;
   /** A newer corosync.conf that nodes reject because it cannot work. */
   readonly rejectedConf: (RejectedConf & { readonly nodes: readonly string[] }) | null;
+  /** The armed watchdog with the shortest timeout; missing when no node that answers reports one. */
+  readonly watchdog?: ArmedWatchdog;
   /** Its last rolling update or reboot; missing when none is known. */
   readonly rolling?: RollingView;
   /** Facts about a cluster without our agent; null when one of its hosts has our agent. */

@@ -191,6 +191,7 @@ export function clusterView(
   const told = live ? (fileSystem?.writability.kind ?? 'unknown') : 'unknown';
   // pmxcfs learns of a lost quorum a moment after the engine.
   const writability = told === 'writable' && !engine.quorum.quorate ? 'unknown' : told;
+  const [watchdog] = reachable.flatMap(({ report }) => report.watchdog ?? []).sort((a, b) => a.timeoutS - b.timeoutS);
 
   const view: ClusterState = {
     id,
@@ -215,6 +216,7 @@ export function clusterView(
     apply: live ? openApply(onTrial(reachable, confirming)) : null,
     firewallChange: live ? openFirewallChange(onTrial(reachable, confirming)) : null,
     rejectedConf: newestRejected(reachable),
+    ...(watchdog !== undefined && { watchdog }),
     adopted: null,
   };
   const trial = confTrial(view, reachable, previous?.trial ?? null, nowMs);

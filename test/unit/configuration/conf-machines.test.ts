@@ -143,7 +143,7 @@ test('completion offers the addresses of the node, that of the link first, and r
 test('a nodeid that is there twice gets one verdict', () => {
   for (const dialect of ['corosync3', 'bundled'] as const) {
     const twice = CONF.replace('nodeid: 3', 'nodeid: 2');
-    const problems = editProblems(twice, { running: CONF, dialect, proxmox: false, machines: machines() });
+    const problems = editProblems(twice, { running: CONF, dialect, hasTree: true, machines: machines() });
     assert.deepEqual(
       problems.map(({ rule, timeBomb }) => [rule, timeBomb]),
       [['nodeid-twice', false]],

@@ -1,0 +1,141 @@
+/** Says what a corosync.conf means for its cluster, and what an edit changes about that. The editor, the apply and the commands show it. */
+import { votingOf } from '../../quorum/of-file.ts';
+import { visibleText } from '../../visible-text.ts';
+import { collector, parses } from '../diagnose.ts';
+import { changesBetween, placeOfChange, type Change } from '../difference.ts';
+import { applyEdits } from '../edits.ts';
+import { methodOf, methodOn, plannedChanges } from '../effects.ts';
+import type { ConfFacts } from '../facts.ts';
+import { model } from '../model.ts';
+import { restoring, type Documents } from '../restore.ts';
+import type { Diagnostic, Fix, Mistake } from '../rules/report.ts';
+import { lineRange, parse, print, type ConfDocument } from '../syntax.ts';
+import { LINKS, SECURITY } from './network.ts';
+import { OUTAGE } from './outage.ts';
+import { NODES, VOTES } from './quorum.ts';
+import type { Judgement, Topic } from './topic.ts';
+
+export interface Consequence {
+  readonly topic: 'nodes' | 'links' | 'votes' | 'outage' | 'security' | 'restart';
+  /** A short label that `before` and `after` complete. */
+  readonly title: string;
+  /** Null for a file alone, and for the restart. */
+  readonly before: string | null;
+  readonly after: string;
+  /** One more sentence about `after`. */
+  readonly detail: string | null;
+  readonly trend: 'same' | 'better' | 'worse' | 'changed';
+  /** The line of the draft that decides it. */
+  readonly line: number | null;
+}
+
+export interface Consequences {
+  /** Empty when the text does not parse. */
+  readonly rows: readonly Consequence[];
+  /** The rows that get worse, each on the line that does it. */
+  readonly warnings: readonly Diagnostic[];
+  /** The ids of the nodes whose loss alone ends the quorum. */
+  readonly criticalNodes: readonly number[];
+}
+
+interface Edit extends Documents {
+  readonly changes: readonly Change[];
+}
+
+interface Compared {
+  readonly row: Consequence;
+  readonly warning: Mistake | null;
+}
+
+/** Never throws. */
+export function consequencesOf(text: string, facts: ConfFacts): Consequences {
+  const after = parse(text);
+  if (!parses(after, facts.dialect)) return { rows: [], warnings: [], criticalNodes: [] };
+  const before = facts.running === null ? null : parse(facts.running);
+  const edit =
+    before === null || !parses(before, facts.dialect)
+      ? null
+      : { before, after, changes: changesBetween(before, after) };
+  const of = <Judged extends Judgement>(topic: Topic<Judged>): Compared => compared(topic, after, edit, facts);
+  const all = [of(NODES), of(LINKS), of(VOTES), of(OUTAGE), of(SECURITY)];
+  const { found, report } = collector();
+  for (const { warning } of all) if (warning !== null) report.warn(warning);
+  return {
+    rows: [...all.map(({ row }) => row), ...(edit === null ? [] : [restartOf(edit, facts)])],
+    warnings: found,
+    criticalNodes: NODES.judge(after, facts).critical.flatMap(({ nodeId }) => (nodeId > 0 ? nodeId : [])),
+  };
+}
+
+function compared<Judged extends Judgement>(
+  topic: Topic<Judged>,
+  document: ConfDocument,
+  edit: Edit | null,
+  facts: ConfFacts,
+): Compared {
+  const next = topic.judge(document, facts);
+  const { detail, line } = next;
+  const row = { topic: topic.topic, title: topic.title, before: null, after: visibleText(next.words), detail, line };
+  if (edit === null) return { row: { ...row, trend: 'same' }, warning: null };
+  const old = topic.judge(edit.before, facts);
+  const both = { ...row, before: visibleText(old.words) };
+  const causes = edit.changes.filter((change) => topic.concerns(change));
+  const harm = topic.harm(old, next);
+  if (harm === null) {
+    const trend = topic.harm(next, old) !== null ? 'better' : old.words === next.words ? 'same' : 'changed';
+    const cause = trend === 'same' ? undefined : causes[0];
+    return { row: { ...both, trend, line: cause?.at.line ?? line }, warning: null };
+  }
+  const cause = causeAmong(causes, edit, (undone) => {
+    const left = topic.harm(old, topic.judge(undone, facts));
+    return left === null ? 2 : left.message === harm.message ? 0 : 1;
+  });
+  const at = cause === null ? lineRange(document, line ?? 1) : placeOfChange(cause.change, document);
+  return {
+    row: { ...both, trend: 'worse', line: at.line },
+    warning: { rule: `worse-${topic.topic}`, at, ...harm, fix: cause?.fix ?? null },
+  };
+}
+
+/** Each try reads a file, and the editor asks at every key. */
+const MAX_TRIES = 4;
+
+/** Finds the change whose undoing helps most. `relief`: 2 when the harm is gone in that file, 1 when it is another, else 0. */
+function causeAmong(
+  causes: readonly Change[],
+  edit: Edit,
+  relief: (undone: ConfDocument) => number,
+): { readonly change: Change; readonly fix: Fix | null } | null {
+  const subjects = new Set<string | Change>();
+  const distinct = causes.filter((change) => {
+    const subject = change.kind === 'address' ? `link ${change.link}` : change;
+    return !subjects.has(subject) && subjects.add(subject);
+  });
+  const tried = distinct.slice(0, MAX_TRIES).map((change) => ({ change, fix: restoring(change, edit.changes, edit) }));
+  if (tried.length < 2) return tried[0] ?? null;
+  const reliefs = tried.map(({ fix }) => (fix === null ? 0 : relief(parse(applyEdits(print(edit.after), fix.edits)))));
+  return tried[reliefs.indexOf(Math.max(...reliefs))] ?? null;
+}
+
+const RESTARTS = {
+  reload: 'nothing',
+  'rolling-restart': 'one engine after the other',
+  'whole-restart': 'all engines at once',
+} as const;
+
+function restartOf({ before, after }: Edit, facts: ConfFacts): Consequence {
+  const changes = plannedChanges(print(before), print(after), facts.dialect);
+  const wanted = methodOf(changes);
+  const { ring: nodes, quorum } = votingOf(model(before), facts);
+  const method = methodOn(wanted, facts.ring ?? { quorum, members: nodes.map((one) => ({ ...one, state: 'member' })) });
+  const meanwhile = facts.hasTree || facts.proxmox === true ? '/etc/pve is read-only' : 'There is no quorum';
+  return {
+    topic: 'restart',
+    title: 'The apply restarts',
+    before: null,
+    after: RESTARTS[method],
+    detail: method === 'whole-restart' ? `${meanwhile} until the ring has formed again.` : null,
+    trend: method === 'reload' ? 'same' : 'changed',
+    line: changes.find(({ effect }) => effect === wanted)?.at.line ?? null,
+  };
+}

@@ -1,0 +1,54 @@
+/** The topic of time: how long a dead node stops the ring, and whether a watchdog fires first. */
+import { effectiveTimers, timersOf } from '../defaults.ts';
+import type { ArmedWatchdog } from '../facts.ts';
+import { model } from '../model.ts';
+import { entryAt, sectionsAt } from '../syntax.ts';
+import { changesNodelist, isKeyOf, type Judgement, type Topic } from './topic.ts';
+
+/** Proxmox VE's watchdog fires after 60 s, and warns from 50 s on (watchdog-mux.c). A node cannot feed it while the ring stands still. */
+export const PROXMOX_RING_S = 50;
+
+const KEYS = ['token', 'consensus', 'token_coefficient'];
+
+interface Outage extends Judgement {
+  /** token + consensus. */
+  readonly ms: number;
+  /** The timeouts as the file gives them. */
+  readonly given: string;
+  /** Healthy nodes may reset themselves meanwhile. */
+  readonly outlastsWatchdog: boolean;
+}
+
+const seconds = (ms: number): string => `${Number((ms / 1000).toFixed(ms < 2000 ? 2 : 1))} s`;
+
+const outlasts = (ms: number, { by, timeoutS }: ArmedWatchdog): boolean =>
+  ms > 1000 * (by === 'Proxmox VE' ? PROXMOX_RING_S : timeoutS);
+
+export const OUTAGE: Topic<Outage> = {
+  topic: 'outage',
+  title: 'A dead node stops the ring for',
+  concerns: (change) => isKeyOf(change, 'totem', ...KEYS) || changesNodelist(change),
+  judge(document, { dialect, proxmox, watchdog = null }) {
+    const { token, consensus } = dialect === 'bundled' ? timersOf(document) : effectiveTimers(document, dialect);
+    const ms = token + consensus;
+    const { totem } = model(document);
+    const [place = sectionsAt(document, 'totem')[0]] = KEYS.flatMap((name) => entryAt(document, 'totem', name) ?? []);
+    const outlastsWatchdog = watchdog !== null && outlasts(ms, watchdog);
+    const detail =
+      watchdog === null
+        ? proxmox === true && ms > PROXMOX_RING_S * 1000
+          ? 'With HA, the watchdog of Proxmox VE (60 s) may reset healthy nodes first.'
+          : null
+        : `The watchdog of ${watchdog.by} (${watchdog.timeoutS} s) ${outlastsWatchdog ? 'may reset healthy nodes first' : 'waits longer'}.`;
+    const given = [totem.token, totem.consensus, totem.tokenCoefficient].join();
+    return { words: seconds(ms), detail, line: place?.line ?? null, ms, given, outlastsWatchdog };
+  },
+  harm(before, after) {
+    // Each node lengthens the token timeout a little (token_coefficient). That alone is no loss.
+    if (after.ms <= before.ms || (after.given === before.given && !after.outlastsWatchdog)) return null;
+    return {
+      message: `A dead node would stop the ring for ${after.words} instead of ${before.words}.`,
+      why: (after.outlastsWatchdog ? after.detail : null) ?? 'Nothing is written or recovered meanwhile.',
+    };
+  },
+};

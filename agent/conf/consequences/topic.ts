@@ -1,0 +1,28 @@
+/** A topic of the consequences judges one file. consequences.ts compares its judgements of two. */
+import type { Change } from '../difference.ts';
+import type { ConfFacts } from '../facts.ts';
+import type { ConfDocument } from '../syntax.ts';
+
+export interface Judgement {
+  /** A few words. */
+  readonly words: string;
+  /** One more sentence. */
+  readonly detail: string | null;
+  /** The line that decides it, where no change of the draft does. */
+  readonly line: number | null;
+}
+
+export interface Topic<Judged extends Judgement> {
+  readonly topic: 'nodes' | 'links' | 'votes' | 'outage' | 'security';
+  readonly title: string;
+  judge(document: ConfDocument, facts: ConfFacts): Judged;
+  /** The warning when `after` is worse than `before`; otherwise null. */
+  harm(before: Judged, after: Judged): { readonly message: string; readonly why: string } | null;
+  /** Can this change alter the judgement? */
+  concerns(change: Change): boolean;
+}
+
+export const isKeyOf = (change: Change, section: string, ...names: readonly string[]): boolean =>
+  change.kind === 'value' && change.section === section && names.includes(change.name);
+
+export const changesNodelist = ({ kind }: Change): boolean => kind === 'node-added' || kind === 'node-removed';

@@ -1,0 +1,46 @@
+/** The facts that are known about a cluster while its corosync.conf is edited. No rule draws a conclusion from a missing fact. */
+import type { Votes } from '../quorum/failures.ts';
+import type { Dialect } from './rules/report.ts';
+
+/** A watchdog that resets its node when that has lost quorum. */
+export interface ArmedWatchdog {
+  readonly by: 'sbd' | 'Proxmox VE';
+  readonly timeoutS: number;
+}
+
+export interface KnownMember {
+  readonly nodeId: number;
+  readonly name: string | null;
+  readonly votes: number;
+  readonly state: 'member' | 'absent';
+  /** The number of its guests. */
+  readonly guests?: number | null;
+}
+
+/** The ring as it is now. The status of an engine is one. */
+export interface KnownRing {
+  /** Every node of the running file. */
+  readonly members: readonly KnownMember[];
+  readonly quorum: Votes & {
+    readonly witness?: {
+      readonly host: string;
+      readonly votes: number;
+      readonly members: readonly { readonly nodeId: number; readonly votes: boolean }[];
+    };
+  };
+  /** The node that has counted these votes. */
+  readonly localNode: number;
+}
+
+export interface ConfFacts {
+  /** The file that the nodes run; null for a file that belongs to no cluster. */
+  readonly running: string | null;
+  readonly dialect: Dialect;
+  /** The nodes have our agent and its /etc/pve. */
+  readonly hasTree: boolean;
+  /** The cluster belongs to Proxmox VE. */
+  readonly proxmox?: boolean;
+  readonly ring?: KnownRing | undefined;
+  /** The armed one with the shortest timeout. */
+  readonly watchdog?: ArmedWatchdog | null | undefined;
+}

@@ -1,0 +1,107 @@
+/** The place of a change in the draft, and the fix that takes the change back. */
+import { counted } from '../counted.ts';
+import type { Change } from './difference.ts';
+import { deletionOfLines, type TextEdit } from './edits.ts';
+import { model, type ConfNode } from './model.ts';
+import { type Fix, removingLines } from './rules/report.ts';
+import { sectionsAt, valueRange, type ConfDocument, type Section } from './syntax.ts';
+
+export interface Documents {
+  readonly before: ConfDocument;
+  readonly after: ConfDocument;
+}
+
+/** `node`: one of the nodelist of this document's model, or an equal one. */
+export function sectionOfNode(document: ConfDocument, node: ConfNode): Section | undefined {
+  const index = model(document).nodelist.findIndex(({ name, nodeId }) => nodeId === node.nodeId && name === node.name);
+  return sectionsAt(document, 'nodelist.node')[index];
+}
+
+const insertion = (line: number, text: string): TextEdit => ({ line, column: 1, endLine: line, endColumn: 1, text });
+
+/** Gives a key of a section this value, or removes it for null. */
+export function keyEdits(
+  document: ConfDocument,
+  section: Section | undefined,
+  name: string,
+  value: string | null,
+): TextEdit[] {
+  if (section === undefined || section.closeLine === null) return [];
+  const entry = section.entries.findLast((one) => one.name === name);
+  if (entry !== undefined)
+    return [value === null ? deletionOfLines(entry.line) : { ...valueRange(entry), text: value }];
+  if (value === null) return [];
+  const last = section.entries.at(-1);
+  const { text = '' } = document.lines[(last ?? section).line - 1] ?? {};
+  const indent = (/^[ \t]*/.exec(text)?.[0] ?? '') + (last === undefined ? '  ' : '');
+  return [insertion((last ?? section).line + 1, `${indent}${name}: ${value}${text.endsWith('\r') ? '\r' : ''}\n`)];
+}
+
+export const fixOf = (title: string, edits: readonly TextEdit[]): Fix | null =>
+  edits.length === 0 ? null : { title, edits };
+
+/** Copies a section of the running file to the end of a section of the draft. */
+function copied(before: ConfDocument, section: Section | undefined, into: Section | undefined): TextEdit[] {
+  if (!section?.closeLine || !into?.closeLine) return [];
+  const lines = before.lines.slice(section.line - 1, section.closeLine);
+  return [insertion(into.closeLine, lines.map(({ text }) => `${text}\n`).join(''))];
+}
+
+/** Null where no small edit takes the change back. `all`: every change of the draft, since a link returns on all its nodes. */
+export function restoring(change: Change, all: readonly Change[], { before, after }: Documents): Fix | null {
+  const ofNode = (node: ConfNode, name: string, value: string | number | null): TextEdit[] =>
+    keyEdits(after, sectionOfNode(after, node), name, value === null ? null : String(value));
+  switch (change.kind) {
+    case 'votes':
+      return fixOf(
+        `Change back to ${counted(change.before.votes, 'vote')}`,
+        ofNode(change.node, 'quorum_votes', change.before.votes),
+      );
+    case 'node-renamed':
+      return fixOf(
+        `Change back to ${change.before.name ?? 'no name'}`,
+        ofNode(change.node, 'name', change.before.name),
+      );
+    case 'node-renumbered':
+      return fixOf(
+        'Restore the node ids',
+        all.flatMap((one) => (one.kind === 'node-renumbered' ? ofNode(one.node, 'nodeid', one.before.nodeId) : [])),
+      );
+    case 'node-removed':
+      return fixOf(
+        `Restore ${change.node.name ?? 'the node'}`,
+        copied(before, sectionOfNode(before, change.node), sectionsAt(after, 'nodelist').at(-1)),
+      );
+    case 'node-added': {
+      const section = sectionOfNode(after, change.node);
+      return section?.closeLine ? removingLines('Remove the new node', section.line, section.closeLine) : null;
+    }
+    case 'address':
+      return fixOf(
+        `Restore link ${change.link}`,
+        all.flatMap((one) =>
+          one.kind === 'address' && one.link === change.link
+            ? ofNode(one.node, `ring${one.link}_addr`, one.before)
+            : [],
+        ),
+      );
+    case 'value':
+      return restoringValue(change, { before, after });
+  }
+}
+
+function restoringValue(change: Extract<Change, { kind: 'value' }>, { before, after }: Documents): Fix | null {
+  const { section: path, name, before: was, after: is, at } = change;
+  const sections = sectionsAt(after, path);
+  if (is !== null) {
+    const section = sections.find(({ entries }) => entries.some(({ line }) => line === at.line));
+    return fixOf(was === null ? 'Remove the line' : `Change back to ${was}`, keyEdits(after, section, name, was));
+  }
+  if (sections.length === 1) return fixOf(`Restore "${name}: ${was}"`, keyEdits(after, sections[0], name, was));
+  return path.startsWith('quorum.device') && sectionsAt(after, 'quorum.device').length === 0
+    ? fixOf(
+        'Restore the witness',
+        copied(before, sectionsAt(before, 'quorum.device')[0], sectionsAt(after, 'quorum')[0]),
+      )
+    : null;
+}

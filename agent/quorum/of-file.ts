@@ -1,0 +1,80 @@
+/** The votes of the cluster that a corosync.conf makes, when all its nodes have met. */
+import { BUNDLED } from '../conf/engines.ts';
+import { model, type CorosyncConf } from '../conf/model.ts';
+import type { Dialect } from '../conf/rules/report.ts';
+import { parse } from '../conf/syntax.ts';
+import type { NodeId } from '../totem/ids.ts';
+import { afterFailures, decidingOn, type Deciding, type Voter, type Votes } from './failures.ts';
+import { quorumSettingsOf, rulesOf, type TieBreaker } from './settings.ts';
+
+export interface Reader {
+  readonly dialect: Dialect;
+  /** The nodes have our agent, whose /etc/pve needs more than Corosync's quorum (tree-votes.ts). */
+  readonly hasTree: boolean;
+}
+
+export interface Voting {
+  /** In the order of the nodelist. A node without an id has a negative one. */
+  readonly ring: readonly Voter[];
+  readonly quorum: Votes;
+  readonly deciding: Deciding;
+  /** The votes of the witness, which `quorum.totalVotes` includes. */
+  readonly witness: number;
+  /** False when Corosync has no quorum provider: then every part goes on. */
+  readonly isCounted: boolean;
+}
+
+/** PROCESSOR_COUNT_MAX of Corosync's totem.h. */
+const MAX_NODES = 384;
+
+export function votingOf({ nodelist, quorum: keys }: CorosyncConf, { dialect, hasTree }: Reader): Voting {
+  // Corosync 2 needs no nodelist: each node then has one vote.
+  const unlisted = nodelist.length > 0 ? 0 : (keys.expectedVotes ?? 0) - (keys.device?.votes ?? 0);
+  const nodes = [
+    ...nodelist,
+    ...Array.from({ length: Math.min(unlisted, MAX_NODES) }, () => ({ nodeId: null, votes: 1 })),
+  ];
+  const ring = nodes.map(({ nodeId, votes }, index) => ({ nodeId: nodeId ?? -1 - index, votes }));
+  const rules = rulesOf(quorumSettingsOf(new Map(ring.map(({ nodeId, votes }) => [nodeId as NodeId, votes])), keys));
+  const deciding = dialect === 'bundled' ? BUNDLED : decidingOn('corosync', hasTree);
+  const witness = deciding === BUNDLED ? rules.witness : (keys.device?.votes ?? 0);
+  const totalVotes = rules.allVotes + witness;
+  // Corosync raises a lower expected_votes to the votes that it has seen (recalculate_quorum in exec/votequorum.c).
+  const expectedVotes = Math.max(keys.expectedVotes ?? 0, totalVotes);
+  const twoNode = deciding === 'corosync' ? keys.twoNode && !keys.autoTieBreaker : rules.twoNode;
+  const tieBreaker = twoNode ? null : rules.tieBreaker;
+  const needed = twoNode && ring.length <= 2 ? 1 : Math.floor(expectedVotes / 2) + 1;
+  const flags = [
+    ...(twoNode ? ['2Node'] : []),
+    ...(tieBreaker === null ? [] : ['AutoTieBreaker']),
+    ...(rules.lastManStanding ? ['LastManStanding'] : []),
+  ];
+  const isCounted = deciding === BUNDLED || keys.provider !== null;
+  const quorum = { quorate: totalVotes >= needed, expectedVotes, totalVotes, quorum: needed, flags };
+  return {
+    ring,
+    quorum: isCounted
+      ? { ...quorum, ...(tieBreaker !== null && { tieOrder: tieOrderOf(tieBreaker, ring) }) }
+      : { ...quorum, quorate: true, quorum: 0, flags: [] },
+    deciding,
+    witness,
+    isCounted,
+  };
+}
+
+function tieOrderOf(breaker: TieBreaker, ring: readonly Voter[]): readonly number[] {
+  if (typeof breaker !== 'string') return breaker;
+  const ascending = ring.map(({ nodeId }) => nodeId).sort((a, b) => a - b);
+  return breaker === 'lowest' ? ascending : ascending.reverse();
+}
+
+/** The quorum after these nodes have failed at the same moment. The witness, if the file has one, still answers. */
+export function quorumWithout(
+  text: string,
+  failed: readonly number[],
+  reader: Reader,
+): { readonly votes: number; readonly expected: number; readonly needed: number; readonly quorate: boolean } {
+  const { ring, quorum, deciding } = votingOf(model(parse(text)), reader);
+  const { votes, quorate } = afterFailures(failed, ring, quorum, deciding);
+  return { votes, expected: quorum.expectedVotes, needed: quorum.quorum, quorate };
+}

@@ -1,0 +1,116 @@
+<script setup lang="ts">
+import { ArrowRight, CircleCheck, TriangleAlert } from '@lucide/vue';
+import type { Consequence } from '../../agent/conf/index.ts';
+
+/** The consequences of a corosync.conf, as before → after. With a listener for `reveal`, a row leads to its line. */
+const { rows, onReveal = null } = defineProps<{
+  rows: readonly Consequence[];
+  onReveal?: ((line: number) => void) | null;
+}>();
+
+const leadsTo = ({ line }: Consequence): number | null => (onReveal === null ? null : line);
+
+function reveal(row: Consequence): void {
+  if (row.line !== null) onReveal?.(row.line);
+}
+</script>
+
+<template>
+  <ul class="consequences" data-testid="consequences">
+    <li v-for="row in rows" :key="row.topic" :data-testid="`consequence-${row.topic}`" :data-trend="row.trend">
+      <component
+        :is="leadsTo(row) === null ? 'div' : 'button'"
+        class="consequence"
+        :class="row.trend"
+        :type="leadsTo(row) === null ? undefined : 'button'"
+        :title="leadsTo(row) === null ? undefined : `Go to line ${row.line}`"
+        @click="reveal(row)"
+      >
+        <span class="label">{{ row.title }}</span>
+        <span class="values">
+          <template v-if="row.before !== null && row.before !== row.after">
+            <span class="before">{{ row.before }}</span>
+            <ArrowRight :size="12" class="arrow" role="img" aria-label="becomes" />
+          </template>
+          <span class="after">
+            <TriangleAlert v-if="row.trend === 'worse'" :size="13" role="img" aria-label="worse:" />
+            <CircleCheck v-else-if="row.trend === 'better'" :size="13" role="img" aria-label="better:" />
+            {{ row.after }}
+          </span>
+        </span>
+        <span v-if="row.detail !== null" class="detail">{{ row.detail }}</span>
+      </component>
+    </li>
+  </ul>
+</template>
+
+<style scoped>
+.consequence {
+  display: flex;
+  flex-wrap: wrap;
+  align-items: baseline;
+  gap: 0 var(--gap-3);
+  width: 100%;
+  padding: var(--gap-1) 0;
+  border: 0;
+  background: none;
+  color: inherit;
+  font: inherit;
+  text-align: left;
+}
+
+button.consequence {
+  cursor: pointer;
+}
+
+button.consequence:hover .label {
+  color: var(--text);
+  text-decoration: underline;
+}
+
+.label,
+.before,
+.arrow,
+.detail {
+  color: var(--text-muted);
+}
+
+.values {
+  display: flex;
+  flex-wrap: wrap;
+  align-items: center;
+  justify-content: flex-end;
+  gap: 0 var(--gap-2);
+  min-width: 0;
+  margin-left: auto;
+  overflow-wrap: anywhere;
+}
+
+.after {
+  display: inline-flex;
+  align-items: center;
+  gap: var(--gap-1);
+}
+
+.after svg {
+  flex: none;
+}
+
+.consequence:not(.same) .after {
+  font-weight: 600;
+}
+
+.worse .after {
+  color: var(--warn);
+}
+
+.better .after {
+  color: var(--good);
+}
+
+.detail {
+  flex-basis: 100%;
+  font: var(--type-s);
+  text-align: right;
+}
+</style>

@@ -1,0 +1,144 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  applyEdits,
+  consequencesOf,
+  editProblems,
+  newConf,
+  quorumWithout,
+  setValue,
+  syntaxErrorOf,
+  withDevice,
+  type ConfFacts,
+  type Consequence,
+} from '../../../agent/conf/index.ts';
+
+const confOf = (votes: readonly number[], links = 1): string =>
+  newConf({
+    clusterName: 'c',
+    transport: 'knet',
+    secauth: 'on',
+    nodes: votes.map((own, index) => ({
+      nodeId: index + 1,
+      name: `n${index + 1}`,
+      votes: own,
+      addresses: Array.from({ length: links }, (_, link) => ({ link, address: `10.0.${link}.${index + 1}` })),
+    })),
+  });
+const THREE = confOf([1, 1, 1]);
+const factsOf = (running: string | null, more: Partial<ConfFacts> = {}): ConfFacts => ({
+  running,
+  dialect: 'corosync3',
+  hasTree: false,
+  ...more,
+});
+const withQuorum = (text: string, keys: Readonly<Record<string, string>>): string =>
+  Object.entries(keys).reduce((made, [name, value]) => setValue(made, 'quorum', name, value), text);
+const lineAt = (text: string, line: number | null): string => text.split('\n')[(line ?? 0) - 1]?.trim() ?? '';
+
+function rowOf(topic: Consequence['topic'], text: string, facts: ConfFacts): Consequence {
+  const row = consequencesOf(text, facts).rows.find((one) => one.topic === topic);
+  assert.ok(row);
+  return row;
+}
+
+test('a file alone has its consequences, and no warning', () => {
+  const { rows, warnings, criticalNodes } = consequencesOf(THREE, factsOf(null));
+  assert.deepEqual(
+    rows.map(({ before, after }) => [before, after]),
+    ['any one node', 'no link', '2 of 3', '8 s', 'encrypted'].map((after) => [null, after]),
+  );
+  assert.deepEqual([warnings, criticalNodes], [[], []]);
+});
+
+test('each draft that is worse is warned of on its line, and the fix restores the old consequences', () => {
+  const twoLinks = confOf([1, 1, 1], 2);
+  const two = withQuorum(confOf([1, 1]), { two_node: '1' });
+  const cases = [
+    [THREE, confOf([1, 5, 1]), 'quorum_votes: 5', /lose quorum when n2 fails/],
+    [THREE, THREE.replace('secauth: on', 'secauth: off'), 'secauth: off', /read and forge/],
+    [THREE, THREE.replace('  secauth: on\n', ''), 'totem {', /read and forge/],
+    [THREE, setValue(THREE, 'totem', 'crypto_cipher', 'none'), 'crypto_cipher: none', /could read the/],
+    [THREE, setValue(THREE, 'totem', 'token', '10000'), 'token: 10000', /23\.4 s instead of 8 s/],
+    [THREE, withQuorum(THREE, { expected_votes: '5' }), 'expected_votes: 5', /when any one node fails/],
+    [THREE, confOf([1, 1]), 'nodelist {', /when any one node fails/],
+    [twoLinks, twoLinks.replaceAll(/ *ring1_addr.*\n/g, ''), 'node {', /depend on one link/],
+    [two, confOf([1, 1]), 'quorum {', /when any one node fails/],
+    [withDevice(confOf([1, 1]), 'w'), confOf([1, 1]), 'quorum {', /when any one node fails/],
+    [confOf([1, 1, 1, 1, 1]), confOf([1, 1, 2, 1, 1]), 'quorum_votes: 2', /survive losing only 1 node/],
+  ] as const;
+  for (const [running, draft, line, message] of cases) {
+    const facts = factsOf(running);
+    const warning = editProblems(draft, facts).find(({ rule }) => rule.startsWith('worse-'));
+    assert.match(warning?.message ?? '', message);
+    assert.equal(lineAt(draft, warning?.line ?? 0), line);
+    const mended = consequencesOf(applyEdits(draft, warning?.fix?.edits ?? []), facts);
+    assert.deepEqual(new Set(mended.rows.map(({ trend }) => trend)), new Set(['same']), line);
+    assert.deepEqual(consequencesOf(running, factsOf(draft)).warnings, [], line);
+  }
+});
+
+test('among several changes the warning stands on the one that does the harm', () => {
+  const draft = withQuorum(confOf([0, 1, 5, 1, 1]), { wait_for_all: '1' }).replace('votes: 0', 'votes: 2');
+  const { warnings, criticalNodes } = consequencesOf(draft, factsOf(confOf([1, 1, 1, 1, 1])));
+  assert.deepEqual(criticalNodes, [3]);
+  assert.deepEqual(
+    warnings.map(({ line }) => lineAt(draft, line)),
+    ['quorum_votes: 5'],
+  );
+});
+
+test('a node more is no loss, unless the ring then stands still longer than the watchdog waits', () => {
+  const four = confOf([1, 1, 1, 1]);
+  assert.deepEqual(consequencesOf(four, factsOf(THREE)).warnings, []);
+  assert.equal(rowOf('nodes', confOf([1, 1, 1, 1, 1]), factsOf(THREE)).trend, 'better');
+  const outage = rowOf('outage', four, factsOf(THREE, { watchdog: { by: 'sbd', timeoutS: 9 } }));
+  assert.deepEqual(
+    [outage.trend, outage.after, outage.detail],
+    ['worse', '9.5 s', 'The watchdog of sbd (9 s) may reset healthy nodes first.'],
+  );
+});
+
+test('the restart is that of the apply', () => {
+  const restart = (running: string, name: string, value: string): string =>
+    rowOf('restart', setValue(running, 'quorum', name, value), factsOf(running)).after;
+  assert.equal(restart(THREE, 'expected_votes', '3'), 'nothing');
+  assert.equal(restart(THREE, 'last_man_standing', '1'), 'one engine after the other');
+  assert.equal(restart(confOf([1, 1]), 'last_man_standing', '1'), 'all engines at once');
+});
+
+test('Corosync 2 encrypts by default, and needs no nodelist', () => {
+  const old = 'totem {\nversion: 2\n}\nquorum {\nprovider: corosync_votequorum\nexpected_votes: 5\n}\n';
+  const facts = factsOf(null, { dialect: 'corosync2' });
+  assert.equal(rowOf('security', old, facts).after, 'encrypted');
+  assert.equal(rowOf('nodes', old, facts).after, 'any 2 nodes');
+});
+
+test('the rules of the reader decide who goes on', () => {
+  const two = withQuorum(confOf([1, 1]), { two_node: '1' });
+  assert.deepEqual(consequencesOf(two, factsOf(null)).criticalNodes, []);
+  assert.deepEqual(consequencesOf(two, factsOf(null, { hasTree: true })).criticalNodes, [1]);
+  assert.deepEqual(consequencesOf(two, factsOf(null, { dialect: 'bundled' })).criticalNodes, [1]);
+  const four = withQuorum(confOf([1, 1, 1, 1]), { auto_tie_breaker: '1', auto_tie_breaker_node: 'highest' });
+  assert.deepEqual(quorumWithout(four, [1, 2], factsOf(null)), { votes: 2, expected: 4, needed: 3, quorate: true });
+  assert.equal(quorumWithout(four, [1, 4], factsOf(null)).quorate, false);
+});
+
+test('the words stay short with 32 nodes and 8 links', () => {
+  const votes = Array.from({ length: 32 }, () => 1);
+  const { rows } = consequencesOf(withQuorum(confOf(votes, 8), { expected_votes: '62' }), factsOf(confOf(votes, 8)));
+  assert.deepEqual(
+    rows.slice(0, 3).map(({ before, after }) => `${before} > ${after}`),
+    ['any 15 nodes > no node', 'any 7 of 8 links > any 7 of 8 links', '17 of 32 > 32 of 32'],
+  );
+});
+
+test('text that does not parse shows its syntax error alone', () => {
+  for (const draft of [THREE.replace('  }\n', ''), `${THREE}}\n`, THREE.replace('nodelist {', 'nodelist')]) {
+    const problems = editProblems(draft, factsOf(THREE));
+    assert.ok(problems.length <= 2 && problems.every((one) => syntaxErrorOf([one]) !== null), draft);
+    assert.deepEqual(consequencesOf(draft, factsOf(THREE)).rows, []);
+  }
+  assert.equal(editProblems(THREE.replace('  }\n', ''), factsOf(THREE)).length, 1);
+  assert.equal(syntaxErrorOf(editProblems(setValue(THREE, 'totem', 'token', 'x'), factsOf(THREE))), null);
+});
