@@ -35,6 +35,8 @@ export interface GuestRunner {
   usage(): Promise<readonly GuestUsage[]>;
   /** Resolves when it runs, to sentences about settings that have no effect here. */
   start(guest: GuestFile, options?: RunOptions): Promise<readonly string[]>;
+  /** Rejects as `start` would, and changes nothing. The guest may run. */
+  checkStart(guest: GuestFile): Promise<void>;
   /** The text of the file with which a running guest was started; null when that is not known. */
   startedFile(vmid: number): Promise<string | null>;
   /** Asks the guest to shut down, and does not wait for that. */

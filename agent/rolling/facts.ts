@@ -4,8 +4,9 @@
  */
 import type { Checkup } from '../health/checkup/checkup.ts';
 import type { ClusterFacts } from '../health/cluster/facts.ts';
-import type { Forecast, NodeWork } from '../may-stop/facts.ts';
+import type { NodeWork } from '../may-stop/facts.ts';
 import { err, type Result } from '../result.ts';
+import type { StandbyForecast } from './ha-forecast.ts';
 
 export interface SeenNode {
   /** It is different after each boot. */
@@ -46,8 +47,10 @@ export interface SeenGuest {
   readonly onBoot: boolean;
   /** The operation that works on it: backup. */
   readonly busyWith: string | null;
-  /** Storages of its disks that no other node has. */
+  /** A migration copies volumes of these storages, which no other node has. Unused disks and snapshots count. */
   readonly ownStorages: readonly string[];
+  /** The keys of the lines of its file that are not known to work on another node. */
+  readonly unchecked?: readonly string[];
   /** It uses all features of its node's processor (`cpu: host`). */
   readonly needsSameProcessor: boolean;
   /** Null unless HA manages it. */
@@ -63,6 +66,8 @@ export interface SeenGuest {
 /** The fields of pacemaker/ha-state.ts that a run reads. The app describes HA of Proxmox VE with the same ones. */
 interface SeenHa {
   readonly isPaused: boolean;
+  /** It moves guests by their load, also onto a node that is being emptied, unless that is in standby. */
+  readonly rebalances?: boolean;
   readonly nodes: readonly { readonly name: string; readonly state: string }[];
   readonly resources: readonly {
     readonly id: string;
@@ -85,20 +90,25 @@ export interface Seen {
 }
 
 /** Each question is about one node. None changes anything. */
-export type Question = { readonly node: string } & (
-  | { readonly kind: 'forecast' }
-  | { readonly kind: 'work' }
-  | { readonly kind: 'software' }
-  | { readonly kind: 'checkup' }
-  | { readonly kind: 'ceph-is-back'; readonly daemons: readonly string[] }
-  | { readonly kind: 'migration'; readonly vmid: number; readonly target: string }
-  | { readonly kind: 'update'; readonly id: string }
-);
+export type Question = { readonly node: string } &
+  /** `after`: these nodes have their turns first. */
+  (
+    | { readonly kind: 'forecast'; readonly after: readonly string[] }
+    | { readonly kind: 'start'; readonly vmid: number }
+    | { readonly kind: 'work' }
+    | { readonly kind: 'software' }
+    | { readonly kind: 'checkup' }
+    | { readonly kind: 'ceph-is-back'; readonly daemons: readonly string[] }
+    | { readonly kind: 'migration'; readonly vmid: number; readonly target: string }
+    | { readonly kind: 'update'; readonly id: string }
+  );
 
 /** The values of good answers. "No" and "unknown" are both errors, with whole sentences. */
 export interface Replies {
-  /** Where HA would put the resources of the node. Null when this kind of HA cannot tell. */
-  readonly forecast: Forecast | null;
+  /** All that HA would do when the standby of the node begins, and when it ends. */
+  readonly forecast: StandbyForecast;
+  /** The guest would start on its node with the file that it has now: its disks, discs, devices and bridges are there. */
+  readonly start: null;
   /** The node's backups and replication, and whether Ceph can do without it. */
   readonly work: NodeWork;
   readonly 'ceph-is-back': null;

@@ -2,7 +2,7 @@
 import { listed } from '../conf/named-node.ts';
 import { guestName, nodeIn, type SeenGuest } from './facts.ts';
 import { whyHaIsBusy } from './gates.ts';
-import { haStateOf, placesOn, roomsBeside, runningOn, type Placement } from './placement.ts';
+import { haStateOf, placesOn, roomsBeside, runningOn, whyNoStart, type Placement } from './placement.ts';
 import { act, goOn, pause, waitForGate, waitForWork, type Moment, type Step } from './steps.ts';
 
 /** The standby that the cluster has noted, and that of HA. Without HA both are the same. */
@@ -34,9 +34,14 @@ export function placeAnew(moment: Moment): Step | Placement[] {
   const open = stuck.filter(({ chosen }) => chosen === null);
   if (open.length === 0)
     return [...turn.guests.filter(({ vmid }) => !guests.some((one) => one.vmid === vmid)), ...guests];
-  return pause(moment, open.map(({ name, reason }) => `${name} cannot leave ${turn.node}. ${reason}`).join(' '), {
+  const reasons = open.map(({ isInterrupted, name, reason }) =>
+    isInterrupted === true
+      ? `The turn of ${turn.node} would interrupt ${name}. ${reason}`
+      : `${name} cannot leave ${turn.node}. ${reason}`,
+  );
+  return pause(moment, reasons.join(' '), {
     ids: open.map(({ id }) => id),
-    choices: open.some(({ choices }) => choices.includes('copy-disks')) ? ['copy-disks', 'shut-down'] : ['shut-down'],
+    choices: (['copy-disks', 'shut-down'] as const).filter((one) => open.some(({ choices }) => choices.includes(one))),
   });
 }
 
@@ -56,15 +61,24 @@ export function emptyNode(moment: Moment): Step | null {
     return Array.isArray(guests) ? goOn(moment, { guests, isPlaced: true }) : guests;
   }
   // The guests that stop are last, so that they are off for the shortest time.
-  const own = here.flatMap((place) => (place?.byHa === false ? [place] : []));
+  const { isInForce, isNoted } = standbyOf(moment);
+  // HA that rebalances would fill the node again, so the standby then begins as soon as HA's guests that stay are off.
+  const isHeldBack = ({ vmid }: Placement): boolean =>
+    seen.ha?.ok === true &&
+    seen.ha.value.rebalances === true &&
+    !isInForce &&
+    seen.guests.some((one) => one.vmid === vmid && one.ha === null);
+  const own = here.flatMap((place) => (place?.byHa === false && !isHeldBack(place) ? [place] : []));
   const next = own.find(({ target }) => target !== null) ?? own[0];
   if (next !== undefined) {
     const { name, target, vmid } = next;
+    // Hours may have passed since the places were checked.
+    const noStart = target === null ? whyNoStart(moment.inquiry, { node, vmid }) : null;
+    if (noStart !== null) return pause(moment, `${name} was not shut down. ${noStart}`);
     return target === null
       ? act(moment, { kind: 'shut-down', node, vmid }, `Shut down ${name}`)
       : act(moment, { kind: 'migrate', node, vmid, target }, `Migrate ${name} to ${target}`);
   }
-  const { isInForce, isNoted } = standbyOf(moment);
   if (!isInForce || (!isNoted && !turn.wasStandby)) {
     // The moves so far may have changed the targets that HA chooses.
     const guests = placeAnew(moment);

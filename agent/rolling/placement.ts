@@ -1,13 +1,18 @@
 /** Finds a place for everything that runs on one node, for the time of its reboot. Pure. */
 import { listed } from '../conf/named-node.ts';
 import type { NodeRoom } from '../may-stop/facts.ts';
-import { spread } from '../may-stop/spread.ts';
+import type { Result } from '../result.ts';
 import { guestName, nodeIn, sentence, type Inquiry, type Seen, type SeenGuest } from './facts.ts';
+import { effectWords, isBeyondChoice, isHarmless, type HaEffect } from './ha-forecast.ts';
+import { findTargets } from './targets.ts';
 
 /** The person's decisions: numbers of guests, ids of HA's other resources, or `all` for all that cannot move. */
 export interface Choices {
   readonly copyDisks: readonly string[];
+  /** A service of HA in this list may be interrupted in any way that the plan has named. */
   readonly shutDown: readonly string[];
+  /** These guests migrate although the plan cannot check some of their lines, and take their local disks along. */
+  readonly migrate?: readonly string[] | undefined;
 }
 
 export const ALL = 'all';
@@ -19,6 +24,8 @@ export interface Placement {
   readonly way: 'live' | 'restart' | 'shut-down';
   /** Null when it is shut down. */
   readonly target: string | null;
+  /** The other nodes that HA may choose instead. Only a plan has them, and no record of a run. */
+  readonly orTargets?: readonly string[];
   readonly copiesDisks: boolean;
   /** HA moves it when the node goes into standby. */
   readonly byHa: boolean;
@@ -28,18 +35,23 @@ export interface Stuck {
   /** The word for it in `Choices`. */
   readonly id: string;
   readonly name: string;
+  /** The node in turn. */
   readonly node: string;
+  /** HA interrupts it during that turn, perhaps on another node. `shut-down` then only allows that. */
+  readonly isInterrupted?: boolean;
   /** Whole sentences. */
   readonly reason: string;
-  readonly choices: readonly ('copy-disks' | 'shut-down' | 'skip-node')[];
+  readonly choices: readonly ('copy-disks' | 'migrate' | 'shut-down' | 'skip-node')[];
   /** Null while the person has yet to decide. */
-  readonly chosen: 'copy-disks' | 'shut-down' | null;
+  readonly chosen: 'copy-disks' | 'migrate' | 'shut-down' | null;
 }
 
 export interface NodePlaces {
   readonly guests: readonly Placement[];
   /** HA's resources that are no guests. `to` is null for one that stops. */
   readonly services: readonly { readonly id: string; readonly to: string | null }[];
+  /** A sentence for each stop, start, move and change of role that HA would make, on any node. */
+  readonly haSteps: readonly string[];
   readonly stuck: readonly Stuck[];
   /** Why the places are unknown; null when they are known. */
   readonly unknown: string | null;
@@ -60,117 +72,144 @@ export function roomsBeside(seen: Seen, node: string): NodeRoom[] {
   });
 }
 
-/** `wanted`: the places of an earlier plan, which are kept where they still work. */
-export function placesOn(inquiry: Inquiry, node: string, choices: Choices, wanted: readonly Placement[]): NodePlaces {
+const has = (list: readonly string[] | undefined, id: number | string): boolean => list?.includes(String(id)) === true;
+
+/** `wanted`: the places of an earlier plan, which are kept where they still work. `earlier`: the nodes whose turns have yet to come first. */
+export function placesOn(
+  inquiry: Inquiry,
+  node: string,
+  choices: Choices,
+  wanted: readonly Placement[],
+  earlier: readonly string[] = [],
+): NodePlaces {
   const { seen } = inquiry;
-  const forecast = seen.ha === null ? null : inquiry.ask({ kind: 'forecast', node });
-  if (forecast?.ok === false) return { guests: [], services: [], stuck: [], unknown: forecast.error };
-  const { moves = [], stops = [] } = forecast?.value ?? {};
-  const all = roomsBeside(seen, node);
-  const has = (list: readonly string[], id: number | string): boolean => list.includes(String(id));
+  // The run brings guests home, and a simulation of the earlier turns would not.
+  const after = seen.guests.some(({ ha }) => ha !== null) ? [] : earlier;
+  const asked = seen.ha === null ? null : inquiry.ask({ kind: 'forecast', node, after });
+  if (asked?.ok === false) return { guests: [], services: [], haSteps: [], stuck: [], unknown: asked.error };
+  const forecast = asked?.value ?? { choices: [], effects: [] };
   const running = runningOn(seen, node);
-
-  const whyNot = (guest: SeenGuest, target: string): string | null => {
-    const { ha, ownStorages, vmid } = guest;
-    if (ha?.isRuled === true) {
-      const to = moves.find(({ resource }) => resource === ha.id)?.to ?? target;
-      if (stops.includes(ha.id)) return 'The rules of HA allow it on no other node.';
-      if (ownStorages.length > 0) return `HA decides its node, and its disks are on ${listed(ownStorages)}.`;
-      if (to !== target) return `HA would move it to ${to}.`;
-    }
-    const [here, there] = [nodeIn(seen, node), nodeIn(seen, target)];
-    if (guest.needsSameProcessor && here.ok && there.ok && here.value.processor !== there.value.processor)
-      return `It uses the processor of its node as it is, and ${target} has another one.`;
-    const checked = inquiry.known({ kind: 'migration', node, vmid, target });
-    return checked?.ok === false ? sentence(checked.error) : null;
+  const leaving = running.filter(({ vmid }) => !has(choices.shutDown, vmid));
+  const isOpen = (guest: SeenGuest): boolean => questionOn(guest, choices)?.isAnswered === false;
+  const search = {
+    inquiry,
+    node,
+    forecast,
+    rooms: roomsBeside(seen, node),
+    wanted: new Map(wanted.map(({ target, vmid }) => [vmid, target])),
   };
-  const candidates = running
-    .filter(({ vmid }) => !has(choices.shutDown, vmid))
-    .map((guest) => {
-      const barred = all.flatMap((room) => (whyNot(guest, room.node) === null ? [] : room.node));
-      const mayCopy = has(choices.copyDisks, guest.vmid) || has(choices.copyDisks, ALL);
-      return { ...guest, runs: true, barred, isUndecided: guest.ownStorages.length > 0 && !mayCopy };
-    });
-  // HA's guests have one possible place, and a guest whose disks may not be copied must not take the room of another.
-  const groups = [
-    candidates.filter((one) => !one.isUndecided && one.ha?.isRuled === true),
-    candidates.filter((one) => !one.isUndecided && one.ha?.isRuled !== true),
-    candidates.filter((one) => one.isUndecided),
-  ];
-  const kept = distribute(groups, all, wanted);
-  const targets = kept.size === candidates.length ? kept : distribute(groups, all, []);
-  for (const [vmid, target] of targets) inquiry.ask({ kind: 'migration', node, vmid, target });
+  // A guest that may not migrate yet must not take the memory of another.
+  const targets = findTargets(search, [leaving.filter((guest) => !isOpen(guest)), leaving.filter(isOpen)]);
+  const fates = running.map((guest) => fateOf(inquiry, guest, choices, targets.get(guest.vmid)));
+  const places = fates.flatMap(({ place }) => place ?? []);
+  const effects = forecast.effects.flatMap((effect) => besideGuests(effect, running, places));
+  const isRebooted = ({ vmid }: Placement): boolean =>
+    running.some((one) => one.vmid === vmid && effects.some(({ resource }) => resource === one.ha?.id));
+  return {
+    guests: places.map((place) => (isRebooted(place) ? { ...place, way: 'restart' } : place)),
+    services: effects
+      .filter(
+        ({ kind, node: from, when }) => when === 'begin' && from === node && /^(migrates|moves|stops)$/.test(kind),
+      )
+      .filter(({ resource }) => !running.some(({ ha }) => ha?.id === resource))
+      .map(({ resource, to = null }) => ({ id: resource, to })),
+    haSteps: effects.map((effect) => effectWords(effect, node)),
+    stuck: [...fates.flatMap(({ stuck }) => stuck ?? []), ...interruptions(effects, node, choices)],
+    unknown: null,
+  };
+}
 
-  const [guests, stuck]: [Placement[], Stuck[]] = [[], []];
-  for (const guest of running) {
-    const { ha, kind, ownStorages, vmid } = guest;
-    const [name, target, copiesDisks] = [guestName(guest), targets.get(vmid), ownStorages.length > 0];
-    const candidate = candidates.find((one) => one.vmid === vmid);
-    const canMove = target !== undefined && candidate?.isUndecided === false;
-    const isShutDown = candidate === undefined || (!canMove && has(choices.shutDown, ALL));
-    const way = kind === 'vm' ? 'live' : 'restart';
-    if (canMove) guests.push({ vmid, name, way, target, copiesDisks, byHa: ha?.isRuled === true });
-    if (isShutDown) guests.push({ vmid, name, way: 'shut-down', target: null, copiesDisks: false, byHa: false });
-    if (candidate === undefined || (canMove && !copiesDisks)) continue;
-    const reasons = all.map((room) => whyNot(guest, room.node) ?? `${room.node} lacks the memory for it.`);
-    stuck.push({
-      id: String(vmid),
-      name,
-      node,
-      reason:
-        target === undefined
-          ? [...new Set(reasons)].join(' ') || 'No other node takes guests now.'
-          : `Its disks are on ${listed(ownStorages)}, which only ${node} has.`,
-      choices: [...(target === undefined ? [] : (['copy-disks'] as const)), 'shut-down', 'skip-node'],
-      chosen: canMove ? 'copy-disks' : isShutDown ? 'shut-down' : null,
-    });
+interface GuestQuestion {
+  readonly choice: 'copy-disks' | 'migrate';
+  readonly reason: string;
+  readonly isAnswered: boolean;
+}
+
+/** Null for a guest that may migrate without a question. */
+function questionOn(guest: SeenGuest, { copyDisks, migrate }: Choices): GuestQuestion | null {
+  const { node, ownStorages, unchecked = [], vmid } = guest;
+  const disks = ownStorages.length === 0 ? [] : [`Its disks are on ${listed(ownStorages)}, which only ${node} has.`];
+  if (unchecked.length > 0) {
+    const lines = `Its file has ${listed(unchecked)}, and the plan cannot tell whether that works on another node.`;
+    return {
+      choice: 'migrate',
+      reason: [lines, ...disks].join(' '),
+      isAnswered: has(migrate, vmid) || has(migrate, ALL),
+    };
   }
-  // The forecast also names fence devices, which work without running anywhere.
-  const resources = seen.ha?.ok === true ? seen.ha.value.resources : [];
-  const isService = (id: string): boolean => resources.some((one) => one.id === id && one.vmid === null);
-  const stopping = stops.filter(isService).map((id): Stuck => {
-    const chosen = has(choices.shutDown, id) || has(choices.shutDown, ALL) ? 'shut-down' : null;
+  const isAnswered = has(copyDisks, vmid) || has(copyDisks, ALL) || has(migrate, vmid);
+  return disks.length === 0 ? null : { choice: 'copy-disks', reason: disks.join(), isAnswered };
+}
+
+/** Why the guest would not start on its node; null when it would. */
+export function whyNoStart(inquiry: Inquiry, { node, vmid }: Pick<SeenGuest, 'node' | 'vmid'>): string | null {
+  const checked = inquiry.ask({ kind: 'start', node, vmid });
+  return checked.ok ? null : `It would not start again on ${node}: ${sentence(checked.error)}`;
+}
+
+/** `targets` is undefined for a guest that the person wants shut down. */
+function fateOf(
+  inquiry: Inquiry,
+  guest: SeenGuest,
+  choices: Choices,
+  targets: Result<readonly string[], string> | undefined,
+): { readonly place?: Placement; readonly stuck?: Stuck } {
+  const { ha, kind, node, ownStorages, vmid } = guest;
+  const name = guestName(guest);
+  const question = questionOn(guest, choices);
+  const [target, ...others] = targets?.ok === true ? targets.value : [];
+  const mayLeave = target !== undefined && question?.isAnswered !== false;
+  // A container is stopped for each migration, and has to start at home in the end.
+  const noStart = mayLeave && kind === 'vm' && question === null ? null : whyNoStart(inquiry, guest);
+  const canLeave = target !== undefined && (kind === 'vm' || noStart === null);
+  const stuckWith = (chosen: Stuck['chosen']): Stuck => ({
+    id: String(vmid),
+    name,
+    node,
+    reason: [targets?.ok === false ? targets.error : question?.reason, noStart].filter(Boolean).join(' '),
+    choices: [
+      ...(canLeave && question !== null ? [question.choice] : []),
+      ...(noStart === null ? (['shut-down'] as const) : []),
+      'skip-node',
+    ],
+    chosen,
+  });
+  if (mayLeave && canLeave) {
+    const way = kind === 'vm' ? 'live' : 'restart';
+    const place = { vmid, name, way, target, copiesDisks: ownStorages.length > 0, byHa: ha?.isRuled === true } as const;
+    return {
+      place: others.length === 0 ? place : { ...place, orTargets: others },
+      ...(question !== null && { stuck: stuckWith(question.choice) }),
+    };
+  }
+  if (noStart !== null || (targets !== undefined && !has(choices.shutDown, ALL))) return { stuck: stuckWith(null) };
+  return {
+    place: { vmid, name, way: 'shut-down', target: null, copiesDisks: false, byHa: false },
+    ...(targets !== undefined && { stuck: stuckWith('shut-down') }),
+  };
+}
+
+/** The place of a guest says what happens to it, unless HA reboots a machine that it was to migrate live. */
+function besideGuests(effect: HaEffect, running: readonly SeenGuest[], places: readonly Placement[]): HaEffect[] {
+  const guest = running.find(({ ha }) => ha?.id === effect.resource);
+  if (guest === undefined) return [effect];
+  const isLive = places.some(({ byHa, vmid, way }) => vmid === guest.vmid && byHa && way === 'live');
+  return isLive && /^(moves|restarts)$/.test(effect.kind) ? [{ ...effect, isMachine: true }] : [];
+}
+
+/** One question for each resource whose service HA would interrupt. */
+function interruptions(effects: readonly HaEffect[], node: string, { shutDown }: Choices): Stuck[] {
+  const losses = effects.filter((effect) => !isHarmless(effect, node));
+  return [...Map.groupBy(losses, ({ resource }) => resource)].map(([id, own]): Stuck => {
+    const mayAgree = !own.some(isBeyondChoice);
     return {
       id,
       name: id,
       node,
-      reason: 'HA finds no other node for it.',
-      choices: ['shut-down', 'skip-node'],
-      chosen,
+      isInterrupted: true,
+      reason: own.map((effect) => effectWords(effect, node)).join(' '),
+      choices: mayAgree ? ['shut-down', 'skip-node'] : ['skip-node'],
+      chosen: mayAgree && (has(shutDown, id) || has(shutDown, ALL)) ? 'shut-down' : null,
     };
   });
-  const services = [
-    ...moves.flatMap(({ resource, to }) => (isService(resource) ? [{ id: resource, to }] : [])),
-    ...stopping.map(({ id }) => ({ id, to: null })),
-  ];
-  return { guests, services, stuck: [...stuck, ...stopping], unknown: null };
-}
-
-type Candidate = Parameters<typeof spread>[0][number];
-
-/** Gives one group after the other its places. Returns the target of each guest that has one. */
-function distribute(
-  groups: readonly (readonly Candidate[])[],
-  rooms: readonly NodeRoom[],
-  wanted: readonly Placement[],
-): Map<number, string> {
-  const targets = new Map<number, string>();
-  const free = new Map(rooms.map((room) => [room.node, room.free ?? 0]));
-  const put = (guests: readonly Candidate[], only?: string): void => {
-    const left = [...free].flatMap(([node, bytes]) => ((only ?? node) === node ? [{ node, free: bytes }] : []));
-    const open = guests.filter(({ vmid }) => !targets.has(vmid));
-    for (const { target, vmid } of spread(open, left).moves) {
-      targets.set(vmid, target);
-      free.set(target, (free.get(target) ?? 0) - (open.find((one) => one.vmid === vmid)?.memory ?? 0));
-    }
-  };
-  for (const group of groups) {
-    for (const { node } of rooms)
-      put(
-        group.filter(({ vmid }) => wanted.some((one) => one.vmid === vmid && one.target === node)),
-        node,
-      );
-    put(group);
-  }
-  return targets;
 }

@@ -4,7 +4,7 @@
  */
 import { nodeNamed } from '../conf/named-node.ts';
 import { counted } from '../counted.ts';
-import { guestName, nodeIn, type Inquiry, type Seen } from './facts.ts';
+import { guestName, nodeIn, sentence, type Inquiry, type Seen } from './facts.ts';
 import { clusterObstacles, faultsIn, faultsOfCheckup, isJob, stopOf, type Fault } from './gates.ts';
 import { ALL, placesOn, runningOn, type Choices, type NodePlaces, type Stuck } from './placement.ts';
 
@@ -24,6 +24,8 @@ export interface RollingRequest extends Choices {
 
 export interface PlannedNode extends Pick<NodePlaces, 'guests' | 'services'> {
   readonly name: string;
+  /** The plan of an older agent has only `services`. */
+  readonly haSteps?: NodePlaces['haSteps'];
   readonly notes: readonly string[];
 }
 
@@ -51,7 +53,7 @@ export function planRun(inquiry: Inquiry, request: RollingRequest): RollingPlan 
   if (first.length > 0 || anyNode === undefined)
     return { ...plan, obstacles: first.length > 0 ? first : ['Every node is skipped.'] };
 
-  const turns = order.map((name) => planNode(inquiry, request, name));
+  const turns = order.map((name, index) => planNode(inquiry, request, name, order.slice(0, index)));
   const checkup = inquiry.ask({ kind: 'checkup', node: anyNode });
   const unexamined = checkup.ok
     ? checkup.value.silent.map(({ name, reason }) => `The check-up gets no answer from ${name}: ${reason}`)
@@ -88,17 +90,20 @@ function orderOf(seen: Seen, request: RollingRequest): Record<'mistakes' | 'orde
 }
 
 /** A choice with a typing mistake would be dropped without a word. */
-function unknownChoices({ guests, ha }: Seen, { copyDisks, shutDown }: Choices): string[] {
+function unknownChoices({ guests, ha }: Seen, { copyDisks, migrate = [], shutDown }: Choices): string[] {
   const numbers = [ALL, ...guests.map(({ vmid }) => String(vmid))];
-  const services = (ha?.ok === true ? ha.value.resources : []).flatMap(({ id, vmid }) => (vmid === null ? id : []));
+  const services = (ha?.ok === true ? ha.value.resources : []).map(({ id }) => id);
   return [
-    ...copyDisks.filter((id) => !numbers.includes(id)).map((id) => `No guest has the number ${id}.`),
+    ...[...copyDisks, ...migrate].filter((id) => !numbers.includes(id)).map((id) => `No guest has the number ${id}.`),
     ...shutDown
       .filter((id) => !numbers.includes(id) && !services.includes(id))
       .map((id) => `${id} is neither the number of a guest nor a service of HA.`),
     ...copyDisks
       .filter((id) => id !== ALL && shutDown.includes(id))
       .map((id) => `Guest ${id} can be copied or shut down, not both.`),
+    ...migrate
+      .filter((id) => id !== ALL && shutDown.includes(id))
+      .map((id) => `Guest ${id} can migrate or be shut down, not both.`),
   ];
 }
 
@@ -106,7 +111,7 @@ function unknownChoices({ guests, ha }: Seen, { copyDisks, shutDown }: Choices):
 export const wouldStartOn = ({ guests }: Seen, node: string): Seen['guests'] =>
   guests.filter((guest) => guest.node === node && guest.state === 'off' && guest.onBoot && guest.ha === null);
 
-function planNode(inquiry: Inquiry, request: RollingRequest, name: string) {
+function planNode(inquiry: Inquiry, request: RollingRequest, name: string, earlier: readonly string[]) {
   const { seen } = inquiry;
   const own = nodeIn(seen, name);
   const work = inquiry.ask({ kind: 'work', node: name });
@@ -116,8 +121,13 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string) {
     .filter((one) => !isJob(one))
     .map(({ id, message }) => (id === 'quorum' ? `${message} Add a witness or a node, or skip ${name}.` : message));
   if (!work.ok) obstacles.push(work.error);
-  const { guests, services, stuck, unknown } = placesOn(inquiry, name, request, []);
+  const { guests, haSteps, services, stuck, unknown } = placesOn(inquiry, name, request, [], earlier);
   if (unknown !== null) obstacles.push(unknown);
+  // The way home needs the same disks, discs and bridges as a start.
+  for (const guest of guests.filter(({ way }) => way === 'live')) {
+    const start = inquiry.ask({ kind: 'start', node: name, vmid: guest.vmid });
+    if (!start.ok) notes.push(`${guest.name} may be unable to come home: ${sentence(start.error)}`);
+  }
   for (const guest of seen.guests.filter(({ node, state }) => node === name && state === 'unknown'))
     obstacles.push(`It is unknown whether ${guestName(guest)} runs on ${name}.`);
 
@@ -136,5 +146,5 @@ function planNode(inquiry: Inquiry, request: RollingRequest, name: string) {
     notes.push(`Corosync or Pacemaker is not enabled on ${name}, so the run starts them after the reboot.`);
   const after = own.ok && own.value.keepsGuestsOff ? 'stays off' : 'starts with its node, and is shut down again';
   for (const guest of wouldStartOn(seen, name)) notes.push(`${guestName(guest)} is off and has onboot. It ${after}.`);
-  return { node: { name, guests, services, notes }, stuck, obstacles };
+  return { node: { name, guests, services, haSteps, notes }, stuck, obstacles };
 }

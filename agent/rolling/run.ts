@@ -1,7 +1,7 @@
 /** The record of a run, and the changes that a person makes to it. stored.ts has its schema. Pure. */
 import { listed } from '../conf/named-node.ts';
 import { err, ok, type Result } from '../result.ts';
-import { ALL, type Choices, type Placement } from './placement.ts';
+import { ALL, type Choices, type Placement, type Stuck } from './placement.ts';
 import type { RollingPlan, RollingRequest } from './plan.ts';
 
 /** The turn of one node. */
@@ -90,7 +90,7 @@ export const isUnderWay = (run: Run | null): run is Run => run?.outcome === null
 export function newRun(begun: Begun, request: RollingRequest, plan: RollingPlan): Run {
   const { copyDisks, holds, kind, patienceS, shutDown } = request;
   // `all` means those of the plan. A guest that gets stuck later pauses the run.
-  const named = (given: readonly string[], choice: PauseChoice): string[] => [
+  const named = (given: readonly string[], choice: Stuck['chosen']): string[] => [
     ...new Set([...given, ...plan.stuck.flatMap(({ chosen, id }) => (chosen === choice ? id : []))]),
   ];
   return {
@@ -100,6 +100,7 @@ export function newRun(begun: Begun, request: RollingRequest, plan: RollingPlan)
     holds,
     patienceS,
     copyDisks: named(copyDisks, 'copy-disks').filter((id) => id !== ALL),
+    migrate: named(request.migrate ?? [], 'migrate').filter((id) => id !== ALL),
     shutDown: named(shutDown, 'shut-down').filter((id) => id !== ALL),
     nodes: plan.nodes.map(({ guests, name }) => ({ name, state: 'waiting', guests })),
     known: [...new Set(plan.known.map(({ key }) => key))],
@@ -113,7 +114,7 @@ export function newRun(begun: Begun, request: RollingRequest, plan: RollingPlan)
   };
 }
 
-export interface Resumption extends Choices {
+export interface Resumption extends Omit<Choices, 'migrate'> {
   /** The run no longer looks after these guests. */
   readonly leave: readonly string[];
   readonly accepts: boolean;

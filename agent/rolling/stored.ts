@@ -15,6 +15,7 @@ const choices = { copyDisks: words, shutDown: words };
 export const requestSchema = z.object({
   ...choices,
   kind: z.enum(['update', 'reboot']),
+  migrate: z.optional(words),
   nodes: words,
   skip: words,
   holds: z.boolean(),
@@ -76,6 +77,7 @@ export const runSchema = z.object({
   patienceS: z.number(),
   copyDisks: words,
   shutDown: words,
+  migrate: z.optional(words),
   nodes: z.array(z.object({ name: z.string(), state: z.enum(['waiting', 'done', 'skipped']), guests: placements })),
   known: words,
   turn: z.nullable(turn),

@@ -9,17 +9,15 @@ export function titleOf({ kind, nodes }: { kind: Run['kind']; nodes: readonly { 
   return `${kind === 'update' ? 'Update and reboot' : 'Reboot'} ${names}${nodes.length > 1 ? ', one after the other' : ''}`;
 }
 
-function placeWords({ byHa, copiesDisks, name, target, way }: Placement): string {
+function placeWords({ byHa, copiesDisks, name, orTargets = [], target, way }: Placement): string {
   if (way === 'shut-down') return `${name} is shut down, and started again afterwards.`;
   const how = `${way === 'live' ? 'live' : 'with a restart'}${copiesDisks ? ', with a copy of its disks,' : ''}`;
-  return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${target}, and it comes home the same way.`;
+  return `${byHa ? `HA moves ${name}` : `${name} migrates`} ${how} to ${[target, ...orTargets].join(' or ')}, and it comes home the same way.`;
 }
 
-export const turnWords = ({ guests, notes, services }: PlannedNode): string[] => [
+export const turnWords = ({ guests, haSteps, notes, services }: PlannedNode): string[] => [
   ...guests.map(placeWords),
-  ...services.map(({ id, to }) =>
-    to === null ? `${id} stops meanwhile.` : `HA moves ${id} to ${to}, and its rules decide whether it returns.`,
-  ),
+  ...(haSteps ?? services.map(({ id, to }) => (to === null ? `${id} stops meanwhile.` : `HA moves ${id} to ${to}.`))),
   ...notes,
 ];
 
@@ -32,10 +30,10 @@ export function planText(plan: RollingPlan): string {
   const { known, nodes, obstacles, skipped, stuck } = plan;
   const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [title, ...lines, ''];
-  const stuckLines = stuck.flatMap(({ choices, chosen, id, name, node, reason }) => {
+  const stuckLines = stuck.flatMap(({ choices, chosen, id, isInterrupted, name, node, reason }) => {
     const flag = (choice: string): string => (choice === 'skip-node' ? `--skip ${node}` : `--${choice} ${id}`);
     const decision = chosen === null ? `Choose: ${choices.map(flag).join(', or ')}` : `Chosen: ${flag(chosen)}`;
-    return [`  ${name} on ${node}: ${reason}`, `    ${decision}`];
+    return [`  ${name} ${isInterrupted === true ? 'in the turn of' : 'on'} ${node}: ${reason}`, `    ${decision}`];
   });
   const indented = (lines: readonly string[]): string[] => [...new Set(lines)].map((line) => `  ${line}`);
   return [

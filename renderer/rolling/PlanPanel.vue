@@ -21,11 +21,16 @@ const KINDS = [
   { value: 'update', text: 'Update and reboot', icon: PackageCheck },
   { value: 'reboot', text: 'Reboot only', icon: RotateCw },
 ] as const;
-const CHOICES: Readonly<Record<Stuck['choices'][number], (node: string) => string>> = {
+const CHOICES: Readonly<Record<Stuck['choices'][number], (one: Stuck) => string>> = {
   'copy-disks': () => 'Copy its disks, there and back',
-  'shut-down': () => 'Stop it, and start it again afterwards',
-  'skip-node': (node) => `Skip ${node}`,
+  migrate: () => 'Migrate it all the same',
+  'shut-down': ({ isInterrupted }) =>
+    isInterrupted === true ? 'Allow this' : 'Stop it, and start it again afterwards',
+  'skip-node': ({ node }) => `Skip ${node}`,
 };
+
+const headlineOf = ({ isInterrupted, name, node }: Stuck): string =>
+  isInterrupted === true ? `The turn of ${node} interrupts ${name}.` : `${name} cannot simply leave ${node}.`;
 
 const kind = ref(planned.kind);
 const holds = ref(false);
@@ -40,12 +45,14 @@ const request = computed<RollingRequest>(() => ({
   skip: [...skip.value],
   holds: holds.value,
   copyDisks: idsWith('copy-disks'),
+  migrate: idsWith('migrate'),
   shutDown: idsWith('shut-down'),
   patienceS: USUAL_PATIENCE_S,
 }));
 const stuck = computed(() => {
-  const all = new Map([...decided, ...(planned.plan?.stuck ?? []).map((one) => [one.id, one] as const)]);
-  return [...all.values()]
+  const asked = planned.plan?.stuck ?? [];
+  // HA may interrupt one service in several turns, and each of them has its question.
+  return [...asked, ...[...decided.values()].filter(({ id }) => !asked.some((one) => one.id === id))]
     .filter(({ node }) => !skip.value.includes(node))
     .map((one) => ({ ...one, chosen: decided.get(one.id)?.chosen ?? null }))
     .sort((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
@@ -122,16 +129,21 @@ const isPossible = computed(() => planned.plan?.isPossible === true && asking.er
     <Banner v-for="obstacle in planned.plan?.obstacles" :key="obstacle" tone="warn">{{ obstacle }}</Banner>
     <fieldset
       v-for="one in stuck"
-      :key="one.id"
+      :key="`${one.id} ${one.node}`"
       class="stuck stack-1"
       :class="{ open: one.chosen === null }"
       :data-testid="`stuck-${one.id}`"
     >
       <legend class="unseen">{{ one.name }}</legend>
-      <p class="breaks"><strong>{{ one.name }} cannot simply leave {{ one.node }}.</strong> {{ one.reason }}</p>
+      <p class="breaks"><strong>{{ headlineOf(one) }}</strong> {{ one.reason }}</p>
       <label v-for="choice in one.choices" :key="choice" class="row-2">
-        <input type="radio" :name="`stuck-${one.id}`" :checked="one.chosen === choice" @change="choose(one, choice)" />
-        {{ CHOICES[choice](one.node) }}
+        <input
+          type="radio"
+          :name="`stuck-${one.id}-${one.node}`"
+          :checked="one.chosen === choice"
+          @change="choose(one, choice)"
+        />
+        {{ CHOICES[choice](one) }}
       </label>
     </fieldset>
 

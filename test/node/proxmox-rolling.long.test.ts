@@ -41,7 +41,7 @@ describe('a rolling reboot on Proxmox VE', { skip: whyNoCorosyncLab }, () => {
   const guests = new Map([
     [100, machine('pve1', 'name: web\nscsi0: nas:100/vm-100-disk-0.raw')],
     [101, machine('pve1', 'scsi0: nas:101/vm-101-disk-0.raw')],
-    [102, machine('pve1', 'hostpci0: 0000:01:00.0\nstartup: down=40')],
+    [102, machine('pve1', 'hostpci0: mapping=gpu\nstartup: down=40')],
     [103, machine('pve1', 'onboot: 1', false)],
   ]);
   /** HA manages this one. */
@@ -76,6 +76,10 @@ describe('a rolling reboot on Proxmox VE', { skip: whyNoCorosyncLab }, () => {
     const requests = Object.fromEntries([...inMaintenance].map((node) => [node, { maintenance: 1 }]));
     for (const name of NAMES) {
       for (const [path, answer] of Object.entries(answers)) put(name, `root/pvesh/${path}`, JSON.stringify(answer));
+      const disks = [100, 101].map((vmid) => ({ volid: `nas:${vmid}/vm-${vmid}-disk-0.raw` }));
+      put(name, `root/pvesh/-nodes-${name}-storage-nas-content`, JSON.stringify(disks));
+      for (const other of NAMES)
+        put(other, `root/pvesh/-nodes-${name}-capabilities-qemu-migration`, '{"has-dbus-vmstate":1}');
       put(name, 'etc/pve/ha/manager_status', JSON.stringify({ node_request: requests }));
       for (const [vmid, { conf, node }] of guests) {
         const devices = conf.match(/^hostpci\d/gm) ?? [];
@@ -177,14 +181,14 @@ describe('a rolling reboot on Proxmox VE', { skip: whyNoCorosyncLab }, () => {
     assert.deepEqual(
       commands.map((command) => command.replaceAll(/pve[23]/g, 'other')),
       [
-        'pve1# qm migrate 100 other --online --with-local-disks',
+        'pve1# qm migrate 100 other --online --with-local-disks --with-conntrack-state 1',
         'pve1# ha-manager migrate vm:101 other',
         'pve1# qm shutdown 102 --timeout 40',
         'ha-manager crm-command node-maintenance enable pve1',
         'pve1# reboot',
         'pve1# qm shutdown 103 --timeout 180',
         'ha-manager crm-command node-maintenance disable pve1',
-        'other# qm migrate 100 pve1 --online --with-local-disks',
+        'other# qm migrate 100 pve1 --online --with-local-disks --with-conntrack-state 1',
         'other# ha-manager migrate vm:101 pve1',
         'pve1# qm start 102',
       ],

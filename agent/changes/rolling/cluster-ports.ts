@@ -2,6 +2,9 @@
  * Shows the pure core a cluster with our agent. It reaches every node through SSH, also its own one. So an action outlives a leader that
  * is killed, and no guest becomes a child of pmxcfs.
  */
+import { isCloudInitDrive } from '../../guests/conf/cloud-init.ts';
+import { isUnusedSlot, namedVolumes } from '../../guests/conf/named-volumes.ts';
+import { locateVolume } from '../../guests/conf/storage-conf.ts';
 import { findGuest, storagesOf } from '../../guests/guest-files.ts';
 import { guestOwners } from '../../guests/guests.ts';
 import { collectFacts, type Source } from '../../health/cluster/collect.ts';
@@ -12,7 +15,7 @@ import { readRun, writeRun } from '../../node/rolling-run.ts';
 import { readStandby } from '../../node/standby.ts';
 import { failureOf } from '../../os/run-program.ts';
 import { within, withinOr } from '../../os/wait.ts';
-import { forecastScript, readForecast } from '../../pacemaker/simulate.ts';
+import { readStandbyForecast, standbyForecastScript } from '../../pacemaker/standby-forecast.ts';
 import { err, messageOf, ok, type Result } from '../../result.ts';
 import { sentence, type Answer, type Question, type Seen, type SeenGuest } from '../../rolling/facts.ts';
 import type { LeaderPorts } from '../../rolling/lead.ts';
@@ -22,6 +25,7 @@ import type { Action } from '../../rolling/steps.ts';
 import { ClusterLock, holderWords } from '../../rollout/cluster-lock.ts';
 import { isOpen } from '../../rollout/record.ts';
 import { lastRollout, openRolloutText } from '../../rollout/store.ts';
+import { quoteAll } from '../../shell-word.ts';
 import { guestOfFile, type NodeLook, type RollingPart } from './node-part.ts';
 
 const LOOK_MS = 60_000;
@@ -172,15 +176,44 @@ export class ClusterPorts implements LeaderPorts {
         const why = await inTime((await this.#part(node)).calls.checkMigration(question.vmid, question.target));
         return why === null ? ok(null) : err(why);
       }
+      case 'start': {
+        const part = await this.#part(node);
+        const { vmid } = question;
+        const why = await inTime(
+          part.can('rolling-part checkStart') ? part.calls.checkStart(vmid) : this.#missingVolume(node, vmid),
+        );
+        return why === null ? ok(null) : err(why);
+      }
       case 'forecast': {
-        const nodeId = this.#self.engine.status()?.members.find(({ name }) => name === node)?.nodeId ?? 0;
-        const forecast = readForecast(await this.#shells().run(node, forecastScript({ name: node, nodeId }), LOOK_MS));
-        if (forecast === null) return err(`Pacemaker does not run on ${node}.`);
-        return typeof forecast === 'string' ? err(forecast) : ok(forecast);
+        const members = this.#self.engine.status()?.members ?? [];
+        const idOf = (wanted: string): number => members.find(({ name }) => name === wanted)?.nodeId ?? 0;
+        const printed = await this.#shells().run(
+          node,
+          standbyForecastScript(idOf(node), question.after.map(idOf)),
+          QUESTION_MS,
+        );
+        return readStandbyForecast(
+          printed,
+          idOf(node),
+          new Map(members.flatMap(({ name, nodeId }) => (name === null ? [] : [[nodeId, name]]))),
+        );
       }
       default:
         return askByShell(this.#shells(), question);
     }
+  }
+
+  /** An update may leave an older agent on the nodes that wait. It cannot check a start, so this looks for the guest's volumes. */
+  async #missingVolume(node: string, vmid: number): Promise<string | null> {
+    const { tree } = this.#self;
+    const guest = await findGuest(tree, vmid);
+    const storages = await storagesOf(tree);
+    const paths = (guest === null ? [] : namedVolumes(guest.conf, guest.kind))
+      .filter(({ slot, volume }) => !isUnusedSlot(slot) && !isCloudInitDrive(volume))
+      .flatMap(({ volume }) => locateVolume(storages, volume)?.path ?? []);
+    const script = `for path in ${quoteAll(paths)}; do [ -e "$path" ] || { printf %s "$path"; break; }; done`;
+    const missing = await this.#shells().run(node, script, LOOK_MS);
+    return missing === '' ? null : `${missing} does not exist on ${node}`;
   }
 
   async act(action: Action, run: Run): Promise<readonly string[] | null> {

@@ -1,19 +1,21 @@
 /** A node's part in a rolling update or reboot: it tells its state, and carries out the leader's actions after checks of its own. */
 import { cpus, freemem } from 'node:os';
-import { usesHostProcessor } from '../../guests/conf/guest-conf.ts';
+import { readGuest, usesHostProcessor } from '../../guests/conf/guest-conf.ts';
+import { uncheckedLxcLines } from '../../guests/conf/lxc-lines.ts';
 import { operationOn } from '../../guests/gate/gate.ts';
 import { holderOf, tryLock } from '../../guests/gate/process-lock.ts';
 import { findGuest, guestFiles, storagesOf, type GuestFile } from '../../guests/guest-files.ts';
 import type { GuestPorts } from '../../guests/guest-ports.ts';
-import { runs, type GuestRunner } from '../../guests/guest-runner.ts';
+import { runs, type GuestRunner, type LocalGuest } from '../../guests/guest-runner.ts';
 import { migrateHaAware } from '../../guests/ha/ha-aware.ts';
 import { checkHaMove } from '../../guests/ha/resource-actions.ts';
 import { migratingGuests } from '../../guests/migration/migration-journal.ts';
 import { openGuests } from '../../guests/open-guests.ts';
 import { readBootStarts } from '../../guests/power/boot-starts.ts';
+import { whyNoRestart } from '../../guests/power/check-start.ts';
 import { powerGuest } from '../../guests/power/power-guest.ts';
 import { settingsOf } from '../../guests/reports/report-guests.ts';
-import { ownStorages } from '../../guests/storages/own-storages.ts';
+import { copiedStorages } from '../../guests/storages/own-storages.ts';
 import { storageReports } from '../../guests/storages/status.ts';
 import { readStartup } from '../../guests/conf/startup.ts';
 import type { Storage } from '../../guests/conf/storage-conf.ts';
@@ -52,6 +54,8 @@ export interface RollingPart {
   checkUp(): Promise<Replies['checkup']>;
   /** Resolves to the reason why the guest cannot migrate there, or to null. */
   checkMigration(vmid: number, target: string): Promise<string | null>;
+  /** Resolves to the reason why the guest would not start here again, or to null. */
+  checkStart(vmid: number): Promise<string | null>;
   /** Resolves to false, and does nothing, while another action runs here, or when the record has changed since this revision. */
   act(action: NodeAction, run: Pick<Run, 'author' | 'id' | 'kind' | 'revision'>): Promise<boolean>;
 }
@@ -76,20 +80,33 @@ export function guestOfFile(file: GuestFile, storages: readonly Storage[]): Seen
     memoryUsed: null,
     onBoot: onBoot && !isTemplate,
     busyWith: null,
-    ownStorages: ownStorages(conf, kind, storages),
+    ownStorages: copiedStorages(conf, kind, storages),
+    // The tables of guests/conf know every other line, and a start allows the ids of a map.
+    unchecked: kind === 'vm' ? [] : uncheckedLxcLines(conf.raw.filter(([key]) => key !== 'lxc.idmap')),
     needsSameProcessor: usesHostProcessor(conf),
     ha: null,
   };
+}
+
+/** A machine migrates with the memory and the processor of its start. Changes of its file wait for the next one. */
+async function asStarted({ runners }: GuestPorts, { kind, vmid }: GuestFile): Promise<Partial<SeenGuest>> {
+  const text = kind === 'vm' ? await runners.vm.startedFile(vmid) : null;
+  if (text === null) return {};
+  const conf = readGuest(text);
+  return { memory: settingsOf({ conf, kind }).memory, needsSameProcessor: usesHostProcessor(conf) };
 }
 
 const usableRunners = ({ runners }: GuestPorts): GuestRunner[] =>
   Object.values(runners).filter((runner) => runner.whyNot() === null);
 
 /** Asks libvirt and lxc, so it also finds a guest whose file is elsewhere. */
-const runningHere = async (ports: GuestPorts): Promise<number[]> =>
+const processesHere = async (ports: GuestPorts): Promise<LocalGuest[]> =>
   (await Promise.all(usableRunners(ports).map((runner) => runner.list())))
     .flat()
-    .flatMap(({ state, vmid }) => (state === 'off' ? [] : vmid));
+    .filter(({ state }) => state !== 'off');
+
+const runningHere = async (ports: GuestPorts): Promise<number[]> =>
+  (await processesHere(ports)).map(({ vmid }) => vmid);
 
 /** `health` comes from the commands, which have the report and the check-up of a node. */
 export function rollingPart(
@@ -103,22 +120,32 @@ export function rollingPart(
   let boot: string | undefined;
   const bootId = async (): Promise<string> => (boot ??= (await runProgram('sh', ['-c', BOOT_ID_SCRIPT])).trim());
 
+  // A look comes every second, and each answer takes a call of virsh.
+  const settings = new Map<string, ReturnType<typeof asStarted>>();
+  function startOf(file: GuestFile, { pid, vmid }: LocalGuest): ReturnType<typeof asStarted> {
+    const known = settings.get(`${vmid} ${pid}`) ?? asStarted(ports, file);
+    settings.set(`${vmid} ${pid}`, known);
+    return known;
+  }
+
   async function look(): Promise<NodeLook> {
     // The lock is read first: an action that ends during the look then still counts as running.
     const isActing = (await holderOf(ACTION_LOCK)) !== null;
     const starts = readBootStarts(layout);
-    const [files, storages, running] = await Promise.all([
+    const [files, storages, processes] = await Promise.all([
       guestFiles(tree, self.hostname),
       storagesOf(tree),
-      runningHere(ports),
+      processesHere(ports),
     ]);
+    const running = processes.map(({ vmid }) => vmid);
     const [report, states, usage] = await Promise.all([
       health.report(),
       storageReports(storages, self.hostname),
       Promise.all((running.length === 0 ? [] : usableRunners(ports)).map((runner) => runner.usage().catch(() => []))),
     ]);
     const guests = files.map(async (file): Promise<SeenGuest> => {
-      const guest = guestOfFile(file, storages);
+      const process = processes.find(({ vmid }) => vmid === file.vmid);
+      const guest = { ...guestOfFile(file, storages), ...(process && (await startOf(file, process))) };
       const used = usage.flat().find(({ vmid }) => vmid === file.vmid)?.memory ?? 0;
       return {
         ...guest,
@@ -187,6 +214,10 @@ export function rollingPart(
       const { busyWith, reason } = await checkHaMove(ports, guest, target, true);
       // The run waits for the other operation, and checks again before the node's turn.
       return busyWith === null ? reason : null;
+    },
+    checkStart: async (vmid) => {
+      const guest = await findGuest(tree, vmid);
+      return guest === null ? `guest ${vmid} does not exist any more` : whyNoRestart(ports, guest);
     },
     act: async (action, run) => {
       const unlock = await tryLock(ACTION_LOCK, 'rolling');

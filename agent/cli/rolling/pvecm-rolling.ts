@@ -32,6 +32,7 @@ interface ChoiceOptions extends FollowOptions {
 }
 
 interface BeginOptions extends ChoiceOptions {
+  readonly migrate?: string[];
   readonly skip?: string[];
   readonly hold?: boolean;
   readonly patience: number;
@@ -72,6 +73,11 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
   ] as const;
   for (const [kind, description] of kinds) {
     const command = choosing(group.command(`${kind} [nodes...]`).description(description))
+      .option(
+        '--migrate <guests>',
+        'migrate these guests although the plan cannot check all lines of their files',
+        list,
+      )
       .option('--skip <nodes>', 'leave these nodes out', list)
       .option('--hold', 'pause before each reboot, for work on the empty node')
       .option(
@@ -119,7 +125,16 @@ export function addRollingCommands(program: Command, context: PvecmContext): voi
 async function begin(context: PvecmContext, kind: Run['kind'], nodes: string[], options: BeginOptions): Promise<void> {
   const { node } = context;
   const { copyDisks = [], hold: holds = false, json, patience: patienceS, shutDown = [], skip = [] } = options;
-  const request: RollingRequest = { kind, nodes, skip, copyDisks, shutDown, holds, patienceS };
+  const request: RollingRequest = {
+    kind,
+    nodes,
+    skip,
+    copyDisks,
+    migrate: options.migrate,
+    shutDown,
+    holds,
+    patienceS,
+  };
   await context.clusterStatus();
   const plan = await rollingCalls(node).planRolling(request);
   if (options.plan === true || !plan.isPossible) {

@@ -6,9 +6,10 @@ import { runProgram } from '../../os/run-program.ts';
 import { until } from '../../os/wait.ts';
 import { messageOf } from '../../result.ts';
 import { containerSettings, type MountPoint } from '../conf/container-settings.ts';
+import { pathsOfLxcLines } from '../conf/lxc-lines.ts';
 import type { GuestFile } from '../guest-files.ts';
 import { withoutEffect, type GuestRunner, type LocalGuest } from '../guest-runner.ts';
-import { bridgesFor, keepsVlansApart } from '../network.ts';
+import { bridgesFor, keepsVlansApart, whyNoBridge } from '../network.ts';
 import { tryLock, withProcessLock } from '../gate/process-lock.ts';
 import { appArmorState, canRun, whyNoPrograms } from '../needs/programs.ts';
 import { pathsOf } from '../storages/storage.ts';
@@ -176,6 +177,15 @@ export function containerRunner(host: GuestHost): GuestRunner {
           throw error;
         });
       }),
+    checkStart: async ({ conf, path }) => {
+      const read = containerSettings(conf);
+      if (!read.ok) throw new Error(`${path}: ${read.error}`);
+      const { mounts, networks, raw, root } = read.value;
+      const ofLxc = pathsOfLxcLines(raw).map(({ path: volume, slot }) => ({ slot, volume }));
+      await pathsOf(await storages(), host.node, [root, ...mounts, ...ofLxc]);
+      const noBridge = whyNoBridge(networks);
+      if (noBridge !== null) throw new Error(noBridge);
+    },
     startedFile: (vmid) =>
       Promise.resolve(readFileOrNull(join(folder(vmid), 'started.conf'))?.toString('utf8') ?? null),
     shutdown: async (vmid) => {

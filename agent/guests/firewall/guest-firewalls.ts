@@ -117,6 +117,13 @@ export function protect(host: FirewallHost, here: GuestHere, isUnattended = fals
   });
 }
 
+/** Rejects as `protect` would for an error in the files, and loads nothing. */
+export async function checkFirewall(host: FirewallHost, guest: GuestHere['guest']): Promise<void> {
+  const texts = await (await firewallFiles(host.tree)).ofGuest(guest.vmid, host.node);
+  const written = await wantedRules(host, { guest, started: null }, texts, undefined);
+  if (!written.ok) throw new Error(`its firewall cannot be loaded: ${refusalWords(written.error)}`);
+}
+
 /** Tells whether the files ask for a firewall, whether or not they have errors. */
 export async function wantsFirewall(
   { node, tree }: Pick<FirewallHost, 'node' | 'tree'>,

@@ -6,7 +6,7 @@ import type { Node } from '../../node/node.ts';
 import { firstClusterName } from '../first-cluster-name.ts';
 import type { GuestRunner } from '../guest-runner.ts';
 import { withProcessLock } from '../gate/process-lock.ts';
-import { protect, type FirewallHost } from './guest-firewalls.ts';
+import { checkFirewall, protect, type FirewallHost } from './guest-firewalls.ts';
 import { guestKernel } from './guest-kernel.ts';
 import { holdEarlierFiles } from './held-files.ts';
 
@@ -37,6 +37,10 @@ export function openFirewalls(layout: Pick<NodeLayout, 'home' | 'run'>, node: No
 /** The rules name the devices of a guest, so they are in force from the moment in which a device appears. */
 export const behindFirewall = (host: FirewallHost, runner: GuestRunner, log: Node['log']): GuestRunner => ({
   ...runner,
+  checkStart: async (guest) => {
+    await checkFirewall(host, guest);
+    await runner.checkStart(guest);
+  },
   start: async (guest, options = {}) => {
     const instead = await protect(host, { guest, started: null }, options.isUnattended);
     if (instead !== null) log('error', instead);

@@ -3,7 +3,7 @@
  */
 import { readGuest, type GuestConf } from '../conf/guest-conf.ts';
 import { readStorages, type Storage } from '../conf/storage-conf.ts';
-import { namedVolumes } from '../conf/named-volumes.ts';
+import { namedVolumes, snapshotVolumes } from '../conf/named-volumes.ts';
 import type { GuestKind } from '../guest-files.ts';
 
 /** The volumes without which the guest does not start, unless all nodes have their paths. */
@@ -12,9 +12,8 @@ const disksOf = (conf: GuestConf, kind: GuestKind): string[] =>
     isCdrom || isSharedPath || volume === 'cdrom' || slot.startsWith('unused') ? [] : volume,
   );
 
-/** Names the storages, and the paths outside of any storage, once each. */
-export function ownStorages(conf: GuestConf, kind: GuestKind, storages: readonly Storage[]): string[] {
-  const found = disksOf(conf, kind).flatMap((volume) => {
+function localStorages(volumes: readonly string[], storages: readonly Storage[]): string[] {
+  const found = volumes.flatMap((volume) => {
     if (volume.startsWith('/')) return [volume];
     const [id = ''] = volume.split(':');
     const storage = storages.find((one) => one.id === id);
@@ -23,6 +22,20 @@ export function ownStorages(conf: GuestConf, kind: GuestKind, storages: readonly
   });
   return [...new Set(found)];
 }
+
+/** A migration copies volumes from these storages. Unlike a start, it also needs the unused disks and those of snapshots. */
+export function copiedStorages(conf: GuestConf, kind: GuestKind, storages: readonly Storage[]): string[] {
+  const all = [...namedVolumes(conf, kind), ...snapshotVolumes(conf, kind)];
+  const disks = all.filter(({ isCdrom, isSharedPath, volume }) => !isCdrom && !isSharedPath && volume !== 'cdrom');
+  return localStorages(
+    disks.map(({ volume }) => volume),
+    storages,
+  );
+}
+
+/** Names the storages, and the paths outside of any storage, once each. */
+export const ownStorages = (conf: GuestConf, kind: GuestKind, storages: readonly Storage[]): string[] =>
+  localStorages(disksOf(conf, kind), storages);
 
 /** Does the same with the texts of the guest's file and of storage.cfg. */
 export const ownStoragesIn = (guest: string, kind: GuestKind, storageCfg: string): string[] =>

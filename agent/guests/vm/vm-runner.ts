@@ -16,14 +16,15 @@ import { toBase64 } from '../../node/tree/tree-files.ts';
 import type { AsksNode } from '../../os/layout.ts';
 import { runProgramSync, stderrOf } from '../../os/run-program.ts';
 import { messageOf } from '../../result.ts';
-import { drivePath, writeDrive, type SeedPlace } from '../cloud-init/write-drive.ts';
+import { drivePath, readSnippets, writeDrive, type SeedPlace } from '../cloud-init/write-drive.ts';
 import { changeGuest } from '../conf/guest-conf.ts';
 import type { Storage } from '../conf/storage-conf.ts';
 import { vmSettings, type VmSettings } from '../conf/vm-settings.ts';
 import type { GuestFile } from '../guest-files.ts';
 import { withoutEffect, type GuestRunner, type GuestUsage, type LocalGuest } from '../guest-runner.ts';
 import { canRun, whyNoPrograms } from '../needs/programs.ts';
-import { bridgesFor, putIntoVlan } from '../network.ts';
+import { bridgesFor, putIntoVlan, whyNoBridge } from '../network.ts';
+import { nodeFacts } from '../options/check-options.ts';
 import { pathsOf } from '../storages/storage.ts';
 import { exists, factsOf } from '../storages/storage-files.ts';
 import { domainName, domainXml, tapName, vmidOf } from './domain-xml.ts';
@@ -90,6 +91,24 @@ export function vmRunner(host: GuestHost): GuestRunner {
     startedFile,
     list,
     usage,
+    checkStart: async (guest) => {
+      const read = vmSettings(guest.conf);
+      if (!read.ok) throw new Error(`${guest.path}: ${read.error}`);
+      const settings = read.value;
+      const { node } = host;
+      const here = { vmid: guest.vmid, cluster: await host.cluster(), node, run, storages: await storages() };
+      const paths = await pathsOf(here.storages, node, volumesOf(settings));
+      for (const drive of settings.disks.filter(({ isCloudInit }) => isCloudInit)) {
+        await drivePath(drive, here);
+        await readSnippets(settings.cloudInit, here);
+      }
+      await onThisNode(settings, paths, await host.support(true));
+      const { memory } = nodeFacts();
+      if (settings.memory > memory)
+        throw new Error(`memory: ${settings.memory} MiB is more than the ${memory} MiB that this node has`);
+      const noBridge = whyNoBridge(settings.networks);
+      if (noBridge !== null) throw new Error(noBridge);
+    },
     start: async (guest, { isUnattended = false, memory } = {}) => {
       const read = vmSettings(guest.conf);
       if (!read.ok) throw new Error(`${guest.path}: ${read.error}`);

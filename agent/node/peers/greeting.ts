@@ -16,6 +16,7 @@ export const ABILITIES = [
   'own-report',
   'check-move',
   'rolling-part',
+  'rolling-part checkStart',
 ] as const;
 
 export type Ability = (typeof ABILITIES)[number];

@@ -67,7 +67,10 @@ describe('the plan', () => {
   test('asks before a service of HA stops', async () => {
     const world = cluster({ hasHa: true });
     world.services.push({ id: 'dongle', node: 'pve1', onlyOn: 'pve1' }, { id: 'address', node: 'pve1', onlyOn: null });
-    assert.match(planText(await planOf(world)), /dongle on pve1: HA finds no other node.*HA moves address to pve2/s);
+    assert.match(
+      planText(await planOf(world)),
+      /dongle in the turn of pve1: HA finds no other node.*HA stops address on pve1, and starts it on pve2/s,
+    );
     await endsWell(await SimulatedRun.begin(world, { shutDown: ['dongle'] }));
     assert.equal(world.services[0]?.node, 'pve1');
   });

@@ -5,6 +5,7 @@
 import { finding, type Finding } from '../../../agent/health/finding.ts';
 import { err, ok } from '../../../agent/result.ts';
 import type { Answer, Question, Replies, Seen, SeenGuest, SeenNode } from '../../../agent/rolling/facts.ts';
+import type { HaEffect } from '../../../agent/rolling/ha-forecast.ts';
 import type { Action } from '../../../agent/rolling/steps.ts';
 
 export const GIB = 2 ** 30;
@@ -38,6 +39,8 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 export interface SimGuest extends Mutable<SeenGuest> {
   /** The nodes that the checks of a migration refuse, with their reasons. */
   barred: Record<string, string>;
+  /** Why it would not start on its node. */
+  cannotStart?: string;
 }
 
 export interface SimService {
@@ -222,10 +225,18 @@ export class World {
         const to = this.#placeByHa(name);
         const services = this.services.filter((one) => one.node === name);
         const ids = [...this.runningOn(name).flatMap(({ ha }) => ha?.id ?? []), ...services.map(({ id }) => id)];
-        const stops = ids.filter((id) => to === undefined || services.some((one) => one.id === id && one.onlyOn));
-        const moves = ids.filter((id) => !stops.includes(id)).map((resource) => ({ resource, to: to ?? '' }));
-        // Of two nodes, Pacemaker has no other place for the fence device of the second.
-        return ok({ moves, stops: [...stops, 'fence-device'] });
+        const isTied = (id: string): boolean => services.some((one) => one.id === id && one.onlyOn !== null);
+        const isGuest = (id: string): boolean => !services.some((one) => one.id === id);
+        const effects = ids.map((resource): HaEffect => {
+          const effect = { resource, node: name, when: 'begin' } as const;
+          if (to === undefined || isTied(resource)) return { ...effect, kind: 'stops' };
+          return { ...effect, to, kind: isGuest(resource) ? 'migrates' : 'moves' };
+        });
+        return ok({ choices: [], effects });
+      }
+      case 'start': {
+        const why = this.guests.find(({ vmid }) => vmid === question.vmid)?.cannotStart;
+        return why === undefined ? ok(null) : err(why);
       }
       case 'work':
         return ok({ ceph: this.#cephWithout(node), jobs: [], hasAllBackups: false, doubts: [] });
@@ -268,6 +279,10 @@ export class World {
     };
     this.#breach(node.isActing, `two actions ran at once on ${node.name}, so a guest may run twice`);
     this.#breach(Boolean(guest?.busyWith), `guest ${guest?.vmid} was disturbed during its ${guest?.busyWith}`);
+    this.#breach(
+      action.kind === 'shut-down' && guest?.cannotStart !== undefined,
+      `guest ${guest?.vmid} was stopped for good`,
+    );
     switch (action.kind) {
       case 'migrate': {
         const target = this.node(action.target);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { SeenNode } from '../../../agent/rolling/facts.ts';
 import { confOf } from '../../../electron/host/drivers/adopted/proxmox/guests.ts';
+import * as checks from '../../../electron/host/drivers/adopted/proxmox/rolling-checks.ts';
 import * as facts from '../../../electron/host/drivers/adopted/proxmox/rolling-facts.ts';
 import { World } from '../../sim/rolling/world.ts';
 import { stateAt, type Play } from './recorded-proxmox.ts';
@@ -43,7 +44,7 @@ function lookAt(play: Play, conf: string, replication = '') {
   return {
     look,
     seen: facts.workloadsIn(look).guests[0] ?? assert.fail(),
-    whyNot: (target: string) => facts.whyNoTarget(look, guest, target),
+    whyNot: (target: string) => checks.whyNoTarget(look, guest, target),
   };
 }
 
@@ -65,11 +66,18 @@ test('a target needs the storages and the bridges of the guest', () => {
 });
 
 test('a replicated guest needs no choice, and goes to its replica only', () => {
-  const [disk, job] = ['scsi0: local:100/vm-100-disk-0.raw', 'local: ID-0\n\ttarget pve2\n'];
-  assert.deepEqual(lookAt('migrate', `${disk}\n`).seen.ownStorages, ['local']);
-  assert.deepEqual(lookAt('migrate', `${disk},replicate=0\n`, job).seen.ownStorages, ['local']);
+  const [disk, job] = ['scsi0: zfs:vm-100-disk-0', 'local: ID-0\n\ttarget pve2\n'];
+  assert.deepEqual(lookAt('migrate', `${disk}\n`).seen.ownStorages, ['zfs']);
+  assert.deepEqual(lookAt('migrate', `${disk},replicate=0\n`, job).seen.ownStorages, ['zfs']);
   const { seen, whyNot } = lookAt('migrate', `${disk}\n`, job);
-  assert.deepEqual([seen.ownStorages, whyNot('pve2'), whyNot('pve3')], [[], null, 'It is replicated to pve2 only.']);
+  assert.deepEqual(
+    [seen.ownStorages, whyNot('pve2'), whyNot('pve3')],
+    [[], null, 'pve3 does not have the storage zfs.'],
+  );
+  assert.equal(
+    lookAt('migrate', `${disk}\n`, job.replace('pve2', 'pve3')).whyNot('pve2'),
+    'It is replicated to pve3 only.',
+  );
 });
 
 test('HA itself moves a guest whose migration it would undo, and a strict rule keeps one where it is', () => {
@@ -79,7 +87,11 @@ test('HA itself moves a guest whose migration it would undo, and a strict rule k
   assert.deepEqual([seen.ha?.isRuled, seen.ha?.prefers], [true, seen.node]);
   const { look } = lookAt('maintenance-strict', '');
   const tied = look.state.ha.rules.find(({ kind }) => kind === 'only') ?? assert.fail('the play has no strict rule');
-  assert.deepEqual(facts.forecastOf(look.state, tied.nodes[0]?.name ?? '').stops, tied.sids);
+  const { choices } = facts.forecastOf(look.state, tied.nodes[0]?.name ?? '');
+  assert.deepEqual(
+    choices.flatMap(({ nodes, resources }) => (nodes.length === 0 ? resources : [])),
+    tied.sids,
+  );
 });
 
 test('a guest that no node has told of is unknown, and not off', () => {
@@ -88,7 +100,7 @@ test('a guest that no node has told of is unknown, and not off', () => {
 });
 
 test('the preconditions of a live migration name devices, local images and missing mappings', () => {
-  const why = (answer: object) => facts.whyNotLive(JSON.stringify(answer), 'pve2');
+  const why = (answer: object) => checks.whyNotLive(JSON.stringify(answer), 'pve2');
   const mapped = (more: object) => ({ 'mapped-resources': ['hostpci0'], 'mapped-resource-info': { hostpci0: more } });
   assert.equal(why({ running: 1, local_disks: [{ volid: 'local:100/vm-100-cloudinit.qcow2', cdrom: 1 }] }), null);
   assert.match(why({ local_disks: [{ volid: 'local:iso/debian.iso', cdrom: 1 }] }) ?? '', /debian\.iso\. Eject it/);

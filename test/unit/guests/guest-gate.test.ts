@@ -44,6 +44,7 @@ function runningGuest(text: string) {
     whyNot: () => null,
     list: async () => [{ vmid: named.vmid, state: machine.state, pid: null }],
     usage: async () => [],
+    checkStart: async () => undefined,
     startedFile: async () => null,
     start: () => become('running')().then(() => []),
     shutdown: become('off'),

@@ -1,11 +1,12 @@
 /** A rolling update or reboot under Pacemaker. The run knows no guests there: Pacemaker moves all that it manages. */
 import { counted } from '../../../../../agent/counted.ts';
 import { textOf } from '../../../../../agent/health/readers/sections.ts';
+import { readStandbyForecast, standbyForecastScript } from '../../../../../agent/pacemaker/standby-forecast.ts';
 import { err, messageOf, ok } from '../../../../../agent/result.ts';
 import { sentence, type SeenNode } from '../../../../../agent/rolling/facts.ts';
 import type { HaView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { askForecast } from '../../../inspect/ask-forecast.ts';
+import { askMembers } from '../../../inspect/ask-members.ts';
 import { membersOf } from '../members.ts';
 import type { Workloads } from '../rolling/edge.ts';
 import type { NodeLook } from '../rolling/node-scripts.ts';
@@ -69,10 +70,16 @@ export const pacemakerWorkloads = (fleet: Fleet, clusterId: string): Workloads =
     return { guests: [], ha, nodes: new Map([...looks].map(([name, look]) => [name, nodeOf(look, managedOn(name))])) };
   },
 
-  ask: async (_forecast, node) => {
-    const { pacemaker } = await askForecast(membersOf(fleet, clusterId), node, true);
-    if (pacemaker === null) return err('Pacemaker runs on no node.');
-    return typeof pacemaker === 'string' ? err(pacemaker) : ok(pacemaker);
+  ask: async (question, { nodeId }) => {
+    if (question.kind !== 'forecast') return err('Pacemaker has no guests of its own.');
+    const { members } = fleet.cluster(clusterId);
+    const earlier = question.after.flatMap((name) => members.find((one) => one.name === name)?.nodeId ?? []);
+    const names = new Map(members.map((one) => [one.nodeId, one.name]));
+    return askMembers(membersOf(fleet, clusterId), standbyForecastScript(nodeId, earlier), (printed) => {
+      const forecast = readStandbyForecast(printed, nodeId, names);
+      if (!forecast.ok) throw new Error(forecast.error);
+      return forecast;
+    });
   },
 
   // The attribute shows at once, and the run's own gates wait for the resources.

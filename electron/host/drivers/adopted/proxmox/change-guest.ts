@@ -11,7 +11,7 @@ import { hostOfNode, labelOf, sshOfNode, startGuestOperation } from '../../guest
 import { membersOf } from '../members.ts';
 import { untilSeen, type Waiting } from '../until-seen.ts';
 import { progressOf, taskError, whyRefused } from './guest-progress.ts';
-import { proxmoxCommand, runOnProxmox, type ProxmoxRequest } from './guests.ts';
+import { conntrackOption, proxmoxCommand, runOnProxmox, type ProxmoxRequest } from './guests.ts';
 import { isMigrating, serviceOfGuest } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
 
@@ -92,7 +92,7 @@ async function throughProxmox(fleet: Fleet, running: Running, change: ProxmoxCha
 async function runCommand(fleet: Fleet, { step }: Running, { guest, hostId, request }: ProxmoxChange): Promise<void> {
   const { entry, ssh } = fleet.host(hostId);
   if (ssh === null) throw new Error(notConnected(entry.name));
-  const command = proxmoxCommand(guest, request);
+  const command = proxmoxCommand(guest, request) + (await conntrackOption([{ name: guest.node, ssh }], guest, request));
   const shown = { id: `${guest.vmid}`, title: command, command, where: guest.node, hostId };
   let output: readonly string[] = [];
   step({ ...shown, state: 'running', output });

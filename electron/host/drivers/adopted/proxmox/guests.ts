@@ -1,13 +1,15 @@
 /** Reads and changes the guests of a cluster of Proxmox VE, through its own tools. */
 import { z } from 'zod';
+import type { GuestConf } from '../../../../../agent/guests/conf/guest-conf.ts';
+import { readProperties } from '../../../../../agent/guests/conf/properties.ts';
 import { readArpTable } from '../../../../../agent/guests/details/addresses.ts';
 import { listedAddress } from '../../../../../agent/guests/details/describe-guest.ts';
-import { quote } from '../../../../../agent/shell-word.ts';
+import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
 import { AGENT_FAILED_SILENTLY } from '../../../agent/client.ts';
 import { sanitized } from '../../../agent/received.ts';
 import type { GuestView, NamedGuest } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
-import { askMembers } from '../../../inspect/ask-members.ts';
+import { askMembers, type Member } from '../../../inspect/ask-members.ts';
 import type { SshConnection } from '../../../ssh/connection.ts';
 import { membersOf, silentNodes } from '../members.ts';
 
@@ -147,6 +149,29 @@ export function proxmoxCommand(
   return `${tool} migrate ${vmid} ${quote(request.target)}${state === 'running' || state === 'paused' ? running : ''}`;
 }
 
+/** The time that the guest's file grants it for a shutdown; null without one. */
+export const shutdownSeconds = ({ options }: GuestConf): number | null =>
+  Number(readProperties(options.get('startup') ?? '', 'order').get('down')) || null;
+
+/**
+ * The option with which a running machine keeps its connections through the firewall, or ''. Version 9's own dialog sets it when both
+ * nodes have the helper (src/PVE/API2/NodeCapabilities/Qemu/Migration.pm). Older versions know neither the question nor the option.
+ */
+export async function conntrackOption(
+  members: readonly Member[],
+  guest: GuestView,
+  request: ProxmoxRequest,
+): Promise<string> {
+  if (guest.kind !== 'vm' || request.kind !== 'move' || guest.state === 'off') return '';
+  const script = `for node in ${quoteAll([guest.node, request.target])}; do
+  limited 20 pvesh get "/nodes/$node/capabilities/qemu/migration" --output-format json 2>/dev/null |
+    grep -Eq '"has-dbus-vmstate" *: *"?(1|true)' || exit 0
+done
+echo both`;
+  const own = members.filter(({ name }) => name === guest.node);
+  return (await askMembers(own, script, (printed) => printed.trim())) === 'both' ? ' --with-conntrack-state 1' : '';
+}
+
 const MAX_LINES = 40;
 
 /** Runs a command of Proxmox VE to its end, and passes on what it prints. Rejects with the reason that it gives. */
@@ -173,16 +198,33 @@ const linesOf = (text: string): string[] =>
     .filter((line) => line.trim() !== '')
     .slice(-MAX_LINES);
 
+/** These messages only say that another program has failed. That program has printed its reason above. */
+const OF_ANOTHER_PROGRAM =
+  /failed:? (?:with )?exit code \d+$|QEMU exited with code \d+$|^startup for container '\d+' failed$/;
+const MAX_REASONS = 4;
+
 /** A failed migration ends with "migration aborted" or "migration problems". Its reasons are lines above (PVE/AbstractMigrate.pm). */
 export function reasonIn(printed: string): string {
-  const last = linesOf(printed).at(-1) ?? AGENT_FAILED_SILENTLY;
-  if (!/\bmigration (aborted|problems)$/.test(last.trim())) return last;
-  const logged = [...printed.matchAll(/^[\d-]+ [\d:]+ (?:ERROR: (.+)|(can't migrate .+))$/gm)].map(
-    ([, error, obstacle]) =>
-      (error ?? obstacle ?? '')
-        .replace(/^migration (aborted|finished with problems) \(duration [\d:]+\):? ?/, '')
-        .trim(),
-  );
-  const reasons = [...new Set(logged.filter((reason) => reason !== ''))].slice(0, 4);
-  return reasons.length === 0 ? last : `${last.trim()}: ${reasons.join('; ')}`;
+  const lines = linesOf(printed).map((line) => line.trim());
+  const last = lines.at(-1) ?? AGENT_FAILED_SILENTLY;
+  if (OF_ANOTHER_PROGRAM.test(last)) return lines.slice(-MAX_REASONS).join('; ');
+  if (!/\bmigration (aborted|problems)$/.test(last)) return last;
+  const log = [...printed.matchAll(/^[\d-]+ [\d:]+ (.+)$/gm)].map(([, line = '']) => line.trim());
+  const logged = log.flatMap((line, index) => {
+    if (line.startsWith("can't migrate ")) return line;
+    if (!line.startsWith('ERROR: ')) return [];
+    const reason = line.replace(/^ERROR: (migration (aborted|finished with problems) \(duration [\d:]+\):? ?)?/, '');
+    const output = OF_ANOTHER_PROGRAM.test(reason) ? outputBefore(log.slice(0, index)) : [];
+    return output.length > 0 ? output : reason;
+  });
+  const reasons = [...new Set(logged.filter((reason) => reason !== ''))].slice(0, MAX_REASONS);
+  return reasons.length === 0 ? last : `${last}: ${reasons.join('; ')}`;
+}
+
+/** The log has a command behind "# ", and then its output. The target's lines of a machine's start begin with "[NODE]". */
+function outputBefore(log: readonly string[]): string[] {
+  const ofTarget = log.filter((line) => /^\[[\w.-]+\] /.test(line));
+  const command = log.findLastIndex((line) => line.startsWith('# '));
+  const output = ofTarget.length > 0 || command === -1 ? ofTarget : log.slice(command + 1);
+  return output.filter((line) => !line.startsWith('ERROR: ')).slice(-MAX_REASONS);
 }

@@ -84,7 +84,7 @@ export interface RuledHa extends HaStatus {
 }
 
 /** The service and all that must run on one node with it. The manager merges connected rules, and moves them as one. */
-function withPartners({ rules }: RuledHa, sid: string): ReadonlySet<string> {
+export function withPartners({ rules }: RuledHa, sid: string): ReadonlySet<string> {
   const found = new Set([sid]);
   for (const one of found)
     for (const { kind, sids, unused } of rules)
@@ -124,6 +124,18 @@ export function whyBarred(ha: RuledHa, { sid }: Service, target: string): string
   return state === 'offline' || state === 'unclean'
     ? `HA does not answer on ${target}, and migrates nothing there.`
     : null;
+}
+
+/**
+ * The nodes among which HA chooses one for the service: those that are online and have the highest priority, less those of its rivals.
+ * It takes no lower priority when the rivals leave none (select_service_node in src/PVE/HA/Manager.pm).
+ */
+export function mayChoose(ha: RuledHa, service: Service): string[] {
+  const online = ha.nodes.flatMap(({ name, state }) => (state === 'online' ? name : []));
+  const ranked = rulesOf(ha, service.sid).flatMap(({ nodes }) => nodes.filter(({ name }) => online.includes(name)));
+  const highest = Math.max(...ranked.map(({ priority }) => priority));
+  const best = ranked.flatMap(({ name, priority }) => (priority === highest ? name : []));
+  return online.filter((node) => (ranked.length === 0 || best.includes(node)) && whyBarred(ha, service, node) === null);
 }
 
 /**

@@ -1,21 +1,18 @@
-/** Reads the nodes and guests of Proxmox VE for a rolling update or reboot, and holds a migration against them. Pure. */
-import { z } from 'zod';
+/** Reads the nodes and guests of Proxmox VE for a rolling update or reboot. Pure. */
 import { readGuest, usesHostProcessor, type GuestConf } from '../../../../../agent/guests/conf/guest-conf.ts';
-import { namedVolumes } from '../../../../../agent/guests/conf/named-volumes.ts';
 import { isOn, readProperties } from '../../../../../agent/guests/conf/properties.ts';
-import { readSections } from '../../../../../agent/guests/conf/sections.ts';
-import { readStorages } from '../../../../../agent/guests/conf/storage-conf.ts';
-import { ownStorages } from '../../../../../agent/guests/storages/own-storages.ts';
 import { textOf, type Question } from '../../../../../agent/health/readers/sections.ts';
-import type { Forecast } from '../../../../../agent/may-stop/facts.ts';
 import { ok } from '../../../../../agent/result.ts';
 import type { Seen, SeenGuest, SeenNode } from '../../../../../agent/rolling/facts.ts';
+import type { StandbyForecast } from '../../../../../agent/rolling/ha-forecast.ts';
 import { quote } from '../../../../../agent/shell-word.ts';
 import type { GuestView } from '../../../api.ts';
 import type { NodeLook } from '../rolling/node-scripts.ts';
+import { atNextStart, judgeLines } from './guest-lines.ts';
+import { copiedStorages, volumesOf } from './guest-volumes.ts';
 import { confOf, filesIn } from './guests.ts';
-import { rulesOf, whyBarred, whyNotMigrated, type RuledHa } from './ha-rules.ts';
-import { flag, serviceOfGuest, type Service } from './ha-status.ts';
+import { mayChoose, rulesOf, whyNotMigrated, withPartners, type RuledHa } from './ha-rules.ts';
+import { serviceOfGuest, type Service } from './ha-status.ts';
 import { proxmoxHaView } from './ha-view.ts';
 import type { ProxmoxState } from './state.ts';
 
@@ -28,19 +25,20 @@ export const LISTS_GUESTS = `for file in /run/qemu-server/[0-9]*.pid; do
 done
 sed -n 's|.* @/var/lib/lxc/\\([0-9]*\\)/command$|\\1|p' /proc/net/unix | sort -u`;
 
-/** It leaves out the snapshots, and the notes, which are comments. */
-const PRINTS_FILES = `awk 'FNR == 1 { printf "\\f%s\\n", FILENAME; own = 1 } /^\\[/ { own = 0 } own && !/^#/'`;
+/** It leaves out the notes, which are comments. */
+const PRINTS_FILES = `awk 'FNR == 1 { printf "\\f%s\\n", FILENAME } !/^#/'`;
 
 export const proxmoxQuestions = (node: string): Question[] => [
   { name: 'guests', command: LISTS_GUESTS },
   {
     name: 'files',
     command: `cd /etc/pve && ls nodes >/dev/null || exit 1
-find . -maxdepth 1 '(' -name storage.cfg -o -name replication.cfg ')' -exec ${PRINTS_FILES} {} + &&
+find . -maxdepth 1 '(' -name storage.cfg -o -name replication.cfg -o -name datacenter.cfg ')' -exec ${PRINTS_FILES} {} + &&
 find nodes/${quote(node)} -maxdepth 2 -name '[0-9]*.conf' -exec ${PRINTS_FILES} {} +`,
   },
   // The cluster's list repeats the report from before a reboot for some minutes.
   { name: 'storages', command: 'pvesm status', seconds: 60 },
+  { name: 'all-memory', command: "grep -E '^(Mem|Swap)Total:' /proc/meminfo" },
   { name: 'bridges', command: 'ls /sys/class/net' },
   // This unit starts the guests with onboot (services/pve-guests.service of pve-manager).
   { name: 'start', command: '[ ! -d /run/systemd/system ] || systemctl list-jobs --no-legend pve-guests.service' },
@@ -53,6 +51,8 @@ export interface ProxmoxNode {
   readonly files: ReadonlyMap<string, string>;
   readonly activeStorages: readonly string[];
   readonly bridges: readonly string[];
+  /** Its memory and swap in bytes; null when unknown. */
+  readonly allMemory: number | null;
 }
 
 export function readProxmoxNode({ answers, node }: NodeLook): ProxmoxNode {
@@ -70,7 +70,8 @@ export function readProxmoxNode({ answers, node }: NodeLook): ProxmoxNode {
     busyWith: stray === undefined ? null : `guest ${stray} runs there without its file`,
     storagesDown: named('inactive'),
   };
-  return { seen, running, files, activeStorages: named('active'), bridges: words('bridges') };
+  const allMemory = (text('all-memory').match(/\d+/g) ?? []).reduce((sum, kib) => sum + Number(kib) * 1024, 0) || null;
+  return { seen, running, files, activeStorages: named('active'), bridges: words('bridges'), allMemory };
 }
 
 export interface ProxmoxLook {
@@ -83,16 +84,27 @@ export function confIn({ nodes }: ProxmoxLook, guest: GuestView): GuestConf | nu
   return text === undefined ? null : readGuest(text);
 }
 
-/** The nodes that have a recent copy of all local disks of the guest. A migration there sends only the changes. */
-function replicasOf({ nodes }: ProxmoxLook, { node, vmid }: GuestView): string[] {
-  const { sections } = readSections(nodes.get(node)?.files.get('replication.cfg') ?? '');
-  return sections.flatMap(({ id, options }) => (id.startsWith(`${vmid}-`) ? (options.get('target') ?? []) : []));
+/** A container is restarted for a migration, and so gets its pending changes. */
+export const confOnArrival = (text: string, kind: GuestView['kind']): GuestConf =>
+  kind === 'vm' ? readGuest(text) : atNextStart(text);
+
+/** The option `crs` of datacenter.cfg: update_crs_scheduler_mode and load_balance in src/PVE/HA/Manager.pm. */
+export function schedulerOf(node: ProxmoxNode | undefined): Record<'rebalances' | 'rebalancesOnStart', boolean> {
+  const crs = readProperties(/^crs:(.*)$/m.exec(node?.files.get('datacenter.cfg') ?? '')?.[1]?.trim() ?? '', 'ha');
+  return {
+    rebalances: isOn(crs.get('ha-auto-rebalance')) && /^(static|dynamic)$/.test(crs.get('ha') ?? ''),
+    rebalancesOnStart: isOn(crs.get('ha-rebalance-on-start')),
+  };
 }
+
+const rebalances = ({ nodes }: ProxmoxLook): boolean =>
+  [...nodes.values()].some((node) => schedulerOf(node).rebalances);
 
 const othersOf = ({ nodes }: RuledHa, { node }: Service): string[] =>
   nodes.flatMap(({ name }) => (name === node ? [] : name));
 
-function haOf(ha: RuledHa, vmid: number): SeenGuest['ha'] {
+function haOf(look: ProxmoxLook, vmid: number): SeenGuest['ha'] {
+  const { ha } = look.state;
   const service = serviceOfGuest(ha, vmid);
   if (service === undefined) return null;
   const lasting = ha.nodes.flatMap(({ name }) => (whyNotMigrated(ha, service, name) === null ? name : []));
@@ -100,7 +112,8 @@ function haOf(ha: RuledHa, vmid: number): SeenGuest['ha'] {
   return {
     id: service.sid,
     // An HA rule ties this guest to another guest or to this node. If we migrated it, HA would move the other guest too, or move it back.
-    isRuled: hasPartner || !othersOf(ha, service).some((name) => lasting.includes(name)),
+    // HA that rebalances may move any guest back.
+    isRuled: hasPartner || rebalances(look) || !othersOf(ha, service).some((name) => lasting.includes(name)),
     prefers: lasting.length === 1 ? (lasting[0] ?? null) : null,
   };
 }
@@ -108,13 +121,28 @@ function haOf(ha: RuledHa, vmid: number): SeenGuest['ha'] {
 /** qm.conf(5) and pct.conf(5) have the same default. */
 const USUAL_MEMORY_MIB = 512;
 
+/** Bytes. */
+export const memoryOf = ({ options }: GuestConf): number =>
+  (Number(readProperties(options.get('memory') ?? '', 'current').get('current')) || USUAL_MEMORY_MIB) * 2 ** 20;
+
+/** Every server of the last fifteen years has these models. `host` goes only to the same processor. */
+const PORTABLE_PROCESSOR = /^(cputype=)?(kvm(32|64)|qemu(32|64)|x86-64-v2(-AES)?)$/;
+
+function uncheckedOf({ nodes }: ProxmoxLook, guest: GuestView): string[] {
+  const conf = confOnArrival(nodes.get(guest.node)?.files.get(confOf(guest)) ?? '', guest.kind);
+  const { devices, unchecked } = judgeLines(conf, guest.kind);
+  const areAlike = new Set([...nodes.values()].map(({ seen }) => seen.processor)).size === 1;
+  const isFit = areAlike || usesHostProcessor(conf) || PORTABLE_PROCESSOR.test(conf.options.get('cpu') ?? 'kvm64');
+  // Proxmox VE judges the devices of a machine. The same path on another node may be another device for a container.
+  return [...(guest.kind === 'vm' ? [] : devices.map(({ key }) => key)), ...unchecked, ...(isFit ? [] : ['cpu'])];
+}
+
 function guestOf(look: ProxmoxLook, guest: GuestView): SeenGuest {
   const { kind, memoryUsed, name, node, vmid } = guest;
   const [own, known] = [look.nodes.get(node), confIn(look, guest)];
   const conf = known ?? readGuest('');
   const { options } = conf;
-  const mib = Number(readProperties(options.get('memory') ?? '', 'current').get('current')) || USUAL_MEMORY_MIB;
-  const isReplicated = replicasOf(look, guest).length > 0 && !/replicate=0/.test([...options.values()].join());
+  const memory = memoryOf(conf);
   const lock = options.get('lock') ?? null;
   return {
     vmid,
@@ -123,14 +151,15 @@ function guestOf(look: ProxmoxLook, guest: GuestView): SeenGuest {
     name: options.get(kind === 'vm' ? 'name' : 'hostname') ?? name,
     // A guest's file may move between the reads of two nodes, and then neither of them reports it.
     state: own === undefined || known === null ? 'unknown' : own.running.includes(vmid) ? 'running' : 'off',
-    memory: mib * 2 ** 20,
-    memoryUsed: memoryUsed ? Math.min(memoryUsed, mib * 2 ** 20) : null,
+    memory,
+    memoryUsed: memoryUsed ? Math.min(memoryUsed, memory) : null,
     onBoot: isOn(options.get('onboot')) && !isOn(options.get('template')),
     // A machine that is suspended to disk keeps its lock until it starts.
     busyWith: lock === 'suspended' ? null : lock,
-    ownStorages: isReplicated ? [] : ownStorages(conf, kind, readStorages(own?.files.get('storage.cfg') ?? '')),
+    ownStorages: own === undefined ? [] : copiedStorages(volumesOf(own.files, guest)),
+    unchecked: uncheckedOf(look, guest),
     needsSameProcessor: usesHostProcessor(conf),
-    ha: haOf(look.state.ha, vmid),
+    ha: haOf(look, vmid),
   };
 }
 
@@ -142,63 +171,18 @@ export function workloadsIn(look: ProxmoxLook): Pick<Seen, 'guests' | 'ha'> {
   );
   return {
     guests: look.state.guests.map((guest) => guestOf(look, guest)),
-    ha: resources.length === 0 ? null : ok({ isPaused, nodes, resources: busy }),
+    ha: resources.length === 0 ? null : ok({ isPaused, nodes, resources: busy, rebalances: rebalances(look) }),
   };
 }
 
-/** It names no target: among nodes of equal priority the manager chooses by its own score (select_service_node in Manager.pm). */
-export function forecastOf({ ha }: ProxmoxState, node: string): Forecast {
-  const isTied = (service: Service): boolean =>
-    othersOf(ha, service).every((name) => whyBarred(ha, service, name) !== null);
-  return { moves: [], stops: ha.services.flatMap((one) => (one.node === node && isTied(one) ? one.sid : [])) };
-}
-
-/** Why the guest cannot run on that node, as far as the files and HA tell; null when it can. */
-export function whyNoTarget(look: ProxmoxLook, guest: GuestView, target: string): string | null {
-  const [conf, there, { ha }] = [confIn(look, guest), look.nodes.get(target), look.state];
-  if (conf === null || there === undefined) return `${conf === null ? guest.node : target} does not answer.`;
-  for (const { isCdrom, isSharedPath, slot, volume } of namedVolumes(conf, guest.kind)) {
-    const [, storage] = /^([^/:]+):/.exec(volume) ?? [];
-    if (storage !== undefined && !there.activeStorages.includes(storage))
-      return `${target} does not have the storage ${storage}.`;
-    // prepare in src/PVE/LXC/Migrate.pm, and scan_local_volumes in src/PVE/QemuMigrate.pm.
-    if (storage === undefined && !isSharedPath)
-      return `Its ${slot} is ${isCdrom ? 'a drive' : volume} of ${guest.node}.`;
-  }
-  const cards = [...conf.options].filter(([key]) => /^net\d+$/.test(key));
-  const bridges = cards.flatMap(([, card]) => readProperties(card, 'model').get('bridge') ?? []);
-  const lacking = bridges.find((bridge) => !there.bridges.includes(bridge));
-  if (lacking !== undefined) return `${target} has no bridge ${lacking}.`;
-  // migrate_vm in src/PVE/API2/Qemu.pm refuses other targets.
-  const replicas = replicasOf(look, guest);
-  if (replicas.length > 0 && !replicas.includes(target)) return `It is replicated to ${replicas.join(', ')} only.`;
-  const service = serviceOfGuest(ha, guest.vmid);
-  const nodes = ha.nodes.map((one) => (one.name === guest.node ? { ...one, state: 'standby' as const } : one));
-  return service === undefined ? null : whyNotMigrated({ ...ha, nodes }, service, target);
-}
-
-export const preconditionScript = ({ node, vmid }: GuestView): string =>
-  `limited 40 pvesh get ${quote(`/nodes/${node}/qemu/${vmid}/migrate`)} --output-format json`;
-
-/** migrate_vm_precondition in src/PVE/API2/Qemu.pm of qemu-server 9.2.6. Older versions lack some of the fields. */
-const precondition = z.looseObject({
-  local_resources: z.array(z.string()).default([]),
-  local_disks: z.array(z.looseObject({ volid: z.string(), cdrom: flag.optional() })).default([]),
-  'mapped-resources': z.array(z.string()).default([]),
-  'mapped-resource-info': z.record(z.string(), z.looseObject({ 'live-migration': flag.optional() })).default({}),
-  not_allowed_nodes: z
-    .record(z.string(), z.looseObject({ 'unavailable-resources': z.array(z.string()).optional() }))
-    .default({}),
-});
-
-/** Why Proxmox VE would refuse the live migration of a machine; null when it names no reason. Throws on another answer. */
-export function whyNotLive(printed: string, target: string): string | null {
-  const told = precondition.parse(JSON.parse(printed));
-  const isLive = (key: string): boolean => told['mapped-resource-info'][key]?.['live-migration'] === true;
-  const devices = [...new Set([...told.local_resources, ...told['mapped-resources']])].filter((key) => !isLive(key));
-  if (devices.length > 0) return `It uses ${devices.join(', ')} of its node.`;
-  const image = told.local_disks.find(({ cdrom, volid }) => cdrom === true && !/cloudinit/.test(volid));
-  if (image !== undefined) return `Its drive has the local image ${image.volid}. Eject it.`;
-  const missing = told.not_allowed_nodes[target]?.['unavailable-resources'] ?? [];
-  return missing.length === 0 ? null : `${target} has no mapping for ${missing.join(', ')}.`;
+/** Among nodes of equal priority the manager chooses by its own score, so the forecast names them all. */
+export function forecastOf({ ha }: ProxmoxState, node: string): StandbyForecast {
+  const nodes = ha.nodes.map((one) => (one.name === node ? { ...one, state: 'standby' as const } : one));
+  const choices = ha.services
+    .filter((service) => service.node === node && !service.isIgnored)
+    .map((service) => ({
+      resources: [...withPartners(ha, service.sid)].sort(),
+      nodes: mayChoose({ ...ha, nodes }, service),
+    }));
+  return { choices, effects: [] };
 }

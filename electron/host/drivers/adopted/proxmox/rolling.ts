@@ -1,7 +1,7 @@
 /** A rolling update or reboot on Proxmox VE, through its own tools. */
-import { readProperties } from '../../../../../agent/guests/conf/properties.ts';
 import { err, ok } from '../../../../../agent/result.ts';
-import { quoteAll } from '../../../../../agent/shell-word.ts';
+import { quote, quoteAll } from '../../../../../agent/shell-word.ts';
+import type { GuestView } from '../../../api.ts';
 import type { Fleet } from '../../../fleet/fleet.ts';
 import { askMembers } from '../../../inspect/ask-members.ts';
 import { membersOf } from '../members.ts';
@@ -9,15 +9,49 @@ import type { Workloads } from '../rolling/edge.ts';
 import { surveyCluster } from '../survey.ts';
 import { untilSeen } from '../until-seen.ts';
 import { progressOf, whyRefused } from './guest-progress.ts';
-import { proxmoxCommand, reasonIn, type ProxmoxRequest } from './guests.ts';
-import { isMigrating, serviceOfGuest } from './ha-status.ts';
+import { conntrackOption, proxmoxCommand, reasonIn, shutdownSeconds, type ProxmoxRequest } from './guests.ts';
+import { isMigrating, serviceOfGuest, type Service } from './ha-status.ts';
 import { proxmoxState } from './ha.ts';
-import { confIn, forecastOf, LISTS_GUESTS, preconditionScript, proxmoxQuestions } from './rolling-facts.ts';
-import { readProxmoxNode, whyNoTarget, whyNotLive, workloadsIn, type ProxmoxLook } from './rolling-facts.ts';
+import { whyNoMigration, whyNoStart, type AskNode } from './rolling-checks.ts';
+import { confIn, forecastOf, LISTS_GUESTS, proxmoxQuestions } from './rolling-facts.ts';
+import { readProxmoxNode, workloadsIn, type ProxmoxLook } from './rolling-facts.ts';
 import { requestProxmoxStandby } from './standby.ts';
 
 /** A guest without a time of its own gets that of a node's shutdown (stopall in PVE/API2/Nodes.pm of pve-manager). */
 const SHUTDOWN_S = 180;
+
+/**
+ * HA cuts the power of a machine at the end of its time limit (shutdown in src/PVE/HA/Resources/PVEVM.pm), and qm alone does not. So
+ * HA ignores the machine meanwhile. The manager then drops it from its file, and the node's own daemon reads that every ten seconds.
+ * After a failure HA has the machine again, and starts it if it ends late.
+ */
+export const shutdownBesideHa = (sid: string, shutdown: string): string => `state=started
+trap 'ha-manager set ${quote(sid)} --state $state || exit 1' EXIT
+trap 'exit 1' INT TERM
+ha-manager set ${quote(sid)} --state ignored || exit
+tries=60
+until status=$(cat /etc/pve/ha/manager_status) && case $status in *${quote(`"${sid}"`)}*) false ;; esac; do
+  [ $((tries -= 1)) -gt 0 ] || { echo 'HA has not released the machine, so it was not shut down'; exit 1; }
+  sleep 2
+done
+sleep 10
+${shutdown} && state=stopped`;
+
+/** `seconds`: the time that the guest gets for a shutdown. */
+export function commandOfRun(
+  guest: GuestView,
+  request: ProxmoxRequest,
+  service: Service | undefined,
+  seconds: number,
+): string {
+  // qm would fail on the lock of a migration that HA has just begun, while ha-manager only queues a request.
+  if (service !== undefined && request.kind === 'move')
+    return quoteAll(['ha-manager', 'migrate', service.sid, request.target]);
+  const stops =
+    request.kind === 'shut-down' || (request.kind === 'move' && guest.kind === 'container' && guest.state !== 'off');
+  const command = proxmoxCommand(guest, request) + (stops ? ` --timeout ${seconds}` : '');
+  return stops && service !== undefined && guest.kind === 'vm' ? shutdownBesideHa(service.sid, command) : command;
+}
 
 export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
   let last: ProxmoxLook | null = null;
@@ -25,6 +59,14 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
     if (last === null) throw new Error('The cluster has not been looked at.');
     return last;
   }
+  // Many guests have their disks on one storage, and each call of pvesh takes a second of a processor.
+  const answers = new Map<string, Promise<string>>();
+  const askNode: AskNode = (node, script) => {
+    const own = membersOf(fleet, clusterId).filter(({ name }) => name === node);
+    const answer = answers.get(`${node} ${script}`) ?? askMembers(own, script, (printed) => printed);
+    answers.set(`${node} ${script}`, answer);
+    return answer;
+  };
 
   return {
     isProxmox: true,
@@ -33,6 +75,7 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
 
     see: async (looks) => {
       const nodes = new Map([...looks].map(([name, look]) => [name, readProxmoxNode(look)]));
+      answers.clear();
       last = { nodes, state: await proxmoxState(fleet, clusterId, true) };
       return { ...workloadsIn(last), nodes: new Map([...nodes].map(([name, { seen }]) => [name, seen])) };
     },
@@ -40,15 +83,12 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
     ask: async (question) => {
       const look = lastLook();
       if (question.kind === 'forecast') return ok(forecastOf(look.state, question.node));
-      const { node, target, vmid } = question;
+      const { vmid } = question;
       const guest = look.state.guests.find((one) => one.vmid === vmid);
       if (guest === undefined) return err(`Guest ${vmid} does not exist any more.`);
-      // Proxmox VE refuses the question about a locked guest. The run waits for the lock, and checks again.
-      const canAsk = guest.kind === 'vm' && confIn(look, guest)?.options.has('lock') === false;
-      const own = membersOf(fleet, clusterId).filter(({ name }) => name === node);
-      const why =
-        whyNoTarget(look, guest, target) ??
-        (canAsk ? await askMembers(own, preconditionScript(guest), (printed) => whyNotLive(printed, target)) : null);
+      const why = await (question.kind === 'start'
+        ? whyNoStart(look, askNode, guest)
+        : whyNoMigration(look, askNode, guest, question.target));
       return why === null ? ok(null) : err(why);
     },
 
@@ -76,14 +116,10 @@ export function proxmoxWorkloads(fleet: Fleet, clusterId: string): Workloads {
       if (why !== null) throw new Error(why);
       const runs = lastLook().nodes.get(node)?.running.includes(vmid) === true;
       const guest = { ...listed, state: runs ? 'running' : 'off' } as const;
-      const startup = readProperties(confIn(lastLook(), guest)?.options.get('startup') ?? '', 'order');
-      const limit = request.kind === 'shut-down' ? ` --timeout ${Number(startup.get('down')) || SHUTDOWN_S}` : '';
-      // qm would fail on the lock of a migration that HA has just begun, while ha-manager only queues a request.
-      const ran = await run(
-        service !== undefined && request.kind === 'move'
-          ? quoteAll(['ha-manager', 'migrate', service.sid, request.target])
-          : proxmoxCommand(guest, request) + limit,
-      );
+      const conf = confIn(lastLook(), guest);
+      const command = commandOfRun(guest, request, service, (conf && shutdownSeconds(conf)) ?? SHUTDOWN_S);
+      const option = service === undefined ? await conntrackOption(membersOf(fleet, clusterId), guest, request) : '';
+      const ran = await run(command + option);
       if (ran?.hasFailed === true) throw new Error(reasonIn(ran.output));
       const progress = progressOf(guest, request, before.time);
       if (ran !== null && service !== undefined)

@@ -36,7 +36,7 @@ export interface Workloads {
   questions(node: string): readonly ShellQuestion[];
   /** `looks` has the nodes that have answered, by name. */
   see(looks: ReadonlyMap<string, NodeLook>): Promise<Pick<Seen, 'guests' | 'ha'> & { nodes: Map<string, SeenNode> }>;
-  ask(question: Extract<Question, { kind: 'forecast' | 'migration' }>, node: StandbyNode): Promise<Answer>;
+  ask(question: Extract<Question, { kind: 'forecast' | 'migration' | 'start' }>, node: StandbyNode): Promise<Answer>;
   standby(node: StandbyNode, isOn: boolean): Promise<void>;
   /** Resolves to false when the outcome is unknown, or nothing was done. */
   act(action: OwnAction, run: RunLocked): Promise<boolean>;
@@ -99,6 +99,7 @@ export class AdoptedEdge implements RollingEdge {
         return ok(await checkCluster(this.#fleet, this.#clusterId));
       case 'forecast':
       case 'migration':
+      case 'start':
         return sanitized(await this.#workloads.ask(question, this.#node(question.node)));
       default:
         return sanitized(await askByShell(this.#shells(), question));

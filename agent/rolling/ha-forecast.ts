@@ -1,0 +1,92 @@
+/** Holds all that HA would do during the standby of a node, and turns it into sentences and questions of the plan. Pure. */
+
+export interface HaEffect {
+  readonly resource: string;
+  /** The standby begins or ends. */
+  readonly when: 'begin' | 'end';
+  /**
+   * `migrates` is live, and `moves` is a stop and a start. `stops`: no copy is left. `switches`: another copy is promoted. `demotes`:
+   * none is. `stays`: HA leaves it on the node in standby. `acts`: any other action, which `operation` names.
+   */
+  readonly kind:
+    | 'migrates'
+    | 'moves'
+    | 'restarts'
+    | 'stops'
+    | 'starts'
+    | 'copy-stops'
+    | 'replica-restarts'
+    | 'switches'
+    | 'demotes'
+    | 'promotes'
+    | 'stays'
+    | 'acts';
+  readonly node: string;
+  readonly to?: string;
+  readonly operation?: string;
+  /** It is a virtual machine, so a stop and a start are a reboot. */
+  readonly isMachine?: boolean;
+  /** The end of the standby does not undo it. */
+  readonly isLasting?: boolean;
+}
+
+/** HA moves these resources as one, to any of these nodes. Without nodes it moves them nowhere. */
+export interface HaChoice {
+  readonly resources: readonly string[];
+  readonly nodes: readonly string[];
+}
+
+/** HA of Proxmox VE tells its choices. Pacemaker tells its actions. */
+export interface StandbyForecast {
+  readonly choices: readonly HaChoice[];
+  readonly effects: readonly HaEffect[];
+}
+
+/** Undefined when HA has told nothing of this resource, so that it may choose any node. */
+export function choiceFor({ choices, effects }: StandbyForecast, id: string): HaChoice | undefined {
+  const effect = effects.find(({ resource, when }) => resource === id && when === 'begin');
+  const simulated = effect && { resources: [id], nodes: effect.to === undefined ? [] : [effect.to] };
+  return choices.find(({ resources }) => resources.includes(id)) ?? simulated;
+}
+
+/** `inTurn`: the node in standby. */
+export function effectWords(effect: HaEffect, inTurn: string): string {
+  const { isLasting, isMachine, kind, node, operation, resource, to, when } = effect;
+  const clauses: Readonly<Record<HaEffect['kind'], string>> = {
+    migrates: `migrates ${resource} live from ${node} to ${to}`,
+    moves:
+      isMachine === true
+        ? `shuts ${resource} down on ${node}, and boots it on ${to}`
+        : `stops ${resource} on ${node}, and starts it on ${to}`,
+    restarts: `restarts ${resource} on ${node}`,
+    stops: node === inTurn ? `finds no other node for ${resource}, and stops it` : `stops ${resource} on ${node}`,
+    starts: `starts ${resource} on ${node}`,
+    'copy-stops': `stops the copy of ${resource} on ${node}`,
+    'replica-restarts': `restarts the copy of ${resource} on ${node}`,
+    switches: `demotes ${resource} on ${node}, and promotes it ${to === node ? 'again' : `on ${to}`}`,
+    demotes: `demotes ${resource} on ${node}, and promotes no other copy`,
+    promotes: `promotes ${resource} on ${node}`,
+    stays: `does not manage ${resource} or cannot stop it, and leaves it on ${node}`,
+    acts: `carries out "${operation}" for ${resource} on ${node}`,
+  };
+  const lasts = isLasting === true && when === 'begin' ? ' The end of the standby does not undo that.' : '';
+  return `${when === 'end' ? 'When the standby ends, ' : ''}HA ${clauses[kind]}.${lasts}`;
+}
+
+/** An effect is harmless only when this list says so. A service that fails over, and is back at once, counts as harmless. */
+export function isHarmless({ isMachine, kind, node, to }: HaEffect, inTurn: string): boolean {
+  const isOfTurn = node === inTurn || to === inTurn;
+  const harmless: Partial<Record<HaEffect['kind'], boolean>> = {
+    migrates: true,
+    starts: true,
+    promotes: true,
+    'replica-restarts': true,
+    'copy-stops': isOfTurn,
+    switches: isOfTurn,
+    moves: isOfTurn && isMachine !== true,
+  };
+  return harmless[kind] === true;
+}
+
+/** A run takes back all that it stops, and reboots only an empty node. So nobody can agree to these. */
+export const isBeyondChoice = ({ isLasting, kind }: HaEffect): boolean => kind === 'stays' || isLasting === true;
