@@ -168,7 +168,7 @@ module.exports = {
           // The app follows the record of a rolling update, and logs its own runs as the nodes do.
           '^agent/node/rolling-run\\.ts$',
           // A rolling update on Proxmox VE reads the files of its guests.
-          '^agent/guests/conf/(guest-conf|named-volumes|properties)\\.ts$',
+          '^agent/guests/conf/(cloud-init|guest-conf|lxc-lines|named-volumes|properties)\\.ts$',
           '^agent/engine/(allowance|engine|startup-settings|read-back)\\.ts$',
           '^agent/pmxcfs/control\\.ts$',
           // The app saves its settings as the agent saves its files.
@@ -176,7 +176,7 @@ module.exports = {
           // The app runs programs and waits as the agent does.
           '^agent/os/(run-program|wait)\\.ts$',
           // The app reads Pacemaker on hosts without our agent too.
-          '^agent/pacemaker/(configuration|monitor|simulate|fencing/(newcomer|quorum-risk|sbd|self-fencing|times))\\.ts$',
+          '^agent/pacemaker/(configuration|monitor|simulate|standby-forecast|fencing/(newcomer|quorum-risk|sbd|self-fencing|times))\\.ts$',
           // The rule by which disks are bound to a node, for guests of Proxmox VE too.
           '^agent/guests/storages/own-storages\\.ts$',
           // The page of a guest of Proxmox VE is read from the same files.

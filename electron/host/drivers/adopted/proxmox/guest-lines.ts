@@ -6,7 +6,9 @@ import { readGuest, sectionsOf, type GuestConf } from '../../../../../agent/gues
 import { pathsOfLxcLines, uncheckedLxcLines } from '../../../../../agent/guests/conf/lxc-lines.ts';
 import { namedVolumes } from '../../../../../agent/guests/conf/named-volumes.ts';
 import { readProperties } from '../../../../../agent/guests/conf/properties.ts';
-import type { GuestKind } from '../../../../../agent/guests/guest-files.ts';
+import type { NamedGuest } from '../../../api.ts';
+
+type GuestKind = NamedGuest['kind'];
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
 
